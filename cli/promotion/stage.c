@@ -9,11 +9,13 @@
 #include "cli/promotion/ids.h"
 #include "cli/promotion/promotion.h"
 #include "cli/promotion/stage_argument.h"
+#include "cli/promotion/stage_diff.h"
 #include "cli/report.h"
 #include "cli/table.h"
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 /* `caisson stage list`, `show`, `history` and `diff`: the content of stages, now and earlier. */
 
@@ -21,7 +23,8 @@
 #define MOVES_SHOWN_MAX 8 /* For one revision. */
 
 static struct {
-    const char *pipeline, *revision, *at, *count, *before;
+    const char *pipeline, *revision, *at, *count, *before, *repository, *repositories;
+    bool wants_services, wants_tags;
 } given;
 
 /* --- list ------------------------------------------------------------------------------------- */
@@ -263,20 +266,59 @@ static void print_difference(const json_t *body)
     }
 }
 
+static int show_services(const struct cli_client *client, const struct cli_comparison *comparison)
+{
+    json_t *document;
+    int code = cli_services_fetch(client, comparison, &document);
+
+    if (code == CLI_OK && cli_wants_data()) {
+        cli_print_data(document);
+    } else if (code == CLI_OK) {
+        cli_services_print(document);
+        if (json_is_true(json_object_get(document, "has_hidden"))) {
+            fflush(stdout);
+            cli_note("repositories that you do not have permission to pull were not compared");
+        }
+    }
+    json_decref(document);
+    return code;
+}
+
+/* Scripts rely on the list of tags, so that remains the default for them. */
 static int run_diff(const struct cli_args *args)
 {
     char pipeline[CLI_NAME_MAX];
+    const struct cli_comparison comparison = {pipeline, args->items[0], args->items[1],
+                                              given.repository, given.repositories};
+    bool wants_services = given.wants_services || given.repository != NULL ||
+                          given.repositories != NULL;
+    bool is_default = args->spelling == CLI_NEW && !given.wants_tags && !cli_wants_data() &&
+                      !cli_is_quiet();
     int code;
 
     if (!cli_is_pipeline_name(args->items[1])) {
         return cli_usage(args);
     }
+    if (wants_services && given.wants_tags) {
+        return cli_fail(CLI_USAGE,
+                        "--tags cannot be used with --services, --repository or --repositories");
+    }
     code = cli_pipeline_find(args->client, given.pipeline, args->items[1], pipeline);
-    return code != CLI_OK ? code
-                          : cli_get(args->client,
-                                    CLI_PATH("/api/v1/diff?pipeline=%s&from=%s&to=%s", pipeline,
-                                             args->items[0], args->items[1]),
-                                    print_difference);
+    if (code != CLI_OK) {
+        return code;
+    }
+    if (wants_services || (is_default && isatty(STDOUT_FILENO) == 1)) {
+        return show_services(args->client, &comparison);
+    }
+    code = cli_get(args->client,
+                   CLI_PATH("/api/v1/diff?pipeline=%s&from=%s&to=%s", pipeline, args->items[0],
+                            args->items[1]),
+                   print_difference);
+    if (code == CLI_OK && is_default) {
+        fflush(stdout);
+        cli_note("to see versions, commits and vulnerabilities for each service, add --services");
+    }
+    return code;
 }
 
 /* --- the commands ----------------------------------------------------------------------------- */
@@ -292,11 +334,18 @@ static const struct cli_option history_options[] = {PIPELINE_OPTION,
                                                     CLI_OPTION("--limit", given.count),
                                                     CLI_OPTION("--before", given.before),
                                                     {0}};
+static const struct cli_option diff_options[] = {PIPELINE_OPTION,
+                                                 CLI_OPTION("--services", given.wants_services),
+                                                 CLI_OPTION("--tags", given.wants_tags),
+                                                 CLI_OPTION("--repository", given.repository),
+                                                 CLI_OPTION("--repositories", given.repositories),
+                                                 {0}};
+
+#define TWO_STAGES {2, 2, "specify two stages: see caisson stage list", cli_is_pipeline_name}
 
 static const struct cli_action show_action = {run_show, ONE_STAGE, show_options};
 static const struct cli_action history_action = {run_history, ONE_STAGE, history_options};
-static const struct cli_action diff_action = {
-    run_diff, {2, 2, "specify two stages: see caisson stage list", cli_is_pipeline_name}, options};
+static const struct cli_action diff_action = {run_diff, TWO_STAGES, diff_options};
 
 const struct cli_command cli_stage_commands[] = {
     {"stage list", CLI_NEW, "list the stages of pipelines, with their gates",
@@ -326,9 +375,21 @@ const struct cli_command cli_stage_commands[] = {
      "\n"
      "Example:\n  caisson stage history prod -n 10\n",
      &history_action},
-    {"stage diff", CLI_NEW, "show how the tags of two stages differ",
-     "Usage: caisson stage diff STAGE STAGE [OPTIONS]\n\n" PIPELINE_HELP
-     "\nExample:\n  caisson stage diff test prod\n",
+    {"stage diff", CLI_NEW, "show what a release from one stage to another changes",
+     "Usage: caisson stage diff FROM TO [OPTIONS]\n"
+     "\n"
+     "  --services          list the services whose newest image differs, with\n"
+     "                      versions, commits, and added and fixed vulnerabilities\n"
+     "  --repository NAME   show one service, with its vulnerabilities and packages\n"
+     "  --repositories PATTERN\n"
+     "                      list only the services that match, in either stage\n"
+     "  --tags              list the tags that differ instead\n" PIPELINE_HELP "\n"
+     "The default is --services for a table at a terminal, and --tags in a pipe or with\n"
+     "-q or -o json. To promote the difference, use caisson promote --all-from.\n"
+     "\n"
+     "Examples:\n"
+     "  caisson stage diff test prod\n"
+     "  caisson stage diff test prod --repository web\n",
      &diff_action},
     CLI_OLD_SPELLING("env", "stage show", "", &show_action),
     CLI_OLD_SPELLING("history", "stage history", "", &history_action),

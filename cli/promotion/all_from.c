@@ -1,0 +1,195 @@
+#include "cli/promotion/stage_diff.h"
+
+#include "base/bytes.h"
+#include "base/json.h"
+#include "cli/answers.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+#include "cli/output.h"
+#include "cli/promotion/promotion.h"
+#include "cli/report.h"
+#include "promotion/record/promotion.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* `caisson promote --all-from`: one promotion of the difference between two stages. The server
+ * chooses the tags of each service, and reports what prevents its promotion. */
+
+/* --- the stages ------------------------------------------------------------------------------- */
+
+/* The stages that take their images from this one, which is the first if "from" is a list. */
+static json_t *stages_after(const json_t *pipeline, const char *from)
+{
+    json_t *names = json_array(), *stage;
+    size_t i;
+
+    json_array_foreach(json_object_get(pipeline, "stages"), i, stage)
+    {
+        const json_t *source = json_object_get(stage, "from");
+        const char *name =
+            json_string_value(json_is_array(source) ? json_array_get(source, 0) : source);
+
+        if (name != NULL && strcmp(name, from) == 0) {
+            json_array_append(names, json_object_get(stage, "name"));
+        }
+    }
+    return names;
+}
+
+static int find_next_stage(const struct cli_client *client, struct cli_all_from *all)
+{
+    const struct cli_call call = {"GET", CLI_PATH("/api/v1/pipelines/%s", all->pipeline)};
+    char choices[1024];
+    json_t *pipeline, *names;
+    int code = cli_fetch(client, &call, &pipeline);
+
+    if (code != CLI_OK) {
+        return code;
+    }
+    names = stages_after(pipeline, all->from);
+    cli_join(names, ", ", choices, sizeof choices);
+    if (json_array_size(names) == 0) {
+        code = cli_fail(CLI_USAGE, "no stage of pipeline %s follows %s: see caisson stage list",
+                        all->pipeline, all->from);
+    } else if (json_array_size(names) > 1 || !cli_is_pipeline_name(choices)) {
+        code = cli_fail(CLI_USAGE, "specify the target stage with --to: %s", choices);
+    } else {
+        snprintf(all->to, sizeof all->to, "%.*s", PIPELINE_NAME_MAX, choices);
+    }
+    json_decref(names);
+    json_decref(pipeline);
+    return code;
+}
+
+static int find_stages(const struct cli_client *client, struct cli_all_from *all,
+                       const char *pipeline, const char *to)
+{
+    int code;
+
+    if (!cli_is_pipeline_name(all->from) || (to != NULL && !cli_is_pipeline_name(to))) {
+        return cli_fail(CLI_USAGE, "--all-from and --to must be stages: see caisson stage list");
+    }
+    code = cli_pipeline_find(client, pipeline, all->from, all->pipeline);
+    snprintf(all->to, sizeof all->to, "%.*s", PIPELINE_NAME_MAX, to != NULL ? to : "");
+    return code != CLI_OK || to != NULL ? code : find_next_stage(client, all);
+}
+
+/* --- the items -------------------------------------------------------------------------------- */
+
+static bool has_tag(const json_t *tags, const char *name)
+{
+    for (size_t i = 0; i < json_array_size(tags); i++) {
+        if (bytes_equal_string(json_bytes(json_array_get(tags, i)), name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* unmoved: counts the services in which each channel remains at another image. */
+static void add_item(json_t *items, const json_t *row, const struct cli_list *more, json_t *unmoved)
+{
+    json_t *tags = json_deep_copy(json_object_get(row, "tags")), *channel;
+    size_t i;
+
+    for (i = 0; i < more->n; i++) {
+        if (!has_tag(tags, more->items[i])) {
+            json_array_append_new(tags, json_of_text(bytes_of_string(more->items[i])));
+        }
+    }
+    json_array_foreach(json_object_get(row, "channels"), i, channel)
+    {
+        const char *name = json_string_value(channel);
+
+        if (name != NULL && !has_tag(tags, name)) {
+            json_object_set_new(unmoved, name, json_integer(json_member_int(unmoved, name, 0) + 1));
+        }
+    }
+    json_array_append_new(
+        items, json_pack("{s:s, s:s, s:o}", "repo", cli_text(row, "source"), "digest",
+                         cli_text(json_object_get(row, "after"), "digest"), "tags", tags));
+}
+
+/* Returns the number of services that are left out, each of which is reported. */
+static size_t add_items(json_t *items, const json_t *document, const struct cli_list *tags)
+{
+    json_t *unmoved = json_object(), *row, *count;
+    const char *channel;
+    size_t i, n_left_out = 0;
+
+    json_array_foreach(json_object_get(document, "services"), i, row)
+    {
+        if (json_member_string(row, "obstacle") != NULL) {
+            cli_note("%s cannot be included: %s", cli_text(row, "source"),
+                     cli_text(row, "obstacle"));
+            n_left_out++;
+        } else if (json_is_array(json_object_get(row, "tags"))) {
+            add_item(items, row, tags, unmoved);
+        }
+    }
+    json_object_foreach(unmoved, channel, count)
+    {
+        cli_note("the channel %s is not moved in %lld service%s: to move it, add --tag %s", channel,
+                 (long long)json_integer_value(count), cli_plural(json_integer_value(count)),
+                 channel);
+    }
+    json_decref(unmoved);
+    if (json_is_true(json_object_get(document, "has_hidden"))) {
+        cli_note("repositories of %s that you do not have permission to pull are not included",
+                 cli_text(document, "from"));
+    }
+    return n_left_out;
+}
+
+static int take_difference(const struct cli_all_from *all, const json_t *document,
+                           const struct cli_list *tags, json_t *items)
+{
+    bool is_text = !cli_wants_data() && !cli_is_quiet();
+    size_t n_left_out, n;
+
+    if (!json_is_true(json_object_get(document, "is_next_stage"))) {
+        return cli_fail(CLI_USAGE, "stage %s does not take images from %s: see caisson stage list",
+                        all->to, all->from);
+    }
+    if (is_text && json_array_size(json_object_get(document, "services")) > 0) {
+        cli_services_print(document);
+        printf("\n");
+        fflush(stdout);
+    }
+    n_left_out = add_items(items, document, tags);
+    n = json_array_size(items);
+    if (n > PROMOTION_ITEMS_MAX) {
+        return cli_fail(CLI_FAILED,
+                        "nothing was promoted: %zu services differ, but a promotion can have at "
+                        "most %d images. Promote them in parts with --repositories PATTERN",
+                        n, PROMOTION_ITEMS_MAX);
+    }
+    if (n_left_out > 0 && (!all->is_partial || n == 0)) {
+        return cli_fail(CLI_BLOCKED, "nothing was promoted: %zu service%s cannot be included%s",
+                        n_left_out, cli_plural((int64_t)n_left_out),
+                        n > 0 ? ". To promote only the others, add --partial" : "");
+    }
+    if (n == 0) {
+        fprintf(is_text ? stdout : stderr,
+                "nothing to promote: %s has no image that is new to %s\n", all->from, all->to);
+    }
+    if (n == 0 && cli_wants_data()) {
+        cli_print_data(document);
+    }
+    return CLI_OK;
+}
+
+int cli_all_from(const struct cli_client *client, struct cli_all_from *all, const char *pipeline,
+                 const char *to, const struct cli_list *tags, json_t *items)
+{
+    const struct cli_comparison comparison = {all->pipeline, all->from, all->to,
+                                              .repositories = all->repositories};
+    json_t *document = NULL;
+    int code = find_stages(client, all, pipeline, to);
+
+    code = code != CLI_OK ? code : cli_services_fetch(client, &comparison, &document);
+    code = code != CLI_OK ? code : take_difference(all, document, tags, items);
+    json_decref(document);
+    return code;
+}

@@ -1,0 +1,262 @@
+#include "cli/promotion/stage_diff.h"
+
+#include "base/bytes.h"
+#include "base/escape.h"
+#include "base/json.h"
+#include "cli/answers.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+#include "cli/output.h"
+#include "cli/promotion/promotion.h"
+#include "cli/report.h"
+#include "cli/table.h"
+#include "promotion/evidence/severity.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define COMMIT_SHORT  7
+#define REASONS_SHOWN 5 /* Of those why vulnerabilities are unknown. */
+#define TEXT_MAX      512
+
+/* --- requests --------------------------------------------------------------------------------- */
+
+static void add_filter(struct buffer *path, const char *key, const char *value)
+{
+    if (value != NULL) {
+        buffer_print(path, "&%s=", key);
+        escape_append(path, bytes_of_string(value));
+    }
+}
+
+int cli_services_fetch(const struct cli_client *client, const struct cli_comparison *comparison,
+                       json_t **out)
+{
+    const char *repository = comparison->repository, *pattern = comparison->repositories;
+    struct buffer path;
+    int code;
+
+    *out = NULL;
+    buffer_init(&path, CLI_URL_MAX / 2);
+    buffer_print(&path, "/api/v1/environments/%s/changes?pipeline=%s&from=%s", comparison->to,
+                 comparison->pipeline, comparison->from);
+    add_filter(&path, "repository", repository);
+    add_filter(&path, "repositories", pattern);
+    if (buffer_status(&path) != OK || (repository != NULL && repository[0] == '\0') ||
+        (pattern != NULL && pattern[0] == '\0')) {
+        code = cli_fail(CLI_USAGE, "the repository or the pattern is empty or too long");
+    } else {
+        code = cli_fetch(client, &(struct cli_call){"GET", buffer_string(&path)}, out);
+    }
+    buffer_release(&path);
+    if (code == CLI_OK && pattern != NULL &&
+        json_array_size(json_object_get(*out, "services")) == 0 &&
+        json_member_int(json_object_get(*out, "coverage"), "same", 0) == 0) {
+        json_decref(*out);
+        *out = NULL;
+        return cli_fail(CLI_FAILED,
+                        "'%.200s' matches no repository of %s or %s that has an image that you "
+                        "may pull: see caisson stage show %s",
+                        pattern, comparison->from, comparison->to, comparison->from);
+    }
+    return code;
+}
+
+void cli_promotion_add_services(const struct cli_client *client, json_t *promotion)
+{
+    const struct cli_call call = {
+        .method = "GET",
+        .path = CLI_PATH("/api/v1/promotions/%s/changes", cli_text(promotion, "id")),
+        .is_quiet = true};
+    struct cli_reply reply;
+
+    if (cli_promotion_is_closed(promotion) || (cli_is_quiet() && !cli_wants_data())) {
+        return;
+    }
+    if (cli_request(client, &call, &reply) == CLI_OK && reply.status == 200) {
+        json_object_set(promotion, "service_changes", reply.body);
+    } else {
+        cli_note("the versions and vulnerabilities that this promotion changes could not be read");
+    }
+    cli_reply_release(&reply);
+}
+
+/* --- the rows --------------------------------------------------------------------------------- */
+
+static void version_cell(struct cli_table *table, const json_t *image)
+{
+    const char *version = json_member_string(image, "version");
+
+    if (version != NULL) {
+        cli_table_cell(table, "%s", version);
+    } else {
+        cli_table_cell(table, "%.*s", CLI_DIGEST_SHORT, cli_text_or(image, "digest", "unknown"));
+    }
+}
+
+static void commits_cell(struct cli_table *table, const json_t *row)
+{
+    const json_t *before = json_object_get(row, "before"), *after = json_object_get(row, "after");
+    const char *old = cli_text_or(before, "commit", "unknown");
+    const char *new = cli_text_or(after, "commit", "unknown");
+
+    if (json_is_null(before) || json_is_null(after) || strcmp(old, new) == 0) {
+        cli_table_cell(table, "%.*s", COMMIT_SHORT, json_is_null(after) ? old : new);
+    } else {
+        cli_table_cell(table, "%.*s..%.*s", COMMIT_SHORT, old, COMMIT_SHORT, new);
+    }
+}
+
+static void change_cell(struct cli_table *table, const json_t *row)
+{
+    const char *change = cli_text(row, "change");
+
+    cli_table_cell(table, "%s", strcmp(change, "only_in_target") == 0 ? "target only" : change);
+}
+
+/* "1 critical, 3 high" */
+static void counts_cell(struct cli_table *table, const json_t *group)
+{
+    struct buffer text;
+
+    buffer_init(&text, TEXT_MAX);
+    for (size_t i = 0; i < SEVERITIES; i++) {
+        long long n = json_member_int(json_object_get(group, "counts"), severity_names[i], 0);
+
+        if (n > 0) {
+            buffer_print(&text, "%s%lld %s", text.size > 0 ? ", " : "", n,
+                         i == SEVERITY_UNKNOWN ? "unrated" : severity_names[i]);
+        }
+    }
+    cli_table_cell(table, "%s", text.size > 0 ? buffer_string(&text) : "none");
+    buffer_release(&text);
+}
+
+static void print_reasons(const json_t *rows)
+{
+    const json_t *row;
+    size_t i, n = 0;
+
+    json_array_foreach(rows, i, row)
+    {
+        const char *reason = cli_text(json_object_get(row, "vulnerabilities"), "unknown");
+
+        if (reason[0] != '\0' && ++n <= REASONS_SHOWN) {
+            cli_line("unknown for %s: %s", cli_text(row, "name"), reason);
+        }
+    }
+    if (n > REASONS_SHOWN) {
+        cli_line("unknown for %zu more: -o json has all reasons", n - REASONS_SHOWN);
+    }
+}
+
+/* --- the details of one service --------------------------------------------------------------- */
+
+static void add_findings(struct cli_table *table, const char *change, const json_t *group)
+{
+    const json_t *list = json_object_get(group, "list"), *finding;
+    long long more = json_member_int(group, "total", 0) - (long long)json_array_size(list);
+    size_t i;
+
+    json_array_foreach(list, i, finding)
+    {
+        const char *exception = cli_text(json_object_get(finding, "exception"), "name");
+
+        cli_table_cell(table, "%s", cli_text(finding, "vulnerability"));
+        cli_table_cell(table, "%s%s%s", change, exception[0] != '\0' ? ", with exception " : "",
+                       exception);
+        cli_table_cell(table, "%s", cli_text(finding, "severity"));
+        cli_table_cell(table, "%s", cli_text_or(finding, "package", "-"));
+    }
+    if (more > 0) {
+        cli_table_cell(table, "(%lld more)", more);
+        cli_table_cell(table, "%s", change);
+        cli_table_cell(table, "-");
+        cli_table_cell(table, "-");
+    }
+}
+
+static void print_findings(const json_t *vulnerabilities)
+{
+    static const char *const headings[] = {"VULNERABILITY", "CHANGE", "SEVERITY", "PACKAGE"};
+    const json_t *added = json_object_get(vulnerabilities, "added");
+    const json_t *fixed = json_object_get(vulnerabilities, "fixed");
+    struct cli_table table;
+
+    if (json_member_int(added, "total", 0) + json_member_int(fixed, "total", 0) > 0) {
+        printf("\n");
+        cli_table_init(&table, 4, headings);
+        add_findings(&table, "added", added);
+        add_findings(&table, "fixed", fixed);
+        cli_table_print(&table);
+    }
+}
+
+static void print_packages(const json_t *packages)
+{
+    static const struct cli_column columns[] = {
+        {"PACKAGE", "name"},
+        {"WAS", "before", cli_cell_list, .blank = "-"},
+        {"BECOMES", "after", cli_cell_list, .blank = "-"},
+        {0},
+    };
+    const char *platform = json_member_string(packages, "platform");
+    json_t *all = json_array();
+
+    json_array_extend(all, json_object_get(packages, "changed"));
+    json_array_extend(all, json_object_get(packages, "added"));
+    json_array_extend(all, json_object_get(packages, "removed"));
+    if (json_member_string(packages, "unknown") != NULL) {
+        cli_line("packages are unknown: %s", cli_text(packages, "unknown"));
+    } else if (json_array_size(all) == 0) {
+        cli_line("no package changes");
+    } else {
+        printf("\n");
+        cli_table_list(columns, all);
+    }
+    if (platform != NULL && json_member_string(packages, "unknown") == NULL) {
+        cli_line("packages were compared for %s", platform);
+    }
+    json_decref(all);
+}
+
+void cli_services_print(const json_t *document)
+{
+    static const struct cli_column columns[] = {
+        {"SERVICE", "name"},
+        {"WAS", "before", version_cell, .absent = "-"},
+        {"BECOMES", "after", version_cell, .absent = "-"},
+        {"CHANGE", .cell = change_cell},
+        {"COMMITS", .cell = commits_cell, .is_minor = true},
+        {"ADDS", "added", counts_cell, "vulnerabilities", .absent = "unknown"},
+        {"FIXES", "fixed", counts_cell, "vulnerabilities", .absent = "unknown"},
+        {0},
+    };
+    const json_t *rows = json_object_get(document, "services"), *first = json_array_get(rows, 0);
+
+    if (json_array_size(rows) > 0) {
+        cli_table_list(columns, rows);
+    }
+    if (cli_is_quiet()) {
+        return;
+    }
+    if (json_array_size(rows) == 0) {
+        cli_line("no service differs between %s and %s", cli_text(document, "from"),
+                 cli_text(document, "to"));
+    }
+    print_reasons(rows);
+    if (json_object_get(first, "packages") != NULL) {
+        print_findings(json_object_get(first, "vulnerabilities"));
+        print_packages(json_object_get(first, "packages"));
+    }
+}
+
+void cli_promotion_print_services(const json_t *promotion)
+{
+    const json_t *document = json_object_get(promotion, "service_changes");
+
+    if (document != NULL) {
+        cli_services_print(document);
+        printf("\n");
+    }
+}

@@ -1,0 +1,529 @@
+#include "node/api/lists/stage_changes.h"
+
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "base/json.h"
+#include "node/access/decision.h"
+#include "node/api/lists/page.h"
+#include "node/api/lists/scan_reader.h"
+#include "node/api/lists/tagged.h"
+#include "node/api/operation.h"
+#include "node/api/pattern.h"
+#include "node/api/promotion/promotion.h"
+#include "node/api/promotion/visible.h"
+#include "node/api/read.h"
+#include "node/core/log_time.h"
+#include "node/http/exchange.h"
+#include "node/http/remote_name.h"
+#include "node/scans/blob_load.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/policy/repository_map.h"
+#include "promotion/record/attachment.h"
+#include "promotion/record/promotion.h"
+#include "store/catalog/access/rights.h"
+#include "store/catalog/catalog_read.h"
+#include "store/catalog/content/newest.h"
+#include "store/catalog/content/tags.h"
+#include "store/catalog/name.h"
+#include "store/catalog/table.h"
+
+#include <stdio.h>
+
+#define STEP_NS         2000000u /* A step begins no further service after this time. */
+#define PATIENCE_MS     10000u   /* After this time, a request compares no more scans. */
+#define ROWS_PER_READER 16u      /* A reader keeps all findings that it has parsed. */
+#define LATER_TAGS_MAX  1000u    /* To skip in the search for the image before a promotion. */
+
+/* One step of a request. */
+struct step {
+    struct api_call *call;
+    struct stage_changes *changes;
+    struct access_view access;
+    struct pipeline *pipeline;
+    const struct stage *from, *to; /* NULL for a promotion. */
+    uint64_t n, end_ns;
+};
+
+/* --- rows ------------------------------------------------------------------------------------- */
+
+static json_t *side_json(const struct change_side *side)
+{
+    return side->is_known && side->digest.algorithm == 0
+               ? json_null()
+               : json_pack("{s:o, s:n, s:n}", "digest",
+                           side->is_known ? json_of_digest(&side->digest) : json_null(), "version",
+                           "commit");
+}
+
+static struct change_side side_of(const struct step *step, const json_t *row,
+                                  const char *repository_key, const char *image_key)
+{
+    const json_t *image = json_object_get(row, image_key);
+    struct change_side side = {.repository = json_member_bytes(row, repository_key)};
+
+    side.is_known = access_view_may(&step->access, ACTION_PULL, side.repository) &&
+                    (json_is_null(image) ||
+                     digest_parse(json_member_bytes(image, "digest"), &side.digest) == OK);
+    return side;
+}
+
+/* The text that the stage's wildcard matches, as on the board. */
+static struct bytes service_name(const struct stage *stage, struct bytes repository)
+{
+    struct bytes capture;
+
+    return stage != NULL && repository_pattern_match(&stage->repos, repository, &capture) &&
+                   capture.size > 0
+               ? capture
+               : repository;
+}
+
+static json_t *add_row(const struct step *step, struct bytes name, const struct change_side *after,
+                       const struct change_side *before)
+{
+    json_t *row = json_pack("{s:o, s:o, s:o, s:o, s:o}", "name", json_of_text(name), "source",
+                            json_of_text(after->repository), "target",
+                            json_of_text(before->repository), "before", side_json(before), "after",
+                            side_json(after));
+
+    json_array_append_new(step->changes->rows, row);
+    return row;
+}
+
+static void names_loaded_cb(struct manifest_load *load, enum error error, struct bytes content)
+{
+    struct api_call *call = load->data;
+    struct package_lists *lists = &((struct stage_changes *)call->state)->packages;
+
+    lists->texts[lists->wanted] =
+        error == OK ? json_stringn_nocheck((const char *)content.data, content.size) : json_null();
+    lists->is_wanted = false;
+    api_resume_view(call);
+}
+
+static void paused_cb(void *data)
+{
+    struct api_call *call = data;
+    struct stage_changes *changes = call->state;
+
+    if (changes->packages.is_wanted) {
+        changes->load.data = call;
+        scan_blob_load(call->worker, &changes->load,
+                       &changes->packages.blobs[changes->packages.wanted], names_loaded_cb);
+    } else {
+        api_resume_view(call);
+    }
+}
+
+static void wait_for_blobs(struct api_call *call)
+{
+    scan_reader_load(((struct stage_changes *)call->state)->reader, paused_cb, call);
+}
+
+/* False: blobs must be loaded first. */
+static bool describe_row(const struct step *step, json_t *row)
+{
+    struct stage_changes *changes = step->changes;
+    const struct change_pair pair = {.txn = step->call->txn,
+                                     .access = &step->access,
+                                     .pipeline = step->pipeline,
+                                     .source = scan_reader_source(changes->reader),
+                                     .now_ms = agreed_time_ms(step->call->worker),
+                                     .before = side_of(step, row, "target", "before"),
+                                     .after = side_of(step, row, "source", "after"),
+                                     .has_details = changes->has_details};
+
+    if (pair.has_details && json_object_get(row, "packages") == NULL) {
+        json_t *packages = change_packages(&pair, &changes->packages);
+
+        if (packages == NULL) {
+            return false;
+        }
+        json_object_set_new(row, "packages", packages);
+    }
+    json_object_set_new(row, "vulnerabilities",
+                        clock_monotonic_ms() <= changes->deadline_ms
+                            ? change_vulnerabilities(&pair, changes->reader)
+                            : json_pack("{s:n, s:n, s:s}", "added", "fixed", "unknown",
+                                        "comparing the scans took too long: try again"));
+    if (scan_reader_lacks(changes->reader)) {
+        return false;
+    }
+    change_describe(&pair, row);
+    if (step->to != NULL && step->to->from == step->from) {
+        change_plan(&pair, step->to, row);
+    }
+    return true;
+}
+
+/* Describe the next rows, and answer after the last one. */
+static void describe_rows(const struct step *step)
+{
+    struct stage_changes *changes = step->changes;
+
+    while (changes->is_listed && changes->n_described < json_array_size(changes->rows) &&
+           clock_monotonic_ns() <= step->end_ns &&
+           describe_row(step, json_array_get(changes->rows, changes->n_described))) {
+        if (++changes->n_described % ROWS_PER_READER == 0) {
+            scan_reader_close(changes->reader);
+            changes->reader = scan_reader_open(step->call->worker);
+        }
+    }
+    if (changes->is_listed && changes->n_described == json_array_size(changes->rows)) {
+        step->call->answer = json_incref(changes->answer);
+    } else {
+        step->call->wait = wait_for_blobs;
+    }
+}
+
+static void begin_step(struct api_call *call, struct step *step)
+{
+    struct stage_changes *changes = call->state;
+
+    *step = (struct step){.call = call, .changes = changes};
+    step->end_ns = clock_monotonic_ns() + STEP_NS;
+    exchange_view_access(call->exchange, call->txn, &step->access);
+    if (changes->reader == NULL) {
+        struct bytes named = api_query(call, "repository");
+
+        changes->reader = scan_reader_open(call->worker);
+        changes->deadline_ms = clock_monotonic_ms() + PATIENCE_MS;
+        changes->only = named.size > 0 ? exchange_repository(call->exchange, named) : named;
+    }
+}
+
+/* document: the members of the answer that describe the request. */
+static void begin_answer(struct stage_changes *changes, json_t *document_taken)
+{
+    json_decref(changes->answer);
+    changes->answer = document_taken;
+    changes->rows = json_array();
+    json_object_set_new(changes->answer, "services", changes->rows);
+}
+
+/* Does the service fit ?repository=? */
+static bool is_named(const struct step *step, struct bytes name, struct bytes source,
+                     struct bytes target)
+{
+    struct bytes only = step->changes->only;
+
+    return only.size == 0 || bytes_equal(only, source) || bytes_equal(only, target) ||
+           bytes_equal(api_query(step->call, "repository"), name);
+}
+
+static enum error end_list(const struct step *step)
+{
+    struct stage_changes *changes = step->changes;
+
+    changes->is_listed = true;
+    if (changes->only.size > 0 && json_array_size(changes->rows) == 0) {
+        return fail(step->call->why, ERROR_NOT_FOUND,
+                    "the repository is not part of this comparison, has no tagged image, or you "
+                    "do not have permission to pull from it");
+    }
+    changes->has_details = json_array_size(changes->rows) == 1 &&
+                           (changes->only.size > 0 || step->to == NULL);
+    return OK;
+}
+
+void stage_changes_release(void *state)
+{
+    struct stage_changes *changes = state;
+
+    scan_reader_close(changes->reader);
+    json_decref(changes->answer);
+    json_decref(changes->packages.texts[0]);
+    json_decref(changes->packages.texts[1]);
+}
+
+/* --- two stages ------------------------------------------------------------------------------- */
+
+static struct change_side current_image(const struct step *step, struct bytes repository)
+{
+    struct change_side side = {.repository = repository};
+
+    side.is_known = access_view_may(&step->access, ACTION_PULL, repository);
+    if (side.is_known) {
+        (void)newest_digest(step->call->txn, repository, &side.digest);
+    }
+    return side;
+}
+
+/* A service is listed at its source if the caller sees an image there, otherwise at its target. */
+static void compare_service(const struct step *step, struct bytes source, struct bytes target)
+{
+    struct stage_changes *changes = step->changes;
+    struct bytes name = service_name(step->from, source);
+    struct bytes pattern = api_query(step->call, "repositories");
+    struct change_side after, before;
+
+    if (!is_named(step, name, source, target) ||
+        (pattern.size > 0 && !repository_glob_match(pattern, source) &&
+         !repository_glob_match(pattern, target))) {
+        return;
+    }
+    after = current_image(step, source);
+    /* With a filter, this would tell whether a hidden name exists. */
+    if (!after.is_known && !changes->is_in_target && pattern.size + changes->only.size == 0) {
+        json_object_set_new(changes->answer, "has_hidden", json_true());
+    }
+    if (changes->is_in_target == (after.digest.algorithm != 0)) {
+        return;
+    }
+    before = current_image(step, target);
+    if (after.digest.algorithm == 0 && before.digest.algorithm == 0) {
+        return;
+    }
+    if (digest_equal(&after.digest, &before.digest) && changes->only.size == 0) {
+        changes->n_same++;
+    } else {
+        (void)add_row(step, name, &after, &before);
+    }
+}
+
+static void compare_repository(const struct step *step, struct bytes repository)
+{
+    bool is_target = step->changes->is_in_target;
+    struct buffer other;
+
+    buffer_init(&other, NAME_MAX_SIZE);
+    if (repository_pattern_map(is_target ? &step->to->repos : &step->from->repos,
+                               is_target ? &step->from->repos : &step->to->repos, repository,
+                               &other, NULL) == OK) {
+        compare_service(step, is_target ? buffer_view(&other) : repository,
+                        is_target ? repository : buffer_view(&other));
+    }
+    buffer_release(&other);
+}
+
+static bool is_page_full(const struct step *step)
+{
+    return json_array_size(step->changes->rows) >= step->n;
+}
+
+/* Continue with the repositories of the source or the target. False: the time or the page ended. */
+static bool walk_stage(const struct step *step, uint64_t end_ns)
+{
+    struct stage_changes *changes = step->changes;
+    const struct repository_pattern *repos = changes->is_in_target ? &step->to->repos
+                                                                   : &step->from->repos;
+    struct bytes after = bytes_of_string(changes->after), name, capture;
+
+    if (repos->wildcard == WILDCARD_NONE) {
+        if (after.size > 0 || catalog_repository_exists(step->call->txn, repos->text) != OK) {
+            return true;
+        }
+        compare_repository(step, repos->text);
+        snprintf(changes->after, sizeof changes->after, BYTES_FMT, BYTES_ARG(repos->text));
+        return !is_page_full(step);
+    }
+    REPOSITORY_FOR_EACH (name, step->call->txn, after.size > 0 ? after : repos->prefix) {
+        if (!bytes_starts_with(name, repos->prefix)) {
+            break;
+        }
+        if (repository_pattern_match(repos, name, &capture)) {
+            compare_repository(step, name);
+        }
+        if (is_page_full(step) || clock_monotonic_ns() > end_ns) {
+            snprintf(changes->after, sizeof changes->after, BYTES_FMT, BYTES_ARG(name));
+            return false;
+        }
+    }
+    return true;
+}
+
+static uint64_t source_revision(const struct step *step)
+{
+    return promotion_stage_revision(step->call->txn, bytes_of_string(step->pipeline->name),
+                                    bytes_of_string(step->from->name));
+}
+
+/* A page continues after a repository of either stage. */
+static enum error begin_walk(const struct step *step)
+{
+    struct stage_changes *changes = step->changes;
+    struct bytes last = api_query(step->call, "last"), capture;
+
+    changes->is_in_target = last.size > 0 &&
+                            !repository_pattern_match(&step->from->repos, last, &capture);
+    if ((last.size > 0 && !repository_name_is_valid(last)) ||
+        (changes->is_in_target && !repository_pattern_match(&step->to->repos, last, &capture))) {
+        return page_invalid(step->call);
+    }
+    snprintf(changes->after, sizeof changes->after, BYTES_FMT, BYTES_ARG(last));
+    changes->revision = source_revision(step);
+    changes->n_same = 0;
+    begin_answer(changes, json_pack("{s:s, s:s, s:s, s:b, s:b}", "pipeline", step->pipeline->name,
+                                    "from", step->from->name, "to", step->to->name, "is_next_stage",
+                                    (int)(step->to->from == step->from), "has_hidden", 0));
+    return OK;
+}
+
+static enum error list_services(const struct step *step)
+{
+    struct stage_changes *changes = step->changes;
+    /* The list must never have half of a release set. If one arrived between two steps, the walk
+     * starts again, and then takes only one step. */
+    bool starts_again = changes->answer != NULL && changes->revision != source_revision(step);
+    uint64_t end_ns = starts_again ? UINT64_MAX : step->end_ns;
+    enum error error = changes->answer == NULL || starts_again ? begin_walk(step) : OK;
+    bool is_at_end;
+
+    if (error != OK) {
+        return error;
+    }
+    is_at_end = walk_stage(step, end_ns);
+    if (is_at_end && !changes->is_in_target) {
+        changes->is_in_target = true;
+        changes->after[0] = '\0';
+        is_at_end = walk_stage(step, end_ns);
+    }
+    if (!is_at_end && !is_page_full(step)) {
+        return OK;
+    }
+    json_object_set_new(changes->answer, "last",
+                        is_at_end ? json_null() : json_string(changes->after));
+    json_object_set_new(changes->answer, "coverage",
+                        json_pack("{s:I}", "same", (json_int_t)changes->n_same));
+    return end_list(step);
+}
+
+static enum error read_query(struct step *step)
+{
+    struct api_call *call = step->call;
+    struct page page;
+    char names[400];
+    enum error error = page_read(call, PAGE_MAX, PAGE_MAX, &page);
+
+    error = error != OK ? error : repositories_check(api_query(call, "repositories"), call->why);
+    error = error != OK ? error : query_stage(call, &step->pipeline, &step->to);
+    if (error != OK) {
+        return error;
+    }
+    step->n = page.n;
+    step->from = pipeline_stage(step->pipeline, api_query(call, "from"));
+    if (step->from == NULL) {
+        pipeline_stage_names(step->pipeline, names, sizeof names);
+        return fail(call->why, ERROR_NOT_FOUND,
+                    "the stage to compare with (from) must be a stage of pipeline %s: %s",
+                    step->pipeline->name, names);
+    }
+    return page.n > 0 ? OK : fail(call->why, ERROR_INVALID, "n must be at least 1");
+}
+
+enum error stage_changes_get(struct api_call *call)
+{
+    struct step step;
+    enum error error;
+
+    begin_step(call, &step);
+    error = read_query(&step);
+    if (error == OK && !step.changes->is_listed) {
+        error = list_services(&step);
+    }
+    if (error == OK) {
+        describe_rows(&step);
+    }
+    pipeline_release(step.pipeline);
+    return error;
+}
+
+/* --- a promotion ------------------------------------------------------------------------------ */
+
+/* The image that a tag of the item leaves, otherwise the target's current one. For a committed
+ * promotion, that is the newest one with a tag from before the commit; without such a tag, the
+ * target may still have had an image. */
+static struct change_side replaced_image(const struct step *step, const struct promotion *promotion,
+                                         const struct promotion_item *item)
+{
+    static const struct newest_place start = {0, {NULL, 0}};
+    struct change_side side = current_image(step, item->target);
+    struct newest_place place;
+    struct tag_record tag;
+    unsigned n = 0;
+
+    if (!side.is_known) {
+        return side;
+    }
+    if (promotion_is(promotion, KIND_SYNC)) {
+        side.digest = item->root;
+        return side;
+    }
+    for (size_t i = 0; i < item->n_tags; i++) {
+        if (item->tags[i].expect.algorithm != 0 &&
+            !digest_equal(&item->tags[i].expect, &item->root)) {
+            side.digest = item->tags[i].expect;
+            return side;
+        }
+    }
+    if (promotion->state != PROMOTION_COMMITTED) {
+        return side;
+    }
+    NEWEST_TAG_FOR_EACH (place, step->call->txn, item->target, &start) {
+        if (!attachment_tag_is(place.name) &&
+            catalog_tag(step->call->txn, item->target, place.name, &tag) == OK &&
+            tag.index < promotion->commit_index) {
+            side.digest = tag.digest;
+            return side;
+        }
+        if (++n == LATER_TAGS_MAX) {
+            break;
+        }
+    }
+    return (struct change_side){.repository = item->target};
+}
+
+static enum error list_items(struct step *step, const struct promotion *promotion)
+{
+    struct catalog_txn *txn = step->call->txn;
+
+    if (!promotion_is_visible(step->call->exchange, txn, promotion)) {
+        return fail(step->call->why, ERROR_NOT_FOUND, PROMOTION_UNKNOWN);
+    }
+    begin_answer(step->changes,
+                 json_pack("{s:o, s:o, s:o, s:b}", "pipeline", json_of_text(promotion->pipeline),
+                           "from", json_of_text(promotion->from), "to", json_of_text(promotion->to),
+                           "has_hidden",
+                           (int)!promotion_is_all_visible(step->call->exchange, txn, promotion)));
+    for (size_t i = 0; i < promotion->n_items; i++) {
+        const struct promotion_item *item = &promotion->items[i];
+        struct bytes name =
+            service_name(repository_stage(txn, item->target, &step->pipeline), item->target);
+
+        if (promotion_item_is_visible(&step->access, item) &&
+            is_named(step, name, item->source, item->target)) {
+            const struct change_side after = {item->source, item->root, true};
+            const struct change_side before = replaced_image(step, promotion, item);
+
+            json_object_set_new(json_object_get(add_row(step, name, &after, &before), "after"),
+                                "version", promotion_item_version(txn, &step->access, item));
+        }
+    }
+    return end_list(step);
+}
+
+enum error promotion_changes_get(struct api_call *call)
+{
+    struct promotion promotion;
+    struct step step;
+    enum error error = OK;
+
+    begin_step(call, &step);
+    if (!step.changes->is_listed) {
+        if (promotion_load(call->txn, call->name, &promotion) != OK) {
+            return fail(call->why, ERROR_NOT_FOUND, PROMOTION_UNKNOWN);
+        }
+        error = list_items(&step, &promotion);
+        promotion_release(&promotion);
+    }
+    if (error == OK) {
+        (void)repository_stage(call->txn,
+                               json_member_bytes(json_array_get(step.changes->rows, 0), "target"),
+                               &step.pipeline);
+        describe_rows(&step);
+    }
+    pipeline_release(step.pipeline);
+    return error;
+}

@@ -1,0 +1,212 @@
+/* What a release from one stage to another changes, with one row for each service, and the request to promote it. */
+
+import {address, link} from './addresses.js';
+import {channelTicks, questionsOf, reasonField, requestSection, sendRequest, tickedChannels, tryOut} from './ask.js';
+import {get, part} from './calls.js';
+import {gateList} from './changes.js';
+import {field, folded, form} from './controls.js';
+import {empty, h, heading, mark, nextPage, path, section, table} from './elements.js';
+import {code, count, short} from './formats.js';
+import {imageAddress} from './references.js';
+import {versionName} from './versions.js';
+import {SEVERITIES, severityMarks} from './vulnerabilities.js';
+
+/* --- the rows -------------------------------------------------------------------------------------------------- */
+
+function unknownValue() {
+    return h('span', {class: 'soft'}, 'unknown');
+}
+
+function serviceImage(repository, image) {
+    if (image === null) {
+        return h('span', {class: 'soft'}, 'none');
+    }
+    return image.digest ? link(imageAddress(repository, image.digest), versionName(image)) : unknownValue();
+}
+
+function serviceCommits({before, after}) {
+    const commits = [...new Set([before, after].filter(Boolean).map((one) => one.commit))];
+
+    return commits.map((commit, i) => [i > 0 && ' → ', commit ? code(short(commit), commit) : unknownValue()]);
+}
+
+function changedCounts(group, reason) {
+    if (group === null) {
+        return [unknownValue(), reason && h('div', {}, h('small', {}, reason))];
+    }
+    return group.total > 0 ? severityMarks(group.counts) : 'none';
+}
+
+function serviceTable({pipeline, from, to, services}) {
+    return table(['service', `in ${to}`, from === to ? 'becomes' : `in ${from}`, 'commits', 'adds', 'fixes'],
+        services.map((row) => {
+            const {added, fixed, unknown} = row.vulnerabilities;
+
+            return [
+                row.packages || from === to ? row.name
+                    : link(address('diff', `${pipeline}/${from}/${to}`, {repository: row.source}), row.name),
+                serviceImage(row.target, row.before),
+                [serviceImage(row.source, row.after), row.change === 'downgrade' && [' ', mark('bad', 'downgrade')]],
+                serviceCommits(row), changedCounts(added, unknown), changedCounts(fixed, added && unknown)];
+        }), 'services');
+}
+
+function changedFindings(title, group) {
+    const more = group?.total - group?.list.length;
+
+    return group?.total > 0 && folded(`${title}: ${group.total.toLocaleString()}`,
+        table(['vulnerability', 'severity', 'package'], group.list.map((one) => [
+            [one.vulnerability, one.exception && [' ', mark('wait', `exception ${one.exception.name}`)]],
+            mark(SEVERITIES[one.severity], one.severity), one.package])),
+        more > 0 && h('p', {class: 'soft'}, `${more.toLocaleString()} more are not listed.`));
+}
+
+function changedPackages({added, removed, changed, unknown, platform}) {
+    if (unknown) {
+        return h('p', {class: 'after soft'}, `The packages are unknown: ${unknown}.`);
+    }
+    const all = [...changed, ...added, ...removed], where = platform ? ` for ${platform}` : '';
+
+    return all.length === 0 ? h('p', {class: 'after'}, `No package changes${where}.`)
+        : folded(`Packages${where}: ${changed.length} changed, ${added.length} added, ${removed.length} removed`,
+            table(['package', 'was', 'becomes'], all.map(({name, before, after}) =>
+                [name, before.join(', ') || 'not installed', after.join(', ') || 'not installed'])));
+}
+
+/* The rows of two stages or of a promotion. The API adds details if it describes only one service. */
+export function serviceChanges(changes) {
+    const [{vulnerabilities, packages}] = changes.services;
+
+    return section('Versions and vulnerabilities', serviceTable(changes),
+        packages && [changedFindings('Added vulnerabilities', vulnerabilities.added),
+            changedFindings('Fixed vulnerabilities', vulnerabilities.fixed), changedPackages(packages)]);
+}
+
+/* --- two stages: #/diff/PIPELINE/FROM/TO?repository=NAME&repositories=PATTERN ---------------------------------- */
+
+/* The images of one promotion. */
+const ITEMS_MOST = 200;
+
+/* For the view of a stage: links to the comparisons with the stages before and after it. */
+export function diffLinks(pipelines, pipeline, name) {
+    const stages = pipelines.find((one) => one.name === pipeline)?.document.stages ?? [];
+    const pairs = stages.map((one) => [[one.from].flat()[0], one.name]).filter((one) => one[0] && one.includes(name));
+
+    return pairs.length > 0 && h('p', {class: 'actions'}, pairs.map(([from, to]) =>
+        link(address('diff', `${pipeline}/${from}/${to}`), `Compare ${from} with ${to}`)));
+}
+
+function loadDifference({rest, query: {repository, repositories, last}}) {
+    const [pipeline, from, to = ''] = rest.split('/');
+
+    return get(`environments/${part(to)}/changes`, {pipeline, from, repository, repositories, last});
+}
+
+function promotable({services}) {
+    return services.filter((row) => row.tags && !row.obstacle);
+}
+
+function leftOut({from, services, has_hidden: hasHidden}) {
+    const rows = services.filter((row) => row.obstacle);
+
+    return [
+        rows.length > 0 && section('Not included in the promotion',
+            h('ul', {class: 'left-out'}, rows.map((row) => h('li', {}, h('b', {}, row.name), `: ${row.obstacle}`)))),
+        hasHidden && h('p', {class: 'after soft'},
+            `Repositories of ${from} that you do not have permission to pull are not included.`)];
+}
+
+/* Why the rows cannot become one promotion; false if they can. */
+function tooMany(changes, {query}) {
+    return (promotable(changes).length > ITEMS_MOST || Boolean(changes.last || query.last)) &&
+        h('p', {class: 'wait'}, `A promotion can have at most ${ITEMS_MOST} images. `,
+            'Enter a pattern of repositories to promote the services in parts.');
+}
+
+function differencePath({pipeline, to}) {
+    return path(link(address('board', pipeline), pipeline), link(address('stage', `${pipeline}/${to}`), to));
+}
+
+/** @type {import('./views.js').View} */
+export const stageDiff = {
+    menu: 'board',
+    follows: ['promotions', 'tags', 'pipelines', 'evidence', 'access'],
+    load: loadDifference,
+    draw(changes, place) {
+        const {from, to, services, coverage: {same}} = changes, n = promotable(changes).length;
+        const {repository, repositories} = place.query;
+        const filter = (fields) => {
+            location.hash = address('diff', place.rest, {repositories: fields.repositories.trim()});
+        };
+
+        return [
+            differencePath(changes),
+            heading(`From ${from} to ${to}`, n > 0 && !tooMany(changes, place) &&
+                h('a', {class: 'button main', href: address('release', place.rest, {repository, repositories})},
+                    `Promote ${count(n, 'service')} to ${to}`)),
+            repository ? h('p', {}, link(address('diff', place.rest), 'All services'))
+                : h('div', {class: 'when'}, form('pattern', 'Show', filter,
+                    field('Only repositories that match', {name: 'repositories', value: repositories}))),
+            n > 0 && tooMany(changes, place),
+            services.length > 0 ? serviceChanges(changes)
+                : empty(same > 0 ? 'No service differs' : 'No services to compare'),
+            same > 0 && h('p', {class: 'after soft'},
+                `${count(same, 'service has', 'services have')} the same newest image in both stages.`),
+            nextPage(place, changes.last),
+            leftOut(changes)
+        ];
+    }
+};
+
+/* --- their promotion: #/release/PIPELINE/FROM/TO?repositories=PATTERN&channels=stable -------------------------- */
+
+/** @type {import('./views.js').View} */
+export const askAll = {
+    menu: 'board',
+    follows: ['promotions', 'tags', 'pipelines', 'holds', 'statuses'],
+    async load(place) {
+        const changes = await loadDifference(place), {pipeline, to} = changes, rows = promotable(changes);
+        const chosen = (place.query.channels ?? '').split(',').filter(Boolean);
+
+        if (rows.length === 0 || tooMany(changes, place)) {
+            return {changes};
+        }
+        const [policy, plan] = await Promise.all([get(`pipelines/${part(pipeline)}`),
+            tryOut({pipeline, to, items: itemsOfServices(rows, chosen)})]);
+        const unmoved = rows.flatMap((row) => row.channels.filter((name) => !row.tags.includes(name)));
+        const declared = policy.stages.find((one) => one.name === to)?.tags?.channels ?? [];
+
+        return {changes, chosen, channels: [...new Set([...declared, ...unmoved, ...chosen])],
+            questions: questionsOf(policy, to), gates: plan.gates};
+    },
+    draw({changes, chosen, channels, questions, gates}, place) {
+        const {pipeline, from, to} = changes, rows = promotable(changes);
+        const send = (fields) => sendRequest({pipeline, to, items: itemsOfServices(rows, tickedChannels()),
+            reason: fields.reason, answers: Object.fromEntries(questions.map(({id}) => [id, fields[`answer-${id}`]]))});
+        const top = [differencePath(changes), heading(`Promote ${count(rows.length, 'service')} from ${from} to ${to}`)];
+
+        if (!gates) {
+            return [top, tooMany(changes, place) || h('p', {}, 'There is nothing to promote.'), leftOut(changes)];
+        }
+        return [
+            top,
+            serviceChanges({...changes, services: rows}),
+            leftOut(changes),
+            h('div', {class: 'columns'},
+                h('div', {}, section('Tags that are set', h('ul', {class: 'names'},
+                    itemsOfServices(rows, chosen).map(({tags}, i) =>
+                        h('li', {}, code(rows[i].target), `: ${tags.join(', ')}`))))),
+                h('div', {},
+                    section('Gates', gateList(gates.filter((gate) => gate.type !== 'checklist' || !questions.length))),
+                    requestSection(form('ask', `Promote to ${to}`, send,
+                        channels.length > 0 && channelTicks(place, channels, chosen),
+                        questions.map(({id, text}) => field(text ?? id, {name: `answer-${id}`, required: true})),
+                        reasonField()))))
+        ];
+    }
+};
+
+function itemsOfServices(rows, channels) {
+    return rows.map(({source, after, tags}) =>
+        ({repo: source, digest: after.digest, tags: [...new Set([...tags, ...channels])]}));
+}

@@ -1,0 +1,204 @@
+"""What a release changes, service by service, and the promotion of that difference."""
+import hashlib
+import json
+import re
+import sys
+
+import pytest
+
+import caisson
+import command
+from accounts import grant, new_user
+from command import run
+from openapi import check
+from pipelines import new_name, put_pipeline, two_stages
+from terminal import Terminal
+
+sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
+from scan_worker import Finding, ScanWorker  # noqa: E402
+
+OLD, KEPT, NEW = Finding("CVE-2026-1", "critical"), Finding("CVE-2026-2", "low"), Finding("CVE-2026-3", "high")
+REVIEW = {"id": "review", "type": "approvals", "rules": [{"min": 1}]}
+
+
+def commit_of(version):
+    return hashlib.sha1(version.encode()).hexdigest()
+
+
+class Team:
+    """A pipeline from dev to test, with a scanner."""
+
+    def __init__(self, cluster, name, worker):
+        self.cluster, self.name, self.worker = cluster, name, worker
+        self.set_gates()
+
+    def set_gates(self, *gates):
+        put_pipeline(self.cluster, two_stages(self.name, gates, tags={"version": "semver", "channels": ["stable"]}))
+
+    def push(self, service, version, findings=None, **metadata):
+        repository = f"dev/{self.name}/{service}"
+        config, layer, text = self.cluster.image(f"{repository} {version}")
+        manifest = json.dumps({**json.loads(text), "annotations": {
+            "org.opencontainers.image.revision": commit_of(version)}}).encode()
+        for blob in (config, layer):
+            self.cluster.push_blob(1, repository, blob)
+        caisson.expect(self.cluster.put_manifest(1, repository, version, manifest), 201)
+        if findings is not None:
+            self.worker.scan(caisson.digest_of(manifest), findings, **metadata)
+        return caisson.digest_of(manifest)
+
+    def promote_all(self, *options, **more):
+        return run(self.cluster, "promote", "--all-from", "dev", "--pipeline", self.name, *options, **more)
+
+    def diff(self, *options, **more):
+        return run(self.cluster, "stage", "diff", "dev", "test", "--pipeline", self.name, *options, **more)
+
+    def changes(self, query="", **more):
+        return self.cluster.call(3, f"/api/v1/environments/test/changes?pipeline={self.name}&from=dev&{query}", **more)
+
+    def rows(self, query="", **more):
+        return {row["name"]: row for row in self.changes(query, **more).json()["services"]}
+
+    def revision(self):
+        return self.cluster.call(1, f"/api/v1/environments/test?pipeline={self.name}").json()["revision"]
+
+    def release_twice(self):
+        """web 1.0.0 and api 2.0.0 are in test. Their successors and a new service are in dev."""
+        self.old = self.push("web", "1.0.0", [OLD, KEPT], installed="curl\t7\nssl\t1\nsame\t1\n")
+        self.push("api", "2.0.0", [OLD])
+        self.push("same", "1.0.0")
+        self.promote_all("--tag", "stable", "--wait", "20s")
+        self.new = self.push("web", "1.1.0", [KEPT, NEW, NEW._replace(package="zlib")],
+                             installed="ssl\t2\nsame\t1\nzlib\t3\n")
+        self.push("api", "2.1.0")
+        self.push("cart", "0.1.0", [KEPT])
+
+
+@pytest.fixture(name="team")
+def fixture_team(cluster):
+    name = new_name()
+    with ScanWorker(cluster, f"*/{name}/*") as worker:
+        yield Team(cluster, name, worker)
+
+
+def table(text):
+    return [re.split(r"  +", line.strip()) for line in text.splitlines()]
+
+
+def web_row():
+    return ["web", "1.0.0", "1.1.0", "upgrade", f"{commit_of('1.0.0')[:7]}..{commit_of('1.1.0')[:7]}", "1 high",
+            "1 critical"]
+
+
+def test_each_service_has_a_row_and_only_evidence_counts(cluster, team):
+    team.release_twice()
+    shown = table(team.diff("--services"))
+    assert web_row() in shown and len(team.rows()) == 3
+    assert [row[-2:] for row in shown[1:3]] == [["unknown", "unknown"], ["1 low", "none"]], shown
+    with Terminal("stage", "diff", "dev", "test", "--pipeline", team.name, env=command.environment(cluster),
+                  columns=120) as terminal:
+        assert web_row() in table(terminal.wait())
+    assert table(team.diff())[0] == ["REPOSITORY", "TAG", "dev", "test"]  # As released, for scripts.
+    assert "differences" in json.loads(team.diff("-o", "json"))
+
+    one = table(team.diff("--repository", "web"))
+    for row in ([NEW.id, "added", "high", "libssl3"], [OLD.id, "fixed", "critical", "libssl3"], ["ssl", "1", "2"],
+                ["zlib", "-", "3"], ["curl", "7", "-"]):
+        assert row in one, one
+    assert not [row for row in one if row[0] in (KEPT.id, "same")]
+    assert "packages are unknown" in team.diff("--repository", f"test/{team.name}/api")
+    document = cluster.call(2, "/api/v1/openapi.json").json()
+    for query in ("", "repository=web", "repository=same"):
+        check(document, team.changes(query), "/api/v1/environments/{stage}/changes")
+
+    # A database that is older than the one that found a vulnerability does not show that it is fixed.
+    team.worker.new_database()
+    team.worker.scan(team.old, [OLD, KEPT])
+    assert team.rows()["web"]["vulnerabilities"]["fixed"] is None
+    team.worker.scan(team.new, [KEPT])
+    assert [team.rows()["web"]["vulnerabilities"][key]["total"] for key in ("added", "fixed")] == [0, 1]
+    team.worker.scan(team.new, [], incomplete=[{"reason": "unidentified_archives", "text": "2 have no name"}])
+    assert "not scanned completely" in team.rows()["web"]["vulnerabilities"]["unknown"]
+
+    first = team.changes("n=2").json()
+    assert [row["name"] for row in first["services"]] + [*team.rows(f"last={first['last']}")] == ["api", "cart", "web"]
+    assert [team.changes(query).status for query in ("n=0", "last=x", "repositories=A%20B",
+                                                     "repository=none")] == [400, 400, 400, 404]
+    assert "matches no repository" in team.diff("--repositories", "dev/none/*", code=1)
+
+
+def test_approvers_see_the_rows_and_others_only_what_they_may(cluster, team):
+    team.release_twice()
+    team.set_gates(REVIEW)
+    asked = json.loads(team.promote_all("--tag", "stable", "-o", "json", code=3))
+    assert web_row() in table(run(cluster, "promotion", "show", asked["id"]))
+    path = f"/api/v1/promotions/{asked['id']}/changes"
+    check(cluster.call(2, "/api/v1/openapi.json").json(), cluster.call(1, path), "/api/v1/promotions/{id}/changes")
+
+    reader = new_user(cluster, "r" + team.name, ["pull"], f"dev/{team.name}/web")
+    for answer in (cluster.call(2, path, auth=reader), team.changes(auth=reader)):
+        row, = answer.json()["services"]
+        assert (row["change"], row["vulnerabilities"]["added"], answer.json()["has_hidden"]) == ("unknown", None, True)
+        assert not re.search(f"cart|{OLD.id}|{team.old}|1\\.0\\.0", answer.body.decode())
+    assert not team.changes(f"repositories=dev/{team.name}/cart", auth=reader).json()["has_hidden"]
+    assert "permission" in team.promote_all("--partial", auth=reader, code=2)
+    stranger = new_user(cluster, "s" + team.name, ["pull"], "none/*")
+    assert cluster.call(2, path, auth=stranger).status == 404
+
+    grant(cluster, reader[0], "grant", ["pull", "approve"], f"*/{team.name}/*")
+    assert web_row() in table(run(cluster, "approve", asked["id"], auth=reader))
+    caisson.wait_until(lambda: team.revision() == 2, 20, "the promotion")
+    assert team.rows() == {}
+    assert [row["before"]["version"] for row in cluster.call(3, path).json()["services"]] == ["2.0.0", None, "1.0.0"]
+    assert "nothing to promote" in team.promote_all()
+
+
+def test_nothing_goes_back_or_is_left_out_silently(cluster, team):
+    team.release_twice()
+    assert "the channel stable is not moved in 1 service" in team.promote_all("--repositories", "*/*/web", "--dry-run")
+    team.promote_all("--repositories", "*/*/web", "--tag", "stable", "--wait", "20s")
+    run(cluster, "rollback", f"test/{team.name}/web", "--yes", "--wait", "20s")
+    team.push("api", "1.9.0")
+    team.push("docs", "main")
+    refused = team.promote_all(code=2)
+    for text in ("web cannot be included: stage test already had this image", "api cannot be included: stage test "
+                 "has a later image", "docs cannot be included: stage test takes no tag main", "--partial"):
+        assert text in refused
+    assert team.revision() == 3
+    assert "api cannot be included" in team.promote_all("--partial", "--wait", "20s")
+    assert team.revision() == 4 and [*team.rows()] == ["api", "docs", "web"]
+    assert "does not take images from" in team.promote_all("--to", "dev", code=64)
+    run(cluster, "promote", f"dev/{team.name}/web:1.1.0", "--partial", code=64)
+
+
+def test_more_services_than_one_promotion_holds(cluster, team):
+    manifest = json.dumps({"schemaVersion": 2, "mediaType": "application/vnd.oci.image.index.v1+json",
+                           "manifests": []}).encode()
+    for i in range(201):
+        caisson.expect(cluster.put_manifest(1, f"dev/{team.name}/s{i}", "1.0.0", manifest,
+                                            "application/vnd.oci.image.index.v1+json"), 201)
+    assert re.search("201 services differ.*200 images.*--repositories", team.promote_all(code=1))
+    assert team.revision() == 0
+
+
+def test_the_web_ui_shows_and_promotes_the_difference(cluster, team, open_browser):
+    team.release_twice()
+    team.push("api", "1.9.0")
+    team.set_gates(REVIEW)
+    page = open_browser(cluster.url(1)).log_in(cluster.admin)
+    page.go(f"#/stage/{team.name}/test", "a", "Compare dev with test")
+    page.press("a", "Compare dev with test")
+    page.press(".services a", "web")
+    page.until("summary", "Packages: 1 changed, 1 added, 1 removed")
+    page.press("a", "All services")
+    page.until(".left-out", "api: stage test has a later image")
+    page.press("a", "Promote 2 services to test")
+    page.press("label", "stable")
+    page.until("li", "web: 1.1.0, stable")
+    page.press("button", "Promote to test")
+    page.until(".lead", "Waiting for approval")
+    assert re.search(r"web\s+1\.0\.0\s+1\.1\.0.*1 high\s+1 critical", page.text(".services"), re.S)
+    asked, = cluster.call(1, f"/api/v1/promotions?pipeline={team.name}&state=open").json()["promotions"]
+    assert [[tag["name"] for tag in item["tags"]] for item in asked["items"]] == [["0.1.0", "stable"],
+                                                                                 ["1.1.0", "stable"]]
+    assert [one for one in page.errors() if "Failed to load resource" not in one] == []
