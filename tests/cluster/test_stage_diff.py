@@ -198,6 +198,8 @@ def test_the_web_ui_shows_and_promotes_the_difference(cluster, team, open_browse
     page.press("button", "Promote to test")
     page.until(".lead", "Waiting for approval")
     assert re.search(r"web\s+1\.0\.0\s+1\.1\.0.*1 high\s+1 critical", page.text(".services"), re.S)
+    page.press(".services a", "web")
+    page.until("summary", "Fixed vulnerabilities: 1")
     asked, = cluster.call(1, f"/api/v1/promotions?pipeline={team.name}&state=open").json()["promotions"]
     assert [[tag["name"] for tag in item["tags"]] for item in asked["items"]] == [["0.1.0", "stable"],
                                                                                  ["1.1.0", "stable"]]

@@ -486,7 +486,7 @@ static enum error list_items(struct step *step, const struct promotion *promotio
                  json_pack("{s:o, s:o, s:o, s:b}", "pipeline", json_of_text(promotion->pipeline),
                            "from", json_of_text(promotion->from), "to", json_of_text(promotion->to),
                            "has_hidden",
-                           (int)!promotion_is_all_visible(step->call->exchange, txn, promotion)));
+                           !promotion_is_all_visible(step->call->exchange, txn, promotion)));
     for (size_t i = 0; i < promotion->n_items; i++) {
         const struct promotion_item *item = &promotion->items[i];
         struct bytes name =

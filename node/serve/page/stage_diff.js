@@ -9,7 +9,7 @@ import {empty, h, heading, mark, nextPage, path, section, table} from './element
 import {code, count, short} from './formats.js';
 import {imageAddress} from './references.js';
 import {versionName} from './versions.js';
-import {SEVERITIES, severityMarks} from './vulnerabilities.js';
+import {SEVERITIES, severitiesIn, severityMarks} from './vulnerabilities.js';
 
 /* --- the rows -------------------------------------------------------------------------------------------------- */
 
@@ -30,24 +30,30 @@ function serviceCommits({before, after}) {
     return commits.map((commit, i) => [i > 0 && ' → ', commit ? code(short(commit), commit) : unknownValue()]);
 }
 
-function changedCounts(group, reason) {
+function changedCounts(group, reason, drawCounts) {
     if (group === null) {
         return [unknownValue(), reason && h('div', {}, h('small', {}, reason))];
     }
-    return group.total > 0 ? severityMarks(group.counts) : 'none';
+    return group.total > 0 ? drawCounts(group.counts) : 'none';
 }
 
-function serviceTable({pipeline, from, to, services}) {
+/* Without the colors of warnings. */
+function fixedCounts(counts) {
+    return severitiesIn(counts).map((severity) => `${counts[severity].toLocaleString()} ${severity}`).join(', ');
+}
+
+function serviceTable({from, to, services}, {view, rest}) {
     return table(['service', `in ${to}`, from === to ? 'becomes' : `in ${from}`, 'commits', 'adds', 'fixes'],
         services.map((row) => {
             const {added, fixed, unknown} = row.vulnerabilities;
 
             return [
-                row.packages || from === to ? row.name
-                    : link(address('diff', `${pipeline}/${from}/${to}`, {repository: row.source}), row.name),
+                row.packages ? row.name : link(address(view, rest, {repository: row.source}), row.name),
                 serviceImage(row.target, row.before),
                 [serviceImage(row.source, row.after), row.change === 'downgrade' && [' ', mark('bad', 'downgrade')]],
-                serviceCommits(row), changedCounts(added, unknown), changedCounts(fixed, added && unknown)];
+                serviceCommits(row),
+                changedCounts(added, unknown, severityMarks),
+                changedCounts(fixed, added && unknown, fixedCounts)];
         }), 'services');
 }
 
@@ -73,13 +79,15 @@ function changedPackages({added, removed, changed, unknown, platform}) {
                 [name, before.join(', ') || 'not installed', after.join(', ') || 'not installed'])));
 }
 
-/* The rows of two stages or of a promotion. The API adds details if it describes only one service. */
-export function serviceChanges(changes) {
+/* The rows of two stages or of a promotion. The API adds details if it describes only one service, which the
+ * view at the place requests with ?repository=. */
+export function serviceChanges(changes, place) {
     const [{vulnerabilities, packages}] = changes.services;
 
-    return section('Versions and vulnerabilities', serviceTable(changes),
+    return section('Versions and vulnerabilities', serviceTable(changes, place),
         packages && [changedFindings('Added vulnerabilities', vulnerabilities.added),
-            changedFindings('Fixed vulnerabilities', vulnerabilities.fixed), changedPackages(packages)]);
+            changedFindings('Fixed vulnerabilities', vulnerabilities.fixed), changedPackages(packages)],
+        place.query.repository && h('p', {class: 'after'}, link(address(place.view, place.rest), 'All services')));
 }
 
 /* --- two stages: #/diff/PIPELINE/FROM/TO?repository=NAME&repositories=PATTERN ---------------------------------- */
@@ -96,8 +104,8 @@ export function diffLinks(pipelines, pipeline, name) {
         link(address('diff', `${pipeline}/${from}/${to}`), `Compare ${from} with ${to}`)));
 }
 
-function loadDifference({rest, query: {repository, repositories, last}}) {
-    const [pipeline, from, to = ''] = rest.split('/');
+function loadDifference({rest, query}) {
+    const [pipeline, from, to = ''] = rest.split('/'), {repository, repositories, last} = query;
 
     return get(`environments/${part(to)}/changes`, {pipeline, from, repository, repositories, last});
 }
@@ -144,11 +152,10 @@ export const stageDiff = {
             heading(`From ${from} to ${to}`, n > 0 && !tooMany(changes, place) &&
                 h('a', {class: 'button main', href: address('release', place.rest, {repository, repositories})},
                     `Promote ${count(n, 'service')} to ${to}`)),
-            repository ? h('p', {}, link(address('diff', place.rest), 'All services'))
-                : h('div', {class: 'when'}, form('pattern', 'Show', filter,
-                    field('Only repositories that match', {name: 'repositories', value: repositories}))),
+            !repository && h('div', {class: 'when'}, form('pattern', 'Show', filter,
+                field('Only repositories that match', {name: 'repositories', value: repositories}))),
             n > 0 && tooMany(changes, place),
-            services.length > 0 ? serviceChanges(changes)
+            services.length > 0 ? serviceChanges(changes, place)
                 : empty(same > 0 ? 'No service differs' : 'No services to compare'),
             same > 0 && h('p', {class: 'after soft'},
                 `${count(same, 'service has', 'services have')} the same newest image in both stages.`),
@@ -183,14 +190,15 @@ export const askAll = {
         const {pipeline, from, to} = changes, rows = promotable(changes);
         const send = (fields) => sendRequest({pipeline, to, items: itemsOfServices(rows, tickedChannels()),
             reason: fields.reason, answers: Object.fromEntries(questions.map(({id}) => [id, fields[`answer-${id}`]]))});
-        const top = [differencePath(changes), heading(`Promote ${count(rows.length, 'service')} from ${from} to ${to}`)];
+        const top = [differencePath(changes),
+            heading(`Promote ${count(rows.length, 'service')} from ${from} to ${to}`)];
 
         if (!gates) {
             return [top, tooMany(changes, place) || h('p', {}, 'There is nothing to promote.'), leftOut(changes)];
         }
         return [
             top,
-            serviceChanges({...changes, services: rows}),
+            serviceChanges({...changes, services: rows}, {...place, view: 'diff'}),
             leftOut(changes),
             h('div', {class: 'columns'},
                 h('div', {}, section('Tags that are set', h('ul', {class: 'names'},
