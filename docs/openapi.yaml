@@ -4669,6 +4669,28 @@ paths:
                       barred: {$ref: '#/components/schemas/SomeTags'}
                       has_hidden: {type: boolean, description: Tags have moved in repositories that the caller may not pull from}
         default: {$ref: '#/components/responses/Errors'}
+  /api/v1/environments/{stage}/changes:
+    parameters:
+      - {name: stage, in: path, required: true, schema: {type: string}}
+    get:
+      summary: List the services whose newest image differs from that in another stage
+      operationId: getEnvironmentChanges
+      tags: [Stages]
+      x-caisson-right: pull
+      parameters:
+        - {name: pipeline, in: query, required: true, schema: {type: string}}
+        - {name: from, in: query, required: true, schema: {type: string}, description: The stage with the new images}
+        - {name: repository, in: query, schema: {type: string}, description: 'Only this service, with its findings and packages: a repository of either stage, or its name on the board'}
+        - {name: repositories, in: query, schema: {type: string}, description: Only services whose repository in either stage matches this pattern}
+        - {$ref: '#/components/parameters/pageSize'}
+        - {$ref: '#/components/parameters/pageAfter'}
+      responses:
+        '200':
+          description: One row for each service. A page never has only a part of a release set that was promoted meanwhile
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/ServiceChanges'}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/environments/{stage}/history:
     parameters:
       - {name: stage, in: path, required: true, schema: {type: string}}
@@ -4859,6 +4881,25 @@ paths:
                 properties:
                   payload: {type: string}
                   signatures: {type: array, items: {type: object, required: [keyid, sig]}}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/promotions/{id}/changes:
+    parameters: [{$ref: '#/components/parameters/id'}]
+    get:
+      summary: Compare the images of a promotion with those that they replace
+      description: >-
+        An image is compared with the one that its tags leave, or else with the newest image of the target. The
+        vulnerabilities come from the current scans. A promotion of one image always has findings and packages.
+      operationId: getPromotionChanges
+      tags: [Promotions]
+      x-caisson-right: pull
+      parameters:
+        - {name: repository, in: query, schema: {type: string}, description: 'Only this service, with its findings and packages: a repository of either stage, or its name on the board'}
+      responses:
+        '200':
+          description: One row for each image that the caller may see
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/ServiceChanges'}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/promotions/{id}/scans:
     parameters: [{$ref: '#/components/parameters/id'}]
@@ -6033,6 +6074,60 @@ components:
           type: array
           description: Manifests of the signatures and attestations behind the result
           items: {type: string}
+    ServiceChanges:
+      type: object
+      required: [pipeline, from, to, has_hidden, services]
+      properties:
+        is_next_stage: {type: boolean, description: Only for two stages. True if images are promoted directly between them}
+        has_hidden: {type: boolean, description: The caller may not see some images. Always false for two stages with a filter}
+        services: {type: array, items: {$ref: '#/components/schemas/ServiceChange'}}
+        coverage: {type: object, properties: {same: {type: integer, description: The services with the same image in both stages}}}
+        last: {$ref: '#/components/schemas/NextPage'}
+    ServiceChange:
+      type: object
+      required: [name, source, target, change, before, after, vulnerabilities]
+      properties:
+        change: {type: string, enum: [new, upgrade, downgrade, different, none, only_in_target, unknown]}
+        before: {$ref: '#/components/schemas/ServiceImage'}
+        after: {$ref: '#/components/schemas/ServiceImage'}
+        vulnerabilities:
+          type: object
+          required: [added, fixed, unknown]
+          properties:
+            added: {$ref: '#/components/schemas/ChangedVulnerabilities'}
+            fixed: {$ref: '#/components/schemas/ChangedVulnerabilities'}
+            unknown: {type: string, nullable: true, description: Why added or fixed is null}
+        packages:
+          type: object
+          description: Only for one service. Each entry has a name, and the lists of versions before and after
+          required: [added, removed, changed, unknown]
+          properties:
+            added: {type: array, nullable: true, items: {type: object}}
+            removed: {type: array, nullable: true, items: {type: object}}
+            changed: {type: array, nullable: true, items: {type: object}}
+            unknown: {type: string, nullable: true, description: Why the lists are null}
+            platform: {type: string, nullable: true, description: 'The platform that was compared: linux/amd64, or else the first'}
+        tags: {type: array, items: {type: string}, description: 'With is_next_stage, the tags that a promotion of the difference sets'}
+        channels: {type: array, items: {type: string}, description: 'With is_next_stage, the channels that the target has now'}
+        obstacle: {type: string, nullable: true, description: 'With is_next_stage, why a promotion of the difference cannot include this service'}
+    ServiceImage:
+      type: object
+      nullable: true
+      description: Null if there is no image. Members are null if they are unknown
+      required: [digest, version, commit]
+      properties:
+        digest: {type: string, nullable: true}
+        version: {type: string, nullable: true}
+        commit: {type: string, nullable: true}
+    ChangedVulnerabilities:
+      type: object
+      nullable: true
+      description: Null if unknown. Each vulnerability is counted once, with its worst severity
+      required: [total, counts]
+      properties:
+        total: {type: integer}
+        counts: {type: object, description: By severity}
+        list: {type: array, items: {type: object}, description: Only for one service. The 1000 most severe}
     NewestTag:
       type: object
       required: [tag, digest, since, by, version, has_version_tag, channels]

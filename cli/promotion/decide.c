@@ -6,6 +6,7 @@
 #include "cli/output.h"
 #include "cli/promotion/ids.h"
 #include "cli/promotion/promotion.h"
+#include "cli/promotion/stage_diff.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
 
@@ -105,7 +106,7 @@ static int send_decision(const struct cli_client *client, const struct cli_call 
 }
 
 /* Show the plan, and name it in the body. */
-static int bind_plan(const struct cli_client *client, const json_t *promotion, json_t *body)
+static int bind_plan(const struct cli_client *client, json_t *promotion, json_t *body)
 {
     const char *plan = given.plan != NULL ? given.plan : cli_text(promotion, "plan_hash");
 
@@ -116,6 +117,8 @@ static int bind_plan(const struct cli_client *client, const json_t *promotion, j
     if (!cli_wants_data() && !cli_is_quiet()) {
         cli_promotion_print_items(promotion);
         printf("plan %s\n\n", plan);
+        cli_promotion_add_services(client, promotion);
+        cli_promotion_print_services(promotion);
         if (strcmp(cli_text(body, "decision"), "approve") == 0) {
             print_earlier_approval(client, promotion);
         }

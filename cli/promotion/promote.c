@@ -13,6 +13,7 @@
 #include "cli/output.h"
 #include "cli/promotion/promotion.h"
 #include "cli/promotion/stage_argument.h"
+#include "cli/promotion/stage_diff.h"
 #include "cli/report.h"
 
 #include <stdio.h>
@@ -24,6 +25,7 @@ static struct {
     const char *to, *pipeline, *reason, *wait, *key, *set, *candidate;
     struct cli_list tags, answers;
     bool is_sync;
+    struct cli_all_from all;
 } given;
 
 struct request {
@@ -217,15 +219,27 @@ static int find_way(struct request *request)
 
 static int read_request(const struct cli_args *args, struct request *request)
 {
+    bool is_all = given.all.from != NULL;
     struct reason why = {""};
     int code;
 
-    if ((args->n > 0) + (given.set != NULL) + (given.candidate != NULL) != 1) {
+    if ((args->n > 0) + (given.set != NULL) + (given.candidate != NULL) + is_all != 1) {
         return cli_usage(args);
+    }
+    if (is_all ? given.is_sync : given.all.repositories != NULL || given.all.is_partial) {
+        return cli_fail(CLI_USAGE, "--repositories and --partial require --all-from, which cannot "
+                                   "be used with --evidence");
     }
     if (given.wait != NULL &&
         duration_parse(bytes_of_string(given.wait), &request->wait_ms, &why) != OK) {
         return cli_fail(CLI_USAGE, "--wait: %s", why.text);
+    }
+    if (is_all) {
+        code = cli_all_from(args->client, &given.all, request->pipeline, request->to, &given.tags,
+                            request->items);
+        request->pipeline = given.all.pipeline;
+        request->to = given.all.to;
+        return code;
     }
     if (given.candidate != NULL) {
         code = add_candidate(request);
@@ -309,7 +323,9 @@ static int run_create(const struct cli_args *args)
     json_t *answers = read_answers();
     int code = answers != NULL ? read_request(args, &request) : CLI_USAGE;
 
-    code = code != CLI_OK ? code : send_request(&request, answers, args->is_dry_run);
+    if (code == CLI_OK && json_array_size(request.items) > 0) {
+        code = send_request(&request, answers, args->is_dry_run);
+    }
     json_decref(answers);
     json_decref(request.items);
     json_decref(request.document);
@@ -319,13 +335,17 @@ static int run_create(const struct cli_args *args)
 /* --- the commands ----------------------------------------------------------------------------- */
 
 #define ARITY                                                                                      \
-    {0, CLI_ANY, "specify what to promote: images such as dev/web:1.0, -f FILE or --candidate ID"}
+    {0, CLI_ANY,                                                                                   \
+     "specify what to promote: images such as dev/web:1.0, -f FILE, --candidate ID or "            \
+     "--all-from STAGE"}
 #define OPTIONS                                                                                    \
     CLI_OPTION("--to", given.to), CLI_OPTION("--pipeline", given.pipeline),                        \
         CLI_OPTION("--reason", given.reason), CLI_OPTION("--wait", given.wait),                    \
         CLI_OPTION("--idempotency-key", given.key), CLI_OPTION("-f", given.set),                   \
         CLI_OPTION("--file", given.set), CLI_OPTION("--candidate", given.candidate),               \
         CLI_OPTION("--answer", given.answers), CLI_OPTION("--tag", given.tags),                    \
+        CLI_OPTION("--all-from", given.all.from), CLI_OPTION("--partial", given.all.is_partial),   \
+        CLI_OPTION("--repositories", given.all.repositories),                                      \
         CLI_OPTION("--evidence", given.is_sync)
 
 static const struct cli_option options[] = {OPTIONS, {0}};
@@ -345,6 +365,11 @@ static const struct cli_option released_options[] = {
     "                         with pipeline, reason and images, a list of IMAGEs or\n"             \
     "                         of objects {repo, tag or digest, tags, channels}\n"                  \
     "  --candidate ID         promote a candidate and its tags instead of IMAGE\n"                 \
+    "  --all-from STAGE       promote every service whose newest image in STAGE is\n"              \
+    "                         not in the target; --tag then adds a tag to each\n"                  \
+    "  --repositories PATTERN with --all-from: only the services that match\n"                     \
+    "  --partial              with --all-from: leave out downgrades and other\n"                   \
+    "                         services that cannot be included, instead of failing\n"              \
     "  --evidence             copy only the new attachments of images that are\n"                  \
     "                         already in the stage\n"                                              \
     "  --pipeline NAME        the pipeline; default: the repository's pipeline\n"                  \

@@ -9,6 +9,7 @@
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/output.h"
+#include "cli/promotion/stage_diff.h"
 #include "cli/report.h"
 #include "cli/table.h"
 #include "cli/terminal.h"
@@ -283,6 +284,7 @@ void cli_promotion_print(const json_t *promotion)
     printf("\n");
     cli_promotion_print_items(promotion);
     printf("plan %s\n\n", cli_text(promotion, "plan_hash"));
+    cli_promotion_print_services(promotion);
     cli_promotion_print_gates(promotion);
     if (is_state(promotion, "committed") && !moves_anything(promotion)) {
         printf("no tag moved: each tag already pointed to the same image\n");

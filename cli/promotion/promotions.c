@@ -9,6 +9,7 @@
 #include "cli/output.h"
 #include "cli/promotion/ids.h"
 #include "cli/promotion/promotion.h"
+#include "cli/promotion/stage_diff.h"
 #include "cli/report.h"
 #include "cli/table.h"
 #include "promotion/view.h"
@@ -39,7 +40,21 @@ static int get(const struct cli_args *args, enum cli_pick pick, const char *suff
 
 static int run_show(const struct cli_args *args)
 {
-    return get(args, CLI_PICK_LATEST, "", cli_promotion_print);
+    json_t *promotion = NULL;
+    char id[CLI_ID_MAX];
+    int code = cli_promotion_find(args->client, args->items[0], CLI_PICK_LATEST, id);
+
+    if (code == CLI_OK) {
+        code = cli_fetch(args->client,
+                         &(struct cli_call){"GET", CLI_PATH("/api/v1/promotions/%s", id)},
+                         &promotion);
+    }
+    if (code == CLI_OK) {
+        cli_promotion_add_services(args->client, promotion);
+        cli_promotion_print(promotion);
+    }
+    json_decref(promotion);
+    return code;
 }
 
 /* Prints the bytes as they are stored, so that they can be checked against the signed digest. */

@@ -201,6 +201,6 @@ def test_the_web_ui_shows_and_promotes_the_difference(cluster, team, open_browse
     page.press(".services a", "web")
     page.until("summary", "Fixed vulnerabilities: 1")
     asked, = cluster.call(1, f"/api/v1/promotions?pipeline={team.name}&state=open").json()["promotions"]
-    assert [[tag["name"] for tag in item["tags"]] for item in asked["items"]] == [["0.1.0", "stable"],
-                                                                                 ["1.1.0", "stable"]]
+    assert [[tag["name"] for tag in item["tags"]] for item in asked["items"]] == [
+        ["0.1.0", "stable"], ["1.1.0", "stable"]]
     assert [one for one in page.errors() if "Failed to load resource" not in one] == []

@@ -2,6 +2,7 @@
 
 #include "node/api/lists/findings.h"
 #include "node/api/lists/scan_reader.h"
+#include "node/api/lists/stage_changes.h"
 #include "node/api/operation.h"
 #include "node/core/route.h"
 
@@ -11,6 +12,12 @@
 const struct route routes_lists[] = {
     API_ROUTE(HTTP_GET_, "/api/v1/board", ACCESS_LOGIN, .view = board_get),
     API_ROUTE(HTTP_GET_, "/api/v1/digests", ACCESS_LOGIN, .view = digests_get),
+    API_ROUTE(HTTP_GET_, "/api/v1/environments/{stage}/changes", ACCESS_LOGIN,
+              .view = stage_changes_get, .state_size = sizeof(struct stage_changes),
+              .state_release = stage_changes_release),
+    API_ROUTE(HTTP_GET_, "/api/v1/promotions/{id}/changes", ACCESS_LOGIN,
+              .view = promotion_changes_get, .state_size = sizeof(struct stage_changes),
+              .state_release = stage_changes_release),
     ROUTE(HTTP_GET_, "/api/v1/events", ACCESS_LOGIN, events_get),
     API_ROUTE(HTTP_GET_, "/api/v1/findings", ACCESS_LOGIN, .view = findings_get,
               .state_size = sizeof(struct findings_search),

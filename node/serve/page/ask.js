@@ -54,42 +54,43 @@ function channelsOf(policy, to, existing) {
     return channels ?? (version ? [] : existing.map(({tag}) => tag));
 }
 
-function tickedChannels() {
+export function tickedChannels() {
     return new FormData(formNamed('ask')).getAll('channel');
 }
 
 /* The choice becomes part of the address, so that the view tries the request out again. */
-function channelTicks(place, channels, chosen) {
-    const onchange = () => location.replace(address(place.view, place.rest, {channels: tickedChannels().join(',')}));
+export function channelTicks(place, channels, chosen) {
+    const onchange = () => location.replace(address(place.view, place.rest,
+        {...place.query, channels: tickedChannels().join(',')}));
 
     return h('fieldset', {onchange}, h('legend', {}, 'Also move these channels'), channels.map((name) =>
         h('label', {class: 'tick'},
             h('input', {type: 'checkbox', name: 'channel', value: name, checked: chosen.includes(name)}), name)));
 }
 
-function requestSection(content) {
+export function requestSection(content) {
     return section('Your request', h('div', {class: 'card'}, content));
 }
 
-function reasonField() {
+export function reasonField() {
     return field('Reason (for example, a ticket number)', {name: 'reason', maxlength: 1000});
 }
 
 /* Try a request out: returns the plan and gates of the promotion, of which nothing is stored. */
-async function tryOut(request) {
+export async function tryOut(request) {
     const plan = await call('POST', 'promotions', {...request, dry_run: true});
 
     return {items: plan.items, gates: withoutClocks(plan.gates ?? [])};
 }
 
-function questionsOf(policy, to) {
+export function questionsOf(policy, to) {
     const gates = policy.stages.find((one) => one.name === to)?.gates ?? [];
 
     return gates.flatMap((gate) => [gate, ...(gate.gates ?? [])]).flatMap((gate) => gate.questions ?? []);
 }
 
 /* Sends the request and shows the resulting promotion, even if a gate stops it at once. */
-async function sendRequest(request) {
+export async function sendRequest(request) {
     const answer = await act('POST', 'promotions', request);
 
     if (answer?.id) {

@@ -11,6 +11,7 @@ import {h, heading, mark, path, section} from './elements.js';
 import {ago, code, count, moment, short} from './formats.js';
 import {icon} from './icons.js';
 import {lastName} from './references.js';
+import {serviceChanges} from './stage_diff.js';
 import {severityMarks} from './vulnerabilities.js';
 
 export const HEADLINES = {
@@ -28,17 +29,18 @@ export const HEADLINES = {
 export const promotion = {
     menu: 'board',
     follows: ['promotions', 'holds', 'statuses', 'evidence', 'pipelines', 'access'],
-    async load({rest}) {
+    async load({rest, query}) {
         const found = await get(`promotions/${part(rest)}`);
 
         found.gates = withoutClocks(found.gates ?? []);
         const hasEvidence = found.state === 'committed' && found.gates.some((one) => one.type === 'vulnerabilities');
-        const [changes, evidence] = await Promise.all([loadChanges(found),
+        const [changes, services, evidence] = await Promise.all([loadChanges(found),
+            found.you && optional(get(`promotions/${part(rest)}/changes`, {repository: query.repository})),
             hasEvidence && optional(get(`promotions/${part(rest)}/scans`))]);
 
-        return {found, changes, evidence};
+        return {found, changes, services, evidence};
     },
-    draw({found, changes, evidence}) {
+    draw({found, changes, services, evidence}, place) {
         const isOpen = Boolean(found.you);
         const [kind, headline] = HEADLINES[found.state] ?? ['wait', found.state];
         const why = isOpen ? firstReason(found.gates) : found.end_reason;
@@ -52,6 +54,7 @@ export const promotion = {
             h('p', {class: 'soft'}, found.reason && `${found.reason} · `, 'requested by ', found.requester,
                 found.you?.owns_requester ? ' (an account that belongs to you) ' : ' ',
                 ago(found.created), ' ago', found.committed && [' · done ', ago(found.committed), ' ago']),
+            services && serviceChanges(services, place),
             h('div', {class: 'columns'},
                 h('div', {},
                     drawChanges(`${isOpen ? 'What changes' : 'Requested changes'} in ${found.to}`, changes,

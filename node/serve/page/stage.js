@@ -11,6 +11,7 @@ import {empty, facts, h, heading, mark, nextPage, path, section, table} from './
 import {ago, code, fromLocalTime, localTime} from './formats.js';
 import {stagesAfter} from './image.js';
 import {isOfEvidence, lastName, splitReference} from './references.js';
+import {diffLinks} from './stage_diff.js';
 import {channelLabels, tagToPromote, versionLines, versionName} from './versions.js';
 import {me} from './visit.js';
 
@@ -31,9 +32,9 @@ export const stage = {
         const next = query.at ? [] : stagesAfter(pipelines, {pipeline, stage: name, may_promote: true});
 
         return {pipeline, name, images, revisions, freezes: holds.filter((hold) => concerns(hold, pipeline, name)),
-            next: await Promise.all(next.map((one) => withArrived(one, images.rows)))};
+            pipelines, next: await Promise.all(next.map((one) => withArrived(one, images.rows)))};
     },
-    draw({pipeline, name, images: {rows, last, isCut}, revisions, freezes, next}, place) {
+    draw({pipeline, name, pipelines, images: {rows, last, isCut}, revisions, freezes, next}, place) {
         const showThen = ({at}) => {
             location.hash = address('stage', place.rest, {at: fromLocalTime(at)});
         };
@@ -44,6 +45,7 @@ export const stage = {
                 me.administrator && button('Freeze', () => askToFreeze(pipeline, name))),
             freezes.map((freeze) =>
                 h('div', {class: 'freeze'}, frozen(name, freeze), me.administrator && liftButton(freeze))),
+            diffLinks(pipelines, pipeline, name),
             h('div', {class: 'when'}, form('when', 'Show', showThen,
                 field('At an earlier time', {type: 'datetime-local', name: 'at', value: localTime(place.query.at)})),
             place.query.at && link(address('stage', place.rest), 'Now')),

@@ -17,6 +17,7 @@ import {search} from './search.js';
 import {setting} from './setting.js';
 import {settings} from './settings.js';
 import {stage} from './stage.js';
+import {askAll, stageDiff} from './stage_diff.js';
 import {tagHistory} from './tag_history.js';
 import {usage} from './usage.js';
 
@@ -39,6 +40,8 @@ export const VIEWS = {
     ask,
     rollback,
     stage,
+    diff: stageDiff,
+    release: askAll,
     images,
     repository,
     history: tagHistory,
