@@ -7,6 +7,7 @@
 #include "cli/promotion/ids.h"
 #include "cli/promotion/linked.h"
 #include "cli/promotion/promotion.h"
+#include "cli/promotion/stage_diff.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
 
@@ -151,7 +152,7 @@ static int send_decision(const struct cli_client *client, const struct cli_call 
 }
 
 /* Show the plan, and name it in the body. */
-static int bind_plan(const struct cli_client *client, const json_t *promotion, json_t *body)
+static int bind_plan(const struct cli_client *client, json_t *promotion, json_t *body)
 {
     const char *plan = given.plan != NULL ? given.plan : cli_text(promotion, "plan_hash");
 
@@ -165,6 +166,8 @@ static int bind_plan(const struct cli_client *client, const json_t *promotion, j
         if (given.freeze) {
             cli_promotion_print_gates(promotion); /* They name the freezes. */
         }
+        cli_promotion_add_services(client, promotion);
+        cli_promotion_print_services(promotion);
         if (strcmp(cli_text(body, "decision"), "approve") == 0) {
             print_earlier_approval(client, promotion);
         }
