@@ -8,6 +8,7 @@
 #include "cli/output.h"
 #include "cli/promotion/promotion.h"
 #include "cli/report.h"
+#include "promotion/policy/stage_sources.h"
 #include "promotion/record/promotion.h"
 
 #include <stdio.h>
@@ -26,9 +27,7 @@ static json_t *stages_after(const json_t *pipeline, const char *from)
 
     json_array_foreach(json_object_get(pipeline, "stages"), i, stage)
     {
-        const json_t *source = json_object_get(stage, "from");
-        const char *name =
-            json_string_value(json_is_array(source) ? json_array_get(source, 0) : source);
+        const char *name = stage_document_from(stage);
 
         if (name != NULL && strcmp(name, from) == 0) {
             json_array_append(names, json_object_get(stage, "name"));
@@ -180,8 +179,9 @@ static int take_difference(const struct cli_all_from *all, const json_t *documen
     return CLI_OK;
 }
 
-int cli_all_from(const struct cli_client *client, struct cli_all_from *all, const char *pipeline,
-                 const char *to, const struct cli_list *tags, json_t *items)
+static int add_difference(const struct cli_client *client, struct cli_all_from *all,
+                          const char *pipeline, const char *to, const struct cli_list *tags,
+                          json_t *items)
 {
     const struct cli_comparison comparison = {all->pipeline, all->from, all->to,
                                               .repositories = all->repositories};
@@ -191,5 +191,30 @@ int cli_all_from(const struct cli_client *client, struct cli_all_from *all, cons
     code = code != CLI_OK ? code : cli_services_fetch(client, &comparison, &document);
     code = code != CLI_OK ? code : take_difference(all, document, tags, items);
     json_decref(document);
+    return code;
+}
+
+int cli_all_from(const struct cli_client *client, struct cli_all_from *all, const char *pipeline,
+                 const json_t *targets, const struct cli_list *tags, json_t *items)
+{
+    const char *first = json_string_value(json_array_get(targets, 0));
+    int code = add_difference(client, all, pipeline, first, tags, items);
+
+    /* Linked promotions have the same images, which must be right for each of the stages. */
+    for (size_t i = 1; i < json_array_size(targets) && code == CLI_OK; i++) {
+        const char *to = json_string_value(json_array_get(targets, i));
+        struct cli_all_from other = *all;
+        json_t *own = json_array();
+
+        code = add_difference(client, &other, all->pipeline, to, tags, own);
+        if (code == CLI_OK && !json_equal(own, items)) {
+            code = cli_fail(
+                CLI_BLOCKED,
+                "nothing was promoted: %s and %s do not need the same images from %s. "
+                "Promote to each stage separately, or select services with --repositories PATTERN",
+                first, to, all->from);
+        }
+        json_decref(own);
+    }
     return code;
 }

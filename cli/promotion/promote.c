@@ -237,8 +237,8 @@ static int read_request(const struct cli_args *args, struct request *request)
         return cli_fail(CLI_USAGE, "--wait: %s", why.text);
     }
     if (is_all) {
-        code = cli_all_from(args->client, &given.all, request->pipeline, request->to, &given.tags,
-                            request->items);
+        code = cli_all_from(args->client, &given.all, request->pipeline, request->stages,
+                            &given.tags, request->items);
         request->pipeline = given.all.pipeline;
         request->to = given.all.to;
         return code;

@@ -38,9 +38,10 @@ struct cli_all_from {
 };
 
 /* Show the difference between a stage and the next one, and append an item of a promotion for each
- * service to items. pipeline and to may be NULL; tags are set in addition to each image's own. If
- * items stays empty after CLI_OK, the user was told that there is nothing to promote. */
+ * service to items. pipeline may be NULL. targets is a list of stage names, which may be empty;
+ * several stages must need the same images. tags are set in addition to each image's own. If items
+ * stays empty after CLI_OK, the user was told that there is nothing to promote. */
 int cli_all_from(const struct cli_client *client, struct cli_all_from *all, const char *pipeline,
-                 const char *to, const struct cli_list *tags, json_t *items) MUST_USE;
+                 const json_t *targets, const struct cli_list *tags, json_t *items) MUST_USE;
 
 #endif
