@@ -105,6 +105,7 @@ static const struct answer_form forms[] = {
     LIST("join-tokens", "tokens"),
     {"GET", "/api/v1/environments/*", "repositories", true, &by_last, "tags"},
     PAGES("environments/*/history", "revisions", by_revision),
+    PAGES("environments/*/images", "images", by_last),
     LIST("environments/*/lock", "images"),
     {"POST", "/api/v1/exports", "payload", false, NULL, NULL},
     PAGES("findings", "findings", by_last),
@@ -245,12 +246,23 @@ bool answer_next(const struct answer_form *form, const json_t *page, struct buff
     return json_is_integer(next) || json_is_string(next);
 }
 
+static void add_numbers(json_t *all, const json_t *page, const char *member)
+{
+    const char *key;
+    json_t *count;
+
+    json_object_foreach(json_object_get(all, member), key, count)
+    {
+        json_integer_set(count, json_integer_value(count) +
+                                    json_member_int(json_object_get(page, member), key, 0));
+    }
+}
+
 void answer_join(const struct answer_form *form, json_t *all, const json_t *page)
 {
     json_t *list = json_object_get(all, form->member), *more = json_object_get(page, form->member);
     json_t *end = json_array_get(list, json_array_size(list) - 1), *first = json_array_get(more, 0);
-    const char *position = form->paging->position, *key;
-    json_t *count;
+    const char *position = form->paging->position;
     size_t i = 0;
 
     if (form->inner != NULL &&
@@ -261,11 +273,8 @@ void answer_join(const struct answer_form *form, json_t *all, const json_t *page
     for (; i < json_array_size(more); i++) {
         json_array_append(list, json_array_get(more, i));
     }
-    json_object_foreach(json_object_get(all, "coverage"), key, count)
-    {
-        json_integer_set(count, json_integer_value(count) +
-                                    json_member_int(json_object_get(page, "coverage"), key, 0));
-    }
+    add_numbers(all, page, "coverage");
+    add_numbers(all, page, "totals");
     if (position != NULL && json_object_get(page, position) != NULL) {
         json_object_set(all, position, json_object_get(page, position));
     } else if (position != NULL) {

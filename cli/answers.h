@@ -36,8 +36,8 @@ enum error answer_check(const struct answer_form *form, const json_t *body,
                         struct reason *why) MUST_USE;
 /* Append the position of the page after this one, encoded for a query. False: this is the last. */
 bool answer_next(const struct answer_form *form, const json_t *page, struct buffer *out);
-/* Add the items, the numbers in "coverage" and the position of a later page to all, whose other
- * members stay those of the first page. Both have passed answer_check(). */
+/* Add the items, the numbers in "coverage" and "totals", and the position of a later page to all,
+ * whose other members stay those of the first page. Both have passed answer_check(). */
 void answer_join(const struct answer_form *form, json_t *all, const json_t *page);
 
 /* A text of an answer; "" or otherwise if it is missing. */

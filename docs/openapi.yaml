@@ -4707,6 +4707,45 @@ paths:
                           description: Those of the plan that was committed
                           items: {type: object, required: [actor, gates, reason, time]}
         default: {$ref: '#/components/responses/Errors'}
+  /api/v1/environments/{stage}/images:
+    parameters:
+      - {name: stage, in: path, required: true, schema: {type: string}}
+    get:
+      summary: List the current images of a stage, with their vulnerabilities and evidence gates
+      description: >-
+        An image is current if it has its repository's newest tag, if a channel points to it, or if it has a lease.
+        The filters also list all unknown images. A page may be short or empty, so continue until last is null.
+      operationId: listEnvironmentImages
+      tags: [Stages]
+      x-caisson-right: pull
+      parameters:
+        - {name: pipeline, in: query, required: true, schema: {type: string}}
+        - {name: severity, in: query, schema: {type: string, enum: [critical, high, medium, low, unknown]}, description: 'Only images with findings of this severity or higher, which are then listed'}
+        - {name: failing, in: query, schema: {type: boolean}, description: Only images that would not pass the evidence gates today}
+        - {name: all, in: query, schema: {type: boolean}, description: Also all other images that have a tag}
+        - {name: summary, in: query, schema: {type: boolean}, description: 'Only count the images, and list none'}
+        - {name: n, in: query, schema: {type: integer, default: 100, maximum: 1000}}
+        - {name: last, in: query, schema: {type: string}}
+      responses:
+        '200':
+          description: Images by repository and digest
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [pipeline, stage, evidence_gates, images, totals, last]
+                properties:
+                  pipeline: {type: string}
+                  stage: {type: string}
+                  evidence_gates: {type: array, items: {type: string}, description: The ids of the gates that were evaluated}
+                  images: {type: array, items: {$ref: '#/components/schemas/StageImage'}}
+                  totals:
+                    type: object
+                    description: Numbers of images that this page has checked, before the filters. Add up all pages
+                    required: [images, failing, unknown, unreadable, with_critical, with_high, with_medium, with_low, with_unknown]
+                    additionalProperties: {type: integer}
+                  last: {type: string, nullable: true}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/environments/{stage}/lock:
     parameters:
       - {name: stage, in: path, required: true, schema: {type: string}}
@@ -6080,6 +6119,54 @@ components:
       type: string
       enum: [clean, findings, incomplete]
       description: An incomplete result can also have findings, and is never reported as clean
+    StageImage:
+      type: object
+      required: [repository, digest, version, tags, runs_in, is_image, counts, unknown, verdict, gates, is_cut]
+      properties:
+        repository: {type: string}
+        digest: {type: string}
+        version: {$ref: '#/components/schemas/Version'}
+        tags: {type: array, items: {type: string}, description: The first 50}
+        runs_in: {type: array, items: {type: string}, description: The holders of its first 50 leases}
+        is_image: {type: boolean, description: 'False for a chart or other data, which needs no scan'}
+        counts:
+          type: object
+          nullable: true
+          description: Findings by severity, including those with an exception. Null if there is no report
+          additionalProperties: {type: integer}
+        unknown:
+          type: string
+          nullable: true
+          enum: [not_scanned, incomplete, unreadable, unverified, outdated, undecided, null]
+          description: Why the counts may be too low, or why a gate is undecided. Null if everything is known
+        verdict: {type: string, enum: [pass, fail, unknown, unchecked], description: 'Of the evidence gates; unchecked if the stage has none'}
+        gates:
+          type: array
+          description: The evidence gates that do not pass
+          items:
+            type: object
+            required: [id, type, result, code, detail]
+            properties:
+              id: {type: string}
+              type: {type: string}
+              result: {type: string, enum: [fail, unknown, warn]}
+              code: {type: string}
+              detail: {type: string}
+        findings:
+          type: array
+          description: Only with the parameter severity. The most severe come first
+          items:
+            type: object
+            required: [vulnerability, package, version, severity, is_fixable, fixed_in]
+            properties:
+              vulnerability: {type: string}
+              package: {type: string, nullable: true}
+              version: {type: string, nullable: true}
+              severity: {type: string}
+              is_fixable: {type: boolean}
+              fixed_in: {type: string, nullable: true}
+              exception: {type: object, required: [name, reason, author, until], description: The exception that covers it}
+        is_cut: {type: boolean, description: The list of findings may lack some of the requested severities}
     Vulnerabilities:
       type: object
       nullable: true

@@ -14,6 +14,7 @@
 #include "cli/output.h"
 #include "cli/report.h"
 #include "cli/repositories/repositories.h"
+#include "cli/repositories/stage_images.h"
 #include "cli/table.h"
 #include "node/api/lists/findings.h"
 #include "store/catalog/content/deleted.h"
@@ -27,6 +28,7 @@
 static struct {
     const char *cve, *package, *limit;
     bool is_untagged;
+    struct cli_stage_images in;
 } given;
 
 /* Append "&key=value" to a query, unless the value is NULL. */
@@ -271,11 +273,11 @@ static int list_findings(const struct cli_client *client, const char *repository
 }
 
 static const struct cli_option list_options[] = {
-    CLI_OPTION("--untagged", given.is_untagged),
-    CLI_OPTION("--cve", given.cve),
-    CLI_OPTION("--package", given.package),
-    CLI_OPTION("--limit", given.limit),
-    {0},
+    CLI_OPTION("--untagged", given.is_untagged), CLI_OPTION("--cve", given.cve),
+    CLI_OPTION("--package", given.package),      CLI_OPTION("--limit", given.limit),
+    CLI_OPTION("--stage", given.in.stage),       CLI_OPTION("--pipeline", given.in.pipeline),
+    CLI_OPTION("--severity", given.in.severity), CLI_OPTION("--failing", given.in.is_failing),
+    CLI_OPTION("--all", given.in.is_all),        {0},
 };
 
 static int run_list(const struct cli_args *args)
@@ -285,6 +287,15 @@ static int run_list(const struct cli_args *args)
     json_t *entry = NULL;
     int code;
 
+    if (given.in.stage != NULL &&
+        (args->n > 0 || is_search || given.limit != NULL || given.is_untagged)) {
+        return cli_fail(CLI_USAGE, "--stage cannot be combined with a repository, --cve, "
+                                   "--package, --untagged or --limit");
+    }
+    if (given.in.stage != NULL || given.in.pipeline != NULL || given.in.severity != NULL ||
+        given.in.is_failing || given.in.is_all) {
+        return cli_stage_images_list(args->client, &given.in);
+    }
     if (is_search && given.limit != NULL) {
         return cli_fail(CLI_USAGE, "--limit cannot be combined with --cve or --package");
     }
@@ -398,13 +409,20 @@ static int run_search(const struct cli_args *args)
 }
 
 const struct cli_command cli_image_commands[] = {
-    {"image list", CLI_NEW, "list images by repository, CVE or package",
+    {"image list", CLI_NEW, "list images by repository, stage, CVE or package",
      "Usage: caisson image list [REPOSITORY] [OPTIONS]\n"
      "\n"
      "  --untagged       only images without a tag\n"
      "  --limit N        only the N newest images of the repository\n"
      "  --cve ID         only images with this vulnerability\n"
      "  --package NAME   only images with this package, vulnerable or not\n"
+     "  --stage NAME     the current images of this stage, with their vulnerabilities\n"
+     "  --pipeline NAME  the stage's pipeline, if several have such a stage\n"
+     "  --severity LEVEL with --stage: only images with vulnerabilities of this\n"
+     "                   severity or higher (critical, high, medium, low, unknown)\n"
+     "  --failing        with --stage: only images that would not pass the stage's\n"
+     "                   evidence gates today\n"
+     "  --all            with --stage: also all other images that have a tag\n"
      "\n"
      "REPOSITORY is optional with --cve and --package. These options search the\n"
      "results of the registry's scanners and the reports that a pipeline has verified.\n"
@@ -413,10 +431,15 @@ const struct cli_command cli_image_commands[] = {
      "stage are listed first. FIXED BY is the first later release, in the same or an\n"
      "earlier stage, that was scanned and does not have the vulnerability.\n"
      "\n"
+     "An image is current if it has its repository's newest tag, if a channel points\n"
+     "to it, or if it has a lease. An image without a complete, recent scan or with\n"
+     "unverified evidence is unknown. --severity and --failing also list these images.\n"
+     "\n"
      "Examples:\n"
      "  caisson image list dev/web\n"
+     "  caisson image list --stage prod --severity critical\n"
      "  caisson image list --cve CVE-2026-1111\n",
-     CLI_ACTION(run_list, {0, 1, "specify one repository, or use --cve or --package"},
+     CLI_ACTION(run_list, {0, 1, "specify one repository, or use --stage, --cve or --package"},
                 list_options)},
     {"image delete", CLI_NEW, "delete an image and all its tags",
      "Usage: caisson image delete IMAGE\n"

@@ -14,6 +14,7 @@
 #include "node/access/logins.h"
 #include "node/api/cluster/lookout.h"
 #include "node/api/cluster/readiness.h"
+#include "node/api/lists/stage_state_metrics.h"
 #include "node/bucket/bucket.h"
 #include "node/bucket/cold.h"
 #include "node/cluster/acme/acme.h"
@@ -58,9 +59,9 @@
 
 /* The worker threads, and the tasks of worker 0. These close one after the other:
  *
- *   lookout --> readiness --> remotes --> cold --> bucket --> recheck --> releaser --> prover -->
- *   sweep --> retainer --> collector --> scrub --> filer --> repair --> mirrors --> promoter -->
- *   acme --> uploads */
+ *   survey --> lookout --> readiness --> remotes --> cold --> bucket --> recheck --> releaser -->
+ *   prover --> sweep --> retainer --> collector --> scrub --> filer --> repair --> mirrors -->
+ *   promoter --> acme --> uploads */
 
 #define AUTHORITIES_MAX 64u /* Connections for each worker. */
 
@@ -149,6 +150,8 @@ static void open_tasks(struct node *node)
     node->upkeep.prover = prover_open(&node->workers[0], node->repair);
     node->upkeep.readiness = readiness_open(&node->workers[0]);
     node->upkeep.lookout = lookout_open(&node->workers[0]);
+    node->upkeep.survey = stage_survey_open(&node->workers[0]);
+    node->upkeep.survey_metrics = stage_metrics;
     node->bucket = bucket_open(&node->workers[0]);
     node->cold = cold_open(&node->workers[0]);
     for (i = 0; i < node->n_workers; i++) {
@@ -438,13 +441,20 @@ static void lookout_closed_cb(void *data)
     readiness_close(worker->node->upkeep.readiness, readiness_closed_cb, worker);
 }
 
+static void survey_closed_cb(void *data)
+{
+    struct worker *worker = data;
+
+    lookout_close(worker->node->upkeep.lookout, lookout_closed_cb, worker);
+}
+
 static void tasks_close_run(struct task *task)
 {
     struct worker *worker = container_of(task, struct worker, task);
 
     issuers_watch_stop(worker->issuers);
     mirrors_stop(worker->node->mirrors);
-    lookout_close(worker->node->upkeep.lookout, lookout_closed_cb, worker);
+    stage_survey_close(worker->node->upkeep.survey, survey_closed_cb, worker);
 }
 
 void node_tasks_close(struct node *node, void (*done_cb)(struct worker *worker))
@@ -476,6 +486,7 @@ void node_workers_close(struct node *node)
     if (node->upkeep.reporter != NULL) {
         reporter_release(node->upkeep.reporter);
     }
+    stage_survey_release(node->upkeep.survey);
     readiness_release(node->upkeep.readiness);
     access_cache_close(node->access);
     issuers_close(node->issuers);

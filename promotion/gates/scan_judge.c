@@ -564,6 +564,22 @@ static void hold_briefly(struct evidence_case *one, const struct scan_record *ro
     }
 }
 
+/* Like read_excerpt(), for an excerpt that the asker computes instead of the leader. */
+static bool read_answer(struct evidence_case *one, const struct scan_record *row,
+                        const json_t *question, const struct digest *digest, struct judgement *out)
+{
+    const struct scan_asker *asker = one->input->asker;
+    struct buffer excerpt;
+    bool is_read;
+
+    buffer_init(&excerpt, SCAN_EXCERPT_MAX);
+    is_read = asker != NULL && asker->answer != NULL &&
+              asker->answer(asker->data, row, question, digest, &excerpt) &&
+              read_excerpt(one, buffer_view(&excerpt), out);
+    buffer_release(&excerpt);
+    return is_read;
+}
+
 static void judge_by_excerpt(struct evidence_case *one, const struct scan_record *row,
                              const struct judging *judging)
 {
@@ -574,10 +590,11 @@ static void judge_by_excerpt(struct evidence_case *one, const struct scan_record
     struct digest digest;
 
     scan_fingerprint(question, &digest);
-    if (scan_excerpt_find(&row->result, &digest, &excerpt) &&
-        read_excerpt(one, excerpt, &judgement)) {
+    if ((scan_excerpt_find(&row->result, &digest, &excerpt) &&
+         read_excerpt(one, excerpt, &judgement)) ||
+        read_answer(one, row, question, &digest, &judgement)) {
         set_outcome(one, &judgement);
-    } else if (asker != NULL) {
+    } else if (asker != NULL && asker->ask != NULL) {
         asker->ask(asker->data, row, question, &digest);
     } else {
         evidence_fail(one, "EVIDENCE_UNVERIFIED",

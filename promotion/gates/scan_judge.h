@@ -31,6 +31,10 @@ struct scan_asker {
     void (*ask)(void *data, const struct scan_record *row, json_t *question,
                 const struct digest *digest);
     void *data;
+    /* For views, instead of ask: append the result of scan_judge_answer(), and the outcome is
+     * valid. If it returns false, the gate waits. */
+    bool (*answer)(void *data, const struct scan_record *row, const json_t *question,
+                   const struct digest *digest, struct buffer *excerpt);
 };
 
 /* Append the excerpt that answers a question, at most SCAN_EXCERPT_MAX bytes. Any thread. */

@@ -4,6 +4,7 @@
 #include "node/api/cluster/cluster_view.h"
 #include "node/api/cluster/readiness.h"
 #include "node/api/service/service.h"
+#include "node/content/upkeep/upkeep.h"
 #include "node/core/route.h"
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
@@ -37,7 +38,7 @@ static void handle_metrics(struct exchange *exchange)
     struct buffer text;
 
     cluster_view_take(exchange_worker(exchange), &view);
-    buffer_init(&text, 1u << 20);
+    buffer_init(&text, 1u << 24);
     cluster_view_metrics(&view, &text);
     service_metrics(exchange_worker(exchange), &text);
     access_metrics(exchange_worker(exchange), &text);
@@ -45,6 +46,7 @@ static void handle_metrics(struct exchange *exchange)
     webhook_metrics(exchange_worker(exchange), &text);
     bucket_metrics(exchange_worker(exchange), &text);
     scan_metrics(exchange_worker(exchange), &text);
+    exchange_worker(exchange)->upkeep->survey_metrics(exchange_worker(exchange), &text);
     exchange_answer(exchange, 200, "text/plain; version=0.0.4; charset=utf-8", buffer_view(&text));
     buffer_release(&text);
 }

@@ -2,6 +2,7 @@
 
 #include "node/api/lists/findings.h"
 #include "node/api/lists/scan_reader.h"
+#include "node/api/lists/stage_state.h"
 #include "node/api/operation.h"
 #include "node/core/route.h"
 
@@ -11,6 +12,9 @@
 const struct route routes_lists[] = {
     API_ROUTE(HTTP_GET_, "/api/v1/board", ACCESS_LOGIN, .view = board_get),
     API_ROUTE(HTTP_GET_, "/api/v1/digests", ACCESS_LOGIN, .view = digests_get),
+    API_ROUTE(HTTP_GET_, "/api/v1/environments/{stage}/images", ACCESS_LOGIN,
+              .view = stage_images_get, .state_size = sizeof(struct stage_listing),
+              .state_release = stage_images_release),
     ROUTE(HTTP_GET_, "/api/v1/events", ACCESS_LOGIN, events_get),
     API_ROUTE(HTTP_GET_, "/api/v1/findings", ACCESS_LOGIN, .view = findings_get,
               .state_size = sizeof(struct findings_search),

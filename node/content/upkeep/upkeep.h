@@ -4,6 +4,7 @@
 /* The background work of a node, one of each. Every worker borrows the same struct as
  * worker->upkeep (node/core/worker.h); node/serve/workers.c opens and closes its members. */
 
+struct buffer;
 struct collector;
 struct cutter;
 struct event_sender;
@@ -16,7 +17,9 @@ struct reporter;
 struct retainer;
 struct scan_queue;
 struct scrub;
+struct stage_survey;
 struct sweep;
+struct worker;
 
 struct upkeep {
     struct scrub *scrub;         /* Verifies all content: node/content/upkeep/scrub.h. */
@@ -32,6 +35,9 @@ struct upkeep {
     struct scan_queue *scans;    /* What is scanned next: node/scans/queue.h. */
     struct readiness *readiness; /* For /readyz: node/api/cluster/readiness.h. */
     struct lookout *lookout;     /* Reports for the verdict: node/api/cluster/lookout.h. */
+    struct stage_survey *survey; /* Gauges of stages: node/api/lists/stage_state_metrics.h. */
+    /* Its stage_metrics(), since /metrics is in a folder below that one. */
+    void (*survey_metrics)(struct worker *worker, struct buffer *out);
 };
 
 #endif

@@ -10,17 +10,20 @@ import {stageDemands} from './gates.js';
 import {drawGraph, loadGraph} from './graph.js';
 import {drawPace} from './pace.js';
 import {loadStatistics} from './plot.js';
+import {drawStageImages, loadStageImages} from './stage_images.js';
 import {channelLabels, tagToPromote, versionLines, versionName} from './versions.js';
 
 const TASKS_SHOWN = 50;
-const BOARD_TABS = [['versions', 'Versions'], ['graph', 'Graph'], ['statistics', 'Statistics']];
+const BOARD_TABS = [['versions', 'Versions'], ['graph', 'Graph'], ['statistics', 'Statistics'],
+    ['vulnerabilities', 'Vulnerabilities']];
 
 /** @type {import('./views.js').View} */
 export const board = {
-    follows: ['promotions', 'tags', 'pipelines', 'holds', 'statuses', 'evidence', 'access'],
+    follows: ['promotions', 'tags', 'pipelines', 'holds', 'statuses', 'evidence', 'access', 'scans'],
     async load(place) {
         const ask = (name) => ({
             versions: () => loadVersions(name, place.query),
+            vulnerabilities: () => loadStageImages(name, place.query),
             graph: () => loadGraph(name, place.query.q),
             statistics: () => loadStatistics(place, 'pipeline', name)
         })[currentTab(place, BOARD_TABS)]?.();
@@ -46,6 +49,7 @@ export const board = {
             changeWaits && h('p', {class: 'after'},
                 link(address('pipeline', name), `A change to the rules of ${name} is waiting for approval`)),
             tab === 'versions' && drawVersions(rules, shown, place),
+            tab === 'vulnerabilities' && drawStageImages(name, shown, place),
             tab === 'graph' && drawGraph(rules, shown, place),
             tab === 'statistics' && drawPace(name, shown, place)
         ];

@@ -1,0 +1,19 @@
+#ifndef NODE_API_LISTS_STAGE_STATE_CACHE_H
+#define NODE_API_LISTS_STAGE_STATE_CACHE_H
+
+#include "base/bytes.h"
+
+#include <stdbool.h>
+
+/* Caches small values that were computed from blobs of findings, so that the state of a stage does
+ * not require parsing every blob again. A key is the SHA-256 of all inputs, so no entry gets stale.
+ * There is one cache for the node, with at most 16 MiB, and it starts empty. Any thread. */
+
+struct digest;
+
+/* Appends the value to out. Returns false if it is not cached. */
+bool stage_cache_find(const struct digest *key, struct buffer *out);
+/* Copies the value, unless there is no room. */
+void stage_cache_add(const struct digest *key, struct bytes value);
+
+#endif

@@ -1,0 +1,300 @@
+#include "node/api/lists/stage_state_metrics.h"
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "base/text/name.h"
+#include "node/api/cluster/cluster.h"
+#include "node/api/lists/scan_reader.h"
+#include "node/api/lists/stage_state.h"
+#include "node/content/upkeep/upkeep.h"
+#include "node/core/control/control.h"
+#include "node/core/periodic.h"
+#include "node/core/worker.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/policy/policy.h"
+#include "promotion/policy_load.h"
+#include "raft/consensus.h"
+#include "store/catalog/catalog_read.h"
+#include "store/catalog/machine/catalog.h"
+#include "store/catalog/table.h"
+
+#include <inttypes.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define TICK_MS 1000u
+/* Time alone changes the result, as when an exception expires. */
+#define REPEAT_MS (60u * 1000)
+/* After a change, the next survey waits for this multiple of the time that the last one took. */
+#define REST_FACTOR 100u
+#define STALE_MS    (5u * 60 * 1000)  /* An older result is not reported. */
+#define WANTED_MS   (60u * 60 * 1000) /* Surveys continue for this long after a scrape. */
+
+struct row {
+    char pipeline[PIPELINE_NAME_MAX + 1], stage[PIPELINE_NAME_MAX + 1]; /* They need no escapes. */
+    struct stage_totals totals;
+};
+
+struct result {
+    struct row *rows;
+    size_t n;
+    uint64_t started_ms; /* On the monotonic clock. */
+};
+
+struct stage_survey {
+    struct periodic job;
+    struct worker *worker;
+    _Atomic uint64_t wanted_until_ms;
+    uv_mutex_t lock; /* For last, which only the first worker changes. */
+    struct result last;
+    uint64_t index;                 /* The log's, when the last survey began. */
+    uint64_t rested_ms, repeats_ms; /* When the next one may begin, and when it must. */
+    /* The running survey. */
+    struct control_read read;
+    struct result next;
+    size_t at; /* Its current row. */
+    struct stage_walk walk;
+};
+
+/* --- the survey ------------------------------------------------------------------------------- */
+
+static bool is_leading(struct worker *worker)
+{
+    struct consensus_status status;
+
+    control_status(worker->control, &status);
+    return status.role == ROLE_LEADER && status.has_quorum;
+}
+
+static bool has_pipelines(struct worker *worker)
+{
+    struct policy_record policy;
+    struct catalog_txn txn;
+    bool has_one = false;
+
+    catalog_read(worker->catalog, &txn);
+    POLICY_FOR_EACH (policy, &txn) {
+        has_one = true;
+        break;
+    }
+    catalog_read_end(&txn);
+    return has_one;
+}
+
+/* Takes ownership of the result. */
+static void publish(struct stage_survey *survey, struct result result)
+{
+    uv_mutex_lock(&survey->lock);
+    free(survey->last.rows);
+    survey->last = result;
+    uv_mutex_unlock(&survey->lock);
+}
+
+static void finish(struct stage_survey *survey, bool is_whole)
+{
+    uint64_t now_ms = clock_monotonic_ms();
+
+    survey->rested_ms = now_ms + REST_FACTOR * (now_ms - survey->next.started_ms);
+    survey->repeats_ms = is_whole ? now_ms + REPEAT_MS : now_ms;
+    if (is_whole) {
+        publish(survey, survey->next);
+    } else {
+        free(survey->next.rows);
+    }
+    survey->next = (struct result){0};
+    stage_walk_release(&survey->walk);
+    (void)periodic_end(&survey->job);
+}
+
+/* Adds a row for each stage of the first pipeline that has no rows yet, if there is one. A pipeline
+ * that cannot be loaded gets none, and so has no samples. */
+static void add_rows(struct result *result, struct catalog_txn *txn)
+{
+    struct bytes last = result->n > 0 ? bytes_of_string(result->rows[result->n - 1].pipeline)
+                                      : BYTES_NONE;
+    struct policy_record policy;
+    struct pipeline *pipeline;
+
+    POLICY_FOR_EACH (policy, txn) {
+        if (bytes_compare(policy.name, last) <= 0 ||
+            policy_load(txn, policy.name, &pipeline, NULL) != OK) {
+            continue;
+        }
+        result->rows =
+            memory_resize(result->rows, (result->n + pipeline->n_stages) * sizeof *result->rows);
+        for (size_t i = 0; i < pipeline->n_stages; i++) {
+            struct row *row = &result->rows[result->n++];
+
+            snprintf(row->pipeline, sizeof row->pipeline, "%s", pipeline->name);
+            snprintf(row->stage, sizeof row->stage, "%s", pipeline->stages[i].name);
+        }
+        pipeline_release(pipeline);
+        return;
+    }
+}
+
+/* Returns false if the stage of the current row was removed meanwhile. */
+static bool walk_row(struct stage_survey *survey, struct catalog_txn *txn)
+{
+    struct row *row = &survey->next.rows[survey->at];
+    struct stage_step step = {.worker = survey->worker, .txn = txn};
+    struct pipeline *pipeline;
+
+    if (policy_load(txn, bytes_of_string(row->pipeline), &pipeline, NULL) != OK) {
+        return false;
+    }
+    step.pipeline = pipeline;
+    step.stage = pipeline_stage(pipeline, bytes_of_string(row->stage));
+    if (step.stage != NULL && stage_walk_step(&survey->walk, &step) == STAGE_DONE) {
+        row->totals = survey->walk.totals;
+        survey->walk = (struct stage_walk){.reader = survey->walk.reader};
+        survey->at++;
+    }
+    pipeline_release(pipeline);
+    return step.stage != NULL;
+}
+
+static void step_cb(void *data)
+{
+    struct stage_survey *survey = data;
+    struct catalog_txn txn;
+    bool is_whole, goes_on;
+
+    catalog_read(survey->worker->catalog, &txn);
+    if (survey->at == survey->next.n) {
+        add_rows(&survey->next, &txn);
+    }
+    is_whole = survey->at == survey->next.n;
+    goes_on = !is_whole && !periodic_is_closing(&survey->job) && walk_row(survey, &txn);
+    catalog_read_end(&txn);
+    if (goes_on) {
+        scan_reader_load(survey->walk.reader, step_cb, survey);
+    } else {
+        finish(survey, is_whole);
+    }
+}
+
+static void caught_up_cb(struct control_read *read, enum error error)
+{
+    struct stage_survey *survey = read->data;
+
+    if (error != OK) {
+        finish(survey, false);
+        return;
+    }
+    survey->index = catalog_applied_index(survey->worker->catalog);
+    step_cb(survey);
+}
+
+static void tick(struct periodic *job)
+{
+    struct stage_survey *survey = container_of(job, struct stage_survey, job);
+    struct worker *worker = survey->worker;
+    uint64_t now_ms = clock_monotonic_ms();
+
+    if (periodic_is_busy(job) || now_ms >= atomic_load(&survey->wanted_until_ms)) {
+        return;
+    }
+    if (!has_pipelines(worker) || !is_leading(worker)) {
+        publish(survey, (struct result){0});
+        survey->repeats_ms = 0;
+        return;
+    }
+    if (now_ms < survey->repeats_ms &&
+        (now_ms < survey->rested_ms || survey->index == catalog_applied_index(worker->catalog))) {
+        return;
+    }
+    survey->next.started_ms = now_ms;
+    survey->at = 0;
+    survey->walk = (struct stage_walk){0};
+    periodic_begin(job);
+    control_read(worker, &survey->read, caught_up_cb);
+}
+
+struct stage_survey *stage_survey_open(struct worker *first)
+{
+    struct stage_survey *survey = memory_zero(sizeof *survey);
+
+    survey->worker = first;
+    survey->read.data = survey;
+    CHECK(uv_mutex_init(&survey->lock) == 0);
+    periodic_init(&survey->job, &first->loop, tick, NULL);
+    periodic_every(&survey->job, TICK_MS);
+    return survey;
+}
+
+void stage_survey_close(struct stage_survey *survey, void (*closed_cb)(void *data), void *data)
+{
+    periodic_close(&survey->job, closed_cb, data);
+}
+
+void stage_survey_release(struct stage_survey *survey)
+{
+    if (survey != NULL) {
+        uv_mutex_destroy(&survey->lock);
+        free(survey->last.rows);
+        free(survey);
+    }
+}
+
+/* --- the metrics ------------------------------------------------------------------------------ */
+
+enum figure { IMAGES, FAILING, UNKNOWN, VULNERABLE, FIGURES };
+
+static const struct {
+    const char *name, *help;
+} metrics[FIGURES] = {
+    [IMAGES] = {"caisson_stage_images", "Current images of a stage."},
+    [FAILING] = {"caisson_stage_failing_images",
+                 "Current images that would not pass the stage's evidence gates today."},
+    [UNKNOWN] = {"caisson_stage_unknown_images",
+                 "Current images whose vulnerabilities or gate results are not fully known."},
+    [VULNERABLE] = {"caisson_stage_vulnerable_images",
+                    "Current images with at least one vulnerability of this severity."},
+};
+
+static void print_row(struct buffer *out, enum figure figure, const struct row *row)
+{
+    const uint64_t values[] = {[IMAGES] = row->totals.images,
+                               [FAILING] = row->totals.failing,
+                               [UNKNOWN] = row->totals.unknown};
+
+    if (figure != VULNERABLE) {
+        buffer_print(out, "%s{pipeline=\"%s\",stage=\"%s\"} %" PRIu64 "\n", metrics[figure].name,
+                     row->pipeline, row->stage, values[figure]);
+        return;
+    }
+    for (size_t i = 0; i < SEVERITIES; i++) {
+        buffer_print(out, "%s{pipeline=\"%s\",stage=\"%s\",severity=\"%s\"} %" PRIu64 "\n",
+                     metrics[figure].name, row->pipeline, row->stage, severity_names[i],
+                     row->totals.with[i]);
+    }
+}
+
+void stage_metrics(struct worker *worker, struct buffer *out)
+{
+    struct stage_survey *survey = worker->upkeep->survey;
+    bool is_leader = is_leading(worker), has_result;
+    uint64_t age_ms;
+
+    atomic_store(&survey->wanted_until_ms, clock_monotonic_ms() + WANTED_MS);
+    uv_mutex_lock(&survey->lock);
+    has_result = is_leader && survey->last.n > 0;
+    age_ms = clock_monotonic_ms() - survey->last.started_ms;
+    for (enum figure figure = IMAGES; figure < FIGURES; figure++) {
+        metric_heading(out, metrics[figure].name, "gauge", metrics[figure].help);
+        for (size_t i = 0; has_result && age_ms <= STALE_MS && i < survey->last.n; i++) {
+            print_row(out, figure, &survey->last.rows[i]);
+        }
+    }
+    uv_mutex_unlock(&survey->lock);
+    metric_heading(out, "caisson_stage_counts_age_seconds", "gauge",
+                   "Time since the last complete count of the stages' images began.");
+    if (has_result) {
+        buffer_print(out, "caisson_stage_counts_age_seconds %" PRIu64 "\n", age_ms / 1000);
+    }
+}
