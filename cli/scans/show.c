@@ -1,5 +1,8 @@
 /* `caisson scan show`: who has scanned an image, and all that they found. */
 
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/escape.h"
 #include "base/json.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
@@ -8,12 +11,19 @@
 #include "cli/output.h"
 #include "cli/report.h"
 #include "cli/repositories/vulnerabilities.h"
+#include "cli/scans/package_list.h"
 #include "cli/table.h"
 #include "promotion/evidence/severity.h"
 #include "store/catalog/content/artifact_kind.h"
 
 #include <stdint.h>
+#include <stdio.h>
 #include <string.h>
+
+static struct {
+    const char *platform, *scanner;
+    bool sbom;
+} given;
 
 static const struct cli_column report_columns[] = {
     {.heading = "SCANNER", .key = "signer"},
@@ -121,15 +131,76 @@ static int conclude(const struct cli_image *image, const char *kind, const json_
     return cli_fail(CLI_FAILED, "%s: %s", CLI_IMAGE_TEXT(image), gap);
 }
 
+/* --- the package list ------------------------------------------------------------------------- */
+
+/* It is parsed first, because an image can put any bytes into the names of its packages. */
+static int print_package_list(struct bytes packed)
+{
+    struct reason why = {""};
+    json_t *list = NULL;
+    struct buffer text;
+    enum error error;
+
+    buffer_init(&text, PACKAGE_LIST_MAX);
+    error = package_list_unpack(packed, &text, &why);
+    if (error == OK) {
+        error =
+            json_parse_foreign(buffer_view(&text), PACKAGE_LIST_MAX, PACKAGE_LIST_MAX, &list, &why);
+    }
+    buffer_release(&text);
+    if (error != OK) {
+        return cli_fail(CLI_FAILED,
+                        "the stored package list cannot be read (%s); replace it with `caisson "
+                        "scan run`",
+                        why.text);
+    }
+    cli_print_data(list);
+    json_decref(list);
+    return CLI_OK;
+}
+
+static int show_sbom(const struct cli_client *client, const struct cli_image *image)
+{
+    struct cli_call call = {.method = "GET", .text_type = "application/gzip"};
+    struct cli_reply reply;
+    struct buffer path;
+    int code;
+
+    buffer_init(&path, CLI_URL_MAX);
+    buffer_print(&path, "/api/v1/repositories/%s/images/%s/sbom?platform=", image->repository,
+                 image->digest);
+    escape_append(&path, bytes_of_string(given.platform != NULL ? given.platform : ""));
+    buffer_append_string(&path, "&scanner=");
+    escape_append(&path, bytes_of_string(given.scanner != NULL ? given.scanner : ""));
+    call.path = buffer_string(&path);
+    code = buffer_status(&path) == OK ? cli_send(client, &call, &reply)
+                                      : cli_fail(CLI_USAGE, "--platform or --scanner is too long");
+    if (code == CLI_OK) {
+        code = print_package_list(bytes_of(reply.text, reply.text_size));
+        cli_reply_release(&reply);
+    }
+    buffer_release(&path);
+    return code;
+}
+
+/* --- the command ------------------------------------------------------------------------------ */
+
 static int run_show(const struct cli_args *args)
 {
     struct cli_call call = {.method = "GET"};
     struct cli_image image;
     json_t *answer = NULL;
-    int code = cli_image_locate(args->client, args->items[0], &image);
+    int code;
 
+    if (!given.sbom && (given.platform != NULL || given.scanner != NULL)) {
+        return cli_fail(CLI_USAGE, "--platform and --scanner require --sbom");
+    }
+    code = cli_image_locate(args->client, args->items[0], &image);
     if (code != CLI_OK) {
         return code;
+    }
+    if (given.sbom) {
+        return show_sbom(args->client, &image);
     }
     call.path = CLI_PATH("/api/v1/repositories/%s/images/%s?vulnerabilities=list", image.repository,
                          image.digest);
@@ -146,11 +217,19 @@ static int run_show(const struct cli_args *args)
     return code;
 }
 
-static const struct cli_action show_action = {run_show, {1, 1, "specify one image"}};
+static const struct cli_option options[] = {CLI_OPTION("--sbom", given.sbom),
+                                            CLI_OPTION("--platform", given.platform),
+                                            CLI_OPTION("--scanner", given.scanner),
+                                            {0}};
+static const struct cli_action show_action = {run_show, {1, 1, "specify one image"}, options};
 
 const struct cli_command cli_scan_show_commands[] = {
     {"scan show", CLI_NEW, "show an image's vulnerabilities and their fixes",
-     "Usage: caisson scan show IMAGE\n"
+     "Usage: caisson scan show IMAGE [OPTIONS]\n"
+     "\n"
+     "  --sbom               print the scanner's package list (CycloneDX) instead\n"
+     "  --platform OS/ARCH   with --sbom, if the image has several platforms\n"
+     "  --scanner NAME       with --sbom, if several scanners have scanned the image\n"
      "\n"
      "Shows the results of the registry's scanners and the verified reports that are\n"
      "attached, then their findings, most severe first.\n"
@@ -158,10 +237,11 @@ const struct cli_command cli_scan_show_commands[] = {
      "Exit codes: 0 if the results cover the whole image, regardless of the findings;\n"
      "1 if they do not, for example because a scanner could not evaluate part of the\n"
      "image, or a remote has not fetched one of its platforms; 3 if a scan has not\n"
-     "finished.\n"
+     "finished. With --sbom, 0 if the package list was printed.\n"
      "\n"
-     "Example:\n"
-     "  caisson scan show dev/shop/web:1.0\n",
+     "Examples:\n"
+     "  caisson scan show dev/shop/web:1.0\n"
+     "  caisson scan show dev/shop/web:1.0 --sbom > web.cdx.json\n",
      &show_action},
     {0},
 };

@@ -1,0 +1,49 @@
+#ifndef NODE_API_PROMOTION_STAGE_REPORT_H
+#define NODE_API_PROMOTION_STAGE_REPORT_H
+
+#include "base/bytes.h"
+#include "base/error.h"
+
+#include <jansson.h>
+
+/* The report of a stage for auditors: its releases in a period, as a chain of signed pages. Each
+ * request returns one page, so neither a node nor a client holds more than that. A page is an
+ * in-toto statement in a DSSE envelope, like a receipt. Its predicate has
+ *
+ *   report      what the whole report covers; the same in all its pages
+ *   page        its number, from 1
+ *   previous    the SHA-256 of the previous page's statement; null in the first
+ *   releases    and gaps: together, each of the page's revisions exactly once
+ *   totals      only in the last page, which it marks as the last
+ *
+ * docs/reference/promotions.md describes the members. */
+
+#define STAGE_REPORT_TYPE "urn:caisson:stage-report:v1"
+
+struct api_call;
+struct catalog_txn;
+struct promotion;
+
+/* The steps of GET /api/v1/environments/{stage}/report. */
+enum error stage_report_make_key(struct api_call *call) MUST_USE;
+enum error stage_report_get(struct api_call *call) MUST_USE;
+
+/* Keeps the parsed gates of one revision of a pipeline from one release to the next. It starts with
+ * zeros; the caller releases document. */
+struct report_policy {
+    uint64_t number;
+    json_t *document;
+    size_t parsed; /* The bytes of all documents that were parsed. */
+};
+
+/* A committed promotion as an entry of "releases". The caller owns it. */
+json_t *stage_report_release(struct catalog_txn *txn, const struct promotion *promotion,
+                             struct report_policy *policy);
+
+#define STAGE_REPORT_HTML_MAX ((size_t)32 << 20) /* Bytes for one page. */
+
+/* Append the HTML for the predicate of one page. The texts of all pages, in order, are one
+ * self-contained document. key: the public key that signed the page. */
+void stage_report_html(const json_t *page, struct bytes key, struct buffer *out);
+
+#endif

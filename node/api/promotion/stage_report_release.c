@@ -1,0 +1,195 @@
+/* One release in the report of a stage: what its receipt has, and the checks behind its gates. */
+
+#include "node/api/promotion/stage_report.h"
+
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "base/json.h"
+#include "promotion/policy/policy.h"
+#include "promotion/record/kept_scans.h"
+#include "promotion/record/promotion.h"
+#include "promotion/record/statuses.h"
+#include "promotion/view.h"
+
+#define CHECKS_MAX 400u /* In one release; further ones are counted. */
+
+/* --- the gates of that time ------------------------------------------------------------------- */
+
+/* The document that was in force at the commit. False: it is not known. */
+static bool find_policy(struct catalog_txn *txn, const struct promotion *promotion,
+                        struct policy_record *out)
+{
+    uint64_t least = 1, most;
+
+    if (policy_find(txn, promotion->pipeline, out) != OK) {
+        return false;
+    }
+    for (most = out->number; least < most;) {
+        uint64_t middle = most - (most - least) / 2;
+
+        if (policy_find_number(txn, promotion->pipeline, middle, out) != OK ||
+            out->index <= promotion->commit_index) {
+            least = middle;
+        } else {
+            most = middle - 1;
+        }
+    }
+    return policy_find_number(txn, promotion->pipeline, least, out) == OK &&
+           digest_equal(&out->revision, &promotion->policy_revision);
+}
+
+static const json_t *find_named(const json_t *list, const char *key, struct bytes name)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        if (bytes_equal(json_member_bytes(json_array_get(list, i), key), name)) {
+            return json_array_get(list, i);
+        }
+    }
+    return NULL;
+}
+
+/* The stage in that document, borrowed from policy; NULL: it is not known. */
+static const json_t *stage_then(struct catalog_txn *txn, const struct promotion *promotion,
+                                struct report_policy *policy)
+{
+    struct policy_record record;
+
+    if (!find_policy(txn, promotion, &record)) {
+        return NULL;
+    }
+    if (record.number != policy->number) {
+        json_decref(policy->document);
+        policy->document = view_document(record.document, true);
+        policy->number = record.number;
+        policy->parsed += record.document.size;
+    }
+    return find_named(json_object_get(policy->document, "stages"), "name", promotion->to);
+}
+
+/* --- checks ----------------------------------------------------------------------------------- */
+
+struct checks {
+    struct catalog_txn *txn;
+    const struct promotion *promotion;
+    json_t *list;
+    json_int_t n_omitted;
+};
+
+static bool has_name(const json_t *names, struct bytes name)
+{
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        if (bytes_equal(json_bytes(json_array_get(names, i)), name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Only the newest report of each reporter is stored. If one of them is later than the commit, it
+ * may have replaced the one that the gate saw, which is then unknown. */
+static json_t *check_json(const struct checks *checks, const struct promotion_item *item,
+                          const json_t *context)
+{
+    json_t *one = json_object_get(context, "reporter"), *report = NULL;
+    json_t *trusted = one != NULL ? json_pack("[O]", one)
+                                  : json_incref(json_object_get(context, "reporters"));
+    struct status_record status, newest = {.time_ms = 0};
+    bool is_replaced;
+
+    STATUS_FOR_EACH (status, checks->txn, &item->root) {
+        if (bytes_equal(status.context, json_member_bytes(context, "name")) &&
+            has_name(trusted, status.reporter) && status.time_ms >= newest.time_ms) {
+            newest = status;
+        }
+    }
+    is_replaced = newest.time_ms > checks->promotion->committed_ms;
+    if (newest.time_ms > 0 && !is_replaced) {
+        report = json_pack("{s:o, s:s, s:o, s:o}", "reporter", json_of_text(newest.reporter),
+                           "state", status_state_name(newest.state), "url",
+                           json_of_text(newest.url), "time", json_of_time(newest.time_ms));
+    }
+    return json_pack("{s:O?, s:o, s:o, s:o?, s:o?, s:b}", "context",
+                     json_object_get(context, "name"), "repository", json_of_text(item->target),
+                     "digest", json_of_digest(&item->root), "trusted_reporters", trusted, "report",
+                     report, "is_replaced", (int)is_replaced);
+}
+
+/* gate: as the pipeline's document has it. id: of that gate, or of the gate "any" around it. */
+static void add_checks(struct checks *checks, const json_t *gate, json_t *id)
+{
+    const json_t *contexts = json_object_get(gate, "contexts");
+
+    if (!bytes_equal_string(json_member_bytes(gate, "type"), "status")) {
+        return;
+    }
+    for (size_t i = 0; i < checks->promotion->n_items; i++) {
+        for (size_t k = 0; k < json_array_size(contexts); k++) {
+            json_t *check;
+
+            if (json_array_size(checks->list) == CHECKS_MAX) {
+                checks->n_omitted++;
+                continue;
+            }
+            check = check_json(checks, &checks->promotion->items[i], json_array_get(contexts, k));
+            json_object_set(check, "gate", id);
+            json_array_append_new(checks->list, check);
+        }
+    }
+}
+
+/* Anybody can report a check, so only those count that a gate of the release asked for. */
+static void set_checks(struct catalog_txn *txn, const struct promotion *promotion,
+                       const json_t *stage, json_t *release)
+{
+    const json_t *outcomes = json_object_get(release, "gates");
+    struct checks checks = {txn, promotion, json_array(), 0};
+
+    for (size_t i = 0; i < json_array_size(outcomes); i++) {
+        json_t *id = json_object_get(json_array_get(outcomes, i), "id");
+        const json_t *gate = find_named(json_object_get(stage, "gates"), "id", json_bytes(id));
+        const json_t *parts = json_object_get(gate, "gates");
+
+        add_checks(&checks, gate, id);
+        for (size_t k = 0; k < json_array_size(parts); k++) {
+            add_checks(&checks, json_array_get(parts, k), id);
+        }
+    }
+    json_object_set_new(release, "checks", checks.list);
+    json_object_set_new(release, "checks_omitted", json_integer(checks.n_omitted));
+}
+
+/* --- the release ------------------------------------------------------------------------------ */
+
+static bool omits_evidence(const json_t *release)
+{
+    const json_t *scans = json_object_get(release, "scans");
+
+    for (size_t i = 0; i < json_array_size(scans); i++) {
+        if (json_member_int(json_array_get(scans, i), "exceptions_omitted", 0) > 0) {
+            return true;
+        }
+    }
+    return json_member_int(release, "scans_omitted", 0) > 0 ||
+           json_member_int(release, "checks_omitted", 0) > 0;
+}
+
+json_t *stage_report_release(struct catalog_txn *txn, const struct promotion *promotion,
+                             struct report_policy *policy)
+{
+    const json_t *stage = stage_then(txn, promotion, policy);
+    json_t *release = view_promotion(promotion, NULL);
+    json_t *scans = kept_scans_load(txn, promotion->id);
+    /* The record of an import has only its first images. */
+    bool may_lack_images = promotion_is(promotion, KIND_IMPORT) &&
+                           promotion->n_items == PROMOTION_ITEMS_MAX;
+
+    json_object_del(release, "moved"); /* It repeats the tags of the items, at length. */
+    if (scans != NULL) {
+        json_object_update_new(release, scans);
+    }
+    set_checks(txn, promotion, stage, release);
+    json_object_set_new(release, "is_abridged",
+                        json_boolean(stage == NULL || may_lack_images || omits_evidence(release)));
+    return release;
+}
