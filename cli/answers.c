@@ -106,6 +106,7 @@ static const struct answer_form forms[] = {
     {"GET", "/api/v1/environments/*", "repositories", true, &by_last, "tags"},
     PAGES("environments/*/history", "revisions", by_revision),
     LIST("environments/*/lock", "images"),
+    ONE("environments/*/report", "page"),
     {"POST", "/api/v1/exports", "payload", false, NULL, NULL},
     PAGES("findings", "findings", by_last),
     ONE("gc", "settings"),

@@ -249,7 +249,8 @@ static int conclude(struct blocking *http, const struct cli_client *client,
     int code;
 
     reply->status = http->status;
-    reply->text = memory_string(buffer_string(text));
+    reply->text_size = text->size;
+    reply->text = memcpy(memory_alloc(text->size + 1), buffer_string(text), text->size + 1);
     if (buffer_status(text) != OK) {
         return unreadable(client, call, "it is longer than 16 MiB", reply);
     }

@@ -87,6 +87,7 @@ struct cli_reply {
     struct reason why;
     json_t *body;               /* NULL for a 204, a text response, or an error that is not JSON. */
     char *text;                 /* The answer as received, NUL-terminated. */
+    size_t text_size;           /* Without that NUL. A binary answer may contain others. */
     const char *wants_login_at; /* The client's server, if `caisson login` there would help. */
     char proxy[CLI_PROXY_HINT_MAX]; /* cli_proxy_hint(), for an answer that is not JSON. */
 };

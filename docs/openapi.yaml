@@ -4188,6 +4188,23 @@ paths:
           description: The image
           content: {application/json: {schema: {$ref: '#/components/schemas/Image'}}}
         default: {$ref: '#/components/responses/Errors'}
+  /api/v1/repositories/{name}/images/{digest}/sbom:
+    parameters:
+      - {name: name, in: path, required: true, schema: {type: string}}
+      - {name: digest, in: path, required: true, schema: {type: string}, description: A digest or a tag}
+    get:
+      summary: Get the package list that one of the registry's scanners has stored for an image
+      operationId: getImageSbom
+      tags: [Images]
+      x-caisson-right: pull
+      parameters:
+        - {name: platform, in: query, description: Required if an index has several images, schema: {type: string}}
+        - {name: scanner, in: query, description: Required if several scanners have scanned the image, schema: {type: string}}
+      responses:
+        '200':
+          description: CycloneDX JSON, compressed with gzip
+          content: {application/gzip: {schema: {type: string, format: binary}}}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/repositories/{name}/images/{digest}/attachments:
     parameters:
       - {name: name, in: path, required: true, schema: {type: string}}
@@ -4706,6 +4723,46 @@ paths:
                           type: array
                           description: Those of the plan that was committed
                           items: {type: object, required: [actor, gates, reason, time]}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/environments/{stage}/report:
+    parameters:
+      - {name: stage, in: path, required: true, schema: {type: string}}
+    get:
+      summary: Get one signed page of the report of a stage's releases
+      description: >-
+        A JSON list of all pages, in order, is the file that `caisson stage verify` reads. Releases that the caller may
+        not see in full, or that were removed from the history, are listed as gaps.
+      operationId: getEnvironmentReport
+      tags: [Stages]
+      x-caisson-right: pull
+      parameters:
+        - {name: pipeline, in: query, required: true, schema: {type: string}}
+        - {name: since, in: query, schema: {type: string}, description: 'Required for the first page: a date, a time, or a duration ago'}
+        - {name: until, in: query, schema: {type: string}, description: 'Only releases before this time; the default is now'}
+        - {name: after, in: query, schema: {type: string}, description: 'The field next of the previous page, which also determines the period'}
+        - {name: html, in: query, schema: {type: boolean}, description: Also return the page as HTML}
+      responses:
+        '200':
+          description: About 256 KiB of releases
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [page, next]
+                properties:
+                  page:
+                    type: object
+                    description: 'A DSSE envelope with an in-toto statement of the type urn:caisson:stage-report:v1'
+                    required: [payloadType, payload, signatures]
+                    properties:
+                      payload: {type: string}
+                      signatures: {type: array, items: {type: object, required: [keyid, sig]}}
+                  next: {type: string, nullable: true, description: 'For the next page, as its parameter after; null at the end'}
+                  totals:
+                    type: object
+                    description: Only with the last page, whose statement has the same totals
+                    required: [releases, abridged, cut, hidden, is_complete]
+                  html: {type: string, description: 'The texts of all pages, in order, form one document'}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/environments/{stage}/lock:
     parameters:

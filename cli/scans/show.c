@@ -162,7 +162,7 @@ static int print_package_list(struct bytes packed)
 static int show_sbom(const struct cli_client *client, const struct cli_image *image)
 {
     struct cli_call call = {.method = "GET", .text_type = "application/gzip"};
-    struct cli_reply reply;
+    struct cli_reply reply = {0};
     struct buffer path;
     int code;
 

@@ -185,7 +185,7 @@ def test_a_receipt_is_the_same_at_every_node(cluster):
 
 
 def verify(envelope):
-    """Verifies the receipt with openssl, as in docs/use/promotions.md."""
+    """Verifies the receipt with openssl, like any DSSE envelope."""
     kind, payload = envelope["payloadType"], base64.b64decode(envelope["payload"])
     signed = b"DSSEv1 %d %s %d %s" % (len(kind), kind.encode(), len(payload), payload)
     key = bytes.fromhex("302a300506032b6570032100" + envelope["signatures"][0]["keyid"])

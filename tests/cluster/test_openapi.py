@@ -53,6 +53,8 @@ def test_answers_fit_the_description(cluster):
             (f"{API}/environments/{{stage}}/history",
              f"{API}/environments/test/history?pipeline={name}"),
             (f"{API}/environments/{{stage}}/lock", f"{API}/environments/test/lock?pipeline={name}"),
+            (f"{API}/environments/{{stage}}/report",
+             f"{API}/environments/test/report?pipeline={name}&since=1d&html=true"),
             (f"{API}/digests/{{digest}}", f"{API}/digests/{digest}"),
             (f"{API}/promotions/{{id}}/receipt",
              f"{API}/promotions/{committed.json()['id']}/receipt"),

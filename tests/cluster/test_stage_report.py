@@ -14,7 +14,7 @@ import caisson
 import command
 import versions
 from accounts import new_user
-from pipelines import PROMOTIONS, new_name, put_pipeline
+from pipelines import PROMOTIONS, ask, new_name, new_pipeline, put_pipeline
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 import scanning  # noqa: E402
@@ -32,10 +32,11 @@ def predicate_of(envelope):
 
 @pytest.fixture(scope="module", name="shop")
 def _shop(_shared_cluster, tmp_path_factory):
-    """Revision 1 of prod has every kind of evidence, and 2 is of another team. The stage has no gates after that."""
+    """Revision 1 of prod has every kind of evidence, and 2 is of another team. Later ones have no gates."""
     cluster, name, folder = _shared_cluster, new_name(), tmp_path_factory.mktemp("report")
     versions.wait_announced(cluster)
-    ann, ben, ci = (new_user(cluster, who + name, ["pull", "approve"], f"*/{name}/web*") for who in ("ann", "ben", "ci"))
+    ann, ben, ci = (new_user(cluster, who + name, ["pull", "approve"], f"*/{name}/web*")
+                    for who in ("ann", "ben", "ci"))
 
     def post(path, body, auth=None):
         answer = cluster.call(1, path, "POST", body, **({"auth": auth} if auth else {}))
@@ -59,7 +60,8 @@ def _shop(_shared_cluster, tmp_path_factory):
         pipeline(override={"group": "sre", "min": 2}, gates=[
             {"id": "scan", "type": "vulnerabilities", "max": {"high": 0},
              "ignore": [{"cve": CVE, "reason": "not reachable", "until": "2100-01-01T00:00:00Z"}]},
-            {"id": "tests", "type": "status", "contexts": [{"name": one, "reporter": ci[0]} for one in ("e2e", "load")]},
+            {"id": "tests", "type": "status",
+             "contexts": [{"name": one, "reporter": ci[0]} for one in ("e2e", "load")]},
             {"id": "soak", "type": "soak", "min": "24h"},
             {"id": "people", "type": "approvals", "rules": [{"group": "sre", "min": 1}]}])
         for context, auth in (("e2e", ci), ("load", ci), ("e2e", ben)):
@@ -70,7 +72,8 @@ def _shop(_shared_cluster, tmp_path_factory):
             post(f"{PROMOTIONS}/{first}/overrides", {
                 "gates": ["soak"], "reason": "incident 7",
                 "plan_hash": cluster.call(1, f"{PROMOTIONS}/{first}").json()["plan_hash"]}, auth)
-        caisson.wait_until(lambda: cluster.call(1, f"{PROMOTIONS}/{first}").json()["state"] == "committed", 20, "commit")
+        caisson.wait_until(lambda: cluster.call(1, f"{PROMOTIONS}/{first}").json()["state"] == "committed", 20,
+                           "the commit")
         post("/api/v1/statuses", {"digest": digest, "context": "load", "state": "failure"}, ci)
         pipeline()
         promote("secret")
@@ -86,8 +89,8 @@ def _shop(_shared_cluster, tmp_path_factory):
 
     said = report("--since", "1d", "--file", folder / "report.json", "--html", folder / "report.html")
     (folder / "cluster.pub").write_text(command.run(cluster, "signing-key", "show"))
-    return types.SimpleNamespace(name=name, folder=folder, first=first, ann=ann, ben=ben, ci=ci, report=report, said=said,
-                                 pages=json.loads((folder / "report.json").read_text()),
+    return types.SimpleNamespace(name=name, folder=folder, first=first, ann=ann, ben=ben, ci=ci, report=report,
+                                 said=said, pages=json.loads((folder / "report.json").read_text()),
                                  route=f"/api/v1/environments/prod/report?pipeline={name}")
 
 
@@ -95,8 +98,9 @@ def verify(shop, content, *options, code=0, key="cluster.pub"):
     """Runs without a server or a login."""
     path = shop.folder / "given.json"
     path.write_text(content if isinstance(content, str) else json.dumps(content, indent=1))
-    done = subprocess.run([caisson.BINARY, "stage", "verify", path, *(["--public-key", shop.folder / key] if key else []),
-                           *options], env={}, capture_output=True, text=True, timeout=60, check=False)
+    trust = ["--public-key", shop.folder / key] if key else []
+    done = subprocess.run([caisson.BINARY, "stage", "verify", path, *trust, *options],
+                          env={}, capture_output=True, text=True, timeout=60, check=False)
     assert done.returncode == code, done
     assert code in (0, 2) or not done.stdout
     return done.stdout + done.stderr
@@ -127,11 +131,22 @@ def test_the_report_has_the_evidence_of_each_release(cluster, shop):
         assert f"Revisions:  {covered}\n" in shop.report("--since", releases[since]["committed"], "--until",
                                                          releases[until]["committed"])
     assert "none in this period" in shop.report("--since", "2020-01-01", "--until", "2021-01-01")
-    for options in ((), ("--since", "soon"), ("--since", "1d", "--until", "2d"), ("--since", "1d", "--until", "2200-01-01"),
-                    ("--since", "1d", "--html", shop.folder)):
+    for options in ((), ("--since", "soon"), ("--since", "1d", "--until", "2d"),
+                    ("--since", "1d", "--until", "2200-01-01"), ("--since", "1d", "--html", shop.folder)):
         shop.report(*options, code=64)
     found = cluster.call(1, f"/api/v1/audit/entries?object=prod/{shop.name}/secret&action=promotion.committed").json()
     assert [one["details"]["revision"] for one in found["entries"]] == [2]
+
+
+def test_a_rollback_is_a_release(cluster):
+    name = new_pipeline(cluster)
+    for node in (1, 2):
+        cluster.push_image(node, f"dev/{name}/web", "stable", f"{name}{node}")
+        caisson.expect(ask(cluster, node, name, "dev", "test", "stable"), 200)
+    command.run(cluster, "rollback", "test", "--pipeline", name, "--to-revision", "1", "--reason", "bad",
+                "--wait", "20s")
+    page = cluster.call(3, f"/api/v1/environments/test/report?pipeline={name}&since=1d").json()["page"]
+    assert [one["kind"] for one in predicate_of(page)["releases"]] == ["promote", "promote", "rollback"]
 
 
 def test_every_change_fails_the_verification(cluster, shop):
@@ -208,7 +223,8 @@ def store_list(worker, digest):
 
 def test_the_sbom_of_a_platform_and_a_scanner(cluster):
     name = new_name()
-    reader, outsider = new_user(cluster, "r" + name, ["pull"], f"{name}/*"), new_user(cluster, "o" + name, ["pull"], "x")
+    reader = new_user(cluster, "r" + name, ["pull"], f"{name}/*")
+    outsider = new_user(cluster, "o" + name, ["pull"], "x")
 
     def sbom(*options, auth=reader, code=0):
         return command.run(cluster, "scan", "show", f"{name}/web:1", "--sbom", *options, auth=auth, code=code, node=3)

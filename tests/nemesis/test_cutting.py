@@ -72,6 +72,8 @@ def test_what_was_cut_is_said_and_the_rest_works(nodes, tmp_path):
     assert [row["revision"] for row in json.loads(says("history", *prod, "-o", "json"))["revisions"]] == [6, 5, 4]
     assert "have been removed from the history" in says("history", *prod)
     assert "have been removed from the history" in says("tag", "history", "prod/web:stable")
+    assert "revisions 1 to 3, removed from the history" in says("stage", "report", *prod, "--since", "60d", code=2)
+    assert "complete, 0 releases" in says("stage", "report", *prod, "--since", "30d")
     for view in ("env", "lock"):
         assert "was removed from the history" in says(view, *prod, "--revision", "2", code=1)
         assert "no longer known" in says(view, *prod, "--revision", "4", code=1)

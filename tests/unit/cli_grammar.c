@@ -23,7 +23,7 @@
 
 static const char verbs_that_read[] =
     ",list,show,test,verify,why,history,diff,export,lint,lockfile,receipt,status,tags,"
-    "client-config,schema,worker,";
+    "client-config,schema,worker,report,";
 static const char verbs_that_change[] =
     ",create,update,delete,run,apply,import,restore,rename,expire,approve,reject,cancel,override,"
     "rollback,freeze,unfreeze,block,unblock,quarantine,unquarantine,link,unlink,grant,revoke,deny,"

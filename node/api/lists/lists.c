@@ -1,6 +1,7 @@
 #include "node/api/lists/lists.h"
 
 #include "node/api/lists/findings.h"
+#include "node/api/lists/sbom.h"
 #include "node/api/lists/scan_reader.h"
 #include "node/api/operation.h"
 #include "node/core/route.h"
@@ -21,6 +22,8 @@ const struct route routes_lists[] = {
     API_ROUTE(HTTP_GET_, "/api/v1/repositories/{name}/tags", ACCESS_PULL, .view = tags_get,
               .state_size = sizeof(struct scan_reader *), .state_release = scan_reader_release),
     ROUTE(HTTP_GET_, "/api/v1/repositories/{name}/images/{digest}", ACCESS_PULL, image_get),
+    API_ROUTE(HTTP_GET_, "/api/v1/repositories/{name}/images/{digest}/sbom", ACCESS_PULL,
+              .view = sbom_get, .state_size = sizeof(struct sbom_state)),
     ROUTE(HTTP_GET_, "/api/v1/repositories/{name}/readme", ACCESS_PULL, readme_get),
     ROUTE(HTTP_GET_, "/api/v1/repositories/{name}/images/{digest}/attachments", ACCESS_PULL,
           attachments_get),

@@ -20,6 +20,7 @@
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/cut_marks.h"
 #include "store/catalog/history_lifetimes.h"
+#include "store/catalog/name.h"
 #include "store/catalog/origins.h"
 #include "store/catalog/table.h"
 
@@ -77,6 +78,21 @@ static bool names_digest(const struct audit_record *record, struct bytes digest)
            has_text(record->after, digest);
 }
 
+/* The records of a promotion's plan name its target repositories. Their details are compact JSON,
+ * so this needs neither a parser nor the promotion. */
+static bool promotes_to(const struct audit_record *record, struct bytes repository)
+{
+    char member[NAME_MAX_SIZE + sizeof "\"repository\":\"\""];
+
+    if (record->subject.size == 0 || !repository_name_is_valid(repository)) {
+        return false;
+    }
+    snprintf(member, sizeof member, "\"%s\":\"" BYTES_FMT "\"",
+             bytes_equal_string(record->kind, "stage.imported") ? "repository" : "to",
+             BYTES_ARG(repository));
+    return has_text(record->details, bytes_of_string(member));
+}
+
 static bool is_wanted(const struct listing *listing, const struct audit_record *record)
 {
     const struct bytes values[FILTERS] = {
@@ -85,7 +101,8 @@ static bool is_wanted(const struct listing *listing, const struct audit_record *
         [OBJECT] = object_of(record)};
 
     for (size_t i = 0; i < FILTERS; i++) {
-        if (listing->filters[i].size > 0 && !bytes_equal(listing->filters[i], values[i])) {
+        if (listing->filters[i].size > 0 && !bytes_equal(listing->filters[i], values[i]) &&
+            !(i == OBJECT && promotes_to(record, listing->filters[i]))) {
             return false;
         }
     }

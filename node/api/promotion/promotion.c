@@ -3,6 +3,7 @@
 #include "node/api/operation.h"
 #include "node/api/promotion/excerpts.h"
 #include "node/api/promotion/receipt_scans.h"
+#include "node/api/promotion/stage_report.h"
 #include "node/core/route.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy_change.h"
@@ -52,6 +53,8 @@ const struct route routes_promotion[] = {
               .view = environment_get),
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/environments/{stage}/history", ACCESS_LOGIN,
               .view = environment_history),
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/environments/{stage}/report", ACCESS_LOGIN,
+              .reads_first = true, .change = stage_report_make_key, .view = stage_report_get),
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/environments/{stage}/lock", ACCESS_LOGIN,
               .view = environment_lock),
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/diff", ACCESS_LOGIN, .view = environment_diff),

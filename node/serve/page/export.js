@@ -16,10 +16,10 @@ function csvCell(value) {
 /**
  * Has the browser save a text as a file.
  * @param {string} fileName
- * @param {string} text
+ * @param {string | string[]} text
  */
-function saveFile(fileName, text) {
-    const href = URL.createObjectURL(new Blob([text], {type: 'application/octet-stream'}));
+export function saveFile(fileName, text) {
+    const href = URL.createObjectURL(new Blob([text].flat(), {type: 'application/octet-stream'}));
 
     h('a', {href, download: fileName}).click();
     setTimeout(() => URL.revokeObjectURL(href), 60000);

@@ -69,7 +69,7 @@ export const image = {
                     isThere ? `Already in ${to}: change its tags` : `Promote to ${to}`))),
             tabs(place, IMAGE_TABS, {platform: place.query.platform}),
             tab === 'overview' && imageOverview({found, known, holders, tag}, place),
-            tab === 'vulnerabilities' && vulnerabilitiesTab(found.vulnerabilities, place, fileName),
+            tab === 'vulnerabilities' && vulnerabilitiesTab(found, place, fileName),
             attached && [platformChoices(found, place), attachmentTab(attached, place, fileName)]
         ];
     }

@@ -11,6 +11,7 @@ import {empty, facts, h, heading, mark, nextPage, path, section, table} from './
 import {ago, code, fromLocalTime, localTime} from './formats.js';
 import {stagesAfter} from './image.js';
 import {isOfEvidence, lastName, splitReference} from './references.js';
+import {reportButton} from './stage_report.js';
 import {channelLabels, tagToPromote, versionLines, versionName} from './versions.js';
 import {me} from './visit.js';
 
@@ -41,6 +42,7 @@ export const stage = {
         return [
             path(link(address('board', pipeline), pipeline), name),
             heading(place.query.at ? `What was in ${name}` : `What is in ${name}`,
+                reportButton(pipeline, name),
                 me.administrator && button('Freeze', () => askToFreeze(pipeline, name))),
             freezes.map((freeze) =>
                 h('div', {class: 'freeze'}, frozen(name, freeze), me.administrator && liftButton(freeze))),

@@ -1,7 +1,7 @@
 /* The vulnerabilities that scanners and verified reports name: of one image, and in the search. */
 
 import {address, link} from './addresses.js';
-import {get} from './calls.js';
+import {get, part, ROOT} from './calls.js';
 import {filterField} from './controls.js';
 import {empty, h, mark, nextPage, table} from './elements.js';
 import {exportButton} from './export.js';
@@ -110,11 +110,13 @@ export function hasText(texts, q = '') {
 
 /**
  * The tab of an image.
- * @param {any} scan null where no scanner looks and no report can be verified
+ * @param {any} shown the image; its vulnerabilities are null where no scanner looks and no report can be verified
  * @param {import('./addresses.js').Place} place
  * @param {string} fileName for an export
  */
-export function vulnerabilitiesTab(scan, place, fileName) {
+export function vulnerabilitiesTab(shown, place, fileName) {
+    const scan = shown.vulnerabilities;
+
     if (!scan) {
         return empty('No scanner is configured for this repository', 'An administrator can add one with ',
             code('caisson scanner create'), '.');
@@ -136,11 +138,20 @@ export function vulnerabilitiesTab(scan, place, fileName) {
         nextPage(place, end < found.length ? String(end) : null),
         unnamed > 0 && !scan.is_unreadable && h('p', {class: 'after soft'},
             `${unnamed.toLocaleString()} more are included in the counts, but not listed.`),
-        h('ul', {class: 'after soft'}, scan.reports.map(reportLine))];
+        h('ul', {class: 'after soft'}, scan.reports.map((one) => reportLine(one, shown)))];
+}
+
+/* The package list that one of the registry's scanners has stored. */
+function sbomLink({signer: scanner, platform}, {repository: name, digest}) {
+    const query = new URLSearchParams({scanner, ...(platform && {platform})});
+
+    return h('a', {href: `${ROOT}api/v1/repositories/${part(name)}/images/${digest}/sbom?${query}`,
+        download: `${[lastName(name), platform, scanner].filter(Boolean).join('-').replaceAll('/', '-')}.cdx.json.gz`},
+    'Download SBOM');
 }
 
 /* "trivy@0.50 about linux/arm64, signed by ci, 3h ago: 1 high" */
-function reportLine(report) {
+function reportLine(report, shown) {
     const {scanner, platform, signer, time, database_time: built, system, packages} = report;
     const marks = severityMarks(report.counts);
 
@@ -150,6 +161,7 @@ function reportLine(report) {
             : `, ${count(packages, 'package')}${system ? ` of ${system}` : ''}`,
         time && [', ', ago(time), ' ago'], built && [', with a database from ', day(built)],
         report.is_deleted && ' (deleted, but still the newest report)', marks.length > 0 && [': ', marks],
+        !report.is_attached && [' ', sbomLink(report, shown)],
         report.outcome === 'incomplete' && [' ', mark('count wait', 'incomplete')]);
 }
 
