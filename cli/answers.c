@@ -108,6 +108,7 @@ static const struct answer_form forms[] = {
     PAGES("environments/*/history", "revisions", by_revision),
     PAGES("environments/*/images", "images", by_last),
     LIST("environments/*/lock", "images"),
+    ONE("environments/*/report", "page"),
     {"POST", "/api/v1/exports", "payload", false, NULL, NULL},
     PAGES("findings", "findings", by_last),
     ONE("gc", "settings"),

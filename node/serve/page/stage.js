@@ -12,6 +12,7 @@ import {ago, code, fromLocalTime, localTime} from './formats.js';
 import {stagesAfter} from './image.js';
 import {isOfEvidence, lastName, splitReference} from './references.js';
 import {diffLinks} from './stage_diff.js';
+import {reportButton} from './stage_report.js';
 import {channelLabels, tagToPromote, versionLines, versionName} from './versions.js';
 import {me} from './visit.js';
 
@@ -44,6 +45,7 @@ export const stage = {
         return [
             path(link(address('board', pipeline), pipeline), name),
             heading(place.query.at ? `What was in ${name}` : `What is in ${name}`,
+                reportButton(pipeline, name),
                 me.administrator && button('Freeze', () => askToFreeze(pipeline, name))),
             freezes.map((freeze) =>
                 h('div', {class: 'freeze'}, frozen(name, freeze), me.administrator && liftButton(freeze))),
