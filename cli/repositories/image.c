@@ -15,6 +15,7 @@
 #include "cli/report.h"
 #include "cli/repositories/repositories.h"
 #include "cli/repositories/stage_images.h"
+#include "cli/repositories/vulnerabilities.h"
 #include "cli/table.h"
 #include "node/api/lists/findings.h"
 #include "store/catalog/content/deleted.h"
@@ -214,7 +215,8 @@ static json_t *distinct_findings(const json_t *findings)
 
 static void print_findings(const json_t *document)
 {
-    static const struct cli_column columns[] = {
+    json_t *findings = distinct_findings(json_object_get(document, "findings"));
+    const struct cli_column columns[] = {
         {"IMAGE", NULL, name_cell},
         {"VULNERABILITY", "vulnerability", .blank = "-"},
         {"SEVERITY", "severity", .blank = "-"},
@@ -224,9 +226,9 @@ static void print_findings(const json_t *document)
         {"STAGE", "stage", .blank = "-", .is_minor = true},
         {"RUNS IN", "runs_in", cli_cell_words, .blank = "-", .is_minor = true},
         {"MENDED BY", "mended_by", name_cell, .absent = "-", .at_terminal = "FIXED BY"},
+        cli_exception_column(findings),
         {0},
     };
-    json_t *findings = distinct_findings(json_object_get(document, "findings"));
 
     cli_table_list(columns, findings);
     json_decref(findings);

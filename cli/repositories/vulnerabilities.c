@@ -153,6 +153,17 @@ void cli_cell_report(struct cli_table *table, const json_t *report)
                                                               : NULL);
 }
 
+struct cli_column cli_exception_column(const json_t *findings)
+{
+    for (size_t i = 0; i < json_array_size(findings); i++) {
+        if (json_object_get(json_array_get(findings, i), "exception") != NULL) {
+            return (struct cli_column){"EXCEPTION UNTIL", "until", cli_cell_time, .in = "exception",
+                                       .absent = "-"};
+        }
+    }
+    return (struct cli_column){0};
+}
+
 void cli_vulnerabilities_print(const json_t *list, size_t most)
 {
     struct cli_column columns[] = {
@@ -161,6 +172,7 @@ void cli_vulnerabilities_print(const json_t *list, size_t most)
         {"PACKAGE", "package", .blank = "-"},
         {"VERSION", "version", .blank = "-", .is_minor = true},
         {"FIXED IN", "fixed_in", .blank = "-"},
+        {0},
         {0},
         {0},
     };
@@ -172,6 +184,7 @@ void cli_vulnerabilities_print(const json_t *list, size_t most)
                 (struct cli_column){"PLATFORMS", "platforms", cli_cell_words, .blank = "all"};
         }
     }
+    columns[columns[5].heading != NULL ? 6 : 5] = cli_exception_column(list);
     cli_table_open(&table, columns);
     for (size_t i = 0; i < json_array_size(list) && i < most; i++) {
         cli_table_row(&table, columns, json_array_get(list, i));

@@ -1,14 +1,14 @@
 #ifndef CLI_REPOSITORIES_VULNERABILITIES_H
 #define CLI_REPOSITORIES_VULNERABILITIES_H
 
+#include "cli/table.h"
+
 #include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
 
 /* The vulnerabilities of one image (the schema Vulnerabilities of docs/openapi.yaml), for `image
  * show` and `scan show`. */
-
-struct cli_table;
 
 /* Why the image may have more than the reports name, in a few words; NULL: they cover it. */
 const char *cli_vulnerabilities_gap(const json_t *scan);
@@ -21,6 +21,9 @@ bool cli_vulnerabilities_note_absent(const json_t *scan);
 void cli_cell_vulnerabilities(struct cli_table *table, const json_t *scan);
 /* The same for one of its reports. */
 void cli_cell_report(struct cli_table *table, const json_t *report);
+/* The last column of a table of findings, which marks those that an exception covers. If there are
+ * none, it is the row of zeros that ends the columns. */
+struct cli_column cli_exception_column(const json_t *findings);
 /* Print a table of the first entries of its list. */
 void cli_vulnerabilities_print(const json_t *list, size_t most);
 
