@@ -115,7 +115,7 @@ export async function sendRequest(request) {
 /* "repository" limits the view to one image, and then the revision is optional. "only" has the ticked images. */
 
 const TAGS_MOST = 16;   /* Of one request item. */
-const ITEMS_MOST = 200; /* Of one request. */
+export const ITEMS_MOST = 200; /* Of one request. */
 const NONE = '-';       /* For "only": no repository has this name. */
 
 /** @type {import('./views.js').View} */

@@ -1,7 +1,8 @@
 /* What a release from one stage to another changes, with one row for each service, and the request to promote it. */
 
 import {address, link} from './addresses.js';
-import {channelTicks, questionsOf, reasonField, requestSection, sendRequest, tickedChannels, tryOut} from './ask.js';
+import {channelTicks, ITEMS_MOST, questionsOf, reasonField, requestSection, sendRequest, tickedChannels,
+    tryOut} from './ask.js';
 import {get, part} from './calls.js';
 import {gateList} from './changes.js';
 import {field, folded, form} from './controls.js';
@@ -91,9 +92,6 @@ export function serviceChanges(changes, place) {
 }
 
 /* --- two stages: #/diff/PIPELINE/FROM/TO?repository=NAME&repositories=PATTERN ---------------------------------- */
-
-/* The images of one promotion. */
-const ITEMS_MOST = 200;
 
 /* For the view of a stage: links to the comparisons with the stages before and after it. */
 export function diffLinks(pipelines, pipeline, name) {
