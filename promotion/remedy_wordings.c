@@ -268,7 +268,8 @@ const struct wording remedy_fixes[] = {
     {"attach %l that is signed by |a key of the pipeline",
      "attach $1 that is signed with one of the pipeline's keys"},
     {"attach something newer: that this was deleted does not take it back",
-     "attach newer evidence, because deleting evidence does not revoke it"},
+     "attach newer evidence, because this evidence counts for the digest even if it was deleted "
+     "or is in another repository"},
     {"attach %l", "attach $1"},
     {"the promotion then goes on", "the promotion then continues"},
     {"wait: the leader does that by itself within seconds, if it can read them",
