@@ -116,6 +116,16 @@ static enum registry_state read_row(const struct gate_input *input,
                : REGISTRY_AWAITED;
 }
 
+static bool is_covered(const struct gate_input *input, const struct scanner_record *scanner,
+                       struct bytes repository, const struct digest *digest)
+{
+    struct scan_record row;
+
+    return scanner_covers(input->txn, scanner, repository) ||
+           (input->asker != NULL && input->asker->takes_any_result &&
+            catalog_scan(input->txn, digest, scanner->name, &row) == OK);
+}
+
 void registry_scan_find(const struct gate_input *input, const char *scanner,
                         struct bytes repository, const struct digest *digest,
                         struct registry_scan *out)
@@ -127,7 +137,7 @@ void registry_scan_find(const struct gate_input *input, const char *scanner,
     if (catalog_scanner(input->txn, bytes_of_string(scanner), &record) != OK ||
         record.tool == SCANNER_NO_TOOL) {
         out->state = REGISTRY_NO_SCANNER;
-    } else if (!scanner_covers(input->txn, &record, repository)) {
+    } else if (!is_covered(input, &record, repository, digest)) {
         out->state = REGISTRY_NOT_COVERED;
     } else if (catalog_manifest(input->txn, repository, digest, &manifest) != OK ||
                !manifest_is_runnable(&manifest)) {

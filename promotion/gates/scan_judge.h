@@ -35,6 +35,8 @@ struct scan_asker {
      * valid. If it returns false, the gate waits. */
     bool (*answer)(void *data, const struct scan_record *row, const json_t *question,
                    const struct digest *digest, struct buffer *excerpt);
+    /* For views: a scanner's result counts even if the scanner does not cover the repository. */
+    bool takes_any_result;
 };
 
 /* Append the excerpt that answers a question, at most SCAN_EXCERPT_MAX bytes. Any thread. */
