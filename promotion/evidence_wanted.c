@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "promotion/evaluate.h"
+#include "promotion/evidence/evidence.h"
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gate_kinds.h"
 #include "promotion/gates/gates.h"
@@ -12,9 +13,11 @@
 #include "promotion/gates/vulnerabilities.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy_load.h"
+#include "promotion/record/finding_records.h"
 #include "promotion/record/findings.h"
 #include "promotion/record/image_walk.h"
 #include "promotion/record/promotion.h"
+#include "promotion/regate.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/scans/scans.h"
 #include "store/catalog/table.h"
@@ -28,6 +31,9 @@ struct search {
     const struct digest *trust;
     uint64_t now_ms;
     struct evidence_wanted *out;
+    size_t max; /* The room for tasks in out. */
+    evidence_task_filter filter;
+    void *data;
 };
 
 static bool is_listed(const struct evidence_wanted *wanted, const struct digest *subject,
@@ -49,12 +55,12 @@ static void visit_manifest(void *data, const struct image_manifest *manifest)
     struct findings findings;
     size_t i;
 
-    if (image_is_attestation(manifest)) {
+    if (out->n == search->max || image_is_attestation(manifest)) {
         return;
     }
     findings_load(search->txn, search->repository, manifest->digest, manifest->index, search->trust,
                   search->now_ms, &findings);
-    for (i = 0; i < findings.n_unverified && out->n < EVIDENCE_TASKS_MAX; i++) {
+    for (i = 0; i < findings.n_unverified && out->n < search->max; i++) {
         struct evidence_task *task = &out->tasks[out->n];
 
         if (is_listed(out, manifest->digest, &findings.unverified[i])) {
@@ -66,7 +72,7 @@ static void visit_manifest(void *data, const struct image_manifest *manifest)
         task->subject = *manifest->digest;
         task->subject_size = manifest->record->size;
         task->evidence = findings.unverified[i];
-        out->n++;
+        out->n += search->filter == NULL || search->filter(search->data, search->trust, task);
     }
     findings_release(&findings);
 }
@@ -111,7 +117,7 @@ void evidence_wanted_add_excerpts(struct catalog_txn *txn, const struct pipeline
                                   struct evidence_wanted *out)
 {
     const struct stage *stage = pipeline_stage(pipeline, promotion->to);
-    const struct scan_asker asker = {add_question, out};
+    const struct scan_asker asker = {.ask = add_question, .data = out};
     struct gate_input input = {
         .txn = txn, .stage = stage, .promotion = promotion, .now_ms = now_ms, .asker = &asker};
 
@@ -136,8 +142,12 @@ static void find(struct catalog_txn *txn, const struct promotion *promotion,
     }
     out->tasks = memory_zero(EVIDENCE_TASKS_MAX * sizeof *out->tasks);
     for (i = 0; takes_attached && i < promotion->n_items; i++) {
-        struct search search = {txn, promotion->items[i].source, &out->pipeline->trust_revision,
-                                now_ms, out};
+        struct search search = {.txn = txn,
+                                .repository = promotion->items[i].source,
+                                .trust = &out->pipeline->trust_revision,
+                                .now_ms = now_ms,
+                                .out = out,
+                                .max = EVIDENCE_TASKS_MAX};
 
         /* The gates report missing content. */
         (void)image_walk(txn, search.repository, &promotion->items[i].root, visit_manifest,
@@ -163,6 +173,29 @@ void evidence_wanted_find_excerpts(struct catalog_txn *txn, const struct promoti
                                    struct evidence_wanted *out)
 {
     find(txn, promotion, evaluation, now_ms, false, out);
+}
+
+bool evidence_wanted_find_due(const struct regate *image, evidence_task_filter filter, void *data,
+                              struct evidence_wanted *out)
+{
+    struct search search = {.txn = image->txn,
+                            .repository = image->repository,
+                            .trust = &image->stage->trust,
+                            .now_ms = image->now_ms + EVIDENCE_RENEWAL_MS,
+                            .out = out,
+                            .max = 1,
+                            .filter = filter,
+                            .data = data};
+
+    *out = (struct evidence_wanted){.tasks = memory_zero(sizeof *out->tasks)};
+    /* Once a newer version has verified evidence, all records of this one are refused. */
+    if (finding_newest_verifier(image->txn) <= EVIDENCE_VERIFIER_REVISION) {
+        (void)image_walk(image->txn, image->repository, image->digest, visit_manifest, &search);
+    }
+    if (out->n == 0) {
+        evidence_wanted_release(out);
+    }
+    return out->n > 0;
 }
 
 void evidence_wanted_release(struct evidence_wanted *wanted)

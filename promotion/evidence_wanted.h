@@ -15,6 +15,7 @@ struct catalog_txn;
 struct evaluation;
 struct pipeline;
 struct promotion;
+struct regate;
 
 #define EVIDENCE_MEDIA_TYPE_MAX 255
 
@@ -50,6 +51,18 @@ void evidence_wanted_find_excerpts(struct catalog_txn *txn, const struct promoti
 void evidence_wanted_add_excerpts(struct catalog_txn *txn, const struct pipeline *pipeline,
                                   const struct promotion *promotion, uint64_t now_ms,
                                   struct evidence_wanted *out);
+
+/* The evidence of images in a stage is verified again this long before its finding expires. */
+#define EVIDENCE_RENEWAL_MS ((uint64_t)7 * 24 * 3600 * 1000)
+
+/* Returns false to skip the task. trust is the revision of the keys. */
+typedef bool (*evidence_task_filter)(void *data, const struct digest *trust,
+                                     const struct evidence_task *task);
+/* Find one piece of evidence of an image in a stage that has no finding, or whose finding expires
+ * soon. It is the first that the filter (may be NULL) accepts. Returns false, with out all zero, if
+ * there is none. Otherwise the caller sets out->pipeline, and releases the result. */
+bool evidence_wanted_find_due(const struct regate *image, evidence_task_filter filter, void *data,
+                              struct evidence_wanted *out);
 void evidence_wanted_release(struct evidence_wanted *wanted);
 
 #endif

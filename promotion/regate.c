@@ -84,6 +84,16 @@ bool regate_is_image(const struct regate *image)
     return scope_may_be_image(image->txn, image->repository, image->digest);
 }
 
+bool regate_has_gates(const struct stage *stage)
+{
+    for (size_t i = 0; i < stage->n_gates; i++) {
+        if (gate_is_about_evidence(&stage->gates[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 json_t *regate_ids_json(const struct stage *stage)
 {
     json_t *ids = json_array();

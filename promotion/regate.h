@@ -33,6 +33,7 @@ enum regate_verdict { REGATE_UNCHECKED, REGATE_PASS, REGATE_UNKNOWN, REGATE_FAIL
 enum regate_verdict regate_decide(const struct regate *image, json_t *gates);
 /* Returns false if the artifact is known to be a chart or other data, which no scanner reads. */
 bool regate_is_image(const struct regate *image);
+bool regate_has_gates(const struct stage *stage);
 /* The ids of the stage's evidence gates, as a JSON array that the caller owns. */
 json_t *regate_ids_json(const struct stage *stage);
 

@@ -8,7 +8,7 @@
 #include "promotion/evidence/evidence.h"
 #include "promotion/evidence_wanted.h"
 
-/* Verifies the evidence that a promotion's gates depend on, one piece after the other:
+/* Verifies the evidence that gates depend on, one piece after the other:
  *
  *   load the manifest, its layers, the subject --> verify in libuv's pool --> evidence.record
  *

@@ -75,6 +75,7 @@ struct node {
     struct traffic *traffic; /* node/core/traffic/traffic.h */
     struct log_time log_time;
     struct promoter *promoter;
+    struct stage_verifier *verifier;
     struct mirrors *mirrors; /* node/remotes/mirrors/mirrors.h */
     struct acme *acme;       /* node/cluster/acme/acme.h */
     struct worker *workers;

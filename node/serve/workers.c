@@ -15,6 +15,7 @@
 #include "node/api/cluster/lookout.h"
 #include "node/api/cluster/readiness.h"
 #include "node/api/lists/stage_state_metrics.h"
+#include "node/api/lists/stage_state_verify.h"
 #include "node/bucket/bucket.h"
 #include "node/bucket/cold.h"
 #include "node/cluster/acme/acme.h"
@@ -152,6 +153,7 @@ static void open_tasks(struct node *node)
     node->upkeep.lookout = lookout_open(&node->workers[0]);
     node->upkeep.survey = stage_survey_open(&node->workers[0]);
     node->upkeep.survey_metrics = stage_metrics;
+    node->verifier = stage_verifier_open(&node->workers[0]);
     node->bucket = bucket_open(&node->workers[0]);
     node->cold = cold_open(&node->workers[0]);
     for (i = 0; i < node->n_workers; i++) {
@@ -448,13 +450,20 @@ static void survey_closed_cb(void *data)
     lookout_close(worker->node->upkeep.lookout, lookout_closed_cb, worker);
 }
 
+static void verifier_closed_cb(void *data)
+{
+    struct worker *worker = data;
+
+    stage_survey_close(worker->node->upkeep.survey, survey_closed_cb, worker);
+}
+
 static void tasks_close_run(struct task *task)
 {
     struct worker *worker = container_of(task, struct worker, task);
 
     issuers_watch_stop(worker->issuers);
     mirrors_stop(worker->node->mirrors);
-    stage_survey_close(worker->node->upkeep.survey, survey_closed_cb, worker);
+    stage_verifier_close(worker->node->verifier, verifier_closed_cb, worker);
 }
 
 void node_tasks_close(struct node *node, void (*done_cb)(struct worker *worker))

@@ -9,11 +9,12 @@ import command
 from accounts import new_user
 from metrics_format import parse_metrics
 from pipelines import PROMOTIONS, new_name, put_pipeline, two_stages
+from releases import id_of
 from signer import Attacher, Signer
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 import scanning  # noqa: E402
-from scan_worker import Finding, ScanWorker  # noqa: E402
+from scan_worker import RESULT, Finding, ScanWorker, report  # noqa: E402
 
 CRITICAL, HIGH = Finding("CVE-2026-9001", "critical"), Finding("CVE-2026-9002")
 
@@ -113,12 +114,119 @@ def test_channels_and_leases_are_current_and_unverified_evidence_is_unknown(clus
         "stable": ([], None, "not_scanned"), "1": (["cluster/eu"], None, "not_scanned"), "3": ([], None, "unverified")}
 
 
+def gauges_of(cluster, node, pipeline, stage):
+    place = f'pipeline="{pipeline}",stage="{stage}"'
+    families = parse_metrics(cluster.call(node, "/metrics").body.decode())
+    return {name[14:] + labels.partition(place)[2][:-1]: value
+            for family, (_, samples) in families.items() if family.startswith("caisson_stage_")
+            for name, labels, value in samples if place in labels}
+
+
+def promote(cluster, name, service, wait=20):
+    answer = cluster.call(1, PROMOTIONS, "POST", {
+        "pipeline": name, "to": "test", "wait": wait, "items": [{"repo": f"dev/{name}/{service}", "tag": "1"}]})
+    assert wait == 0 or answer.json().get("state") == "committed", answer
+    return id_of(answer)
+
+
+def states(cluster, name, node=1):
+    """The images of the stage test, by service."""
+    images = cluster.call(node, f"/api/v1/environments/test/images?pipeline={name}").json()["images"]
+    return {one["repository"].split("/")[-1]: one for one in images}
+
+
+def wait_verdicts(cluster, name, node=1, **expected):
+    caisson.wait_until(lambda: {key: one["verdict"] for key, one in states(cluster, name, node).items()} == expected,
+                       30, f"the verdicts {expected}")
+
+
+def test_evidence_is_verified_again_after_a_key_is_removed_and_after_a_failover(cluster, tmp_path):
+    name, old, new = new_name(), Signer(tmp_path, "old"), Signer(tmp_path, "new")
+
+    def trust(**signers):
+        put_pipeline(cluster, two_stages(name, [{"id": "signed", "type": "signature"}])
+                     | {"keys": {key: {"pem": one.pem} for key, one in signers.items()}})
+
+    trust(old=old, new=new)
+    signatures = {}
+    for service, signer in ("api", new), ("multi", new), ("web", old):
+        parts = [scanning.image(seed=name + service, architecture=one) for one in ("amd64", "arm64")]
+        repository = f"dev/{name}/{service}"
+        digest = scanning.push(cluster, repository + ":1", scanning.index(*parts) if service == "multi" else parts[0])
+        for subject in [digest] + [one.digest for one in parts if service == "multi"]:
+            signatures[service] = Attacher(cluster).sign(1, repository, subject, [signer])
+        promote(cluster, name, service)
+    # The first image's signature cannot be read. That must not pass, and must not hold up the other images.
+    command.run(cluster, "image", "quarantine", signatures["api"], "--block-pull", "--reason", "a test")
+    trust(new=new)
+    wait_verdicts(cluster, name, api="unknown", multi="pass", web="fail")
+    images = states(cluster, name)
+    assert (images["api"]["unknown"], images["web"]["gates"][0]["code"]) == ("unverified", "SIGNATURE_MISSING")
+
+    first = cluster.leader()
+    second = first % 3 + 1
+    assert f"evidence {signatures['api']} in test/{name}/api was not verified" in cluster.log(first)
+    caisson.wait_until(lambda: gauges_of(cluster, first, name, "test").get("failing_images") == 1, 20, "the gauges")
+    cluster.make_leader(second)
+    caisson.wait_until(lambda: signatures["api"] + " in test/" in cluster.log(second), 20, "the new leader's attempt")
+    command.run(cluster, "image", "unquarantine", signatures["api"])
+    wait_verdicts(cluster, name, second, api="pass", multi="pass", web="fail")
+    caisson.wait_until(lambda: gauges_of(cluster, second, name, "test").get("failing_images") == 1, 20, "new gauges")
+    assert gauges_of(cluster, first, name, "test") == {}
+
+
+def test_attached_reports_count_and_overrides_do_not(cluster, tmp_path):
+    name, signer = new_name(), Signer(tmp_path)
+    people = [new_user(cluster, one + name, ["pull", "approve"], f"*/{name}/*") for one in ("ann", "ben")]
+    put_pipeline(cluster, two_stages(name, [{"id": "scan", "type": "vulnerabilities", "max": {"critical": 0}}],
+                                     override={"users": [one[0] for one in people], "min": 2})
+                 | {"keys": {"ci": {"pem": signer.pem}}})
+
+    def push(service, seed, findings):
+        digest = scanning.push(cluster, f"dev/{name}/{service}:1", scanning.image(seed=name + seed))
+        Attacher(cluster).attest(1, f"dev/{name}/{service}", digest, signer, RESULT, {
+            "scanner": {"uri": "pkg:github/aquasecurity/trivy@0.58", "result": report("trivy", findings)}})
+
+    push("twin", "web", [HIGH])
+    push("web", "web", [CRITICAL])
+    push("db", "db", [HIGH])
+    promote(cluster, name, "db")
+    blocked = promote(cluster, name, "web", wait=0)
+    caisson.wait_until(lambda: CRITICAL.id in cluster.call(1, f"{PROMOTIONS}/{blocked}").body.decode(), 20, "the gate")
+    for person, status in zip(people, (202, 200)):
+        caisson.expect(cluster.call(1, f"{PROMOTIONS}/{blocked}/overrides", "POST",
+                                    {"gates": ["scan"], "reason": "an incident"}, auth=person), status)
+    wait_verdicts(cluster, name, db="pass", web="fail")
+    assert {key: (one["counts"]["critical"], one["unknown"]) for key, one in states(cluster, name).items()} == {
+        "db": (0, None), "web": (1, None)}
+    # A newer report about the same digest counts in every repository, although nothing was deleted here.
+    twin = promote(cluster, name, "twin", wait=0)
+    caisson.wait_until(lambda: CRITICAL.id in cluster.call(1, f"{PROMOTIONS}/{twin}").body.decode(), 20, "the gate")
+    assert "or is in another repository" in " ".join(command.run(cluster, "why", twin, code=2).split())
+
+
+@pytest.mark.parametrize("on_missing", ["fail", "pass"])
+def test_results_count_if_the_scanner_covers_only_the_source(cluster, on_missing):
+    name = new_name()
+    with ScanWorker(cluster, f"dev/{name}/*") as worker:
+        put_pipeline(cluster, two_stages(name, [{"id": "scan", "type": "vulnerabilities", "max": {"critical": 0},
+                                                 "onMissing": on_missing}])
+                     | {"keys": {"registry": {"scanner": worker.name}}})
+        digest = scanning.push(cluster, f"dev/{name}/web:1", scanning.image(seed=name))
+        worker.scan(digest)
+        promote(cluster, name, "web")
+        assert states(cluster, name)["web"]["verdict"] == "pass"
+        worker.scan(digest, [CRITICAL])
+        assert CRITICAL.id in states(cluster, name)["web"]["gates"][0]["detail"]
+        worker.scan(digest)
+        worker.new_database()
+        worker.next()
+        assert states(cluster, name)["web"]["unknown"] == "outdated"
+
+
 def test_only_the_leader_reports_the_gauges(cluster, prod):
     def gauges(node):
-        families = parse_metrics(cluster.call(node, "/metrics").body.decode())
-        return {name[14:] + labels.partition('stage="prod"')[2][:-1]: value
-                for family, (_, samples) in families.items() if family.startswith("caisson_stage_")
-                for name, labels, value in samples if f'pipeline="{prod.name}",stage="prod"' in labels}
+        return gauges_of(cluster, node, prod.name, "prod")
 
     leader = cluster.leader()
     assert gauges(leader % 3 + 1) == {}

@@ -4,8 +4,10 @@
 #include "promotion/evaluate.h"
 #include "promotion/evidence_wanted.h"
 #include "promotion/gates/gates.h"
+#include "promotion/policy/pipeline.h"
 #include "promotion/record/findings.h"
 #include "promotion/record/promotion.h"
+#include "promotion/regate.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/repositories/manifest_commands.h"
@@ -156,6 +158,44 @@ static void test_findings__are_wanted_once_and_forgotten_after_a_month(void **st
     assert_int_equal(count_wanted(fixture, "A"), 1);
 }
 
+static bool is_due(struct catalog_fixture *fixture, const struct digest *digest)
+{
+    const struct stage stage = {.trust = evidence_trust(fixture)};
+    struct evidence_wanted wanted;
+    struct catalog_txn txn;
+    const struct regate image = {.txn = &txn,
+                                 .stage = &stage,
+                                 .repository = BYTES_LITERAL("dev/shop/web"),
+                                 .digest = digest,
+                                 .now_ms = fixture->time_ms};
+    bool has_one;
+
+    catalog_read(fixture->catalog, &txn);
+    has_one = evidence_wanted_find_due(&image, NULL, NULL, &wanted);
+    evidence_wanted_release(&wanted);
+    catalog_read_end(&txn);
+    return has_one;
+}
+
+static void test_findings__of_a_stage_are_renewed_before_they_expire(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct digest image = fixture_image(fixture, "dev/shop/web", "web", "1.0"), evidence, trust;
+
+    assert_int_equal(evidence_guard(fixture, KEYS, SIGNED), OK);
+    trust = evidence_trust(fixture);
+    evidence = evidence_attach(fixture, "one", &image, &by_ci);
+    fixture->time_ms += FINDING_KEPT_MS - EVIDENCE_RENEWAL_MS - 60000;
+    assert_false(is_due(fixture, &image));
+    fixture->time_ms += 60000;
+    assert_true(is_due(fixture, &image));
+    ASSERT_GATE(fixture, GATE_PASS, "");
+    assert_int_equal(evidence_record(fixture, &image, &evidence, &trust, &by_ci), OK);
+    fixture->time_ms += EVIDENCE_RENEWAL_MS;
+    assert_false(is_due(fixture, &image));
+    ASSERT_GATE(fixture, GATE_PASS, "");
+}
+
 static void test_findings__that_are_old_go_with_new_ones(void **state)
 {
     struct catalog_fixture *fixture = *state;
@@ -273,6 +313,7 @@ int main(void)
         SHOP_TEST(test_findings__of_another_digest_do_not_count),
         SHOP_TEST(test_findings__end_with_the_keys_the_time_and_the_attachment),
         SHOP_TEST(test_findings__are_wanted_once_and_forgotten_after_a_month),
+        SHOP_TEST(test_findings__of_a_stage_are_renewed_before_they_expire),
         SHOP_TEST(test_findings__that_are_old_go_with_new_ones),
         SHOP_TEST(test_findings__apply_is_the_same_everywhere),
         SHOP_TEST(test_pipeline__refuses_gates_whose_signers_it_does_not_know),

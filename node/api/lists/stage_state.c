@@ -187,6 +187,13 @@ static enum stage_progress visit_image(struct walking *walking, const struct dig
     struct image_state state;
     bool goes_on;
 
+    if (walk->examine != NULL) {
+        if (!walk->examine(walk, &question)) {
+            return STAGE_STOPPED;
+        }
+        move_to(walking, digest);
+        return pause_if_late(walking);
+    }
     image_state_find(&question, &state);
     if (scan_reader_lacks(walk->reader)) {
         image_state_release(&state);

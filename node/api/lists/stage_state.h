@@ -40,6 +40,9 @@ struct stage_walk {
     /* Called for each image; may be NULL. Return false to end the walk after this image. */
     bool (*visit)(struct stage_walk *walk, const struct image_question *question,
                   const struct image_state *state);
+    /* If it is set, it replaces visit(), and no states or totals are computed. Return false to end
+     * the step before this image. */
+    bool (*examine)(struct stage_walk *walk, const struct image_question *question);
     /* The position. The walk continues after this image, or after the whole repository if the
      * digest has the algorithm 0. An empty name is the start. */
     char repository[NAME_MAX_SIZE + 1];
@@ -58,7 +61,7 @@ struct stage_step {
 
 enum stage_progress {
     STAGE_PAUSED,  /* Call scan_reader_load() with the walk's reader, and then take another step. */
-    STAGE_STOPPED, /* visit() returned false. */
+    STAGE_STOPPED, /* visit() or examine() returned false. */
     STAGE_DONE,
 };
 
