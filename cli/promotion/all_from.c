@@ -141,17 +141,24 @@ static size_t add_items(json_t *items, const json_t *document, const struct cli_
     return n_left_out;
 }
 
+static bool prints_text(void)
+{
+    return !cli_wants_data() && !cli_is_quiet();
+}
+
 static int take_difference(const struct cli_all_from *all, const json_t *document,
                            const struct cli_list *tags, json_t *items)
 {
-    bool is_text = !cli_wants_data() && !cli_is_quiet();
     size_t n_left_out, n;
 
     if (!json_is_true(json_object_get(document, "is_next_stage"))) {
         return cli_fail(CLI_USAGE, "stage %s does not take images from %s: see caisson stage list",
                         all->to, all->from);
     }
-    if (is_text && json_array_size(json_object_get(document, "services")) > 0) {
+    if (prints_text() && json_array_size(json_object_get(document, "services")) > 0) {
+        if (all->has_several_targets) {
+            cli_line("Changes for %s:", all->to);
+        }
         cli_services_print(document);
         printf("\n");
         fflush(stdout);
@@ -169,44 +176,54 @@ static int take_difference(const struct cli_all_from *all, const json_t *documen
                         n_left_out, cli_plural((int64_t)n_left_out),
                         n > 0 ? ". To promote only the others, add --partial" : "");
     }
-    if (n == 0) {
-        fprintf(is_text ? stdout : stderr,
-                "nothing to promote: %s has no image that is new to %s\n", all->from, all->to);
-    }
-    if (n == 0 && cli_wants_data()) {
-        cli_print_data(document);
-    }
     return CLI_OK;
 }
 
+/* The caller owns *document, which is NULL if the difference could not be read. */
 static int add_difference(const struct cli_client *client, struct cli_all_from *all,
                           const char *pipeline, const char *to, const struct cli_list *tags,
-                          json_t *items)
+                          json_t *items, json_t **document)
 {
     const struct cli_comparison comparison = {all->pipeline, all->from, all->to,
                                               .repositories = all->repositories};
-    json_t *document = NULL;
     int code = find_stages(client, all, pipeline, to);
 
-    code = code != CLI_OK ? code : cli_services_fetch(client, &comparison, &document);
-    code = code != CLI_OK ? code : take_difference(all, document, tags, items);
-    json_decref(document);
-    return code;
+    *document = NULL;
+    code = code != CLI_OK ? code : cli_services_fetch(client, &comparison, document);
+    return code != CLI_OK ? code : take_difference(all, *document, tags, items);
+}
+
+/* document: the difference to the first target. */
+static void report_nothing(const struct cli_all_from *all, const json_t *targets,
+                           const json_t *document)
+{
+    char names[1024];
+
+    cli_join(targets, " or ", names, sizeof names);
+    fprintf(prints_text() ? stdout : stderr,
+            "nothing to promote: %s has no image that is new to %s\n", all->from,
+            all->has_several_targets ? names : all->to);
+    if (cli_wants_data()) {
+        cli_print_data(document);
+    }
 }
 
 int cli_all_from(const struct cli_client *client, struct cli_all_from *all, const char *pipeline,
                  const json_t *targets, const struct cli_list *tags, json_t *items)
 {
     const char *first = json_string_value(json_array_get(targets, 0));
-    int code = add_difference(client, all, pipeline, first, tags, items);
+    json_t *document;
+    int code;
 
+    all->has_several_targets = json_array_size(targets) > 1;
+    code = add_difference(client, all, pipeline, first, tags, items, &document);
     /* Linked promotions have the same images, which must be right for each of the stages. */
     for (size_t i = 1; i < json_array_size(targets) && code == CLI_OK; i++) {
         const char *to = json_string_value(json_array_get(targets, i));
         struct cli_all_from other = *all;
-        json_t *own = json_array();
+        json_t *own = json_array(), *difference;
 
-        code = add_difference(client, &other, all->pipeline, to, tags, own);
+        code = add_difference(client, &other, all->pipeline, to, tags, own, &difference);
         if (code == CLI_OK && !json_equal(own, items)) {
             code = cli_fail(
                 CLI_BLOCKED,
@@ -214,7 +231,12 @@ int cli_all_from(const struct cli_client *client, struct cli_all_from *all, cons
                 "Promote to each stage separately, or select services with --repositories PATTERN",
                 first, to, all->from);
         }
+        json_decref(difference);
         json_decref(own);
     }
+    if (code == CLI_OK && json_array_size(items) == 0) {
+        report_nothing(all, targets, document);
+    }
+    json_decref(document);
     return code;
 }

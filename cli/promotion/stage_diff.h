@@ -35,6 +35,7 @@ struct cli_all_from {
     const char *from, *repositories; /* The options. */
     bool is_partial;
     char pipeline[CLI_NAME_MAX], to[CLI_NAME_MAX]; /* What was found. */
+    bool has_several_targets;
 };
 
 /* Show the difference between a stage and the next one, and append an item of a promotion for each

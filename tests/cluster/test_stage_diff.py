@@ -171,6 +171,36 @@ def test_nothing_goes_back_or_is_left_out_silently(cluster, team):
     run(cluster, "promote", f"dev/{team.name}/web:1.1.0", "--partial", code=64)
 
 
+def test_several_stages_must_need_the_same_images(cluster, team):
+    document = two_stages(team.name)
+    document["stages"].append({**document["stages"][1], "name": "demo", "repos": f"demo/{team.name}/*"})
+    put_pipeline(cluster, document)
+    both = ("--to", "test", "--to", "demo", "--wait", "20s")
+
+    def digests(image):
+        answers = [cluster.call(1, f"/v2/{stage}/{team.name}/{image}") for stage in ("test", "demo")]
+        return [caisson.digest_of(one.body) if one.status == 200 else None for one in answers]
+
+    first = team.push("web", "1.0.0")
+    team.promote_all(*both)
+    assert digests("web/manifests/1.0.0") == [first, first]
+
+    second = team.push("web", "1.1.0")
+    team.promote_all("--to", "test", "--wait", "20s")
+    api = team.push("api", "1.0.0")
+    assert "test and demo do not need the same images" in team.promote_all(*both, code=2)
+    assert digests("web/manifests/1.1.0") == [second, None] and digests("api/manifests/1.0.0") == [None, None]
+    team.promote_all(*both, "--repositories", "*/*/api")
+    assert digests("api/manifests/1.0.0") == [api, api]
+
+    # The first stage needs nothing now. That is no success for the second.
+    refused = team.promote_all(*both, code=2)
+    assert "do not need the same images" in refused and "nothing to promote" not in refused
+    assert "Changes for demo:" in refused
+    said = team.promote_all(*both, "--repositories", "*/*/api", "-o", "json")
+    assert said.count('"services"') == 1 and "no image that is new to test or demo" in said
+
+
 def test_more_services_than_one_promotion_holds(cluster, team):
     manifest = json.dumps({"schemaVersion": 2, "mediaType": "application/vnd.oci.image.index.v1+json",
                            "manifests": []}).encode()
