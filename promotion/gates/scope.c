@@ -100,16 +100,21 @@ bool scope_may_be_image(struct catalog_txn *txn, struct bytes repository,
     return may_be_of_kind(txn, repository, digest, ARTIFACT_IMAGE);
 }
 
-bool scope_has_item(struct catalog_txn *txn, const struct gate *gate,
-                    const struct promotion_item *item)
+bool scope_has_artifact(struct catalog_txn *txn, const json_t *kinds, struct bytes repository,
+                        const struct digest *digest)
 {
-    for (size_t i = 0; i < json_array_size(gate->applies_to); i++) {
-        if (may_be_of_kind(txn, item->source, &item->root,
-                           json_string_value(json_array_get(gate->applies_to, i)))) {
+    for (size_t i = 0; i < json_array_size(kinds); i++) {
+        if (may_be_of_kind(txn, repository, digest, json_string_value(json_array_get(kinds, i)))) {
             return true;
         }
     }
-    return gate->applies_to == NULL;
+    return kinds == NULL;
+}
+
+bool scope_has_item(struct catalog_txn *txn, const struct gate *gate,
+                    const struct promotion_item *item)
+{
+    return scope_has_artifact(txn, gate->applies_to, item->source, &item->root);
 }
 
 bool scope_has_part(struct catalog_txn *txn, const struct gate *gate,

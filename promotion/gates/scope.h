@@ -4,9 +4,10 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
+#include <jansson.h>
 #include <stdbool.h>
 
-/* The kinds of artifacts that a gate applies to: its member "appliesTo". Private to promotion/.
+/* The kinds of artifacts that a gate applies to: its member "appliesTo".
  *
  * A gate leaves an artifact out only if all of it is known to be of other kinds. An index is of
  * every kind that it contains, and the gate then judges all of it; but see scope_has_part(). */
@@ -26,6 +27,9 @@ struct promotion_item;
 enum error scope_parse(const struct gate_document *document, struct gate *gate,
                        struct reason *why) MUST_USE;
 
+/* True if a gate with this list as its "appliesTo" judges the artifact. NULL means all kinds. */
+bool scope_has_artifact(struct catalog_txn *txn, const json_t *kinds, struct bytes repository,
+                        const struct digest *digest);
 /* True if the gate judges this artifact of a promotion. */
 bool scope_has_item(struct catalog_txn *txn, const struct gate *gate,
                     const struct promotion_item *item);

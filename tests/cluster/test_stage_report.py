@@ -14,7 +14,7 @@ import caisson
 import command
 import versions
 from accounts import new_user
-from pipelines import PROMOTIONS, ask, new_name, new_pipeline, put_pipeline
+from pipelines import PROMOTIONS, ask, new_name, new_pipeline, put_pipeline, two_stages
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 import scanning  # noqa: E402
@@ -147,6 +147,31 @@ def test_a_rollback_is_a_release(cluster):
                 "--wait", "20s")
     page = cluster.call(3, f"/api/v1/environments/test/report?pipeline={name}&since=1d").json()["page"]
     assert [one["kind"] for one in predicate_of(page)["releases"]] == ["promote", "promote", "rollback"]
+
+
+def test_a_chart_lacks_no_evidence_that_only_images_need(cluster, tmp_path):
+    name = new_name()
+    e2e = {"type": "status", "contexts": [{"name": "e2e", "reporter": cluster.admin[0]}]}
+    chart = scanning.artifact(b"{}", [name.encode()], "application/vnd.cncf.helm.config.v1+json",
+                              "application/vnd.cncf.helm.chart.content.v1.tar+gzip")
+    with ScanWorker(cluster, f"*/{name}/*") as worker:
+        put_pipeline(cluster, two_stages(name, [
+            {"id": "tests", "applies_to": ["image"], **e2e},
+            {"id": "either", "type": "any", "applies_to": ["image"],
+             "gates": [{"id": "inner", **e2e}, {"id": "day", "type": "soak", "min": "24h"}]},
+            {"id": "scan", "type": "vulnerabilities", "applies_to": ["image"], "max": {"high": 0}},
+        ]) | {"keys": {"registry": {"scanner": worker.name}}})
+        scanning.push(cluster, f"dev/{name}/chart:1", chart)
+        worker.scan(scanning.push(cluster, f"dev/{name}/web:1", scanning.image(seed=name)))
+        command.run(cluster, "check", "create", f"dev/{name}/web:1", "--context", "e2e", "--state", "success")
+        command.run(cluster, "promote", f"dev/{name}/chart:1", f"dev/{name}/web:1", "--wait", "20s")
+    command.run(cluster, "stage", "report", "test", "--pipeline", name, "--since", "1d",
+                "--file", tmp_path / "report.json", "--html", tmp_path / "report.html")
+    release, = predicate_of(json.loads((tmp_path / "report.json").read_text())[0])["releases"]
+    html = (tmp_path / "report.html").read_text()
+    assert ([(one["gate"], one["repository"]) for one in release["checks"]], html.count("<mark>")) == (
+        [("tests", f"test/{name}/web"), ("either", f"test/{name}/web")], 0)
+    assert "The gate does not apply to this kind of artifact." in html and "no report" not in html
 
 
 def test_every_change_fails_the_verification(cluster, shop):

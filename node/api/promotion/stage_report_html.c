@@ -200,6 +200,10 @@ static void add_scan(struct buffer *out, const json_t *scan)
     add(out, scan, "<b>{repository}</b>");
     add_if(out, scan, "platform", " ({platform})");
     add(out, scan, " <code>{digest}</code>, for gate {gate}: ");
+    if (is(scan, "result", "not_applicable")) {
+        buffer_append_string(out, "The gate does not apply to this kind of artifact.");
+        return;
+    }
     add_result(out, scan);
     buffer_append_string(out, json_array_size(reports) == 0 ? "<br>The gate had no report." : "");
     for (size_t i = 0; i < json_array_size(reports); i++) {

@@ -6,6 +6,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "promotion/gates/scope.h"
 #include "promotion/policy/policy.h"
 #include "promotion/record/kept_scans.h"
 #include "promotion/record/promotion.h"
@@ -115,15 +116,22 @@ static json_t *check_json(const struct checks *checks, const struct promotion_it
                      report, "is_replaced", (int)is_replaced);
 }
 
-/* gate: as the pipeline's document has it. id: of that gate, or of the gate "any" around it. */
-static void add_checks(struct checks *checks, const json_t *gate, json_t *id)
+/* gate: as the pipeline's document has it. outer: the same gate, or the gate "any" around it. An
+ * artifact that is no longer in the stage has an unknown kind, so its checks are listed. */
+static void add_checks(struct checks *checks, const json_t *gate, const json_t *outer)
 {
+    const json_t *kinds = json_object_get(outer, "appliesTo");
     const json_t *contexts = json_object_get(gate, "contexts");
 
     if (!bytes_equal_string(json_member_bytes(gate, "type"), "status")) {
         return;
     }
     for (size_t i = 0; i < checks->promotion->n_items; i++) {
+        const struct promotion_item *item = &checks->promotion->items[i];
+
+        if (!scope_has_artifact(checks->txn, kinds, item->target, &item->root)) {
+            continue;
+        }
         for (size_t k = 0; k < json_array_size(contexts); k++) {
             json_t *check;
 
@@ -131,8 +139,8 @@ static void add_checks(struct checks *checks, const json_t *gate, json_t *id)
                 checks->n_omitted++;
                 continue;
             }
-            check = check_json(checks, &checks->promotion->items[i], json_array_get(contexts, k));
-            json_object_set(check, "gate", id);
+            check = check_json(checks, item, json_array_get(contexts, k));
+            json_object_set(check, "gate", json_object_get(outer, "id"));
             json_array_append_new(checks->list, check);
         }
     }
@@ -150,9 +158,9 @@ static void set_checks(struct catalog_txn *txn, const struct promotion *promotio
         const json_t *gate = find_named(json_object_get(stage, "gates"), "id", json_bytes(id));
         const json_t *parts = json_object_get(gate, "gates");
 
-        add_checks(&checks, gate, id);
+        add_checks(&checks, gate, gate);
         for (size_t k = 0; k < json_array_size(parts); k++) {
-            add_checks(&checks, json_array_get(parts, k), id);
+            add_checks(&checks, json_array_get(parts, k), gate);
         }
     }
     json_object_set_new(release, "checks", checks.list);
