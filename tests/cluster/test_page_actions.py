@@ -130,7 +130,7 @@ def test_a_quarantine_and_a_freeze(shop, open_browser):
     page.press("dialog option", "and pulls")
     agree(page, "Quarantine")
     assert shop.cluster.call(1, f"/v2/acts/held/manifests/{digest}").status == 403
-    ask(page, "Lift the quarantine", "a backdoor", "Pulls and promotions")
+    ask(page, "Lift the quarantine", "a backdoor", "no longer block pulls and promotions")
     agree(page, "Lift")
 
     page.go("#/stage/shop/prod", "h1", "prod")

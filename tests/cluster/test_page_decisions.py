@@ -194,3 +194,37 @@ def test_the_owner_of_a_robot_reads_why_its_request_is_their_own(shop, open_brow
     page = page_as(shop, open_browser, "bob")
     page.go(f"#/promotion/{waiting}", "section", "The account courier belongs to you")
     assert "owns_requester" not in shop.do("GET", f"/promotions/{waiting}", user="alice")["you"]
+
+
+def test_a_difference_goes_to_the_regions_that_need_it_and_the_list_finds_it(shop, open_browser):
+    regions = [{"name": name, "repos": f"{name}/world/*", "write": "promotion-only", "from": "dev",
+                "override": {"group": "sre", "min": 2, "ttl": "1h", "freezes": True}} for name in ("eu", "us", "asia")]
+    shop.do("PUT", "/pipelines/world", {"pipeline": "world", "groups": {"sre": ["alice", "bob"]}, "stages": [
+        {"name": "dev", "repos": "dev/world/*", "write": "open"}, *regions]})
+    for name in ("api", "web"):
+        shop.cluster.push_image(1, f"dev/world/{name}", "1.0.0", name)
+    shop.until_committed(shop.do("POST", "/promotions", {
+        "pipeline": "world", "to": "asia", "items": [{"repo": "dev/world/api", "tag": "1.0.0"}]})["id"])
+    shop.do("POST", "/holds", {"pipeline": "world", "stage": "us", "reason": "holidays"})
+    page = page_as(shop, open_browser, "admin")
+    page.go("#/diff/world/dev/eu")
+    page.press("a", "Promote 2 services to eu")
+    page.press("input[value=asia]")
+    page.press("button", "Promote to eu, asia")
+    page.until(".refusal", "eu and asia do not need the same images")
+    page.go("#/release/world/dev/eu?also=us", "h2", "What changes in us")
+    page.press("button", "Promote to eu, us")
+    page.until(".linked", "us: frozen")
+    (frozen,) = shop.do("GET", "/promotions?pipeline=world&state=open")["promotions"]
+    assert (frozen["to"], len(frozen["items"])) == ("us", 2)
+
+    shop.do("POST", f"/promotions/{frozen['id']}/overrides", {"freeze": True, "reason": "outage"}, user="alice")
+    page.go("#/board/world?tab=promotions", "tbody tr", "asia")
+    page.press("option", "Open")
+    page.press("button", "Show")
+    page.until_gone("tbody tr", "Done")
+    page.press("tbody a", "api 1.0.0, web 1.0.0")
+    page.until("main p", "alice agreed to an exemption from the freeze: outage")
+    page.go("#/board/world?tab=promotions&stage=eu", "tbody tr", "Done")
+    assert page.texts("td[data-head=stage]") == ["eu"]
+    page.go("#/board/world?tab=promotions&since=2099-01-01", ".empty", "No promotions to show")

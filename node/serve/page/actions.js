@@ -302,8 +302,7 @@ function holdScope({digest, pipeline, stage: name}) {
 export function liftButton(hold) {
     const what = hold.kind === 'quarantine' ? 'quarantine' : 'freeze';
     const preview = async () => [
-        h('p', {}, hold.mode === 'block-pull' ? 'Pulls and promotions' : 'Promotions',
-            ` can proceed immediately, unless something other than this ${what} blocks them.`),
+        h('p', {}, `This ${what} will no longer block ${hold.mode === 'block-pull' ? 'pulls and ' : ''}promotions.`),
         await releasedBy(hold.id),
         facts(['Applies to', holdScope(hold)], ['Reason', hold.reason], ['Set', moment(hold.since), ' by ', hold.by])];
 

@@ -1,13 +1,13 @@
 /* Requesting a promotion or a rollback: both first show the changes and the results of the gates. */
 
 import {address, link} from './addresses.js';
-import {call, get, part, Refusal, Silence} from './calls.js';
+import {call, get, part, Silence} from './calls.js';
 import {drawChanges, gateList, loadChanges, namesOf, withoutClocks} from './changes.js';
 import {field, form, formNamed} from './controls.js';
-import {act, say, whyNot} from './decisions.js';
-import {h, heading, path, section} from './elements.js';
+import {act, orRefusal, say} from './decisions.js';
+import {h, heading, section, stagePath} from './elements.js';
 import {short} from './formats.js';
-import {drawFurtherStage, loadFurtherStages, siblingStages, stageTicks} from './linked.js';
+import {furtherStages, siblingStages, stageTicks} from './linked.js';
 import {splitReference} from './references.js';
 
 /* --- a promotion: #/ask/PIPELINE/STAGE/REPOSITORY:TAG?channels=stable,canary&also=STAGE ------------------------ */
@@ -20,44 +20,56 @@ export const ask = {
         const [pipeline, to, ...names] = rest.split('/');
         const [repo, tag] = splitReference(names.join('/'));
         const chosen = (query.channels ?? '').split(',').filter((name) => name && name !== tag);
-        const [policy, plan] = await Promise.all([get(`pipelines/${part(pipeline)}`),
-            tryOut({pipeline, to, items: [{repo, tag, tags: [tag, ...chosen]}]})]);
-        const changes = await loadChanges(plan);
-        const channels = new Set([...channelsOf(policy, to, changes[0]?.channels ?? []), ...chosen]);
-        const siblings = siblingStages(policy, to);
-        const also = siblings.filter((name) => (query.also ?? '').split(',').includes(name));
-        const further = await loadFurtherStages(also,
-            (stage) => tryOut({pipeline, to: stage, items: [{repo, tag, tags: [tag, ...chosen]}]}));
-        const questions = new Map([to, ...also].flatMap((stage) => questionsOf(policy, stage))
-            .map((one) => [one.id, one]));
+        const items = [{repo, tag, tags: [tag, ...chosen]}];
+        const [policy, first] = await Promise.all([get(`pipelines/${part(pipeline)}`),
+            tryWithChanges({pipeline, to, items})]);
+        const channels = new Set([...channelsOf(policy, to, first.changes[0]?.channels ?? []), ...chosen]);
 
         channels.delete(tag);
-        return {pipeline, to, repo, tag, chosen, channels: [...channels], questions: [...questions.values()], plan,
-            changes, siblings, further};
+        return {pipeline, to, repo, tag, chosen, channels: [...channels], ...first,
+            ...await loadTargets(policy, to, query, (stage) => tryWithChanges({pipeline, to: stage, items}))};
     },
-    draw({pipeline, to, repo, tag, chosen, channels, questions, plan, changes, siblings, further}, place) {
-        const stages = [to, ...further.map((one) => one.to)];
-        const send = (fields) => sendRequest({pipeline, to: stages.length > 1 ? stages : to,
-            items: [{repo, tag, tags: [tag, ...tickedChannels()]}],
-            reason: fields.reason, answers: Object.fromEntries(questions.map(({id}) => [id, fields[`answer-${id}`]]))});
+    draw(request, place) {
+        const {pipeline, to, repo, tag, plan, stages, further} = request;
 
         return [
-            path(link(address('board', pipeline), pipeline), link(address('stage', `${pipeline}/${to}`), to)),
+            stagePath(pipeline, to),
             heading(`Promote ${namesOf(plan.items)} to ${stages.join(', ')}`),
             h('div', {class: 'columns'},
-                h('div', {}, drawChanges(`What would change in ${to}`, changes, plan.items),
-                    further.map(drawFurtherStage)),
-                h('div', {},
-                    section('Gates', /* There are no answers yet. */
-                        gateList(plan.gates.filter((gate) => gate.type !== 'checklist' || !questions.length))),
-                    requestSection(form('ask', `Promote to ${stages.join(', ')}`, send,
-                        stageTicks(place, siblings, further),
-                        channels.length > 0 && channelTicks(place, channels, chosen),
-                        questions.map(({id, text}) => field(text ?? id, {name: `answer-${id}`, required: true})),
-                        reasonField()))))
+                h('div', {}, [request, ...further].map((one) => one.plan &&
+                    drawChanges(`What would change in ${one.to}`, one.changes, one.plan.items))),
+                requestColumn(request, place, (channels) => [{repo, tag, tags: [tag, ...channels]}]))
         ];
     }
 };
+
+/* The stages of a request: `to`, and those in ?also=. tryStage resolves to {plan} for one of the latter. */
+export async function loadTargets(policy, to, query, tryStage) {
+    const siblings = siblingStages(policy, to), also = furtherStages(siblings, query), stages = [to, ...also];
+    const further = await Promise.all(also.map(async (stage) => ({to: stage, ...await orRefusal(tryStage(stage))})));
+    const questions = new Map(stages.flatMap((stage) => questionsOf(policy, stage)).map((one) => [one.id, one]));
+
+    return {stages, siblings, further, questions: [...questions.values()]};
+}
+
+/* The gates of each stage, and the form. itemsWith returns the request's items for the selected channels. */
+export function requestColumn({pipeline, to, plan, stages, siblings, further, questions, channels, chosen}, place,
+    itemsWith) {
+    const refused = further.find(({problem}) => problem);
+    const send = (fields) => (refused ? say(refused.problem, 'bad') : sendRequest({pipeline,
+        to: stages.length > 1 ? stages : to, items: itemsWith(tickedChannels()), reason: fields.reason,
+        answers: Object.fromEntries(questions.map(({id}) => [id, fields[`answer-${id}`]]))}));
+    const isShown = (gate) => gate.type !== 'checklist' || questions.length === 0; /* There are no answers yet. */
+
+    return h('div', {},
+        [{to, plan}, ...further].map((one) => section(stages.length > 1 ? `Gates of ${one.to}` : 'Gates',
+            one.problem ? h('p', {class: 'bad'}, one.problem) : gateList(one.plan.gates.filter(isShown)))),
+        requestSection(form('ask', `Promote to ${stages.join(', ')}`, send,
+            stageTicks(place, siblings, stages),
+            channels.length > 0 && channelTicks(place, channels, chosen),
+            questions.map(({id, text}) => field(text ?? id, {name: `answer-${id}`, required: true})),
+            reasonField())));
+}
 
 /* A stage without rules for its tags takes any: then the channels are those that the target has. */
 function channelsOf(policy, to, existing) {
@@ -66,12 +78,12 @@ function channelsOf(policy, to, existing) {
     return channels ?? (version ? [] : existing.map(({tag}) => tag));
 }
 
-export function tickedChannels() {
+function tickedChannels() {
     return new FormData(formNamed('ask')).getAll('channel');
 }
 
 /* The choice becomes part of the address, so that the view tries the request out again. */
-export function channelTicks(place, channels, chosen) {
+function channelTicks(place, channels, chosen) {
     const onchange = () => location.replace(address(place.view, place.rest,
         {...place.query, channels: tickedChannels().join(',')}));
 
@@ -80,11 +92,11 @@ export function channelTicks(place, channels, chosen) {
             h('input', {type: 'checkbox', name: 'channel', value: name, checked: chosen.includes(name)}), name)));
 }
 
-export function requestSection(content) {
+function requestSection(content) {
     return section('Your request', h('div', {class: 'card'}, content));
 }
 
-export function reasonField() {
+function reasonField() {
     return field('Reason (for example, a ticket number)', {name: 'reason', maxlength: 1000});
 }
 
@@ -95,14 +107,20 @@ export async function tryOut(request) {
     return {items: plan.items, gates: withoutClocks(plan.gates ?? [])};
 }
 
-export function questionsOf(policy, to) {
+async function tryWithChanges(request) {
+    const plan = await tryOut(request);
+
+    return {plan, changes: await loadChanges(plan)};
+}
+
+function questionsOf(policy, to) {
     const gates = policy.stages.find((one) => one.name === to)?.gates ?? [];
 
     return gates.flatMap((gate) => [gate, ...(gate.gates ?? [])]).flatMap((gate) => gate.questions ?? []);
 }
 
 /* Sends the request and shows the resulting promotion, even if a gate stops it at once. */
-export async function sendRequest(request) {
+async function sendRequest(request) {
     const answer = await act('POST', 'promotions', request);
 
     if (answer?.id) {
@@ -144,7 +162,7 @@ export const rollback = {
     draw(data, place) {
         const {pipeline, to, revision, isFound, repositories, hasHidden, barred} = data;
         const what = place.query.repository ?? to;
-        const top = path(link(address('board', pipeline), pipeline), link(address('stage', `${pipeline}/${to}`), to));
+        const top = stagePath(pipeline, to);
 
         if (!revision) {
             return [top, heading(`Roll back ${what}`), !isFound && h('p', {}, `${what} has no earlier revision.`)];
@@ -199,19 +217,10 @@ function choiceProblem({items}) {
 }
 
 /* A refusal does not replace the view, because another choice of images may be accepted. */
-async function tryRollback(request) {
+function tryRollback(request) {
     const problem = choiceProblem(request);
 
-    try {
-        const plan = problem ? undefined : await tryOut(request);
-
-        return {problem, plan, changes: plan && await loadChanges(plan)};
-    } catch (error) {
-        if (error instanceof Refusal && error.status < 500 && ![401, 429].includes(error.status)) {
-            return {problem: whyNot(error)};
-        }
-        throw error;
-    }
+    return problem ? {problem} : orRefusal(tryWithChanges(request));
 }
 
 function tickedImages() {

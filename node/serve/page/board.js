@@ -10,12 +10,14 @@ import {stageDemands} from './gates.js';
 import {drawGraph, loadGraph} from './graph.js';
 import {drawPace} from './pace.js';
 import {loadStatistics} from './plot.js';
+import {drawPromotionList, loadPromotionList} from './promotion_list.js';
+import {diffLink} from './stage_diff.js';
 import {drawStageImages, loadStageImages} from './stage_images.js';
 import {channelLabels, tagToPromote, versionLines, versionName} from './versions.js';
 
 const TASKS_SHOWN = 50;
 const BOARD_TABS = [['versions', 'Versions'], ['graph', 'Graph'], ['statistics', 'Statistics'],
-    ['vulnerabilities', 'Vulnerabilities']];
+    ['vulnerabilities', 'Vulnerabilities'], ['promotions', 'Promotions']];
 
 /** @type {import('./views.js').View} */
 export const board = {
@@ -24,6 +26,7 @@ export const board = {
         const ask = (name) => ({
             versions: () => loadVersions(name, place.query),
             vulnerabilities: () => loadStageImages(name, place.query),
+            promotions: () => loadPromotionList(name, place.query),
             graph: () => loadGraph(name, place.query.q),
             statistics: () => loadStatistics(place, 'pipeline', name)
         })[currentTab(place, BOARD_TABS)]?.();
@@ -50,6 +53,7 @@ export const board = {
                 link(address('pipeline', name), `A change to the rules of ${name} is waiting for approval`)),
             tab === 'versions' && drawVersions(rules, shown, place),
             tab === 'vulnerabilities' && drawStageImages(name, shown, place),
+            tab === 'promotions' && drawPromotionList(rules, shown, place),
             tab === 'graph' && drawGraph(rules, shown, place),
             tab === 'statistics' && drawPace(name, shown, place)
         ];
@@ -159,7 +163,8 @@ function drawMatrix({pipeline, stages: rules}, matrix, q) {
     /* Added afterwards, since a phone repeats the heads in every row. */
     grid.querySelectorAll('thead th + th').forEach((head, i) =>
         head.append(h('div', {}, stageDemands(rules.find(({name}) => name === stages[i].name) ?? {}))));
-    return grid;
+    return [grid,
+        h('p', {class: 'choices'}, stages.map(({name, from}) => from && diffLink(pipeline, from, name)))];
 }
 
 /* The newest version in a stage, and below it the promotions that wait, with the reason. */

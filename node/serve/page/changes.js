@@ -60,9 +60,9 @@ export function namesOf(items) {
 /* The counts are always those of now. hasEnded: the promotion is over, so its gates may have seen others. */
 export function drawChanges(title, changes, items, hasEnded = false) {
     return [
-        changes.map(({item, found, channels}) => section(title,
+        changes.map(({item, found, channels}, i) => h('section', {}, i === 0 && h('h2', {}, title),
             targetLine(item), tagMoves(item, channelsBehind(item, items, channels)),
-            found === null && h('p', {class: 'soft'}, `You do not have permission to see ${item.repo}.`),
+            found === null && h('p', {class: 'after soft'}, `You do not have permission to see ${item.repo}.`),
             found?.vulnerabilities &&
                 facts([hasEnded ? 'Current vulnerabilities' : 'Vulnerabilities', scanSummary(found.vulnerabilities)]),
             found?.differences

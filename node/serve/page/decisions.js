@@ -52,7 +52,7 @@ export async function act(method, path, body) {
         const done = answer.summary ? sentence(answer.explanation ?? answer.summary) : 'Done.';
 
         say([done, ...notes.map(({message}) => message.replace(/[^?]$/, '$&.'))].join(' '),
-            notes.some(({warning}) => warning) ? 'wait' : 'good');
+            answer.state === 'blocked' || notes.some(({warning}) => warning) ? 'wait' : 'good');
     } catch (error) {
         sayWhyNot(error);
         if (path === 'promotions') {
@@ -73,6 +73,21 @@ export function whyNot(error) {
     return error instanceof Refusal
         ? [error.message, error.hint].filter(Boolean).map(sentence).join('. ')
         : 'The registry did not respond. Check whether the change was applied before you try again.';
+}
+
+/**
+ * For a trial whose refusal must not replace the view: resolves to its result, or to {problem} with the reason.
+ * @param {Promise<any>} trial
+ */
+export async function orRefusal(trial) {
+    try {
+        return await trial;
+    } catch (error) {
+        if (error instanceof Refusal && error.status < 500 && ![401, 429].includes(error.status)) {
+            return {problem: whyNot(error)};
+        }
+        throw error;
+    }
 }
 
 /**

@@ -173,6 +173,15 @@ export function path(...steps) {
 }
 
 /**
+ * The path to a view that belongs to a stage.
+ * @param {string} pipeline
+ * @param {string} name of the stage
+ */
+export function stagePath(pipeline, name) {
+    return path(link(address('board', pipeline), pipeline), link(address('stage', `${pipeline}/${name}`), name));
+}
+
+/**
  * Names with their values: facts(['Size', '3 MB'], ['Commit', ...]). Rows that are false are left out.
  * @param {...any} rows
  */

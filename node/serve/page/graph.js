@@ -82,7 +82,7 @@ function gatesBefore({name, from, auto, gates = []}, open) {
 
     return h('div', {class: 'graph-edge'}, h('ul', {'aria-label': `Gates before ${name}`},
         auto && h('li', {class: 'soft'}, 'Requested automatically'),
-        hasSeveral && h('li', {}, h('div', {class: 'graph-gate'}, h('b', {}, `in ${sources.join(' and ')}`)),
+        hasSeveral && h('li', {}, h('div', {class: 'graph-gate'}, h('b', {}, `must be in ${sources.join(' and ')}`)),
             heldLinks(heldBy('sources'))),
         gates.length === 0 && !hasSeveral && h('li', {class: 'soft'}, 'No gates'),
         gates.map((gate) => h('li', {}, h('div', {class: 'graph-gate'}, h('b', {}, gateDemand(gate)), ' ',

@@ -11,7 +11,7 @@ import {say, sayWhyNot} from './decisions.js';
 import {bar, currentTab, facts, h, heading, mark, section, table, tabs} from './elements.js';
 import {ago, bytes, code, count, minute, moment, short} from './formats.js';
 import {sourcesOf} from './gates.js';
-import {HEADLINES} from './promotion.js';
+import {promotionMark} from './promotion.js';
 import {findRepository, isOfEvidence, lastName, referenceLink, repositoryPath, splitReference} from './references.js';
 import {pullCommands} from './repository.js';
 import {me} from './visit.js';
@@ -117,9 +117,7 @@ async function openPromotions(promotions) {
 }
 
 function promotionLine({id, kind, to, state, short: why}) {
-    const [markKind, headline] = HEADLINES[state] ?? ['wait', state];
-
-    return h('p', {class: 'lead'}, mark(markKind, h('b', {}, headline)), ' ',
+    return h('p', {class: 'lead'}, h('b', {}, promotionMark(state)), ' ',
         link(address('promotion', id), `${kind === 'rollback' ? 'rollback of' : 'promotion to'} ${to}`),
         why && `: ${why}`);
 }

@@ -1,57 +1,36 @@
 /* Linked promotions: one request for several stages, and one decision for all of its promotions. */
 
 import {address, link} from './addresses.js';
-import {get, optional, part, Refusal} from './calls.js';
-import {drawChanges, firstReason, gateList, loadChanges, withoutClocks} from './changes.js';
+import {get, optional, part} from './calls.js';
+import {drawChanges, firstReason, loadChanges, withoutClocks} from './changes.js';
 import {formNamed} from './controls.js';
-import {act, say, whyNot} from './decisions.js';
-import {h, mark, section} from './elements.js';
+import {act, say} from './decisions.js';
+import {h, section} from './elements.js';
 import {code, count, short} from './formats.js';
-import {HEADLINES} from './promotion.js';
+import {sourcesOf} from './gates.js';
+import {promotionMark} from './promotion.js';
 
 /* --- requesting ------------------------------------------------------------------------------------------------ */
 
 /* The other stages that accept images from the same stage as the stage `to`. */
 export function siblingStages(policy, to) {
-    const sourceOf = (stage) => [stage?.from].flat()[0];
-    const source = sourceOf(policy.stages.find((one) => one.name === to));
+    const [source] = sourcesOf(policy.stages.find((one) => one.name === to) ?? {});
 
-    return policy.stages.filter((one) => one.name !== to && sourceOf(one) === source).map((one) => one.name);
+    return policy.stages.filter((one) => one.name !== to && sourcesOf(one)[0] === source).map((one) => one.name);
 }
 
-/* The plan and changes for each further stage, or the reason why the stage rejects the request. planFor: resolves to
- * the plan for a stage. */
-export function loadFurtherStages(stages, planFor) {
-    return Promise.all(stages.map(async (to) => {
-        try {
-            const plan = await planFor(to);
-
-            return {to, plan, changes: await loadChanges(plan)};
-        } catch (error) {
-            if (!(error instanceof Refusal) || error.status >= 500) {
-                throw error;
-            }
-            return {to, refusal: whyNot(error)};
-        }
-    }));
-}
-
-export function drawFurtherStage({to, plan, changes, refusal}) {
-    return refusal ? section(`What would change in ${to}`, h('p', {class: 'bad'}, refusal)) : [
-        drawChanges(`What would change in ${to}`, changes, plan.items),
-        section(`Gates of ${to}`, /* There are no answers yet. */
-            gateList(plan.gates.filter((gate) => gate.type !== 'checklist')))];
+export function furtherStages(siblings, {also = ''}) {
+    return siblings.filter((name) => also.split(',').includes(name));
 }
 
 /* The choice becomes part of the address, so that the view tries the request out for these stages. */
-export function stageTicks(place, siblings, further) {
+export function stageTicks(place, siblings, chosen) {
     const ticked = () => new FormData(formNamed('ask')).getAll('stage').join(',');
     const onchange = () => location.replace(address(place.view, place.rest, {...place.query, also: ticked()}));
-    const isChosen = (name) => further.some(({to}) => to === name);
 
     return siblings.length > 0 && h('fieldset', {onchange}, h('legend', {}, 'Also promote to these stages'),
         siblings.map((name) => h('label', {class: 'tick'},
-            h('input', {type: 'checkbox', name: 'stage', value: name, checked: isChosen(name)}), name)));
+            h('input', {type: 'checkbox', name: 'stage', value: name, checked: chosen.includes(name)}), name)));
 }
 
 /* --- deciding -------------------------------------------------------------------------------------------------- */
@@ -74,10 +53,9 @@ export function drawLinked(found, linked) {
 }
 
 function linkedLine({id, to, state, gates, you, plan_hash: plan, end_reason: ended}) {
-    const [kind, headline] = HEADLINES[state] ?? ['wait', state];
     const why = you ? firstReason(gates) : ended;
 
-    return h('li', {}, mark(kind, headline),
+    return h('li', {}, promotionMark(state),
         h('div', {}, link(address('promotion', id), to), why && `: ${why}`,
             you && h('p', {class: 'soft'}, 'Plan ', code(short(plan), plan))));
 }
@@ -115,6 +93,11 @@ export async function actOnLinked(route, body, linked) {
 
     if (told.length > 0) {
         say([`Your decision was recorded for ${answer.to}.`, ...told].join(' '), 'wait');
+    } else if (answer?.linked_decisions?.length > 0) {
+        const all = [answer, ...answer.linked_decisions.map(({promotion: one}) => one)];
+
+        say(`Your decision was recorded for ${all.map(({to}) => to).join(', ')}.`,
+            all.some(({state}) => state === 'blocked') ? 'wait' : 'good');
     }
     return answer;
 }

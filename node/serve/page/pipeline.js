@@ -42,7 +42,7 @@ export const pipeline = {
     }
 };
 
-async function loadWaiting({name, change_waits: waits}) {
+export async function loadWaiting({name, change_waits: waits}) {
     const where = `pipelines/${part(name)}/change`;
     const first = waits && await optional(get(where));
     const others = first ? first.waiting.filter((revision) => revision !== first.revision) : [];

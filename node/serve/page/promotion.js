@@ -1,19 +1,20 @@
 /* One promotion: its changes, its gates, and the reader's decision. */
 
-import {address, link} from './addresses.js';
+import {address} from './addresses.js';
 import {get, optional, part} from './calls.js';
 import {decision, drawChanges, firstReason, gateList, isClosed, loadChanges, namesOf, resultMark,
     withoutClocks} from './changes.js';
 import {button, field, formNamed, refusalLine} from './controls.js';
 import {act, endForm, say, sentence} from './decisions.js';
 import {buttonWithDialog, confirmAction} from './dialog.js';
-import {h, heading, mark, path, section} from './elements.js';
+import {h, heading, mark, section, stagePath} from './elements.js';
 import {ago, code, count, moment, short} from './formats.js';
 import {icon} from './icons.js';
 import {actOnLinked, drawLinked, drawLinkedChanges, linkedThatAllow, linkedTicks, loadLinked,
     tickedLinked} from './linked.js';
 import {lastName} from './references.js';
 import {serviceChanges} from './stage_diff.js';
+import {me} from './visit.js';
 import {severityMarks} from './vulnerabilities.js';
 
 export const HEADLINES = {
@@ -26,6 +27,12 @@ export const HEADLINES = {
     cancelled: ['bad', 'Cancelled'],
     superseded: ['bad', 'Superseded']
 };
+
+export function promotionMark(state) {
+    const [kind, headline] = HEADLINES[state] ?? ['wait', state];
+
+    return mark(kind, headline);
+}
 
 /** @type {import('./views.js').View} */
 export const promotion = {
@@ -45,15 +52,13 @@ export const promotion = {
     },
     draw({found, changes, services, evidence}, place) {
         const isOpen = Boolean(found.you);
-        const [kind, headline] = HEADLINES[found.state] ?? ['wait', found.state];
         const why = isOpen ? firstReason(found.gates) : found.end_reason;
 
         return [
-            path(link(address('board', found.pipeline), found.pipeline),
-                link(address('stage', `${found.pipeline}/${found.to}`), found.to)),
+            stagePath(found.pipeline, found.to),
             heading(found.kind === 'rollback' ? `Rollback of ${found.to}: ${namesOf(found.items)}`
                 : `${namesOf(found.items)} to ${found.to}`),
-            h('p', {class: 'lead'}, mark(kind, h('b', {}, headline)), why && `: ${why}`),
+            h('p', {class: 'lead'}, h('b', {}, promotionMark(found.state)), why && `: ${why}`),
             h('p', {class: 'soft'}, found.reason && `${found.reason} · `, 'requested by ', found.requester,
                 found.you?.owns_requester ? ' (an account that belongs to you) ' : ' ',
                 ago(found.created), ' ago', found.committed && [' · done ', ago(found.committed), ' ago']),
@@ -116,8 +121,8 @@ function evidenceReport({scanner, signer, tool, tool_version: version, database_
 }
 
 /* "CVE-2026-1111 (ignore: not reachable)" */
-function exceptionText({kind, id, reason, status}) {
-    const why = [kind, reason ?? status].filter(Boolean).join(': ');
+function exceptionText({kind, id, reason, status, author}) {
+    const why = [author ? `accepted by ${author}` : kind, reason ?? status].filter(Boolean).join(': ');
 
     return id ? `${id} (${why})` : why;
 }
@@ -168,10 +173,13 @@ function commentField(text) {
 }
 
 /* What is rarely done with an open promotion. */
-function promotionActions({id, to, you, others, plan_hash: plan, gates}) {
+function promotionActions({id, to, you, others, plan_hash: plan, gates, items}) {
     const toCancel = linkedThatAllow(others, 'cancel');
 
     return [
+        me.administrator && gates.some(({type, result}) => type === 'vulnerabilities' && result === 'fail') &&
+            h('a', {class: 'button', href: address('setting', 'exception',
+                {repositories: items.length === 1 ? items[0].target : null})}, 'Create an exception'),
         you.may.includes('override') && overrideButton(id, plan, gates),
         you.may.includes('exempt') && exemptButton(id, plan, gates.find((gate) => gate.type === 'freeze')),
         you.may.includes('cancel') && buttonWithDialog('Cancel this promotion', {
@@ -228,7 +236,13 @@ function overrideButton(id, plan, gates) {
     });
 }
 
+/* gates: separated by commas. An exemption has "freeze:ID" for each freeze instead. */
+export function overrideText(actor, gates) {
+    return gates.startsWith('freeze:') ? `${actor} agreed to an exemption from the freeze`
+        : `${actor} overrode ${gates.replaceAll(',', ', ')}`;
+}
+
 function bypass({actor, gates, reason, time, until}) {
-    return h('p', {class: 'after'}, `${actor} overrode ${gates.replaceAll(',', ', ')}: ${reason}, `, ago(time),
-        ' ago, valid until ', moment(until));
+    return h('p', {class: 'after'}, `${overrideText(actor, gates)}: ${reason}, `, ago(time), ' ago, valid until ',
+        moment(until));
 }

@@ -23,7 +23,7 @@ export const setting = {
         if (!openedSettings.has(place)) {
             const [noun, ...name] = place.rest.split('/');
 
-            openedSettings.set(place, await loadSetting(noun, name.join('/')));
+            openedSettings.set(place, await loadSetting(noun, name.join('/'), place.query));
         }
         await get('session'); /* An ended login is noticed before the reader saves. */
         return openedSettings.get(place);
@@ -36,8 +36,8 @@ export const setting = {
         return [
             path(link('#/settings', 'Settings'), link(address('settings', '', {tab: noun}), title)),
             heading(name || `New ${one}`, name !== '' && button('Delete', () => reviewSetting(opened, name), 'danger')),
-            h('p', {class: 'soft'}, purpose, ' Separate the items of a list with commas. ',
-                'Write durations like 12h or 30d, and sizes like 20GiB.'),
+            h('p', {class: 'soft'}, purpose, noun !== 'exception' && /* It has none of these. */
+                ' Separate the items of a list with commas. Write durations like 12h or 30d, and sizes like 20GiB.'),
             h('div', {class: 'setting'},
                 form('setting', 'Review changes', review, settingInputs(noun, fields, given)),
                 yaml && h('div', {}, h('h2', {}, 'As YAML'), settingYaml(yaml, 'caisson apply -f FILE'),
@@ -47,7 +47,7 @@ export const setting = {
     }
 };
 
-async function loadSetting(noun, name) {
+async function loadSetting(noun, name, query) {
     if (!Object.hasOwn(SETTING_KINDS, noun)) {
         throw new Refusal(404, {message: 'there is no such kind of setting'});
     }
@@ -57,7 +57,9 @@ async function loadSetting(noun, name) {
     if (name !== '' && at < 0) {
         throw new Refusal(404, {message: `there is no ${SETTING_KINDS[noun].one} ${name}`});
     }
-    return {noun, name, fields, given: documents[at] ?? {}, yaml: yaml[at]};
+    const proposed = noun === 'exception' ? {repositories: query.repositories} : {}; /* From a blocked promotion. */
+
+    return {noun, name, fields, given: documents[at] ?? proposed, yaml: yaml[at]};
 }
 
 /* --- changing ----------------------------------------------------------------------------------------------------- */

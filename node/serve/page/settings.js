@@ -6,6 +6,7 @@ import {button} from './controls.js';
 import {bar, currentTab, empty, h, heading, mark, section, table, tabs} from './elements.js';
 import {ago, bytes, code, count, moment} from './formats.js';
 import {icon} from './icons.js';
+import {loadWaiting} from './pipeline.js';
 import {foldedAnswer, retentionPreview, settingYaml} from './setting.js';
 import {me} from './visit.js';
 
@@ -109,15 +110,18 @@ export const settings = {
         const noun = currentTab(place, settingTabs());
 
         return noun === 'backup' ? {noun, backup: (await get('cluster')).last_backup}
-            : {noun, entries: await SETTING_KINDS[noun].load()};
+            : {noun, entries: await SETTING_KINDS[noun].load(),
+                proposed: noun === 'exception' ? await loadProposedExceptions() : []};
     },
-    draw({noun, entries, backup}, place) {
+    draw({noun, entries, backup, proposed = []}, place) {
         const kind = SETTING_KINDS[noun];
         const begin = () => { location.hash = address('setting', noun); };
 
         return [
             heading('Settings', kind && me.administrator && button([icon('plus'), `New ${kind.one}`], begin, 'main')),
             tabs(place, settingTabs()),
+            proposed.map(({name, subject}) => h('p', {class: 'after'},
+                link(address('pipeline', name), `The ${subject} is waiting for approval in the pipeline ${name}`))),
             h('div', {class: 'settings'}, kind ? settingList(noun, entries) : backupFacts(backup))
         ];
     }
@@ -176,6 +180,15 @@ async function loadExceptions() {
         throw new Refusal(400, {message: 'checking which exceptions you may see would take too long'});
     }
     return exceptions;
+}
+
+/* The list of exceptions has none of those that still need a vote. */
+async function loadProposedExceptions() {
+    const {pipelines} = await get('pipelines');
+    const waiting = await Promise.all(pipelines.map(loadWaiting));
+
+    return waiting.flatMap(({changes}, i) => changes.filter(({subject}) => subject?.startsWith('exception '))
+        .map(({subject}) => ({name: pipelines[i].name, subject})));
 }
 
 function exceptionRow({name, vulnerability, package: only, repositories, until, state, reason, author}) {

@@ -10,6 +10,7 @@ import {button, field, filterField, form} from './controls.js';
 import {empty, facts, h, heading, mark, nextPage, path, section, table} from './elements.js';
 import {ago, code, fromLocalTime, localTime} from './formats.js';
 import {stagesAfter} from './image.js';
+import {overrideText} from './promotion.js';
 import {isOfEvidence, lastName, splitReference} from './references.js';
 import {diffLinks} from './stage_diff.js';
 import {reportButton} from './stage_report.js';
@@ -24,11 +25,11 @@ export const stage = {
     follows: ['promotions', 'tags', 'holds', 'pipelines', 'access'],
     async load({rest, query}) {
         const [pipeline, name] = rest.split('/');
-        const stagePath = `environments/${part(name)}`;
+        const route = `environments/${part(name)}`;
         const [images, {holds}, {revisions}, {pipelines}] = await Promise.all([
-            query.at ? imagesThen(stagePath, pipeline, query.at) : imagesNow(pipeline, name, query.q, query.last),
+            query.at ? imagesThen(route, pipeline, query.at) : imagesNow(pipeline, name, query.q, query.last),
             get('holds'),
-            get(`${stagePath}/history`, {pipeline, n: REVISIONS_SHOWN, before: query.before}),
+            get(`${route}/history`, {pipeline, n: REVISIONS_SHOWN, before: query.before}),
             get('pipelines')]);
         const next = query.at ? [] : stagesAfter(pipelines, {pipeline, stage: name, may_promote: true});
 
@@ -49,7 +50,9 @@ export const stage = {
                 me.administrator && button('Freeze', () => askToFreeze(pipeline, name))),
             freezes.map((freeze) =>
                 h('div', {class: 'freeze'}, frozen(name, freeze), me.administrator && liftButton(freeze))),
-            diffLinks(pipelines, pipeline, name),
+            h('p', {class: 'choices'}, diffLinks(pipelines, pipeline, name),
+                link(address('board', pipeline, {tab: 'promotions', stage: name}), 'Promotions'),
+                link(address('board', pipeline, {tab: 'vulnerabilities', stage: name}), 'Vulnerabilities')),
             h('div', {class: 'when'}, form('when', 'Show', showThen,
                 field('At an earlier time', {type: 'datetime-local', name: 'at', value: localTime(place.query.at)})),
             place.query.at && link(address('stage', place.rest), 'Now')),
@@ -98,8 +101,8 @@ async function withArrived({pipeline, stage: to, targetOf}, rows) {
 const THEN_SHOWN = 500;
 
 /* The images at an earlier time. The API has no times for these tags, but the history next to them has. */
-async function imagesThen(stagePath, pipeline, at) {
-    const {images: all} = await get(`${stagePath}/lock`, {pipeline, at, versions: true, n: THEN_SHOWN + 1});
+async function imagesThen(route, pipeline, at) {
+    const {images: all} = await get(`${route}/lock`, {pipeline, at, versions: true, n: THEN_SHOWN + 1});
 
     return {
         rows: all.slice(0, THEN_SHOWN),
@@ -158,7 +161,7 @@ function movedImages({promotion: id, kind, moved}) {
     const shown = images.size > 0 ? [...images].slice(0, 3) : [['attachments', []]];
 
     return [kind === 'rollback' && [mark('wait', 'rollback'), ' back to '], shown.map(([name, channels], i) =>
-        [i > 0 && ', ', link(address('promotion', id), name), channelLabels(channels)]),
+        [i > 0 && h('br', {}), link(address('promotion', id), name), channelLabels(channels)]),
     images.size > 3 && ` and ${images.size - 3} more`];
 }
 
@@ -166,7 +169,7 @@ function peopleBehind({approvals = [], overrides = []}) {
     const people = [
         ...approvals.map(({actor, comment}) => h('span', {title: comment}, actor)),
         ...overrides.map(({actor, gates, reason}) =>
-            h('span', {class: 'bad', title: reason}, `${actor} overrode ${gates}`))];
+            h('span', {class: 'bad', title: reason}, overrideText(actor, gates)))];
 
     return people.length > 0 ? people.flatMap((one, i) => (i > 0 ? [', ', one] : [one])) : 'no approver';
 }

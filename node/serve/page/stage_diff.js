@@ -1,16 +1,15 @@
 /* What a release from one stage to another changes, with one row for each service, and the request to promote it. */
 
 import {address, link} from './addresses.js';
-import {channelTicks, ITEMS_MOST, questionsOf, reasonField, requestSection, sendRequest, tickedChannels,
-    tryOut} from './ask.js';
-import {get, part} from './calls.js';
-import {gateList} from './changes.js';
+import {ITEMS_MOST, loadTargets, requestColumn, tryOut} from './ask.js';
+import {get, part, Refusal} from './calls.js';
 import {field, folded, form} from './controls.js';
-import {empty, h, heading, mark, nextPage, path, section, table} from './elements.js';
+import {empty, h, heading, mark, nextPage, section, stagePath, table} from './elements.js';
 import {code, count, short} from './formats.js';
+import {sourcesOf} from './gates.js';
 import {imageAddress} from './references.js';
 import {versionName} from './versions.js';
-import {SEVERITIES, severitiesIn, severityMarks} from './vulnerabilities.js';
+import {findingName, SEVERITIES, severitiesIn, severityMarks} from './vulnerabilities.js';
 
 /* --- the rows -------------------------------------------------------------------------------------------------- */
 
@@ -62,9 +61,8 @@ function changedFindings(title, group) {
     const more = group?.total - group?.list.length;
 
     return group?.total > 0 && folded(`${title}: ${group.total.toLocaleString()}`,
-        table(['vulnerability', 'severity', 'package'], group.list.map((one) => [
-            [one.vulnerability, one.exception && [' ', mark('wait', `exception ${one.exception.name}`)]],
-            mark(SEVERITIES[one.severity], one.severity), one.package])),
+        table(['vulnerability', 'severity', 'package'], group.list.map((one) =>
+            [findingName(one), mark(SEVERITIES[one.severity], one.severity), one.package])),
         more > 0 && h('p', {class: 'soft'}, `${more.toLocaleString()} more are not listed.`));
 }
 
@@ -82,10 +80,10 @@ function changedPackages({added, removed, changed, unknown, platform}) {
 
 /* The rows of two stages or of a promotion. The API adds details if it describes only one service, which the
  * view at the place requests with ?repository=. */
-export function serviceChanges(changes, place) {
+export function serviceChanges(changes, place, title = 'Versions and vulnerabilities') {
     const [{vulnerabilities, packages}] = changes.services;
 
-    return section('Versions and vulnerabilities', serviceTable(changes, place),
+    return section(title, serviceTable(changes, place),
         packages && [changedFindings('Added vulnerabilities', vulnerabilities.added),
             changedFindings('Fixed vulnerabilities', vulnerabilities.fixed), changedPackages(packages)],
         place.query.repository && h('p', {class: 'after'}, link(address(place.view, place.rest), 'All services')));
@@ -96,16 +94,20 @@ export function serviceChanges(changes, place) {
 /* For the view of a stage: links to the comparisons with the stages before and after it. */
 export function diffLinks(pipelines, pipeline, name) {
     const stages = pipelines.find((one) => one.name === pipeline)?.document.stages ?? [];
-    const pairs = stages.map((one) => [[one.from].flat()[0], one.name]).filter((one) => one[0] && one.includes(name));
+    const pairs = stages.map((one) => [sourcesOf(one)[0], one.name]).filter((one) => one[0] && one.includes(name));
 
-    return pairs.length > 0 && h('p', {class: 'actions'}, pairs.map(([from, to]) =>
-        link(address('diff', `${pipeline}/${from}/${to}`), `Compare ${from} with ${to}`)));
+    return pairs.map(([from, to]) => diffLink(pipeline, from, to));
 }
 
-function loadDifference({rest, query}) {
+export function diffLink(pipeline, from, to) {
+    return link(address('diff', `${pipeline}/${from}/${to}`), `Compare ${from} with ${to}`);
+}
+
+/* other: a stage to compare with instead of the one in the address. */
+function loadDifference({rest, query}, other = '') {
     const [pipeline, from, to = ''] = rest.split('/'), {repository, repositories, last} = query;
 
-    return get(`environments/${part(to)}/changes`, {pipeline, from, repository, repositories, last});
+    return get(`environments/${part(other || to)}/changes`, {pipeline, from, repository, repositories, last});
 }
 
 function promotable({services}) {
@@ -129,15 +131,11 @@ function tooMany(changes, {query}) {
             'Enter a pattern of repositories to promote the services in parts.');
 }
 
-function differencePath({pipeline, to}) {
-    return path(link(address('board', pipeline), pipeline), link(address('stage', `${pipeline}/${to}`), to));
-}
-
 /** @type {import('./views.js').View} */
 export const stageDiff = {
     menu: 'board',
     follows: ['promotions', 'tags', 'pipelines', 'evidence', 'access'],
-    load: loadDifference,
+    load: (place) => loadDifference(place),
     draw(changes, place) {
         const {from, to, services, coverage: {same}} = changes, n = promotable(changes).length;
         const {repository, repositories} = place.query;
@@ -146,12 +144,13 @@ export const stageDiff = {
         };
 
         return [
-            differencePath(changes),
+            stagePath(changes.pipeline, to),
             heading(`From ${from} to ${to}`, n > 0 && !tooMany(changes, place) &&
                 h('a', {class: 'button main', href: address('release', place.rest, {repository, repositories})},
                     `Promote ${count(n, 'service')} to ${to}`)),
             !repository && h('div', {class: 'when'}, form('pattern', 'Show', filter,
-                field('Only repositories that match', {name: 'repositories', value: repositories}))),
+                field('Only repositories that match', {name: 'repositories', value: repositories,
+                    placeholder: 'For example, **/web*'}))),
             n > 0 && tooMany(changes, place),
             services.length > 0 ? serviceChanges(changes, place)
                 : empty(same > 0 ? 'No service differs' : 'No services to compare'),
@@ -163,7 +162,7 @@ export const stageDiff = {
     }
 };
 
-/* --- their promotion: #/release/PIPELINE/FROM/TO?repositories=PATTERN&channels=stable -------------------------- */
+/* --- their promotion: #/release/PIPELINE/FROM/TO?repositories=PATTERN&channels=stable&also=STAGE --------------- */
 
 /** @type {import('./views.js').View} */
 export const askAll = {
@@ -176,41 +175,49 @@ export const askAll = {
         if (rows.length === 0 || tooMany(changes, place)) {
             return {changes};
         }
-        const [policy, plan] = await Promise.all([get(`pipelines/${part(pipeline)}`),
-            tryOut({pipeline, to, items: itemsOfServices(rows, chosen)})]);
+        const items = itemsOfServices(rows, chosen);
+        const [policy, plan] = await Promise.all([get(`pipelines/${part(pipeline)}`), tryOut({pipeline, to, items})]);
         const unmoved = rows.flatMap((row) => row.channels.filter((name) => !row.tags.includes(name)));
         const declared = policy.stages.find((one) => one.name === to)?.tags?.channels ?? [];
 
-        return {changes, chosen, channels: [...new Set([...declared, ...unmoved, ...chosen])],
-            questions: questionsOf(policy, to), gates: plan.gates};
+        return {pipeline, to, changes, chosen, plan, channels: [...new Set([...declared, ...unmoved, ...chosen])],
+            ...await loadTargets(policy, to, place.query, (stage) => trySameItems(place, stage, {to, items, chosen}))};
     },
-    draw({changes, chosen, channels, questions, gates}, place) {
-        const {pipeline, from, to} = changes, rows = promotable(changes);
-        const send = (fields) => sendRequest({pipeline, to, items: itemsOfServices(rows, tickedChannels()),
-            reason: fields.reason, answers: Object.fromEntries(questions.map(({id}) => [id, fields[`answer-${id}`]]))});
-        const top = [differencePath(changes),
-            heading(`Promote ${count(rows.length, 'service')} from ${from} to ${to}`)];
+    draw(request, place) {
+        const {changes, chosen, plan, stages = [changes.to], further} = request, rows = promotable(changes);
+        const top = [stagePath(changes.pipeline, changes.to),
+            heading(`Promote ${count(rows.length, 'service')} from ${changes.from} to ${stages.join(', ')}`)];
+        const drawStage = (one) => one && [
+            serviceChanges({...one, services: promotable(one)},
+                {...place, view: 'diff', rest: `${one.pipeline}/${one.from}/${one.to}`}, `What changes in ${one.to}`),
+            leftOut(one)];
 
-        if (!gates) {
+        if (!plan) {
             return [top, tooMany(changes, place) || h('p', {}, 'There is nothing to promote.'), leftOut(changes)];
         }
         return [
             top,
-            serviceChanges({...changes, services: rows}, {...place, view: 'diff'}),
-            leftOut(changes),
+            [request, ...further].map((one) => drawStage(one.changes)),
             h('div', {class: 'columns'},
                 h('div', {}, section('Tags that are set', h('ul', {class: 'names'},
                     itemsOfServices(rows, chosen).map(({tags}, i) =>
-                        h('li', {}, code(rows[i].target), `: ${tags.join(', ')}`))))),
-                h('div', {},
-                    section('Gates', gateList(gates.filter((gate) => gate.type !== 'checklist' || !questions.length))),
-                    requestSection(form('ask', `Promote to ${to}`, send,
-                        channels.length > 0 && channelTicks(place, channels, chosen),
-                        questions.map(({id, text}) => field(text ?? id, {name: `answer-${id}`, required: true})),
-                        reasonField()))))
+                        h('li', {}, h('b', {}, rows[i].name), `: ${tags.join(', ')}`))))),
+                requestColumn(request, place, (channels) => itemsOfServices(rows, channels)))
         ];
     }
 };
+
+/* Linked promotions have the same images, so a further stage must need exactly those of the first one. Otherwise it
+ * could get a downgrade, or an image that it has rolled back. */
+async function trySameItems(place, stage, {to, items, chosen}) {
+    const changes = await loadDifference(place, stage);
+
+    if (changes.last || JSON.stringify(itemsOfServices(promotable(changes), chosen)) !== JSON.stringify(items)) {
+        throw new Refusal(409, {message: `The stages ${to} and ${stage} do not need the same images from ` +
+            `${changes.from}. Promote to each stage separately, or go back and select services with a pattern.`});
+    }
+    return {changes, plan: await tryOut({pipeline: changes.pipeline, to: stage, items})};
+}
 
 function itemsOfServices(rows, channels) {
     return rows.map(({source, after, tags}) =>

@@ -2,15 +2,15 @@
 
 import {address, link} from './addresses.js';
 import {get} from './calls.js';
+import {resultMark} from './changes.js';
 import {empty, h, mark, nextPage, section, table} from './elements.js';
 import {count} from './formats.js';
 import {imageAddress} from './references.js';
-import {SEVERITIES, severityMarks} from './vulnerabilities.js';
+import {findingName, SEVERITIES, severityMarks} from './vulnerabilities.js';
 
 const STAGE_IDS_SHOWN = 20; /* For one image. */
 const UNKNOWN_BECAUSE = {not_scanned: 'not scanned', incomplete: 'incomplete scan', unreadable: 'unreadable findings',
     unverified: 'unverified evidence', outdated: 'outdated scan', undecided: 'undecided gate'};
-const REGATE_MARKS = {fail: 'bad', unknown: 'wait', warn: 'wait'};
 
 /* Each page of the API counts only its own images. */
 async function stageTotals(pipeline, stage) {
@@ -47,10 +47,12 @@ export async function loadStageImages(pipeline, {stage, severity, failing, last}
 export function drawStageImages(pipeline, {states, list}, place) {
     return [
         section('Current images in each stage',
-            table(['stage', 'images', 'images with vulnerabilities', 'evidence gates', 'unknown'],
+            table(['stage', 'images', 'vulnerable', 'gates', 'unknown'],
                 states.map((one) => stageStateCells(pipeline, one)), 'stage-states'),
             h('p', {class: 'after soft'}, 'An image is current if it has the newest tag of its repository, if a ' +
-                'channel points to it, or if it has a lease. The numbers include vulnerabilities with an exception.')),
+                'channel points to it, or if it has a lease. All numbers count images, and only those that you ' +
+                'have permission to pull. Vulnerabilities with an exception are included. Only the gates that read ' +
+                'evidence are checked. An image is unknown if its evidence is missing, incomplete or outdated.')),
         list && section(stageListTitle(place.query), stageImagesTable(list.images), nextPage(place, list.last))
     ];
 }
@@ -62,7 +64,7 @@ function stageStateCells(pipeline, {stage, totals, hasGates}) {
         ([severity, kind]) => [toList({severity}, mark(`count ${kind}`,
             `${totals[`with_${severity}`].toLocaleString()} ${severity === 'unknown' ? 'unrated' : severity}`)), ' ']);
     const none = (text) => (totals.images > 0 && totals.unknown === 0 ? mark('good', text)
-        : h('span', {class: 'soft'}, totals.images > 0 ? 'unknown' : 'no images'));
+        : h('span', {class: 'soft'}, totals.images > 0 ? 'unknown' : 'no visible images'));
     const gates = totals.failing > 0
         ? toList({failing: true}, mark('count bad', `${totals.failing.toLocaleString()} failing`)) : none('all pass');
 
@@ -83,7 +85,7 @@ function stageImagesTable(list) {
     if (list.length === 0) {
         return empty('No images to show', 'The list includes only images that you have permission to pull.');
     }
-    return table(['image', 'runs in', 'vulnerabilities', 'evidence gates'], list.map((one) => {
+    return table(['image', 'runs in', 'findings', 'gates'], list.map((one) => {
         const tag = one.tags.includes(one.version) ? one.version : one.tags[0];
 
         return [link(imageAddress(one.repository, one.digest),
@@ -106,16 +108,15 @@ function stageImageCounts({counts, unknown}) {
 }
 
 function stageImageIds({findings: found = [], is_cut: isCut}) {
-    return [found.slice(0, STAGE_IDS_SHOWN).map(({vulnerability, package: name, exception}) =>
-        h('div', {}, vulnerability, name && ` in ${name}`,
-            exception && [' ', mark('count wait', 'exception'), ` ${exception.reason}`])),
+    return [found.slice(0, STAGE_IDS_SHOWN).map((one) =>
+        h('div', {}, findingName(one, one.package ? ` in ${one.package}` : ''))),
     (isCut || found.length > STAGE_IDS_SHOWN) && h('div', {class: 'soft'}, 'Open the image to see the others.')];
 }
 
 function stageImageGates({verdict, gates}) {
     if (gates.length === 0) {
-        return verdict === 'pass' ? mark('good', 'pass') : h('span', {class: 'soft'}, 'not checked');
+        return verdict === 'pass' ? resultMark(verdict) : h('span', {class: 'soft'}, 'not checked');
     }
     return gates.map(({id, result, detail}) =>
-        h('div', {}, mark(REGATE_MARKS[result], `${id}: ${result}`), ' ', detail));
+        h('div', {}, resultMark(result), ' ', h('b', {}, id), ' ', detail));
 }

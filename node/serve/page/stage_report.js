@@ -18,8 +18,8 @@ export function reportButton(pipeline, name) {
         preview: () => h('p', {}, 'The report lists each release with its approvals, checks, scans, exceptions and ' +
             'overrides. Auditors verify the JSON with ', code('caisson stage verify'), '.'),
         fields: [
-            field('From this day (UTC)', {type: 'date', name: 'since', required: true}),
-            field('Until before this day (UTC); leave it empty for now', {type: 'date', name: 'until'}),
+            field('First day (UTC)', {type: 'date', name: 'since', required: true}),
+            field('First day that is not included (UTC, optional)', {type: 'date', name: 'until'}),
             choice('Format', 'format', [['json', 'Signed JSON'], ['html', 'Readable HTML']])],
         verb: 'Download',
         action: (values) => downloadReport(pipeline, name, values).catch(sayWhyNot)

@@ -65,9 +65,9 @@ export function scanSummary(scan) {
     return marks.length > 0 ? marks : mark('good', 'none found');
 }
 
-/* A finding's id, and the exception that covers it, if there is one. */
-export function findingName({vulnerability, exception}) {
-    return [vulnerability, exception && [' ', mark('place', 'exception'), h('div', {class: 'soft'},
+/* A finding's id, and the exception that covers it, if there is one. suffix: text that follows the id. */
+export function findingName({vulnerability, exception}, suffix = '') {
+    return [vulnerability, suffix, exception && [' ', mark('place', 'exception'), h('div', {class: 'soft'},
         `Accepted by ${exception.author} until `, day(exception.until), `: ${exception.reason}`)]];
 }
 
