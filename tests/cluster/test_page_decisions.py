@@ -197,7 +197,7 @@ def test_the_owner_of_a_robot_reads_why_its_request_is_their_own(shop, open_brow
 
 
 def test_a_difference_goes_to_the_regions_that_need_it_and_the_list_finds_it(shop, open_browser):
-    regions = [{"name": name, "repos": f"{name}/world/*", "write": "promotion-only", "from": "dev",
+    regions = [{"name": name, "repos": f"prod/world/{name}/*", "write": "promotion-only", "from": "dev",
                 "override": {"group": "sre", "min": 2, "ttl": "1h", "freezes": True}} for name in ("eu", "us", "asia")]
     shop.do("PUT", "/pipelines/world", {"pipeline": "world", "groups": {"sre": ["alice", "bob"]}, "stages": [
         {"name": "dev", "repos": "dev/world/*", "write": "open"}, *regions]})
