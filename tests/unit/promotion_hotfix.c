@@ -227,6 +227,41 @@ static void test_exemption__is_separate_from_a_gate_named_freeze(void **state)
     assert_int_equal(shop_commit(fixture, "A").status, OK);
 }
 
+/* Prod also requires that an image is in qa. */
+#define AFTER_QA(settings)                                                                         \
+    "{\"groups\":{\"sre\":[\"alice\",\"bob\",\"carol\"]},\"stages\":["                             \
+    "{\"name\":\"dev\",\"repos\":\"dev/shop/*\",\"write\":\"open\"},"                              \
+    "{\"name\":\"qa\",\"repos\":\"qa/shop/*\",\"write\":\"open\"},"                                \
+    "{\"name\":\"prod\",\"repos\":\"prod/shop/*\",\"write\":\"promotion-only\","                   \
+    "\"from\":[\"dev\",\"qa\"]," settings "}]}"
+
+static void test_override__cannot_name_the_check_of_sources(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+
+    open_frozen(fixture, AFTER_QA(ALLOWED));
+    assert_int_equal(give(fixture, "alice", "sources", false).status, ERROR_NOT_ELIGIBLE);
+    assert_int_equal(give(fixture, "bob", "sources", true).status, ERROR_NOT_ELIGIBLE);
+    exempt(fixture, "alice");
+    exempt(fixture, "bob");
+    assert_string_equal(shop_commit(fixture, "A").code, "STAGE_MISSING");
+}
+
+static void test_override__of_a_gate_named_sources_leaves_that_check(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+
+    open_frozen(
+        fixture,
+        AFTER_QA(ALLOWED ",\"gates\":[{\"id\":\"sources\",\"type\":\"soak\",\"min\":\"10h\"}]"));
+    assert_int_equal(give(fixture, "alice", "sources", true).status, OK);
+    assert_int_equal(give(fixture, "bob", "sources", true).status, OK);
+    assert_string_equal(shop_commit(fixture, "A").code, "STAGE_MISSING");
+    (void)fixture_image(fixture, "qa/shop/web", "1.0", "1.0");
+    assert_int_equal(shop_commit(fixture, "A").status, OK);
+    assert_int_equal(shop_state(fixture, "A"), PROMOTION_COMMITTED);
+}
+
 static void test_version__compares_within_a_release_line(void **state)
 {
     static const struct {
@@ -275,6 +310,8 @@ int main(void)
         SHOP_TEST(test_exemption__passes_no_hold_after_a_rollback),
         SHOP_TEST(test_exemption__needs_the_setting_and_one_to_eight_freezes),
         SHOP_TEST(test_exemption__is_separate_from_a_gate_named_freeze),
+        SHOP_TEST(test_override__cannot_name_the_check_of_sources),
+        SHOP_TEST(test_override__of_a_gate_named_sources_leaves_that_check),
         SHOP_TEST(test_version__compares_within_a_release_line),
         cmocka_unit_test(test_hotfix__is_refused_below_its_level),
     };

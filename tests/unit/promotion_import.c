@@ -4,6 +4,7 @@
 #include "promotion/holds.h"
 #include "promotion/import.h"
 #include "promotion/merge.h"
+#include "promotion/override.h"
 #include "promotion/record/attachment.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/catalog_read.h"
@@ -226,6 +227,64 @@ static void test_import__a_merge_of_attachments_meets_holds_too(void **state)
     assert_int_equal(merge_both(fixture), OK);
 }
 
+#define EXEMPTIONS "\"override\":{\"users\":[\"alice\",\"bob\"],\"min\":2,\"freezes\":true}"
+#define ALLOWS_EXEMPTIONS                                                                          \
+    "{\"stages\":[{\"name\":\"dev\",\"repos\":\"dev/shop/*\",\"write\":\"open\"},"                 \
+    "{\"name\":\"test\",\"repos\":\"test/shop/*\",\"write\":\"promotion-only\","                   \
+    "\"from\":\"dev\"," EXEMPTIONS "},"                                                            \
+    "{\"name\":\"prod\",\"repos\":\"prod/shop/*\",\"write\":\"promotion-only\","                   \
+    "\"from\":\"test\"," EXEMPTIONS "}]}"
+
+static void exempt(struct catalog_fixture *fixture, const char *name)
+{
+    static const char *const people[] = {"alice", "bob"};
+    struct promotion promotion = shop_load(fixture, name);
+
+    for (size_t i = 0; i < 2; i++) {
+        struct buffer command = fixture_command();
+        struct command_id id = fixture_id(fixture);
+        struct shop_result result;
+
+        command_promotion_exempt(&command, &id, text_of(people[i]), promotion.id, text_of(""),
+                                 text_of("INC-7"), 0, &promotion.plan_hash);
+        result = shop_result_of(fixture, &command);
+        assert_int_equal(result.error, OK);
+        assert_int_equal(result.status, OK);
+    }
+    promotion_release(&promotion);
+}
+
+/* The freeze covers both stages, but the exemption is only for what enters prod. */
+static void test_import__a_merge_is_not_exempt_with_its_promotion(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+
+    assert_int_equal(shop_pipeline(fixture, "shop", ALLOWS_EXEMPTIONS), OK);
+    diverge(fixture);
+    put_hold(fixture, "F", (struct hold){.kind = HOLD_FREEZE, .pipeline = text_of("shop")});
+    exempt(fixture, "P");
+    assert_int_equal(merge_both(fixture), ERROR_CONFLICT);
+    fixture->time_ms += 2 * DAY_MS;
+    assert_int_equal(merge_both(fixture), OK);
+}
+
+static void test_import__is_not_exempt_with_a_promotion_of_the_same_image(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+
+    assert_int_equal(shop_pipeline(fixture, "shop", ALLOWS_EXEMPTIONS), OK);
+    shop_user(fixture, "alice", "test/**", ACTION_PULL | ACTION_APPROVE);
+    shop_user(fixture, "bob", "test/**", ACTION_PULL | ACTION_APPROVE);
+    fixture_image(fixture, "dev/shop/web", "one", "1.0");
+    assert_int_equal(shop_create(fixture, "P", "test", "dev/shop/web", "1.0").status, OK);
+    put_hold(fixture, "F", (struct hold){.kind = HOLD_FREEZE, .pipeline = text_of("shop")});
+    exempt(fixture, "P");
+    assert_int_equal(import(fixture, "a", "dev/shop/web", "test/shop/web"), ERROR_GATE);
+    assert_false(has_tag(fixture, "test/shop/web", "1.0"));
+    assert_int_equal(shop_commit(fixture, "P").status, OK);
+    assert_true(has_tag(fixture, "test/shop/web", "1.0"));
+}
+
 #define PROD_IS_OPEN                                                                               \
     "{\"stages\":[{\"name\":\"dev\",\"repos\":\"dev/shop/*\",\"write\":\"open\"},"                 \
     "{\"name\":\"test\",\"repos\":\"test/shop/*\",\"write\":\"promotion-only\",\"from\":\"dev\"}," \
@@ -304,6 +363,8 @@ int main(void)
         cmocka_unit_test(test_import__meets_the_rules_for_tags),
         SHOP_TEST(test_import__brings_no_image_as_an_attachment),
         SHOP_TEST(test_import__a_merge_of_attachments_meets_holds_too),
+        SHOP_TEST(test_import__a_merge_is_not_exempt_with_its_promotion),
+        SHOP_TEST(test_import__is_not_exempt_with_a_promotion_of_the_same_image),
         SHOP_TEST(test_import__a_merge_takes_nothing_from_an_open_stage),
         SHOP_TEST(test_import__a_merge_brings_no_image),
         SHOP_TEST(test_import__a_merge_makes_no_image),
