@@ -162,24 +162,37 @@ bool exception_put_read(struct bytes body, struct exception_record *out, struct 
     return outcome->error == OK;
 }
 
-/* before: NULL for a new exception. An expiry time that is already stored may have passed, so that
- * a file with an expired exception can still be applied. */
-static bool may_store(const struct command_context *context, const struct exception_record *after,
-                      const struct exception_record *before, struct outcome *outcome)
+enum error exception_time_check(const struct exception_record *exception, uint64_t now_ms,
+                                struct reason *why)
 {
     char until[CLOCK_TEXT_MAX];
 
-    if (after->until_ms <= context->time_ms &&
-        (before == NULL || before->until_ms != after->until_ms)) {
-        clock_format(after->until_ms, until);
-        (void)outcome_fail(outcome, ERROR_INVALID,
-                           "the expiry time %s has already passed: specify a later time", until);
-    } else if (before == NULL && table_count(context->txn, TABLE_EXCEPTIONS) >= EXCEPTIONS_MAX) {
+    if (exception_state_at(exception, now_ms) != EXCEPTION_EXPIRED) {
+        return OK;
+    }
+    clock_format(exception->until_ms, until);
+    return fail(why, ERROR_INVALID, "the expiry time %s has already passed: specify a later time",
+                until);
+}
+
+/* An expired exception can be stored, so that an old export can be applied to a new cluster. But a
+ * voter must learn that the approval came too late. */
+static bool may_store(const struct command_context *context, const struct exception_record *after,
+                      bool exists, bool is_approval, struct outcome *outcome)
+{
+    if (!exists && table_count(context->txn, TABLE_EXCEPTIONS) >= EXCEPTIONS_MAX) {
         (void)outcome_fail(outcome, ERROR_DENIED,
                            "a cluster can have at most %u exceptions: delete expired ones first",
                            EXCEPTIONS_MAX);
+    } else if (is_approval) {
+        outcome->error = exception_time_check(after, context->time_ms, &outcome->why);
     }
     return outcome->error == OK;
+}
+
+static bool have_same_settings(const struct exception_record *a, const struct exception_record *b)
+{
+    return accepts_no_more(a, b) && accepts_no_more(b, a) && bytes_equal(a->reason, b->reason);
 }
 
 static bool concerns_pipeline(const void *data, const struct pipeline *pipeline)
@@ -199,23 +212,26 @@ void exception_put_apply(const struct command_context *context, struct bytes bod
                                      .concerns_pipeline = concerns_pipeline,
                                      .data = &after};
     struct vote vote;
-    bool exists;
+    bool exists, is_expired;
 
     if (!exception_put_read(body, &after, outcome)) {
         return;
     }
     exists = catalog_exception(context->txn, after.name, &before) == OK;
-    if (!may_store(context, &after, exists ? &before : NULL, outcome)) {
+    if (!may_store(context, &after, exists, approved != NULL, outcome)) {
         return;
     }
     after.time_ms = context->time_ms;
+    is_expired = exception_state_at(&after, context->time_ms) == EXCEPTION_EXPIRED;
     if (exists && before.until_ms == after.until_ms) {
         after.notices = before.notices;
+    } else if (is_expired) {
+        after.notices = EXCEPTION_EXPIRED;
     }
     name_subject(after.name, pending.subject);
-    if (approved == NULL && exists && accepts_no_more(&after, &before)) {
+    if (approved == NULL && (is_expired || (exists && accepts_no_more(&after, &before)))) {
         /* Whoever repeats the stored settings does not become the author. */
-        if (!accepts_no_more(&before, &after) || !bytes_equal(before.reason, after.reason)) {
+        if (!exists || !have_same_settings(&before, &after)) {
             after.author = context->actor;
             exception_save(context->txn, &after);
             pending_change_withdraw(context->txn, pending.subject);

@@ -32,12 +32,16 @@ enum error exception_name_check(struct bytes name, struct reason *why) MUST_USE;
 /* Checks the name and the settings, but does not compare the expiry time with the present. Returns
  * ERROR_INVALID with a sentence. */
 enum error exception_check(const struct exception_record *exception, struct reason *why) MUST_USE;
+/* Returns ERROR_INVALID with a sentence if the exception has expired at now_ms. */
+enum error exception_time_check(const struct exception_record *exception, uint64_t now_ms,
+                                struct reason *why) MUST_USE;
 /* Can the glob match a repository of any stage of the pipeline? */
 bool exception_reaches(struct bytes glob, const struct pipeline *pipeline);
 
 /* Creates or replaces an exception, which must have passed exception_check(). Its author is the
- * actor. ERROR_INVALID: the expiry time is new and has passed. ERROR_DENIED: there are
- * EXCEPTIONS_MAX already. The result is a policy_result if the change waits for a vote. */
+ * actor. One that has already expired needs no vote, and its expiry is not announced. ERROR_DENIED:
+ * there are EXCEPTIONS_MAX already. The result is a policy_result if the change waits for a
+ * vote. */
 void command_exception_put(struct buffer *out, const struct command_id *id, struct bytes actor,
                            const struct exception_record *exception);
 /* ERROR_NOT_FOUND. */

@@ -197,6 +197,34 @@ def test_only_a_change_that_accepts_more_needs_the_vote(node, cli, tmp_path):
     assert "existing exception elsewhere" in cli("pipeline", "show", name, "--pending", auth=ann)
 
 
+def test_only_a_file_can_bring_an_expired_exception(node, cli, tmp_path):
+    name, file = new_name(), tmp_path / "exception.yaml"
+    put_pipeline(node, pipeline(name, changes={"users": [new_approver(node, "ann" + name, "none")[0]], "min": 1}))
+
+    def apply(until, code):
+        file.write_text(f"{{kind: exception, name: old, vulnerability: {CVE}, repositories: prod/{name}/web,"
+                        f" reason: r, until: {until}}}\n")
+        return cli("apply", "-f", file, code=code)
+
+    assert "has already passed" in cli("exception", "create", CVE, "--repositories", f"prod/{name}/web",
+                                       "--until", "2020-01-01", "--reason", "r", code=64)
+    assert "has already expired" in apply("2020-01-01", code=0)
+    assert "already match" in apply("2020-01-01", code=0)
+    assert "has already expired" in apply("2020-02-01", code=0)
+    assert "has already passed" in cli("exception", "update", "old", "--until", "2021-01-01", code=64)
+    cli("exception", "update", "old", "--reason", "kept for the record")
+    apply("2099-01-31", code=3)
+    assert listed(node)["old"]["state"] == "expired"
+
+    # Expiry times are announced in the order of the names, so an event for "old" would come first.
+    expect(put(node, "soon", f"other/{name}/web", until=in_seconds(3600)), 200)
+
+    def announced():
+        events = node.call(1, f"/api/v1/event-log?repositories=*/{name}/web").json()["events"]
+        return [one["type"].rpartition(".")[2] for one in events if ".expir" in one["type"]]
+    assert wait_until(announced, 30, "the event") == ["expiring"]
+
+
 def test_users_see_only_exceptions_for_what_they_may_pull(node, cli):
     user = new_user(node, "reader", ["pull", "push", "approve"], "team/**")
     grant(node, user[0], "deny", ["pull"], "team/secret")

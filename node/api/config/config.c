@@ -16,6 +16,7 @@
 #include "node/api/scans/exception_reach.h"
 #include "node/api/scans/exceptions.h"
 #include "node/api/yaml_write.h"
+#include "node/core/log_time.h"
 #include "node/http/dry_run.h"
 #include "promotion/policy/policy_change.h"
 #include "store/catalog/command.h"
@@ -325,6 +326,7 @@ static void note_exceptions(const struct api_call *call, const struct config_pla
             gated = exception_gated_patterns(call->txn, json_object_get(call->body, "settings"));
         }
         exception_note_reach(gated, json_member_bytes(step->after, "repositories"), notes);
+        exception_note_expiry(step->after, agreed_time_ms(call->worker), notes);
     }
     json_decref(gated);
 }

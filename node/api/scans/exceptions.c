@@ -190,12 +190,44 @@ enum error exception_put(struct api_call *call)
     return error;
 }
 
+void exception_note_expiry(const json_t *object, uint64_t now_ms, json_t *notes)
+{
+    struct put_body body;
+    struct reason why;
+
+    if (body_read(json_member_bytes(object, "name"), object, &body, &why) == OK &&
+        exception_state_at(&body.record, now_ms) == EXCEPTION_EXPIRED) {
+        json_array_append_new(
+            notes,
+            json_pack("{s:o, s:n, s:b, s:o}", "pattern", json_of_text(body.record.repositories),
+                      "matches", "warning", true, "message",
+                      json_sprintf("the exception " BYTES_FMT " has already expired, so it "
+                                   "has no effect",
+                                   BYTES_ARG(body.record.name))));
+    }
+}
+
+/* Only files may bring a new expiry time that has passed: in a request, it is a mistake. */
+static enum error check_new_time(const struct api_call *call)
+{
+    struct exception_record stored;
+    struct put_body body;
+    enum error error = body_read(call->name, call->body, &body, call->why);
+
+    if (error != OK || (catalog_exception(call->txn, call->name, &stored) == OK &&
+                        stored.until_ms == body.record.until_ms)) {
+        return error;
+    }
+    return exception_time_check(&body.record, agreed_time_ms(call->worker), call->why);
+}
+
 /* The warning is a header, so that dry runs and changes that wait for a vote have it too. */
 static enum error put_and_warn(struct api_call *call)
 {
-    enum error error = exception_put(call);
+    enum error error = check_new_time(call);
     json_t *gated, *notes;
 
+    error = error != OK ? error : exception_put(call);
     if (error != OK) {
         return error;
     }

@@ -20,6 +20,9 @@ enum error exception_put(struct api_call *call) MUST_USE;
 enum error exception_delete(struct api_call *call) MUST_USE;
 /* For `caisson config lint`: the errors of exception_put(), without a cluster. */
 enum error exception_lint(const json_t *object, struct reason *why) MUST_USE;
+/* If an exception of a file has expired at now_ms, appends a warning in the form of
+ * pattern_note(). */
+void exception_note_expiry(const json_t *object, uint64_t now_ms, json_t *notes);
 
 /* For approvers: sets "before" and "after" in the object, from the body of an exception.put that
  * waits for their vote. */
