@@ -13,10 +13,10 @@ import time
 import caisson
 import fault_io
 
-from . import admin, builds, checks, faults, people, shop, storage, teams, world
+from . import admin, builds, checks, faults, hotfixes, people, shop, storage, teams, world
 
 ACTORS = (lambda w: teams.Team(w, "a", ("team", "apps")), lambda w: teams.Team(w, "b", ("team", "other")),
-          shop.Shop, builds.Builds, people.People, admin.Admin, faults.Faults)
+          shop.Shop, hotfixes.Hotfixes, builds.Builds, people.People, admin.Admin, faults.Faults)
 SETTINGS = ("remote_networks: [127.0.0.1]\nlog_segment_size: 1MiB\ncollect_interval_ms: 100\n"
             "snapshot_threshold: 500\nsnapshot_trailing: 100\n")
 

@@ -44,6 +44,10 @@ class Actor:
         may have been away). Is called from another thread."""
         return set()
 
+    def evidence(self):
+        """Returns the digests of the blobs that receipts keep after all images have been deleted."""
+        return set()
+
     def check(self, node):
         """At the end, on a healthy cluster: compares this node with the model."""
 

@@ -72,14 +72,15 @@ def has_object(week, digest):
 
 def nothing_stays(week):
     """Deletes every image; then disks, bucket and books must become empty. Only what a writer left behind in a fault
-    may stay in the bucket, for a day."""
+    may stay in the bucket, for a day. The evidence of receipts must stay on every disk."""
+    evidence = set().union(*(actor.evidence() for actor in week.actors))
     stored = {keys[0] for digest, keys in storage.objects(week).items() if len(keys) == 1 and has_object(week, digest)}
     for repository in images.repositories(week):
         digests = images.listed(week, repository)[1]
         for digest in sorted(digests, key=lambda one: not week.images[one].children):
             answer = week.ask("DELETE", f"/v2/{repository}/manifests/{digest}")
             assert answer.status in (202, 404), (repository, digest, answer)
-    settles(lambda: [files for node in world.NODES if (files := on_disk(week, node))], 60)
+    settles(lambda: [files for node in world.NODES if (files := on_disk(week, node) ^ evidence)], 60)
     settles(lambda: images.repositories(week) or [one for one in limits(week) if one["bytes"] or one["tags"]], 15)
     settles(lambda: stored and stored & set(week.bucket.keys()), 60)
     week.cluster.wait_same_state()
