@@ -206,8 +206,8 @@ void findings_load(struct catalog_txn *txn, struct bytes repository, const struc
     struct finding finding;
     size_t i;
 
-    *out = (struct findings){.attached = memory_zero(FINDINGS_MAX * sizeof *out->attached),
-                             .unverified = memory_zero(FINDINGS_MAX * sizeof *out->unverified)};
+    *out = (struct findings){.attached = memory_alloc(FINDINGS_MAX * sizeof *out->attached),
+                             .unverified = memory_alloc(FINDINGS_MAX * sizeof *out->unverified)};
     REFERRER_FOR_EACH (referrer, manifest, txn, repository, subject) {
         /* Those of this index are added below; those of other builds do not move with it. */
         if (!manifest_is_build_attestation(txn, &manifest) && !add_attached(out, &referrer)) {
