@@ -1,4 +1,5 @@
 """What a release changes, service by service, and the promotion of that difference."""
+import datetime
 import hashlib
 import json
 import re
@@ -125,6 +126,40 @@ def test_each_service_has_a_row_and_only_evidence_counts(cluster, team):
     assert [team.changes(query).status for query in ("n=0", "last=x", "repositories=A%20B",
                                                      "repository=none")] == [400, 400, 400, 404]
     assert "matches no repository" in team.diff("--repositories", "dev/none/*", code=1)
+
+
+def test_cached_numbers_follow_rescans_exceptions_and_gates(cluster, team):
+    """The findings of all services but the first are read ahead, and those of s2 are too large for that."""
+    many = [Finding(f"CVE-2025-{i}", "low", "a-package-with-a-long-name") for i in range(2000)]
+    old = [team.push(f"s{i}", "1.0.0", [OLD, KEPT, Finding(f"CVE-2024-{i}")]) for i in range(4)]
+    team.promote_all("--wait", "20s")
+    new = [team.push(f"s{i}", "1.1.0", [KEPT._replace(severity="high"), *many[:(1, 2, 2000, 0)[i]]]) for i in range(4)]
+
+    def totals():
+        rows = {name: row["vulnerabilities"] for name, row in team.rows().items()}
+        for name, row in rows.items():  # A single service is compared finding by finding, and never cached.
+            one = team.rows(f"repository={name}")[name]["vulnerabilities"]
+            assert [one[key]["counts"] for key in ("added", "fixed")] == [row["added"]["counts"],
+                                                                          row["fixed"]["counts"]]
+        return [(row["added"]["total"], row["fixed"]["total"]) for row in rows.values()]
+
+    def critical():
+        images = cluster.call(3, f"/api/v1/environments/test/images?pipeline={team.name}&severity=critical").json()
+        return [(one["verdict"], ["exception" in found for found in one["findings"]]) for one in images["images"]]
+
+    assert totals() == totals() == [(1, 2), (2, 2), (2000, 2), (0, 2)]
+    assert critical() == critical() == [("unchecked", [False])] * 4
+    team.worker.scan(new[1], [OLD, OLD._replace(package="zlib"), NEW, NEW._replace(severity="low", package="zlib")])
+    team.worker.scan(old[3], [KEPT])
+    assert totals() == [(1, 2), (1, 2), (2000, 2), (0, 0)]
+    put_pipeline(cluster, two_stages(team.name, [{"id": "scan", "type": "vulnerabilities", "max": {"critical": 0}}])
+                 | {"keys": {"registry": {"scanner": team.worker.name}}})
+    assert critical() == [("fail", [False])] * 3
+    until = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=3)
+    run(cluster, "exception", "create", OLD.id, "--repositories", f"test/{team.name}/s1", "--reason", "not reachable",
+        "--until", until.strftime("%Y-%m-%dT%H:%M:%SZ"))
+    assert critical() == [("fail", [False]), ("pass", [True]), ("fail", [False])]
+    caisson.wait_until(lambda: critical() == [("fail", [False])] * 3, 10, "the end of the exception")
 
 
 def test_approvers_see_the_rows_and_others_only_what_they_may(cluster, team):

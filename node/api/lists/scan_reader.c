@@ -4,16 +4,19 @@
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/list.h"
 #include "base/mailbox.h"
 #include "base/memory.h"
 #include "base/pool.h"
 #include "node/api/lists/scan_index.h"
+#include "node/api/lists/scan_parse.h"
 #include "node/api/operation.h"
 #include "node/content/manifest_load.h"
 #include "node/core/worker.h"
 #include "node/scans/blob_load.h"
 #include "promotion/evidence/scan_blobs.h"
+#include "store/catalog/content/holders.h"
 #include "store/catalog/scans/scans.h"
 
 #include <stdatomic.h>
@@ -26,6 +29,11 @@
 /* Each blob of a member that hangs takes a timeout. After this time, a request loads no more. */
 #define PATIENCE_MS 20000u
 #define KEY_MAX     (DIGEST_TEXT_MAX + 2 * SCAN_QUERY_MAX + 16)
+/* Blobs that are read ahead are parsed on the loop, so they must be small. In bytes. */
+#define AHEAD_BLOB_MAX ((size_t)64 * 1024)
+#define AHEAD_MAX      ((size_t)1024 * 1024)
+#define AHEAD_MS       50u /* After this time, the others are left out: a member may hang. */
+#define AHEAD_LANES    2u  /* Concurrent reads. Pushes and pulls need the pool too. */
 
 enum part { PART_ALL, PART_MATCHES, PART_INSTALLED };
 
@@ -33,6 +41,22 @@ struct question {
     struct digest blob;
     enum part part;
     struct scan_query query; /* Empty for PART_ALL. */
+};
+
+struct lane {
+    struct manifest_load load;
+    struct task pause;
+    const char *key; /* In expected. */
+};
+
+struct read_ahead {
+    json_t *expected; /* The digests that are still to be read, as keys. */
+    void *next;       /* An iterator of expected. */
+    json_t *texts;    /* By digest. */
+    size_t size;      /* Of the expected blobs, in bytes. */
+    uint64_t deadline_ms;
+    struct lane lanes[AHEAD_LANES];
+    unsigned n_busy;
 };
 
 struct scan_reader {
@@ -45,6 +69,7 @@ struct scan_reader {
     struct question *questions;
     size_t n_questions, next;
     json_t *asked; /* Their digests, as keys. */
+    struct read_ahead ahead;
     /* The question that is being answered. */
     struct manifest_load load;
     struct buffer content;
@@ -71,30 +96,25 @@ static void key_of(const struct question *question, char key[KEY_MAX])
              (int)question->query.is_for_installed, question->query.id, question->query.package);
 }
 
-/* The answer is borrowed from the reader. */
-static json_t *ask(struct scan_reader *reader, const struct question *question)
+static bool reserve(struct scan_reader *reader, size_t size)
 {
-    char key[KEY_MAX];
-    json_t *answer;
-
-    key_of(question, key);
-    answer = json_object_get(reader->answers, key);
-    digest_format(&question->blob, key);
-    if (answer == NULL && json_object_get(reader->asked, key) == NULL) {
-        json_object_set_new(reader->asked, key, json_true());
-        reader->questions =
-            memory_resize(reader->questions, (reader->n_questions + 1) * sizeof *question);
-        reader->questions[reader->n_questions++] = *question;
+    if (atomic_fetch_add(&kept_bytes, size) + size > KEPT_MAX) {
+        atomic_fetch_sub(&kept_bytes, size);
+        return false;
     }
-    return json_is_null(answer) ? NULL : answer;
+    reader->kept += size;
+    return true;
 }
 
 static json_t *matches_in(struct bytes text, const struct scan_query *query)
 {
-    json_t *details = NULL, *list = json_array();
+    json_t *details, *list = json_array();
 
-    if ((scan_query_may_match(query, text) || scan_text_is_truncated(text)) &&
-        (scan_findings_parse(text, &details) != OK || !scan_query_match(query, details, list))) {
+    if (!scan_query_may_match(query, text) && !scan_text_is_truncated(text)) {
+        return list;
+    }
+    details = scan_parse(text);
+    if (details == NULL || !scan_query_match(query, details, list)) {
         json_decref(list);
         list = NULL;
     }
@@ -108,6 +128,38 @@ static json_t *installed_in(struct bytes text, const struct scan_query *query)
 
     scan_query_match_installed(query, text, list);
     return list;
+}
+
+/* NULL: the text is unreadable. */
+static json_t *answer_from(struct bytes text, const struct question *question)
+{
+    return question->part == PART_MATCHES     ? matches_in(text, &question->query)
+           : question->part == PART_INSTALLED ? installed_in(text, &question->query)
+                                              : scan_parse(text);
+}
+
+/* The answer is borrowed from the reader. */
+static json_t *ask(struct scan_reader *reader, const struct question *question)
+{
+    char key[KEY_MAX], blob[DIGEST_TEXT_MAX];
+    struct bytes text;
+    json_t *answer;
+
+    key_of(question, key);
+    answer = json_object_get(reader->answers, key);
+    digest_format(&question->blob, blob);
+    text = json_member_bytes(reader->ahead.texts, blob);
+    if (answer == NULL && text.size > 0 &&
+        (question->part != PART_ALL || reserve(reader, text.size))) {
+        answer = answer_from(text, question);
+        json_object_set_new_nocheck(reader->answers, key, answer != NULL ? answer : json_null());
+    } else if (answer == NULL && json_object_get(reader->asked, blob) == NULL) {
+        json_object_set_new(reader->asked, blob, json_true());
+        reader->questions =
+            memory_resize(reader->questions, (reader->n_questions + 1) * sizeof *question);
+        reader->questions[reader->n_questions++] = *question;
+    }
+    return json_is_null(answer) ? NULL : answer;
 }
 
 static json_t *search_blob(struct scan_reader *reader, const struct digest *blob, enum part part,
@@ -159,6 +211,20 @@ bool scan_reader_lacks(const struct scan_reader *reader)
     return reader->n_questions > 0;
 }
 
+bool scan_reader_has_all(const struct scan_reader *reader)
+{
+    const char *key;
+    json_t *answer;
+
+    json_object_foreach(reader->answers, key, answer)
+    {
+        if (json_is_null(answer)) {
+            return false;
+        }
+    }
+    return !scan_reader_lacks(reader);
+}
+
 /* --- answers ---------------------------------------------------------------------------------- */
 
 static void load_next(struct scan_reader *reader);
@@ -171,13 +237,7 @@ static void parse_work(struct pool_work *work)
     struct bytes text = buffer_view(&reader->content);
 
     scan_index_add(&question->blob, text);
-    if (question->part == PART_MATCHES) {
-        reader->answer = matches_in(text, &question->query);
-    } else if (question->part == PART_INSTALLED) {
-        reader->answer = installed_in(text, &question->query);
-    } else if (scan_findings_parse(text, &reader->answer) != OK) {
-        reader->answer = NULL;
-    }
+    reader->answer = answer_from(text, question);
     buffer_release(&reader->content);
 }
 
@@ -218,16 +278,6 @@ static void take_pause(struct scan_reader *reader)
     mailbox_post(&reader->worker->mailbox, &reader->pause);
 }
 
-static bool reserve(struct scan_reader *reader, size_t size)
-{
-    if (atomic_fetch_add(&kept_bytes, size) + size > KEPT_MAX) {
-        atomic_fetch_sub(&kept_bytes, size);
-        return false;
-    }
-    reader->kept += size;
-    return true;
-}
-
 static void loaded_cb(struct manifest_load *load, enum error error, struct bytes content)
 {
     struct scan_reader *reader = load->data;
@@ -264,11 +314,80 @@ static void load_next(struct scan_reader *reader)
     reader->cb(reader->data);
 }
 
+/* --- reading ahead ---------------------------------------------------------------------------- */
+
+void scan_reader_expect(struct scan_reader *reader, struct catalog_txn *txn,
+                        const struct digest *blob)
+{
+    struct read_ahead *ahead = &reader->ahead;
+    char key[DIGEST_TEXT_MAX];
+    struct blob_record record;
+
+    if (catalog_blob(txn, blob, &record) != OK || record.size > AHEAD_BLOB_MAX ||
+        ahead->size + record.size > AHEAD_MAX) {
+        return;
+    }
+    json_object_clear(ahead->texts);
+    digest_format(blob, key);
+    ahead->size += json_object_get(ahead->expected, key) == NULL ? record.size : 0;
+    json_object_set_new(ahead->expected, key, json_true());
+}
+
+static void read_next(struct lane *lane);
+
+static void lane_cb(struct task *task)
+{
+    read_next(container_of(task, struct lane, pause));
+}
+
+/* A failure is not noted: the blob is loaded again if somebody asks for it. */
+static void read_cb(struct manifest_load *load, enum error error, struct bytes content)
+{
+    struct lane *lane = container_of(load, struct lane, load);
+    struct scan_reader *reader = load->data;
+
+    if (error == OK) {
+        json_object_set_new(reader->ahead.texts, lane->key,
+                            json_stringn_nocheck((const char *)content.data, content.size));
+    }
+    mailbox_post(&reader->worker->mailbox, &lane->pause);
+}
+
+static void read_next(struct lane *lane)
+{
+    struct scan_reader *reader = lane->load.data;
+    struct read_ahead *ahead = &reader->ahead;
+    struct digest blob;
+
+    if (ahead->next != NULL && clock_monotonic_ms() <= ahead->deadline_ms) {
+        lane->key = json_object_iter_key(ahead->next);
+        ahead->next = json_object_iter_next(ahead->expected, ahead->next);
+        CHECK(digest_parse(bytes_of_string(lane->key), &blob) == OK);
+        scan_blob_load(reader->worker, &lane->load, &blob, read_cb);
+    } else if (--ahead->n_busy == 0) {
+        json_object_clear(ahead->expected);
+        ahead->size = 0;
+        load_next(reader);
+    }
+}
+
 void scan_reader_load(struct scan_reader *reader, void (*cb)(void *data), void *data)
 {
+    struct read_ahead *ahead = &reader->ahead;
+
     reader->cb = cb;
     reader->data = data;
-    take_pause(reader);
+    ahead->next = json_object_iter(ahead->expected);
+    if (ahead->next == NULL) {
+        take_pause(reader);
+        return;
+    }
+    ahead->deadline_ms = clock_monotonic_ms() + AHEAD_MS;
+    ahead->n_busy = AHEAD_LANES;
+    for (size_t i = 0; i < AHEAD_LANES; i++) {
+        ahead->lanes[i] = (struct lane){.load.data = reader, .pause.run = lane_cb};
+        mailbox_post(&reader->worker->mailbox, &ahead->lanes[i].pause);
+    }
 }
 
 /* --- the reader ------------------------------------------------------------------------------- */
@@ -282,8 +401,19 @@ struct scan_reader *scan_reader_open(struct worker *worker)
     reader->deadline_ms = clock_monotonic_ms() + PATIENCE_MS;
     reader->answers = json_object();
     reader->asked = json_object();
+    reader->ahead.expected = json_object();
+    reader->ahead.texts = json_object();
     reader->load.data = reader;
     return reader;
+}
+
+void scan_reader_forget(struct scan_reader *reader)
+{
+    PRE(!scan_reader_lacks(reader));
+    atomic_fetch_sub(&kept_bytes, reader->kept);
+    reader->kept = 0;
+    reader->deadline_ms = clock_monotonic_ms() + PATIENCE_MS;
+    json_object_clear(reader->answers);
 }
 
 void scan_reader_close(struct scan_reader *reader)
@@ -292,6 +422,8 @@ void scan_reader_close(struct scan_reader *reader)
         atomic_fetch_sub(&kept_bytes, reader->kept);
         json_decref(reader->answers);
         json_decref(reader->asked);
+        json_decref(reader->ahead.expected);
+        json_decref(reader->ahead.texts);
         free(reader->questions);
         free(reader);
     }

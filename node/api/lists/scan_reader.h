@@ -19,6 +19,8 @@
  * read". All on the loop of the request. */
 
 struct api_call;
+struct catalog_txn;
+struct digest;
 struct kept_result;
 struct scan_reader;
 struct worker;
@@ -37,8 +39,19 @@ json_t *scan_reader_matches(struct scan_reader *reader, const struct kept_result
 json_t *scan_reader_installed(struct scan_reader *reader, const struct kept_result *result,
                               const struct scan_query *query);
 
+/* For walks over many images. Drop all answers, which would not fit into memory together, and
+ * restart the time limit for loading. Nothing may be lacking. */
+void scan_reader_forget(struct scan_reader *reader);
+/* Say that a blob of findings will be needed soon. If it is small, the next load reads it too, so
+ * that the view need not run twice for each image. This is only a hint. The reader keeps up to
+ * 1 MiB of such blobs, until the first hint after that load. */
+void scan_reader_expect(struct scan_reader *reader, struct catalog_txn *txn,
+                        const struct digest *blob);
+
 /* Was something asked for that is not loaded yet? */
 bool scan_reader_lacks(const struct scan_reader *reader);
+/* Has every question since scan_reader_forget() been answered with something readable? */
+bool scan_reader_has_all(const struct scan_reader *reader);
 /* Load all that is lacking, then call back. The loop has a turn first even if nothing is lacking,
  * so a long view can pause with this. No transaction may be open. */
 void scan_reader_load(struct scan_reader *reader, void (*cb)(void *data), void *data);

@@ -31,10 +31,10 @@
 
 #include <stdio.h>
 
-#define STEP_NS         2000000u /* A step begins no further service after this time. */
-#define PATIENCE_MS     10000u   /* After this time, a request compares no more scans. */
-#define ROWS_PER_READER 16u      /* A reader keeps all findings that it has parsed. */
-#define LATER_TAGS_MAX  1000u    /* To skip in the search for the image before a promotion. */
+#define STEP_NS        2000000u /* A step begins no further service after this time. */
+#define PATIENCE_MS    10000u   /* After this time, a request compares no more scans. */
+#define ROWS_AHEAD     32u      /* For which findings are loaded together. */
+#define LATER_TAGS_MAX 1000u    /* To skip in the search for the image before a promotion. */
 
 /* One step of a request. */
 struct step {
@@ -122,18 +122,43 @@ static void wait_for_blobs(struct api_call *call)
     scan_reader_load(((struct stage_changes *)call->state)->reader, paused_cb, call);
 }
 
+static struct change_pair pair_of(const struct step *step, const json_t *row)
+{
+    return (struct change_pair){.txn = step->call->txn,
+                                .access = &step->access,
+                                .pipeline = step->pipeline,
+                                .source = scan_reader_source(step->changes->reader),
+                                .now_ms = agreed_time_ms(step->call->worker),
+                                .before = side_of(step, row, "target", "before"),
+                                .after = side_of(step, row, "source", "after"),
+                                .has_details = step->changes->has_details};
+}
+
+/* Have the findings of the next rows loaded together with those of the current one. */
+static void read_ahead(const struct step *step)
+{
+    struct stage_changes *changes = step->changes;
+    uint64_t end_ns = clock_monotonic_ns() + STEP_NS;
+    size_t i = changes->n_described + 1;
+
+    if (i <= changes->n_expected) {
+        return;
+    }
+    for (; i < json_array_size(changes->rows) && i < changes->n_described + ROWS_AHEAD &&
+           clock_monotonic_ns() <= end_ns;
+         i++) {
+        const struct change_pair pair = pair_of(step, json_array_get(changes->rows, i));
+
+        change_expect(&pair, changes->reader);
+    }
+    changes->n_expected = i;
+}
+
 /* False: blobs must be loaded first. */
 static bool describe_row(const struct step *step, json_t *row)
 {
     struct stage_changes *changes = step->changes;
-    const struct change_pair pair = {.txn = step->call->txn,
-                                     .access = &step->access,
-                                     .pipeline = step->pipeline,
-                                     .source = scan_reader_source(changes->reader),
-                                     .now_ms = agreed_time_ms(step->call->worker),
-                                     .before = side_of(step, row, "target", "before"),
-                                     .after = side_of(step, row, "source", "after"),
-                                     .has_details = changes->has_details};
+    const struct change_pair pair = pair_of(step, row);
 
     if (pair.has_details && json_object_get(row, "packages") == NULL) {
         json_t *packages = change_packages(&pair, &changes->packages);
@@ -149,6 +174,7 @@ static bool describe_row(const struct step *step, json_t *row)
                             : json_pack("{s:n, s:n, s:s}", "added", "fixed", "unknown",
                                         "comparing the scans took too long: try again"));
     if (scan_reader_lacks(changes->reader)) {
+        read_ahead(step);
         return false;
     }
     change_describe(&pair, row);
@@ -166,10 +192,8 @@ static void describe_rows(const struct step *step)
     while (changes->is_listed && changes->n_described < json_array_size(changes->rows) &&
            clock_monotonic_ns() <= step->end_ns &&
            describe_row(step, json_array_get(changes->rows, changes->n_described))) {
-        if (++changes->n_described % ROWS_PER_READER == 0) {
-            scan_reader_close(changes->reader);
-            changes->reader = scan_reader_open(step->call->worker);
-        }
+        changes->n_described++;
+        scan_reader_forget(changes->reader);
     }
     if (changes->is_listed && changes->n_described == json_array_size(changes->rows)) {
         step->call->answer = json_incref(changes->answer);

@@ -32,9 +32,9 @@ struct package_lists {
 
 /* The state of both routes. */
 struct stage_changes {
-    struct scan_reader *reader; /* The first member, for scan_reader_wait(). */
-    json_t *answer, *rows;      /* The answer owns the rows. */
-    size_t n_described;
+    struct scan_reader *reader;     /* The first member, for scan_reader_wait(). */
+    json_t *answer, *rows;          /* The answer owns the rows. */
+    size_t n_described, n_expected; /* n_expected: the rows for which the reader read ahead. */
     uint64_t deadline_ms;
     bool is_listed, has_details;
     /* The walk over two stages. */
@@ -79,6 +79,8 @@ void change_plan(const struct change_pair *pair, const struct stage *to, json_t 
 /* The member "vulnerabilities" of a row; the caller owns it. It must be discarded if the reader
  * behind pair->source lacks a blob afterwards. */
 json_t *change_vulnerabilities(const struct change_pair *pair, const struct scan_reader *reader);
+/* Tell the reader which blobs change_vulnerabilities() will need for a row without details. */
+void change_expect(const struct change_pair *pair, struct scan_reader *reader);
 /* The member "packages"; the caller owns it. NULL: load the blob that lists wants, and call
  * again. */
 json_t *change_packages(const struct change_pair *pair, struct package_lists *lists);

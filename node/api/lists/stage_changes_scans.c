@@ -1,11 +1,15 @@
 #include "node/api/lists/stage_changes.h"
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "base/map.h"
+#include "base/memory.h"
 #include "node/api/lists/scan_reader.h"
+#include "node/api/lists/stage_state_cache.h"
 #include "promotion/evidence/severity.h"
 #include "promotion/record/image_walk.h"
 #include "promotion/record/scan_search.h"
@@ -13,15 +17,15 @@
 #include "store/catalog/scans/scans.h"
 #include "store/catalog/table.h"
 
-#include <pthread.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* The vulnerabilities that an image adds and fixes when it replaces another. Each id is counted
  * once, with its worst severity, however many packages and platforms have it. */
 
-#define LISTED_MAX    1000u /* Of the added ones, and of the fixed ones. */
-#define MEMORY_SETS   1024u
-#define MEMORY_WAYS   4u
+#define LISTED_MAX    1000u  /* Of the added ones, and of the fixed ones. */
+#define COUNTED_MAX   20000u /* Findings of both images that count_ids() takes. */
+#define BLOBS_MAX     16u    /* The same for the results of one image. */
 #define KEY_TEXT_MAX  ((size_t)1024 * 1024)
 #define NOT_CONFIRMED "the new image was not scanned by the same scanner with a database as recent"
 
@@ -30,95 +34,99 @@ struct tally {
     bool is_fixed_known;
 };
 
-/* --- earlier comparisons ---------------------------------------------------------------------- */
+/* --- the inputs of a comparison --------------------------------------------------------------- */
 
-/* Reading the findings of hundreds of services takes seconds, so the node remembers the numbers.
- * The key is a hash of everything that they depend on, and so no entry gets stale. */
-struct remembered {
-    struct digest key;
-    struct tally tally;
-};
-
-static struct remembered memory[MEMORY_SETS][MEMORY_WAYS];
-static pthread_mutex_t memory_lock = PTHREAD_MUTEX_INITIALIZER;
-
-static struct remembered *set_of(const struct digest *key)
-{
-    return memory[(key->raw[0] * 256u + key->raw[1]) % MEMORY_SETS];
-}
-
-static bool recall(const struct digest *key, struct tally *out)
-{
-    const struct remembered *set = set_of(key);
-    bool is_found = false;
-
-    pthread_mutex_lock(&memory_lock);
-    for (size_t i = 0; i < MEMORY_WAYS && !is_found; i++) {
-        is_found = digest_equal(&set[i].key, key);
-        if (is_found) {
-            *out = set[i].tally;
-        }
-    }
-    pthread_mutex_unlock(&memory_lock);
-    return is_found;
-}
-
-static void remember(const struct digest *key, const struct tally *tally)
-{
-    struct remembered *set = set_of(key);
-
-    pthread_mutex_lock(&memory_lock);
-    memmove(set + 1, set, (MEMORY_WAYS - 1) * sizeof *set);
-    set[0] = (struct remembered){*key, *tally};
-    pthread_mutex_unlock(&memory_lock);
-}
-
-struct key_text {
+/* The results of the registry's scanners for both images. The arrays have the old image first. */
+struct inputs {
     struct catalog_txn *txn;
-    struct buffer text;
+    struct buffer text; /* Everything that a tally depends on, unless reports are attached. */
+    struct digest key;  /* Its hash, for the cache. */
+    struct digest blobs[2][BLOBS_MAX];
+    size_t n_blobs[2], side;
+    bool has_more; /* Some findings are not in these blobs. */
 };
 
 static void add_results(void *data, const struct image_manifest *manifest)
 {
-    struct key_text *key = data;
-    char blob[DIGEST_TEXT_MAX] = "";
+    struct inputs *inputs = data;
+    size_t *n = &inputs->n_blobs[inputs->side];
     struct scan_record row;
 
-    buffer_print(&key->text, "manifest %d %d\n", (int)manifest->is_index,
-                 (int)image_is_attestation(manifest));
-    SCAN_FOR_EACH(row, key->txn, manifest->digest)
+    if (image_is_attestation(manifest)) {
+        return;
+    }
+    buffer_print(&inputs->text, "manifest %d\n", (int)manifest->is_index);
+    SCAN_FOR_EACH(row, inputs->txn, manifest->digest)
     {
+        char blob[DIGEST_TEXT_MAX] = "";
+
         if (!row.has_result) {
             continue;
         }
         if (row.result.findings.algorithm != 0) {
             digest_format(&row.result.findings, blob);
         }
-        buffer_print(&key->text, BYTES_FMT " %llu %s ", BYTES_ARG(row.scanner),
+        if (blob[0] != '\0' && *n < BLOBS_MAX) {
+            inputs->blobs[inputs->side][(*n)++] = row.result.findings;
+        } else {
+            inputs->has_more = true;
+        }
+        buffer_print(&inputs->text, BYTES_FMT " %llu %s ", BYTES_ARG(row.scanner),
                      (unsigned long long)row.result.database_ms, blob);
-        buffer_append(&key->text, row.result.details);
+        buffer_append(&inputs->text, row.result.details);
     }
 }
 
-/* False: the comparison cannot be remembered. */
-static bool key_of(const struct change_pair *pair, struct digest *out)
+/* False: they are not complete, and the comparison cannot be cached. */
+static bool find_inputs(const struct change_pair *pair, struct inputs *out)
 {
-    struct key_text key = {.txn = pair->txn};
     bool is_whole;
 
-    buffer_init(&key.text, KEY_TEXT_MAX);
+    *out = (struct inputs){.txn = pair->txn};
+    buffer_init(&out->text, KEY_TEXT_MAX);
     is_whole =
         pair->before.digest.algorithm == 0 ||
-        image_walk(pair->txn, pair->before.repository, &pair->before.digest, add_results, &key);
-    buffer_append_string(&key.text, "\nis replaced by\n");
-    is_whole = is_whole && image_walk(pair->txn, pair->after.repository, &pair->after.digest,
-                                      add_results, &key);
-    is_whole = is_whole && buffer_status(&key.text) == OK;
+        image_walk(pair->txn, pair->before.repository, &pair->before.digest, add_results, out);
+    buffer_append_string(&out->text, "\nis replaced by\n");
+    out->side = 1;
+    is_whole = is_whole &&
+               image_walk(pair->txn, pair->after.repository, &pair->after.digest, add_results, out);
+    is_whole = is_whole && buffer_status(&out->text) == OK;
     if (is_whole) {
-        digest_of(DIGEST_SHA256, buffer_view(&key.text), out);
+        digest_of(DIGEST_SHA256, buffer_view(&out->text), &out->key);
     }
-    buffer_release(&key.text);
+    buffer_release(&out->text);
     return is_whole;
+}
+
+static bool find_cached(const struct digest *key, struct tally *out)
+{
+    struct buffer value;
+    bool is_found;
+
+    buffer_init(&value, sizeof *out);
+    is_found = stage_cache_find(key, &value) && buffer_view(&value).size == sizeof *out;
+    if (is_found) {
+        memcpy(out, buffer_view(&value).data, sizeof *out);
+    }
+    buffer_release(&value);
+    return is_found;
+}
+
+void change_expect(const struct change_pair *pair, struct scan_reader *reader)
+{
+    struct inputs inputs;
+    struct tally tally;
+
+    if (!pair->before.is_known || !pair->after.is_known || pair->after.digest.algorithm == 0 ||
+        !find_inputs(pair, &inputs) || find_cached(&inputs.key, &tally)) {
+        return;
+    }
+    for (size_t side = 0; side < 2; side++) {
+        for (size_t i = 0; i < inputs.n_blobs[side]; i++) {
+            scan_reader_expect(reader, pair->txn, &inputs.blobs[side][i]);
+        }
+    }
 }
 
 /* --- one image -------------------------------------------------------------------------------- */
@@ -142,15 +150,14 @@ static const json_t *no_findings(struct scan_source *source, const struct digest
     return json_null();
 }
 
-/* Fails unless the image has complete scans. Sets *has_attached if a report is an attachment. */
+/* Fails unless the image has complete scans. Appends its reports to the list all. */
 static enum error check_scanned(const struct change_pair *pair, const struct change_side *side,
-                                bool *has_attached, struct reason *why)
+                                json_t *all, struct reason *why)
 {
     struct scan_source source = {.findings = no_findings};
     struct image_scan scan = scan_of(pair, side);
-    json_t *document, *reports, *report;
+    json_t *document, *reports;
     enum error error = OK;
-    size_t i;
 
     if (!side->is_known) {
         return fail(why, ERROR_DENIED,
@@ -172,12 +179,19 @@ static enum error check_scanned(const struct change_pair *pair, const struct cha
                      BYTES_ARG(side->repository),
                      json_array_size(reports) == 0 ? "scanned" : "scanned completely");
     }
-    json_array_foreach(reports, i, report)
-    {
-        *has_attached = *has_attached || json_is_true(json_object_get(report, "is_attached"));
-    }
+    json_array_extend(all, reports);
     json_decref(document);
     return error;
+}
+
+static bool has_attached(const json_t *reports)
+{
+    for (size_t i = 0; i < json_array_size(reports); i++) {
+        if (json_is_true(json_object_get(json_array_get(reports, i), "is_attached"))) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Does the list name every finding? Long attached reports only count some. */
@@ -221,15 +235,15 @@ static json_t *only_in(const json_t *image, const json_t *other, uint32_t counts
 }
 
 /* A vulnerability that the new image's list lacks is only fixed if everybody who scanned the old
- * image would have found it again. That is the same for all of them, so one is checked. */
-static bool is_confirmed(const struct change_pair *pair, const json_t *before, const json_t *gone)
+ * image would have found it again. That is the same for all of them, so one is checked.
+ * id is NULL if there is none. */
+static bool is_confirmed(const struct change_pair *pair, const json_t *old_reports, const char *id)
 {
-    const char *id = json_member_string(json_array_get(gone, 0), "vulnerability");
     struct image_scan scan = scan_of(pair, &pair->after);
     const json_t *report;
     size_t i;
 
-    json_array_foreach(id != NULL ? json_object_get(before, "reports") : NULL, i, report)
+    json_array_foreach(id != NULL ? old_reports : NULL, i, report)
     {
         struct scan_witness witness = {json_member_bytes(report, "signer"), 0};
 
@@ -255,12 +269,129 @@ static bool compare(const struct change_pair *pair, struct tally *tally, json_t 
     if (is_read) {
         lists[0] = only_in(after, before, tally->added);
         lists[1] = only_in(before, after, tally->fixed);
-        tally->is_fixed_known = is_confirmed(pair, before, lists[1]);
+        tally->is_fixed_known =
+            is_confirmed(pair, json_object_get(before, "reports"),
+                         json_member_string(json_array_get(lists[1], 0), "vulnerability"));
     }
     json_decref(before);
     json_decref(after);
     return is_read;
 }
+
+/* --- only the numbers ------------------------------------------------------------------------- */
+
+/* compare() makes an object of each finding, which takes too long for hundreds of services. The
+ * numbers only require the ids in the blobs. */
+struct id {
+    struct map_link link;
+    struct bytes text;
+    size_t worst[2]; /* Its severity in the old and the new image; SEVERITIES: it is not there. */
+};
+
+struct ids {
+    struct map map;
+    struct id *all;
+    size_t n;
+};
+
+static void add_id(struct ids *ids, struct bytes text, size_t side, size_t severity)
+{
+    uint64_t hash = map_hash(&ids->map, text, BYTES_NONE);
+    struct id *id = NULL;
+
+    MAP_FOR_EACH (link, &ids->map, hash) {
+        struct id *known = container_of(link, struct id, link);
+
+        id = bytes_equal(known->text, text) ? known : id;
+    }
+    if (id == NULL) {
+        id = &ids->all[ids->n++];
+        *id = (struct id){.text = text, .worst = {SEVERITIES, SEVERITIES}};
+        map_add(&ids->map, &id->link, hash);
+    }
+    id->worst[side] = severity < id->worst[side] ? severity : id->worst[side];
+}
+
+/* The entries are texts such as "CVE-2026-1111 openssl". */
+static void add_ids(struct ids *ids, const json_t *findings, size_t side)
+{
+    const json_t *lists = json_object_get(findings, "vulnerabilities");
+
+    for (size_t i = 0; i < 2 * (size_t)SEVERITIES; i++) {
+        const json_t *entries = json_object_get(json_object_get(lists, severity_names[i / 2]),
+                                                i % 2 == 0 ? "unfixable" : "fixable");
+
+        for (size_t k = 0; k < json_array_size(entries); k++) {
+            const char *entry = json_string_value(json_array_get(entries, k));
+
+            if (entry != NULL) {
+                add_id(ids, bytes_of(entry, strcspn(entry, " ")), side, i / 2);
+            }
+        }
+    }
+}
+
+/* The number of findings in all blobs. SIZE_MAX: one is not available, or only counts some. */
+static size_t read_blobs(const struct change_pair *pair, const struct inputs *inputs,
+                         const json_t *findings[2][BLOBS_MAX])
+{
+    bool is_whole = true;
+    size_t n = 0;
+
+    for (size_t side = 0; side < 2; side++) {
+        for (size_t i = 0; i < inputs->n_blobs[side]; i++) {
+            findings[side][i] = pair->source->findings(pair->source, &inputs->blobs[side][i]);
+            is_whole = is_whole && findings[side][i] != NULL;
+            for (size_t k = 0; k < SEVERITIES; k++) {
+                is_whole = is_whole && !scan_is_only_counted(findings[side][i], k);
+                n += scan_count(findings[side][i], k);
+            }
+        }
+    }
+    return is_whole ? n : SIZE_MAX;
+}
+
+/* The same tally as from compare(). False: that has to decide. */
+static bool count_ids(const struct change_pair *pair, const struct inputs *inputs,
+                      const json_t *old_reports, struct tally *tally)
+{
+    const json_t *findings[2][BLOBS_MAX] = {{NULL}};
+    size_t n = inputs->has_more ? SIZE_MAX : read_blobs(pair, inputs, findings), n_buckets = 1;
+    const struct id *gone = NULL;
+    struct ids ids = {.n = 0};
+    char *name;
+
+    if (n > COUNTED_MAX) {
+        return false;
+    }
+    while (n_buckets < n) {
+        n_buckets *= 2;
+    }
+    map_init(&ids.map, n_buckets);
+    ids.all = memory_alloc((n + 1) * sizeof *ids.all);
+    for (size_t side = 0; side < 2; side++) {
+        for (size_t i = 0; i < inputs->n_blobs[side]; i++) {
+            add_ids(&ids, findings[side][i], side);
+        }
+    }
+    for (struct id *id = ids.all; id < ids.all + ids.n; id++) {
+        if (id->worst[0] == SEVERITIES) {
+            tally->added[id->worst[1]]++;
+        } else if (id->worst[1] == SEVERITIES) {
+            tally->fixed[id->worst[0]]++;
+            gone = gone == NULL || id->worst[0] < gone->worst[0] ? id : gone;
+        }
+        map_remove(&id->link);
+    }
+    name = gone != NULL ? bytes_to_string(gone->text) : NULL;
+    tally->is_fixed_known = is_confirmed(pair, old_reports, name);
+    free(name);
+    free(ids.all);
+    map_release(&ids.map);
+    return true;
+}
+
+/* --- the row ---------------------------------------------------------------------------------- */
 
 static json_t *group_json(const uint32_t counts[SEVERITIES], json_t *list)
 {
@@ -279,26 +410,40 @@ static json_t *unknown_json(const char *reason)
     return json_pack("{s:n, s:n, s:s}", "added", "fixed", "unknown", reason);
 }
 
+static enum error find_tally(const struct change_pair *pair, const struct scan_reader *reader,
+                             struct tally *tally, json_t *lists[2], struct reason *why)
+{
+    json_t *old_reports = json_array(), *new_reports = json_array();
+    enum error error = check_scanned(pair, &pair->after, new_reports, why);
+    struct inputs inputs;
+    bool has_key;
+
+    error = error != OK ? error : check_scanned(pair, &pair->before, old_reports, why);
+    has_key = error == OK && !pair->has_details && !has_attached(old_reports) &&
+              !has_attached(new_reports) && find_inputs(pair, &inputs);
+    if (error == OK && !(has_key && find_cached(&inputs.key, tally))) {
+        if (!(has_key && count_ids(pair, &inputs, old_reports, tally)) &&
+            (scan_reader_lacks(reader) || !compare(pair, tally, lists))) {
+            error = fail(why, ERROR_UNAVAILABLE, "the findings could not be read in full");
+        }
+        /* A blob that could not be read also leaves the fixes unconfirmed, but only for now. */
+        if (error == OK && has_key && scan_reader_has_all(reader)) {
+            stage_cache_add(&inputs.key, bytes_of(tally, sizeof *tally));
+        }
+    }
+    json_decref(old_reports);
+    json_decref(new_reports);
+    return error;
+}
+
 json_t *change_vulnerabilities(const struct change_pair *pair, const struct scan_reader *reader)
 {
     json_t *lists[2] = {NULL, NULL}, *result;
     struct tally tally = {.is_fixed_known = false};
     struct reason why = {""};
-    bool has_attached = false, has_key;
-    struct digest key;
 
-    if (check_scanned(pair, &pair->after, &has_attached, &why) != OK ||
-        check_scanned(pair, &pair->before, &has_attached, &why) != OK) {
+    if (find_tally(pair, reader, &tally, lists, &why) != OK) {
         return unknown_json(why.text);
-    }
-    has_key = !pair->has_details && !has_attached && key_of(pair, &key);
-    if (!has_key || !recall(&key, &tally)) {
-        if (!compare(pair, &tally, lists)) {
-            return unknown_json("the findings could not be read in full");
-        }
-        if (has_key && !scan_reader_lacks(reader)) {
-            remember(&key, &tally);
-        }
     }
     result = json_pack("{s:o, s:o, s:s?}", "added",
                        group_json(tally.added, pair->has_details ? lists[0] : NULL), "fixed",

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "node/access/decision.h"
+#include "node/api/lists/scan_parse.h"
 #include "node/api/lists/scan_reader.h"
 #include "node/api/lists/stage_state_image.h"
 #include "node/api/lists/tagged.h"
@@ -13,12 +14,15 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
 #include "promotion/record/attachment.h"
+#include "promotion/record/image_walk.h"
+#include "promotion/record/scan_search.h"
 #include "promotion/regate.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/pins.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/scans/scans.h"
 #include "store/catalog/untagged_lifetime.h"
 
 #include <ctype.h>
@@ -29,6 +33,7 @@
 #define STEP_NS 2000000u /* A step begins no further image after this time. */
 /* Lookups in the search for the channels of one repository. */
 #define LOOKUPS_MAX 2000u
+#define AHEAD_MAX   32u /* Repositories. */
 
 struct walking {
     struct stage_walk *walk;
@@ -148,6 +153,54 @@ static bool is_current_or_tagged(const struct walking *walking, const struct dig
                                              sizeof *digest, compare_digests) != NULL;
 }
 
+/* --- reading ahead ---------------------------------------------------------------------------- */
+
+/* Findings are needed if they are listed. Gates mostly need those with a critical vulnerability. */
+static void expect_findings(void *data, const struct image_manifest *manifest)
+{
+    const struct walking *walking = data;
+    struct scan_record row;
+
+    SCAN_FOR_EACH(row, walking->step->txn, manifest->digest)
+    {
+        json_t *summary = row.has_result && row.result.findings.algorithm != 0
+                              ? scan_parse(row.result.details)
+                              : NULL;
+        size_t n = scan_count(summary, 0);
+
+        for (size_t i = 1; i < walking->walk->n_listed; i++) {
+            n += scan_count(summary, i);
+        }
+        if (n > 0) {
+            scan_reader_expect(walking->walk->reader, walking->step->txn, &row.result.findings);
+        }
+        json_decref(summary);
+    }
+}
+
+/* If the findings of one image are not cached, those of the next ones are probably not either. */
+static void read_ahead(struct walking *walking)
+{
+    const struct stage_step *step = walking->step;
+    uint64_t end_ns = clock_monotonic_ns() + STEP_NS;
+    struct bytes name, capture;
+    struct digest newest;
+
+    walking->walk->n_ahead = 1; /* The current one. */
+    REPOSITORY_FOR_EACH (name, step->txn, walking->repository) {
+        if (!bytes_starts_with(name, step->stage->repos.prefix) ||
+            walking->walk->n_ahead == AHEAD_MAX || clock_monotonic_ns() > end_ns) {
+            break;
+        }
+        walking->walk->n_ahead++;
+        if (repository_pattern_match(&step->stage->repos, name, &capture) &&
+            (step->access == NULL || access_view_may(step->access, ACTION_PULL, name)) &&
+            newest_digest(step->txn, name, &newest)) {
+            (void)image_walk(step->txn, name, &newest, expect_findings, walking);
+        }
+    }
+}
+
 /* --- the walk --------------------------------------------------------------------------------- */
 
 static void move_to(struct walking *walking, const struct digest *digest)
@@ -190,15 +243,16 @@ static enum stage_progress visit_image(struct walking *walking, const struct dig
     image_state_find(&question, &state);
     if (scan_reader_lacks(walk->reader)) {
         image_state_release(&state);
+        if (walk->n_ahead == 0) {
+            read_ahead(walking);
+        }
         return STAGE_PAUSED;
     }
     move_to(walking, digest);
     count(&walk->totals, &state);
     goes_on = walk->visit == NULL || walk->visit(walk, &question, &state);
     image_state_release(&state);
-    /* A reader keeps every blob that it has parsed, and those of a whole stage would not fit. */
-    scan_reader_close(walk->reader);
-    walk->reader = scan_reader_open(step->worker);
+    scan_reader_forget(walk->reader);
     return goes_on ? pause_if_late(walking) : STAGE_STOPPED;
 }
 
@@ -260,6 +314,7 @@ static enum stage_progress visit_repository(struct walking *walking, struct byte
         return progress;
     }
     move_to(walking, &(struct digest){0});
+    walking->walk->n_ahead -= walking->walk->n_ahead > 0;
     return pause_if_late(walking);
 }
 

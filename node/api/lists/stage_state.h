@@ -45,6 +45,7 @@ struct stage_walk {
     char repository[NAME_MAX_SIZE + 1];
     struct digest digest;
     struct stage_totals totals;
+    unsigned n_ahead; /* The next repositories for which the reader has read ahead. */
 };
 
 /* The arguments of one step. */

@@ -5,9 +5,11 @@
 
 #include <stdbool.h>
 
-/* Caches small values that were computed from blobs of findings, so that the state of a stage does
- * not require parsing every blob again. A key is the SHA-256 of all inputs, so no entry gets stale.
- * There is one cache for the node, with at most 16 MiB, and it starts empty. Any thread. */
+/* Caches small values that were computed from blobs of findings, so that the state of a stage and
+ * the difference between two stages do not require parsing every blob again. A key is the SHA-256
+ * of all inputs, so no entry gets stale; the inputs of different kinds of values must never be the
+ * same text. There is one cache for the node, with at most 16 MiB, and it starts empty. Any thread.
+ */
 
 struct digest;
 
