@@ -16,7 +16,8 @@
 #include "node/core/worker.h"
 #include "node/scans/blob_load.h"
 #include "promotion/evidence/scan_blobs.h"
-#include "store/catalog/content/holders.h"
+#include "promotion/evidence/severity.h"
+#include "promotion/record/image_walk.h"
 #include "store/catalog/scans/scans.h"
 
 #include <stdatomic.h>
@@ -32,8 +33,9 @@
 /* Blobs that are read ahead are parsed on the loop, so they must be small. In bytes. */
 #define AHEAD_BLOB_MAX ((size_t)64 * 1024)
 #define AHEAD_MAX      ((size_t)1024 * 1024)
-#define AHEAD_MS       50u /* After this time, the others are left out: a member may hang. */
-#define AHEAD_LANES    2u  /* Concurrent reads. Pushes and pulls need the pool too. */
+#define AHEAD_FINDINGS 1000u /* A result with more is not expected to be that small. */
+#define AHEAD_MS       50u   /* After this time, the others are left out: a member may hang. */
+#define AHEAD_LANES    2u    /* Concurrent reads. Pushes and pulls need the pool too. */
 
 enum part { PART_ALL, PART_MATCHES, PART_INSTALLED };
 
@@ -53,7 +55,7 @@ struct read_ahead {
     json_t *expected; /* The digests that are still to be read, as keys. */
     void *next;       /* An iterator of expected. */
     json_t *texts;    /* By digest. */
-    size_t size;      /* Of the expected blobs, in bytes. */
+    size_t size;      /* Of the texts, in bytes. */
     uint64_t deadline_ms;
     struct lane lanes[AHEAD_LANES];
     unsigned n_busy;
@@ -316,21 +318,48 @@ static void load_next(struct scan_reader *reader)
 
 /* --- reading ahead ---------------------------------------------------------------------------- */
 
-void scan_reader_expect(struct scan_reader *reader, struct catalog_txn *txn,
-                        const struct digest *blob)
-{
-    struct read_ahead *ahead = &reader->ahead;
-    char key[DIGEST_TEXT_MAX];
-    struct blob_record record;
+struct hint {
+    struct read_ahead *ahead;
+    struct catalog_txn *txn;
+    size_t n_worst;
+};
 
-    if (catalog_blob(txn, blob, &record) != OK || record.size > AHEAD_BLOB_MAX ||
-        ahead->size + record.size > AHEAD_MAX) {
-        return;
+static bool is_worth_reading(const struct kept_result *result, size_t n_worst)
+{
+    json_t *summary = scan_parse(result->details);
+    size_t n_wanted = 0, n = 0;
+
+    for (size_t i = 0; i < SEVERITIES; i++) {
+        n += scan_count(summary, i);
+        n_wanted = i < n_worst ? n : n_wanted;
     }
-    json_object_clear(ahead->texts);
-    digest_format(blob, key);
-    ahead->size += json_object_get(ahead->expected, key) == NULL ? record.size : 0;
-    json_object_set_new(ahead->expected, key, json_true());
+    json_decref(summary);
+    return n <= AHEAD_FINDINGS && (n_worst == 0 || n_wanted > 0);
+}
+
+static void expect_results(void *data, const struct image_manifest *manifest)
+{
+    const struct hint *hint = data;
+    char key[DIGEST_TEXT_MAX];
+    struct scan_record row;
+
+    SCAN_FOR_EACH(row, hint->txn, manifest->digest)
+    {
+        if (row.has_result && row.result.findings.algorithm != 0 &&
+            is_worth_reading(&row.result, hint->n_worst)) {
+            digest_format(&row.result.findings, key);
+            json_object_set_new(hint->ahead->expected, key, json_true());
+        }
+    }
+}
+
+void scan_reader_expect(struct scan_reader *reader, struct catalog_txn *txn,
+                        struct bytes repository, const struct digest *root, size_t n_worst)
+{
+    json_object_clear(reader->ahead.texts);
+    reader->ahead.size = 0;
+    (void)image_walk(txn, repository, root, expect_results,
+                     &(struct hint){&reader->ahead, txn, n_worst});
 }
 
 static void read_next(struct lane *lane);
@@ -346,7 +375,9 @@ static void read_cb(struct manifest_load *load, enum error error, struct bytes c
     struct lane *lane = container_of(load, struct lane, load);
     struct scan_reader *reader = load->data;
 
-    if (error == OK) {
+    if (error == OK && content.size <= AHEAD_BLOB_MAX &&
+        reader->ahead.size + content.size <= AHEAD_MAX) {
+        reader->ahead.size += content.size;
         json_object_set_new(reader->ahead.texts, lane->key,
                             json_stringn_nocheck((const char *)content.data, content.size));
     }
@@ -366,7 +397,6 @@ static void read_next(struct lane *lane)
         scan_blob_load(reader->worker, &lane->load, &blob, read_cb);
     } else if (--ahead->n_busy == 0) {
         json_object_clear(ahead->expected);
-        ahead->size = 0;
         load_next(reader);
     }
 }

@@ -42,11 +42,12 @@ json_t *scan_reader_installed(struct scan_reader *reader, const struct kept_resu
 /* For walks over many images. Drop all answers, which would not fit into memory together, and
  * restart the time limit for loading. Nothing may be lacking. */
 void scan_reader_forget(struct scan_reader *reader);
-/* Say that a blob of findings will be needed soon. If it is small, the next load reads it too, so
+/* Say that the findings of an image will be needed soon; if n_worst is not 0, only those of results
+ * with a finding of that many worst severities. The next load reads the small blobs among them, so
  * that the view need not run twice for each image. This is only a hint. The reader keeps up to
  * 1 MiB of such blobs, until the first hint after that load. */
 void scan_reader_expect(struct scan_reader *reader, struct catalog_txn *txn,
-                        const struct digest *blob);
+                        struct bytes repository, const struct digest *root, size_t n_worst);
 
 /* Was something asked for that is not loaded yet? */
 bool scan_reader_lacks(const struct scan_reader *reader);

@@ -122,11 +122,10 @@ void change_expect(const struct change_pair *pair, struct scan_reader *reader)
         !find_inputs(pair, &inputs) || find_cached(&inputs.key, &tally)) {
         return;
     }
-    for (size_t side = 0; side < 2; side++) {
-        for (size_t i = 0; i < inputs.n_blobs[side]; i++) {
-            scan_reader_expect(reader, pair->txn, &inputs.blobs[side][i]);
-        }
+    if (pair->before.digest.algorithm != 0) {
+        scan_reader_expect(reader, pair->txn, pair->before.repository, &pair->before.digest, 0);
     }
+    scan_reader_expect(reader, pair->txn, pair->after.repository, &pair->after.digest, 0);
 }
 
 /* --- one image -------------------------------------------------------------------------------- */

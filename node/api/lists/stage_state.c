@@ -6,7 +6,6 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "node/access/decision.h"
-#include "node/api/lists/scan_parse.h"
 #include "node/api/lists/scan_reader.h"
 #include "node/api/lists/stage_state_image.h"
 #include "node/api/lists/tagged.h"
@@ -14,15 +13,12 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
 #include "promotion/record/attachment.h"
-#include "promotion/record/image_walk.h"
-#include "promotion/record/scan_search.h"
 #include "promotion/regate.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/pins.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/scans/scans.h"
 #include "store/catalog/untagged_lifetime.h"
 
 #include <ctype.h>
@@ -155,34 +151,13 @@ static bool is_current_or_tagged(const struct walking *walking, const struct dig
 
 /* --- reading ahead ---------------------------------------------------------------------------- */
 
-/* Findings are needed if they are listed. Gates mostly need those with a critical vulnerability. */
-static void expect_findings(void *data, const struct image_manifest *manifest)
-{
-    const struct walking *walking = data;
-    struct scan_record row;
-
-    SCAN_FOR_EACH(row, walking->step->txn, manifest->digest)
-    {
-        json_t *summary = row.has_result && row.result.findings.algorithm != 0
-                              ? scan_parse(row.result.details)
-                              : NULL;
-        size_t n = scan_count(summary, 0);
-
-        for (size_t i = 1; i < walking->walk->n_listed; i++) {
-            n += scan_count(summary, i);
-        }
-        if (n > 0) {
-            scan_reader_expect(walking->walk->reader, walking->step->txn, &row.result.findings);
-        }
-        json_decref(summary);
-    }
-}
-
 /* If the findings of one image are not cached, those of the next ones are probably not either. */
 static void read_ahead(struct walking *walking)
 {
     const struct stage_step *step = walking->step;
     uint64_t end_ns = clock_monotonic_ns() + STEP_NS;
+    /* Without a list, only gates need findings, and mostly if one of them is critical. */
+    size_t n_worst = walking->walk->n_listed > 0 ? walking->walk->n_listed : 1;
     struct bytes name, capture;
     struct digest newest;
 
@@ -196,7 +171,7 @@ static void read_ahead(struct walking *walking)
         if (repository_pattern_match(&step->stage->repos, name, &capture) &&
             (step->access == NULL || access_view_may(step->access, ACTION_PULL, name)) &&
             newest_digest(step->txn, name, &newest)) {
-            (void)image_walk(step->txn, name, &newest, expect_findings, walking);
+            scan_reader_expect(walking->walk->reader, step->txn, name, &newest, n_worst);
         }
     }
 }
