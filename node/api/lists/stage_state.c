@@ -29,6 +29,7 @@
 #define STEP_NS 2000000u /* A step begins no further image after this time. */
 /* Lookups in the search for the channels of one repository. */
 #define LOOKUPS_MAX 2000u
+#define AHEAD_MAX   32u /* Repositories. */
 
 struct walking {
     struct stage_walk *walk;
@@ -148,6 +149,33 @@ static bool is_current_or_tagged(const struct walking *walking, const struct dig
                                              sizeof *digest, compare_digests) != NULL;
 }
 
+/* --- reading ahead ---------------------------------------------------------------------------- */
+
+/* If the findings of one image are not cached, those of the next ones are probably not either. */
+static void read_ahead(struct walking *walking)
+{
+    const struct stage_step *step = walking->step;
+    uint64_t end_ns = clock_monotonic_ns() + STEP_NS;
+    /* Without a list, only gates need findings, and mostly if one of them is critical. */
+    size_t n_worst = walking->walk->n_listed > 0 ? walking->walk->n_listed : 1;
+    struct bytes name, capture;
+    struct digest newest;
+
+    walking->walk->n_ahead = 1; /* The current one. */
+    REPOSITORY_FOR_EACH (name, step->txn, walking->repository) {
+        if (!bytes_starts_with(name, step->stage->repos.prefix) ||
+            walking->walk->n_ahead == AHEAD_MAX || clock_monotonic_ns() > end_ns) {
+            break;
+        }
+        walking->walk->n_ahead++;
+        if (repository_pattern_match(&step->stage->repos, name, &capture) &&
+            (step->access == NULL || access_view_may(step->access, ACTION_PULL, name)) &&
+            newest_digest(step->txn, name, &newest)) {
+            scan_reader_expect(walking->walk->reader, step->txn, name, &newest, n_worst);
+        }
+    }
+}
+
 /* --- the walk --------------------------------------------------------------------------------- */
 
 static void move_to(struct walking *walking, const struct digest *digest)
@@ -197,15 +225,16 @@ static enum stage_progress visit_image(struct walking *walking, const struct dig
     image_state_find(&question, &state);
     if (scan_reader_lacks(walk->reader)) {
         image_state_release(&state);
+        if (walk->n_ahead == 0) {
+            read_ahead(walking);
+        }
         return STAGE_PAUSED;
     }
     move_to(walking, digest);
     count(&walk->totals, &state);
     goes_on = walk->visit == NULL || walk->visit(walk, &question, &state);
     image_state_release(&state);
-    /* A reader keeps every blob that it has parsed, and those of a whole stage would not fit. */
-    scan_reader_close(walk->reader);
-    walk->reader = scan_reader_open(step->worker);
+    scan_reader_forget(walk->reader);
     return goes_on ? pause_if_late(walking) : STAGE_STOPPED;
 }
 
@@ -267,6 +296,7 @@ static enum stage_progress visit_repository(struct walking *walking, struct byte
         return progress;
     }
     move_to(walking, &(struct digest){0});
+    walking->walk->n_ahead -= walking->walk->n_ahead > 0;
     return pause_if_late(walking);
 }
 
