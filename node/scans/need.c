@@ -3,8 +3,10 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/log.h"
+#include "base/text/name.h"
 #include "promotion/evidence/scan_gaps.h"
 #include "promotion/policy/pipeline.h"
+#include "promotion/policy/policy.h"
 #include "promotion/policy/stage_sources.h"
 #include "promotion/policy_load.h"
 #include "store/catalog/content/image_cursor.h"
@@ -16,6 +18,7 @@
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/scans/scans.h"
 
+#include <stdio.h>
 #include <string.h>
 
 const char *scan_reason_name(enum scan_reason reason)
@@ -164,23 +167,46 @@ bool scan_need_for(const struct scan_context *context, const struct scan_image *
 
 /* --- the use of a manifest -------------------------------------------------------------------- */
 
+/* A stage that cannot be read counts as final, so that its images are not scanned too late. */
+static bool is_final(struct catalog_txn *txn, const struct write_rule *rule)
+{
+    /* A survey asks about thousands of repositories of one stage in a row. The revision is the
+     * digest of the document, so the last answer never becomes outdated. */
+    static _Thread_local struct {
+        struct digest revision;
+        char stage[PIPELINE_NAME_MAX + 1];
+        bool is_final;
+    } last;
+    struct pipeline *pipeline = NULL;
+    struct policy_record record;
+    const struct stage *stage;
+
+    if (policy_find(txn, rule->pipeline, &record) != OK) {
+        return true;
+    }
+    if (digest_equal(&record.revision, &last.revision) &&
+        bytes_equal_string(rule->stage, last.stage)) {
+        return last.is_final;
+    }
+    stage = policy_load(txn, rule->pipeline, &pipeline, NULL) == OK
+                ? pipeline_stage(pipeline, rule->stage)
+                : NULL;
+    last.revision = record.revision;
+    snprintf(last.stage, sizeof last.stage, BYTES_FMT, BYTES_ARG(rule->stage));
+    last.is_final = stage == NULL || stage_is_final(pipeline, stage);
+    pipeline_release(pipeline);
+    return last.is_final;
+}
+
 enum scan_reason scan_reason_of_tags(struct catalog_txn *txn, struct bytes repository)
 {
-    struct pipeline *pipeline = NULL;
-    const struct stage *stage = NULL;
-    struct write_rule own;
-    bool is_production;
+    struct write_rule rule;
 
-    catalog_write_rule(txn, repository, &own);
-    if (own.stage.size == 0) {
+    catalog_write_rule(txn, repository, &rule);
+    if (rule.stage.size == 0) {
         return SCAN_REASON_OLD;
     }
-    if (policy_load(txn, own.pipeline, &pipeline, NULL) == OK) {
-        stage = pipeline_stage(pipeline, own.stage);
-    }
-    is_production = stage == NULL || stage_is_final(pipeline, stage);
-    pipeline_release(pipeline);
-    return is_production ? SCAN_REASON_PRODUCTION : SCAN_REASON_STAGE;
+    return is_final(txn, &rule) ? SCAN_REASON_PRODUCTION : SCAN_REASON_STAGE;
 }
 
 static enum scan_reason use_of(const struct scan_context *context, struct bytes repository,

@@ -74,8 +74,7 @@ bool scan_need_for(const struct scan_context *context, const struct scan_image *
                    enum scan_reason reason, struct scan_need *out);
 
 /* Returns the scan reason for tagged images of this repository. That is SCAN_REASON_PRODUCTION in
- * each final stage, SCAN_REASON_STAGE in other stages, and SCAN_REASON_OLD outside of stages. It
- * parses the pipeline, so call it once for a repository. */
+ * each final stage, SCAN_REASON_STAGE in other stages, and SCAN_REASON_OLD outside of stages. */
 enum scan_reason scan_reason_of_tags(struct catalog_txn *txn, struct bytes repository);
 
 /* Calls visit for the needs of a manifest's images, except for needs that come from promotions
