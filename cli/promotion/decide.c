@@ -7,6 +7,7 @@
 #include "cli/promotion/ids.h"
 #include "cli/promotion/linked.h"
 #include "cli/promotion/promotion.h"
+#include "cli/promotion/rollback.h"
 #include "cli/promotion/stage_diff.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
@@ -151,6 +152,26 @@ static int send_decision(const struct cli_client *client, const struct cli_call 
     return code;
 }
 
+/* The freeze gate names all freezes. The count of earlier exemptions at its end is left out,
+ * because this decision outdates it. */
+static void print_freezes(const json_t *promotion)
+{
+    const json_t *gate;
+    size_t i;
+
+    json_array_foreach(json_object_get(promotion, "gates"), i, gate)
+    {
+        const char *detail = cli_text(gate, "detail"), *count = strrchr(detail, ';');
+        bool has_count = count != NULL && strstr(count, "users agreed to an exemption") != NULL;
+
+        if (strcmp(cli_text(gate, "type"), "freeze") == 0) {
+            cli_line("the exemption is for: %.*s",
+                     (int)(has_count ? (size_t)(count - detail) : strlen(detail)), detail);
+            printf("\n");
+        }
+    }
+}
+
 /* Show the plan, and name it in the body. */
 static int bind_plan(const struct cli_client *client, json_t *promotion, json_t *body)
 {
@@ -164,10 +185,11 @@ static int bind_plan(const struct cli_client *client, json_t *promotion, json_t 
         cli_promotion_print_items(promotion);
         printf("plan %s\n\n", plan);
         if (given.freeze) {
-            cli_promotion_print_gates(promotion); /* They name the freezes. */
+            print_freezes(promotion);
         }
         cli_promotion_add_services(client, promotion);
         cli_promotion_print_services(promotion);
+        cli_rollback_warn_if_undoing(client, promotion);
         if (strcmp(cli_text(body, "decision"), "approve") == 0) {
             print_earlier_approval(client, promotion);
         }

@@ -1,3 +1,5 @@
+#include "cli/promotion/rollback.h"
+
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/json.h"
@@ -42,16 +44,45 @@ struct rollback_request {
 
 /* --- the revision before ---------------------------------------------------------------------- */
 
-/* Did it set a tag to another image? Some revisions only bring attachments, or the same again. */
-static bool moved_tag(const json_t *revision)
+struct revision_search {
+    char real_name[NAME_MAX_SIZE + 1]; /* What a virtual or old name stands for; may be empty. */
+    int64_t last;
+};
+
+/* If this fails, the history is searched only for the name that the user gave. */
+static void find_real_name(const struct cli_client *client, struct revision_search *search)
 {
-    size_t size = given.repository != NULL ? strlen(given.repository) : 0;
+    const struct cli_call call = {
+        .method = "GET",
+        .path = CLI_PATH("/api/v1/access/explain?action=pull&repository=%s", given.repository),
+        .is_quiet = true};
+    struct cli_reply reply;
+
+    if (cli_request(client, &call, &reply) == CLI_OK && reply.status == 200) {
+        snprintf(search->real_name, sizeof search->real_name, "%s",
+                 cli_text(reply.body, "repository"));
+    }
+    cli_reply_release(&reply);
+}
+
+/* name: "repository:tag". */
+static bool is_tag_in(const char *name, const char *repository)
+{
+    size_t size = strlen(repository);
+
+    return strncmp(name, repository, size) == 0 && name[size] == ':';
+}
+
+/* Did it set a tag to another image? Some revisions only bring attachments, or the same again. */
+static bool moved_tag(const struct revision_search *search, const json_t *revision)
+{
     const char *name;
     json_t *move;
 
     json_object_foreach(json_object_get(revision, "moved"), name, move)
     {
-        if ((size == 0 || (strncmp(name, given.repository, size) == 0 && name[size] == ':')) &&
+        if ((given.repository == NULL || is_tag_in(name, given.repository) ||
+             is_tag_in(name, search->real_name)) &&
             strcmp(cli_text(move, "from"), cli_text(move, "to")) != 0) {
             return true;
         }
@@ -62,38 +93,44 @@ static bool moved_tag(const json_t *revision)
 static bool history_page_cb(void *data, const json_t *page)
 {
     const json_t *revisions = json_object_get(page, "revisions");
-    int64_t *last = data;
+    struct revision_search *search = data;
 
-    for (size_t i = 0; i < json_array_size(revisions) && *last == 0; i++) {
-        if (moved_tag(json_array_get(revisions, i))) {
-            *last = json_member_int(json_array_get(revisions, i), "revision", 0);
+    for (size_t i = 0; i < json_array_size(revisions) && search->last == 0; i++) {
+        if (moved_tag(search, json_array_get(revisions, i))) {
+            search->last = json_member_int(json_array_get(revisions, i), "revision", 0);
         }
     }
-    return *last == 0;
+    return search->last == 0;
 }
 
 /* The revision before the last one that moved a tag of the stage, or of the repository. */
 static int find_revision(struct rollback_request *request)
 {
     const char *what = given.repository != NULL ? given.repository : request->stage;
-    int64_t last = 0;
+    struct revision_search search = {.last = 0};
     const struct cli_call call = {.method = "GET",
                                   .path = CLI_PATH("/api/v1/environments/%s/history?pipeline=%s",
                                                    request->stage, request->pipeline),
                                   .page_cb = history_page_cb,
-                                  .data = &last};
-    int code = cli_fetch(request->client, &call, NULL);
+                                  .data = &search};
+    int code;
 
+    if (given.repository != NULL) {
+        find_real_name(request->client, &search);
+        what = search.real_name[0] != '\0' ? search.real_name : what;
+    }
+    code = cli_fetch(request->client, &call, NULL);
     if (code != CLI_OK) {
         return code;
     }
-    if (last <= 1) {
+    if (search.last <= 1) {
         return cli_fail(CLI_FAILED, "%s has no earlier revision: see caisson stage history %s",
                         what, request->stage);
     }
-    snprintf(request->found_revision, sizeof request->found_revision, "%lld", (long long)last - 1);
+    snprintf(request->found_revision, sizeof request->found_revision, "%lld",
+             (long long)search.last - 1);
     request->revision = request->found_revision;
-    cli_note("revision %lld last changed %s: rolling back to %s", (long long)last, what,
+    cli_note("revision %lld last changed %s: rolling back to %s", (long long)search.last, what,
              request->revision);
     return CLI_OK;
 }
@@ -411,6 +448,114 @@ static void show_moves(const json_t *repositories, bool shows_all)
     json_decref(undone);
 }
 
+/* Rollbacks skip the vulnerabilities gate by default, so nothing else would mention these. */
+static void warn_of_findings(const json_t *repositories)
+{
+    json_t *seen = json_object();
+    size_t n_unchecked = 0;
+
+    for (size_t i = 0; i < json_array_size(repositories); i++) {
+        const json_t *repository = json_array_get(repositories, i), *tag;
+        size_t k;
+
+        json_object_clear(seen);
+        json_array_foreach(json_object_get(repository, "tags"), k, tag)
+        {
+            const json_t *counts = json_object_get(tag, "vulnerability_counts");
+            long long critical = json_member_int(counts, "critical", 0);
+            long long high = json_member_int(counts, "high", 0);
+
+            if (json_object_get(seen, cli_text(tag, "digest")) != NULL) {
+                continue;
+            }
+            json_object_set_new(seen, cli_text(tag, "digest"), json_true());
+            n_unchecked += counts == NULL;
+            if (critical > 0 || high > 0) {
+                cli_note("warning: %s:%s returns to an image with at least %lld critical and %lld "
+                         "high vulnerabilities: see caisson scan show %s@%s",
+                         cli_text(repository, "name"), cli_text(tag, "name"), critical, high,
+                         cli_text(repository, "name"), cli_text(tag, "digest"));
+            }
+        }
+    }
+    if (n_unchecked > 0) {
+        cli_note("the server did not look up the vulnerabilities of %zu restored image%s",
+                 n_unchecked, cli_plural((int64_t)n_unchecked));
+    }
+    json_decref(seen);
+}
+
+/* --- for approvers ---------------------------------------------------------------------------- */
+
+/* data: the digest that each "repository:tag" returns to. A tag is removed at the revision that
+ * last moved it away from that digest. */
+static bool undone_page_cb(void *data, const json_t *page)
+{
+    json_t *restored = data, *revision, *move;
+    const char *name;
+    size_t i;
+
+    json_array_foreach(json_object_get(page, "revisions"), i, revision)
+    {
+        size_t before = json_object_size(restored);
+
+        json_object_foreach(json_object_get(revision, "moved"), name, move)
+        {
+            if (json_equal(json_object_get(restored, name), json_object_get(move, "from"))) {
+                json_object_del(restored, name);
+            }
+        }
+        if (json_object_size(restored) < before &&
+            strcmp(cli_text(revision, "kind"), "rollback") == 0) {
+            warn_of_undoing(revision);
+        }
+    }
+    return json_object_size(restored) > 0;
+}
+
+void cli_rollback_warn_if_undoing(const struct cli_client *client, const json_t *promotion)
+{
+    const json_t *item, *tag;
+    json_t *restored;
+    size_t i, k;
+
+    if (strcmp(cli_text(promotion, "kind"), "rollback") != 0 ||
+        cli_promotion_is_closed(promotion)) {
+        return;
+    }
+    restored = json_object();
+    json_array_foreach(json_object_get(promotion, "items"), i, item)
+    {
+        json_array_foreach(json_object_get(item, "tags"), k, tag)
+        {
+            const char *now = cli_text(tag, "expect");
+
+            if (now[0] != '\0' && strcmp(now, cli_text(item, "digest")) != 0) {
+                json_object_set(
+                    restored, CLI_TEXT_OF("%s:%s", cli_text(item, "target"), cli_text(tag, "name")),
+                    json_object_get(item, "digest"));
+            }
+        }
+    }
+    if (json_object_size(restored) > 0) {
+        const struct cli_call call = {
+            .method = "GET",
+            .path = CLI_PATH("/api/v1/environments/%s/history?pipeline=%s",
+                             cli_text(promotion, "to"), cli_text(promotion, "pipeline")),
+            .page_cb = undone_page_cb,
+            .data = restored,
+            .is_quiet = true};
+        struct cli_reply reply;
+
+        (void)fflush(stdout);
+        if (cli_request(client, &call, &reply) != CLI_OK || reply.status != 200) {
+            cli_note("the stage's history could not be read, so this may undo an earlier rollback");
+        }
+        cli_reply_release(&reply);
+    }
+    json_decref(restored);
+}
+
 /* --- the commands ----------------------------------------------------------------------------- */
 
 static bool is_stage_or_repository(const char *text)
@@ -471,6 +616,7 @@ static int confirm_revision(const struct cli_args *args, const struct rollback_r
     asks = given.revision == NULL && json_array_size(repositories) > 0 && cli_asks(&asking);
     /* Elsewhere, the promotion of a dry run is printed with its versions. */
     show_moves(repositories, asks || (request->is_dry_run && cli_prints_as_released()));
+    warn_of_findings(repositories);
     return asks ? cli_confirm(&asking, CLI_TEXT_OF("Roll back to revision %s?", request->revision))
                 : CLI_OK;
 }
@@ -523,8 +669,10 @@ static const struct cli_option released_options[] = {
     "that they moved points to its earlier image again. Newer tags are kept, and tags\n"           \
     "that retention removed are not restored. The rollback must pass the gates in the\n"           \
     "stage's \"rollback\" setting. Without that setting, it must pass all gates except\n"          \
-    "those about how new an image is, such as soak and age. A rollback of more than\n"             \
-    "200 images is split into several promotions.\n" PROMOTION_EXIT_CODES "\nExamples:\n"          \
+    "soak, age, version, base-image, checklist and vulnerabilities. The command warns\n"           \
+    "if scans found critical or high vulnerabilities in an image that it restores.\n"              \
+    "A rollback of more than 200 images is split into several promotions.\n" PROMOTION_EXIT_CODES  \
+    "\nExamples:\n"                                                                                \
     "  caisson " name " prod/shop/web\n"                                                           \
     "  caisson " name " prod --to-revision 88 --reason 'incident 1042'\n"
 

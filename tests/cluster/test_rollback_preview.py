@@ -2,21 +2,26 @@
 of promotions has filters for the stage and the time."""
 import json
 import subprocess
+import sys
 
 import pytest
 
 import caisson
 import command
+from pipelines import new_approver
 from terminal import Terminal
+
+sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
+from scan_worker import Finding, ScanWorker  # noqa: E402
 
 
 class Registry:
     """A pipeline for one test, with the stages NAME-dev and NAME."""
 
-    def __init__(self, cluster, name):
+    def __init__(self, cluster, name, **settings):
         self.cluster, self.name, self.env = cluster, name, command.environment(cluster, node=1)
         stages = [{"name": f"{name}-dev", "repos": f"{name}-dev/*", "write": "open"},
-                  {"name": name, "repos": f"{name}/*", "write": "promotion-only", "from": f"{name}-dev"}]
+                  {"name": name, "repos": f"{name}/*", "write": "promotion-only", "from": f"{name}-dev", **settings}]
         self.api(f"/pipelines/{name}", "PUT", {"pipeline": name, "stages": stages})
 
     def api(self, path, method="GET", body=None, status=200):
@@ -83,6 +88,32 @@ def test_a_rollback_names_versions_and_warns_before_it_undoes_a_rollback(node):
     assert "undoes" not in prod.run("rollback", "prod/web", "--to-revision", "1", "--dry-run").stderr
     prod.release("web", "3.9.0")  # The image is still the one that was rolled back.
     assert "undoes revision 4" in prod.run("rollback", "prod/web", "--to-revision", "3", "--wait", "30s").stderr
+
+
+def test_a_rollback_warns_of_vulnerabilities_also_under_a_virtual_name(node):
+    risky = Registry(node, "risky")
+    with ScanWorker(node, "risky-dev/*") as worker:
+        for version, findings in (("1.0.0", [Finding("CVE-2026-1", "low")]),
+                                  ("1.1.0", [Finding("CVE-2026-2", "critical")]), ("1.2.0", [])):
+            worker.scan(risky.release("web", version)["items"][0]["digest"], findings)
+        risky.api("/virtuals/all", "PUT", {"members": ["risky"]})
+        for name in ("risky/web", "all/web"):
+            shown = risky.run("rollback", name, "--dry-run").stderr
+            assert "risky/web stable: 1.2.0 -> 1.1.0" in shown and "at least 1 critical and 0 high" in shown
+        risky.run(*shown.partition("see caisson ")[2].split()[:3])
+        assert "vulnerabilities" not in risky.run("rollback", "risky/web", "--to-revision", "1", "--dry-run").stderr
+
+
+def test_approvers_are_warned_that_a_rollback_undoes_a_rollback(node):
+    Registry(node, "gated").release("web", "1.0.0", "1.1.0")
+    gated = Registry(node, "gated", gates=[{"id": "ok", "type": "approvals", "rules": [{"min": 1}]}])
+    approver = new_approver(node, "ann", "gated/**")
+    for is_undoing in (False, True):
+        asked = gated.run("rollback", "gated/web", "--reason", "broken", "-q", code=3).stdout.strip()
+        for words in (("promotion", "show"), ("approve",)):
+            shown = command.run(node, *words, asked, auth=approver, node=1)
+            assert ("undoes a rollback, and restores the image that it replaced: revision 3" in shown) == is_undoing
+        assert gated.api(f"/promotions/{asked}?wait=30")["state"] == "committed"
 
 
 def test_a_release_during_the_prompt_is_not_rolled_back(node):

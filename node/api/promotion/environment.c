@@ -19,6 +19,7 @@
 #include "promotion/policy/repository_map.h"
 #include "promotion/record/promotion.h"
 #include "promotion/rollback.h"
+#include "promotion/scans/image_scan.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/tags.h"
@@ -141,11 +142,44 @@ static json_t *tag_json(const struct tags_view *in, const struct tag_interval *i
     return tag;
 }
 
+/* The cost (struct image_scan) after which a page looks up no more scans, to keep the loop free. */
+#define SCAN_COST_MAX ((size_t)8 * 1024 * 1024)
+
+/* Without blobs, reports are not merged, so a count is the highest one of any report. */
+static const json_t *skip_findings(struct scan_source *source, const struct digest *blob)
+{
+    (void)source;
+    (void)blob;
+    return NULL;
+}
+
+/* Add "vulnerability_counts", which is null if the image has no report. */
+static void add_counts(struct image_scan *scan, const struct digest *digest, json_t *tag)
+{
+    json_t *document;
+
+    if (scan->cost > SCAN_COST_MAX) {
+        return;
+    }
+    document = image_scan_json(scan, digest);
+    json_object_set(tag, "vulnerability_counts",
+                    json_array_size(json_object_get(document, "reports")) > 0
+                        ? json_object_get(document, "counts")
+                        : json_null());
+    json_decref(document);
+}
+
 /* The number of a position is the log's index at the first page: later pages show the stage as it
  * was then. */
-static json_t *repositories_json(struct api_call *call, struct environment_part part,
-                                 enum selection selection, struct list_page *page)
+static json_t *repositories_json(struct api_call *call, const struct pipeline *pipeline,
+                                 struct environment_part part, enum selection selection,
+                                 struct list_page *page)
 {
+    struct scan_source summaries = {.findings = skip_findings};
+    struct image_scan scan = {.txn = call->txn,
+                              .pipeline = pipeline,
+                              .source = &summaries,
+                              .now_ms = agreed_time_ms(call->worker)};
     json_t *repositories = json_array(), *tags = NULL;
     uint64_t index = catalog_txn_index(call->txn);
     struct bytes repository = BYTES_NONE;
@@ -181,6 +215,11 @@ static json_t *repositories_json(struct api_call *call, struct environment_part 
         }
         json_array_append_new(tags, tag_json(&(struct tags_view){call->txn, &access, repository},
                                              &tag.interval, selection, wants_versions));
+        if (selection == RESTORED_TAGS) {
+            scan.repository = repository;
+            add_counts(&scan, &tag.interval.digest,
+                       json_array_get(tags, json_array_size(tags) - 1));
+        }
     }
     return repositories;
 }
@@ -210,7 +249,7 @@ enum error environment_get(struct api_call *call)
         /* The current revision, even for an earlier instant. */
         uint64_t revision =
             promotion_stage_revision(call->txn, bytes_of_string(pipeline->name), call->name);
-        json_t *repositories = repositories_json(call, part, selection, &page);
+        json_t *repositories = repositories_json(call, pipeline, part, selection, &page);
 
         list_page_end(call, &page,
                       json_pack("{s:s, s:s, s:I, s:I, s:b, s:o, s:o*}", "pipeline", pipeline->name,
