@@ -240,15 +240,79 @@ static void say(const struct cli_args *args, const char *line)
     }
 }
 
-static void say_released(const struct cli_args *args, const json_t *entry)
+/* The "repository:tag" names that the promotion moves, or all that it sets. A new list. */
+static json_t *tags_of(const json_t *promotion, bool is_moved_only)
+{
+    json_t *names = json_array();
+    const json_t *item, *tag;
+    size_t i, k;
+
+    json_array_foreach(json_object_get(promotion, "items"), i, item)
+    {
+        json_array_foreach(json_object_get(item, "tags"), k, tag)
+        {
+            if (!is_moved_only || !has(tag, "expect", cli_text(item, "digest"))) {
+                json_array_append_new(
+                    names, json_sprintf("%s:%s", cli_text(item, "target"), cli_text(tag, "name")));
+            }
+        }
+    }
+    return names;
+}
+
+/* A promotion is superseded when another one moves one of its tags. movers has the id of the
+ * promotion that moves each tag. Returns a text about the conflict, or NULL; the caller owns it. */
+static json_t *find_conflict(const json_t *movers, const json_t *promotion)
+{
+    json_t *names = tags_of(promotion, false), *conflict = NULL;
+
+    for (size_t i = 0; i < json_array_size(names) && conflict == NULL; i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+        const char *mover = cli_text(movers, name);
+
+        if (mover[0] != '\0' && !has(promotion, "id", mover)) {
+            conflict = json_sprintf("%s also sets %s", mover, name);
+        }
+    }
+    json_decref(names);
+    return conflict;
+}
+
+/* For find_conflict(), if the promotions commit in the order of the list, which is the oldest
+ * first. The caller owns the result. */
+static json_t *find_movers(const json_t *released)
+{
+    json_t *movers = json_object();
+    const json_t *entry;
+    size_t i;
+
+    json_array_foreach(released, i, entry)
+    {
+        const json_t *promotion = json_object_get(entry, "promotion");
+        json_t *conflict = find_conflict(movers, promotion), *names = tags_of(promotion, true);
+        bool commits = conflict == NULL && json_is_true(json_object_get(entry, "commits"));
+
+        for (size_t k = 0; k < json_array_size(names) && commits; k++) {
+            json_object_set(movers, json_string_value(json_array_get(names, k)),
+                            json_object_get(promotion, "id"));
+        }
+        json_decref(names);
+        json_decref(conflict);
+    }
+    return movers;
+}
+
+/* conflict: from find_conflict(); may be NULL. */
+static void say_released(const struct cli_args *args, const json_t *entry, const json_t *conflict)
 {
     const json_t *promotion = json_object_get(entry, "promotion");
     const json_t *waits = json_object_get(entry, "waits_for");
     struct buffer line;
 
     buffer_init(&line, SIZE_MAX / 8);
-    buffer_append_string(&line, json_is_true(json_object_get(entry, "commits"))
-                                    ? "will commit: "
+    buffer_append_string(&line, conflict != NULL ? "conflicts: "
+                                : json_is_true(json_object_get(entry, "commits"))
+                                    ? "can commit: "
                                     : "will still wait: ");
     if (promotion == NULL) {
         buffer_append_string(&line, "a promotion that you may not see");
@@ -262,8 +326,39 @@ static void say_released(const struct cli_args *args, const json_t *entry)
 
         buffer_print(&line, "%s%s", i == 0 ? "; not passed: " : ", ", gate != NULL ? gate : "?");
     }
+    if (conflict != NULL) {
+        buffer_print(&line, "; %s", json_string_value(conflict));
+    }
     say(args, buffer_string(&line));
     buffer_release(&line);
+}
+
+static void say_all_released(const struct cli_args *args, const json_t *released)
+{
+    json_t *movers = find_movers(released);
+    bool has_conflict = false;
+    size_t i, n_ready = 0;
+    const json_t *entry;
+
+    json_array_foreach(released, i, entry)
+    {
+        json_t *conflict = find_conflict(movers, json_object_get(entry, "promotion"));
+
+        say_released(args, entry, conflict);
+        has_conflict = has_conflict || conflict != NULL;
+        n_ready += conflict == NULL && json_is_true(json_object_get(entry, "commits"));
+        json_decref(conflict);
+    }
+    if (has_conflict) {
+        say(args, "of promotions that set the same tag, the first to commit supersedes the others, "
+                  "and that is normally the oldest. To choose, cancel the others before you lift "
+                  "the hold: caisson promotion cancel ID --only");
+    }
+    if (n_ready > 1) {
+        say(args, "gates are checked again before each commit, so one commit can block another, "
+                  "for example at a version gate");
+    }
+    json_decref(movers);
 }
 
 /* Show what lifting the holds sets in motion, and ask unless that is known to be nothing. */
@@ -275,16 +370,28 @@ static int confirm_lift(const struct cli_args *args, const json_t *released)
         } else if (json_array_size(released) == 0 && args->is_dry_run) {
             say(args, "no open promotion will commit");
         }
-        for (size_t i = 0; i < json_array_size(released); i++) {
-            say_released(args, json_array_get(released, i));
-        }
+        say_all_released(args, released);
     }
     return released != NULL && json_array_size(released) == 0
                ? CLI_OK
                : cli_confirm(args, "Lift the hold, and let the promotions continue?");
 }
 
-static int lift_one(const struct cli_args *args, const char *id)
+static void print_lifted(const struct cli_args *args, const json_t *hold)
+{
+    const char *id = cli_text(hold, "id"), *verb = args->is_dry_run ? "would be" : "is";
+    bool is_named = has(hold, "kind", "freeze") || has(hold, "kind", "quarantine");
+
+    if (cli_is_quiet()) {
+        cli_line("%s", id);
+    } else if (cli_prints_as_released()) {
+        cli_line("%s %s lifted", id, verb);
+    } else {
+        cli_line("%s %s %s lifted", is_named ? cli_text(hold, "kind") : "hold", id, verb);
+    }
+}
+
+static int lift_one(const struct cli_args *args, const json_t *hold)
 {
     struct cli_call call = {.method = "DELETE"};
     json_t *answer = NULL;
@@ -293,7 +400,7 @@ static int lift_one(const struct cli_args *args, const char *id)
 
     buffer_init(&path, CLI_URL_MAX);
     buffer_append_string(&path, "/api/v1/holds/");
-    escape_form(&path, bytes_of_string(id));
+    escape_form(&path, bytes_of_string(cli_text(hold, "id")));
     if (given.reason != NULL) {
         buffer_append_string(&path, "?reason=");
         escape_append(&path, bytes_of_string(given.reason));
@@ -302,10 +409,7 @@ static int lift_one(const struct cli_args *args, const char *id)
     code = args->is_dry_run ? cli_dry_run(args->client, &call, &answer)
                             : cli_fetch(args->client, &call, &answer);
     if (code == CLI_OK && !cli_wants_data()) {
-        cli_line("%s%s", id,
-                 cli_is_quiet()     ? ""
-                 : args->is_dry_run ? " would be lifted"
-                                    : " is lifted");
+        print_lifted(args, hold);
     }
     json_decref(answer);
     buffer_release(&path);
@@ -328,7 +432,7 @@ static int lift(const struct cli_args *args, const json_t *holds)
     for (size_t i = 0; i < json_array_size(holds) && code == CLI_OK; i++) {
         json_t *hold = json_array_get(holds, i);
 
-        code = lift_one(args, cli_text(hold, "id"));
+        code = lift_one(args, hold);
         if (code == CLI_OK) {
             json_array_append_new(changes, json_pack("{s:s, s:s, s:s, s:O}", "kind", "hold", "name",
                                                      cli_text(hold, "id"), "action", "remove",

@@ -1,6 +1,7 @@
 """One promotion passes a freeze, and lifting a hold shows what it releases."""
 import base64
 import json
+import re
 import uuid
 
 import pytest
@@ -46,10 +47,11 @@ class Frozen:
     def hold(self, reason):
         return self.api("POST", "holds", {"pipeline": self.name, "stage": "prod", "reason": reason})["id"]
 
-    def ask(self, service, tag):
+    def ask(self, service, tag, *channels):
         self.node.push_image(1, f"dev/{self.name}/{service}", tag, self.name + service + tag)
         return id_of(self.node.call(1, "/api/v1/promotions", "POST", {
-            "pipeline": self.name, "to": "prod", "items": [{"repo": f"dev/{self.name}/{service}", "tag": tag}]}))
+            "pipeline": self.name, "to": "prod",
+            "items": [{"repo": f"dev/{self.name}/{service}", "tag": tag, "tags": [tag, *channels]}]}))
 
     def run(self, *arguments, **more):
         return command.run(self.node, *arguments, node=1, **more)
@@ -76,7 +78,9 @@ def test_an_exemption_is_recorded_everywhere(node):
         assert node.call(1, f"/api/v1/promotions/{fix}/overrides", "POST", {"reason": "x", **body},
                          auth=node.people[0]).status == 400
     assert "holidays" in shop.exempt(fix, 0)
-    assert "committed" in shop.exempt(fix, 1)
+    last = shop.exempt(fix, 1)
+    assert "committed" in last and "holidays" in last
+    assert not [stale for stale in ("fail", "1 of 2", "must run") if stale in last], last
     assert shop.state(other) == "blocked"
 
     sentence = f"exempted from freeze {shop.freeze} (holidays) by ann (INC-0) and ben (INC-1)"
@@ -114,11 +118,27 @@ def test_lifting_lists_what_will_commit(node):
     for answer, code, state in (("n", 1, "blocked"), ("y", 0, "committed")):
         with Terminal(*unfreeze, env=command.environment(node, node=1), columns=200) as terminal:
             shown = terminal.expect("[y/N]")
-            assert f"will commit: {ready} prod/{shop.name}/web:1.0.0" in shown
+            assert f"can commit: {ready} prod/{shop.name}/web:1.0.0" in shown
             assert f"will still wait: {waiting}" in shown and barred not in shown
             terminal.answer(answer)
             terminal.wait(code)
         assert shop.state(ready, wait=0 if code else 30) == state
+
+
+def test_lifting_marks_promotions_that_set_the_same_tag(node):
+    shop = Frozen(node)
+    waiting, older = shop.ask("web", "nightly", "stable"), shop.ask("web", "1.4.4", "stable")
+    newer, other = shop.ask("web", "1.4.5", "stable"), shop.ask("api", "1.0.0", "stable")
+    unfreeze = ("stage", "unfreeze", "prod", "--pipeline", shop.name)
+    shown = shop.run(*unfreeze, "--dry-run")
+    assert re.findall(r"^(can commit|conflicts): (\w+)", shown, re.MULTILINE) == [
+        ("conflicts", waiting), ("can commit", older), ("conflicts", newer), ("can commit", other)]
+    assert f"{older} also sets prod/{shop.name}/web:stable" in shown and "one commit can block another" in shown
+    assert "caisson promotion cancel ID --only" in shown and f"freeze {shop.freeze} would be lifted" in shown
+    for unwanted in (waiting, older):
+        shop.run("promotion", "cancel", unwanted, "--only")
+    assert "conflicts" not in shop.run(*unfreeze)
+    assert shop.state(newer, wait=30) == "committed"
 
 
 def test_the_web_ui_exempts_and_lists(node, open_browser):
@@ -137,5 +157,5 @@ def test_the_web_ui_exempts_and_lists(node, open_browser):
     page = page.begin(node.url(1)).log_in(node.admin)
     page.go(f"#/stage/{shop.name}/prod", "button", "Lift the freeze")
     page.press("main button", "Lift the freeze")
-    page.until("dialog", "These promotions will commit immediately")
+    page.until("dialog", "These promotions can commit immediately")
     page.until("dialog li", "api 2.0.0")
