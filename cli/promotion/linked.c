@@ -38,6 +38,15 @@ int cli_linked_stages(const struct cli_list *options, json_t **out)
             if (name == NULL) {
                 return cli_fail(CLI_USAGE, "names and texts must be valid UTF-8");
             }
+            /* The released command leaves a single name to the server. */
+            if ((options->n > 1 || strchr(options->items[i], ',') != NULL) &&
+                !cli_is_pipeline_name(json_string_value(name))) {
+                json_decref(name);
+                return cli_fail(
+                    CLI_USAGE,
+                    "--to '%.80s' has an empty or invalid stage name: specify a list such as eu,us",
+                    options->items[i]);
+            }
             if (!has_text(*out, json_string_value(name))) {
                 json_array_append(*out, name);
             }

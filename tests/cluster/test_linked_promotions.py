@@ -66,6 +66,8 @@ def test_one_approval_releases_both_regions(cluster):
     shop = Regions(cluster)
     trial = json.loads(shop.stdout("promote", shop.image, "--to", "eu", "--to", "us", "--dry-run", "-o", "json",
                                    code=3))
+    for stages in (["eu,"], ["eu,,us"], ["eu,U S"], ["eu", "--to", ""]):
+        assert "invalid stage name" in shop.run("promote", shop.image, "--to", *stages, code=64)
     assert [one["to"] for one in trial["promotions"]] == ["eu", "us"] and not shop.states()
     with concurrent.futures.ThreadPoolExecutor() as pool:
         waiting = pool.submit(shop.stdout, "promote", shop.image, "--to", "eu,us", "--tag", "stable", "--wait", "30s",
