@@ -6795,6 +6795,10 @@ components:
                 nullable: true
                 description: 'With rollback: the earlier rollback that last moved the tag away from this image, if the history has one'
                 required: [promotion, revision, requester, reason, time]
+              vulnerability_counts:
+                type: object
+                nullable: true
+                description: 'With rollback: lower bounds of the findings in this image by severity, or null if it has no scan. Absent if the page has too many scans to read'
     Status:
       type: object
       required: [context, reporter, state, url, description, time, until]

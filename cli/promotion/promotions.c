@@ -11,6 +11,7 @@
 #include "cli/output.h"
 #include "cli/promotion/ids.h"
 #include "cli/promotion/promotion.h"
+#include "cli/promotion/rollback.h"
 #include "cli/promotion/stage_diff.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
@@ -56,6 +57,7 @@ static int run_show(const struct cli_args *args)
     if (code == CLI_OK) {
         cli_promotion_add_services(args->client, promotion);
         cli_promotion_print(promotion);
+        cli_rollback_warn_if_undoing(args->client, promotion);
     }
     json_decref(promotion);
     return code;

@@ -8,7 +8,7 @@ PEM = "-----BEGIN CERTIFICATE-----"  # Of the right type: the content is checked
 PLACES = {"user": "somebody", "id": "0" * 26, "gate": "hook", "pipeline": "shop", "group": "web",
           "subject": "somebody", "robot": "ci", "directory": "corp", "source": "corp", "issuer": "github",
           "rule": "web", "remote": "hub", "cluster": "hq", "backup": "nightly", "virtual": "all", "mirror": "nightly",
-          "retention": "builds", "account": "somebody", "name": "dev/a", "webhook": "argo"}
+          "retention": "builds", "account": "somebody", "name": "dev/a", "webhook": "argo", "exception": "cve"}
 # A complete valid body for each call, so that only the tested member is wrong.
 RULE = {"retention": "builds", "repositories": ["nowhere/**"], "tags": ["pr-*"], "kinds": ["image"], "stages": ["prod"],
         "keep": {"newest": 5, "versions": 3, "within": "30d", "pulled": "90d", "all": True}, "undo": "3d"}
@@ -89,6 +89,8 @@ GOOD = {
                   "keep": {"unused": "30d", "bytes": "1GiB", "gone": "0s"}},
     "recordTransfer": {"kind": "import", "source": "x", "repositories": ["dev/a"]},
     "importIntoStage": {"from": "moved/a", "repository": "prod/a"},
+    "putException": {"vulnerability": "CVE-2026-1111", "repositories": "prod/**", "package": "curl",
+                     "until": "2099-01-01", "reason": "x"},
     "putScanner": {"name": "somebody", "tool": "trivy", "key": "x", "repositories": ["x/**"], "database": "x/db:2",
                    "database_max_age": "1d"},
     "postScansRequest": {"repository": "dev/a", "digest": DIGEST, "since": "2026-01-01T00:00:00Z"},

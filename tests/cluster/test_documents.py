@@ -22,6 +22,12 @@ def resolve(document, schema):
     return schema
 
 
+def wrong_values(schema):
+    """The values that have none of the types that the schema allows."""
+    is_text_or_list = [one.get("type") for one in schema.get("oneOf", [])] == ["string", "array"]
+    return [5, [5], {"x": "x"}, True] if is_text_or_list else INPUTS[schema.get("type")]
+
+
 def changed(value, path, new):
     """Returns a copy with a new value of the member at the path."""
     out = copy.deepcopy(value)
@@ -46,7 +52,9 @@ def bad_bodies(document, schema, body, path=()):
             yield path[-1].removesuffix("s"), changed(body, (*path, 0), wrong)
         yield from bad_bodies(document, schema["items"], body, (*path, 0))
     for name, member in schema.get("properties", {}).items():
-        for wrong in INPUTS[resolve(document, member).get("type")]:
+        if member.get("readOnly"):  # OpenAPI defines such a member only for responses.
+            continue
+        for wrong in wrong_values(resolve(document, member)):
             yield name, changed(body, (*path, name), wrong)
         yield f"did you mean {name}?", changed(body, (*path, name + "q"), 1)
         if name in inner(body, path):

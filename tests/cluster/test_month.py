@@ -209,7 +209,7 @@ def release_while_one_region_is_frozen(shop):
     shop.assert_stable("prod-us", "web:1.0.0")
 
     assert "has no tag in stage prod-us" in shop.run("rita", "promote", "prod-eu/shop/web:1.1.0", code=3)
-    assert re.search("will commit: .* prod-us/shop/web:1.1.0", shop.run("admin", "stage", "unfreeze", "prod-us"))
+    assert re.search("can commit: .* prod-us/shop/web:1.1.0", shop.run("admin", "stage", "unfreeze", "prod-us"))
     shop.await_state("public/shop/web:1.1.0", "committed")
 
 
@@ -309,7 +309,7 @@ def pass_the_freeze_with_a_hotfix(shop):
 
 
 def lift_the_freeze(shop):
-    assert re.search("will commit: .* prod-eu/shop/api:1.1.0", shop.run("admin", "stage", "unfreeze", "prod-eu"))
+    assert re.search("can commit: .* prod-eu/shop/api:1.1.0", shop.run("admin", "stage", "unfreeze", "prod-eu"))
     shop.await_state("prod-eu/shop/api:1.1.0", "committed")
     assert "0 failing, 0 unknown" in shop.run("erin", "image", "list", "--stage", "prod-eu", "--failing")
 

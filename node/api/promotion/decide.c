@@ -188,8 +188,12 @@ static enum error check_members(const struct promotion_call *call, struct reason
     const char *const *allowed = call->kind == CALL_DECIDE     ? approval
                                  : call->kind == CALL_OVERRIDE ? override
                                                                : cancel;
+    const json_t *linked = json_object_get(call->decision, "linked");
+    enum error error = document_check_members(call->decision, "body", allowed, NULL, why);
 
-    return document_check_members(call->decision, "body", allowed, NULL, why);
+    return error == OK && linked != NULL && !json_is_array(linked)
+               ? fail(why, ERROR_INVALID, "linked must be a list of promotions")
+               : error;
 }
 
 static enum error check_text(const struct promotion_call *call, const char *key, struct reason *why)
