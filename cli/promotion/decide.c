@@ -303,14 +303,14 @@ static int run_cancel(const struct cli_args *args)
 #define REASON_OPTION  CLI_OPTION("--reason", given.reason)
 #define COMMENT_OPTION CLI_OLD_OPTION("--comment", given.reason)
 #define PLAN_OPTION    CLI_OPTION("--plan", given.plan)
-#define ONLY_OPTION    CLI_OPTION("--only", given.is_alone)
+#define ALONE_OPTION   CLI_OPTION("--no-linked", given.is_alone)
 #define GATE_OPTION    CLI_OPTION("--gate", given.gates)
 
-static const struct cli_option vote_options[] = {REASON_OPTION, PLAN_OPTION, ONLY_OPTION, {0}};
+static const struct cli_option vote_options[] = {REASON_OPTION, PLAN_OPTION, ALONE_OPTION, {0}};
 static const struct cli_option released_vote_options[] = {
-    REASON_OPTION, PLAN_OPTION, ONLY_OPTION, COMMENT_OPTION, {0}};
+    REASON_OPTION, PLAN_OPTION, ALONE_OPTION, COMMENT_OPTION, {0}};
 static const struct cli_option cancel_options[] = {
-    REASON_OPTION, ONLY_OPTION, COMMENT_OPTION, CLI_OLD_OPTION("--plan", given.plan), {0}};
+    REASON_OPTION, ALONE_OPTION, COMMENT_OPTION, CLI_OLD_OPTION("--plan", given.plan), {0}};
 static const struct cli_option override_options[] = {
     GATE_OPTION, CLI_OPTION("--freeze", given.freeze), REASON_OPTION,
     PLAN_OPTION, CLI_OPTION("--for", given.lifetime),  {0}};
@@ -327,7 +327,7 @@ static const struct cli_option released_override_options[] = {
 #define PLAN_HELP                                                                                  \
     "  --plan HASH      fail unless this is still the plan; default: the plan that is\n"           \
     "                   shown\n"
-#define ONLY_HELP "  --only           leave out the promotions that are linked to this one\n"
+#define ALONE_HELP "  --no-linked      leave out the promotions that are linked to this one\n"
 #define LINKED_HELP                                                                                \
     "Promotions that were requested together for several stages are linked. Your\n"                \
     "decision also applies to each linked promotion that you may decide. Their source\n"           \
@@ -337,8 +337,8 @@ static const struct cli_option released_override_options[] = {
     "Exit codes: 0 recorded, 2 not allowed, 4 the plan changed, 5 no quorum.\n"
 #define VOTE_HELP(name, reason)                                                                    \
     "Usage: caisson " name                                                                         \
-    " PROMOTION [OPTIONS]\n\n" REASON_HELP PLAN_HELP ONLY_HELP WHICH_HELP LINKED_HELP              \
-    "--plan implies --only.\n\n"                                                                   \
+    " PROMOTION [OPTIONS]\n\n" REASON_HELP PLAN_HELP ALONE_HELP WHICH_HELP LINKED_HELP             \
+    "--plan implies --no-linked.\n\n"                                                              \
     "Shows what the promotion would change. Your decision applies only to that plan.\n" EXIT_CODES \
     "\nExample:\n"                                                                                 \
     "  caisson " name " test/shop/web:1.4.2 --reason '" reason "'\n"
@@ -355,7 +355,7 @@ const struct cli_command cli_decision_commands[] = {
     {"reject", CLI_KEPT, "reject a promotion permanently", VOTE_HELP("reject", "not before Monday"),
      CLI_ACTION(run_reject, ONE_PROMOTION, released_vote_options, .changes = true)},
     {"promotion cancel", CLI_KEPT, "cancel a promotion",
-     "Usage: caisson promotion cancel PROMOTION [OPTIONS]\n\n" REASON_HELP ONLY_HELP
+     "Usage: caisson promotion cancel PROMOTION [OPTIONS]\n\n" REASON_HELP ALONE_HELP
          WHICH_HELP LINKED_HELP "\nExample:\n"
      "  caisson promotion cancel 01KAEXAMP1E000 --reason 'wrong build'\n",
      CLI_ACTION(run_cancel, ONE_PROMOTION, cancel_options, .changes = true)},

@@ -352,7 +352,7 @@ static void say_all_released(const struct cli_args *args, const json_t *released
     if (has_conflict) {
         say(args, "of promotions that set the same tag, the first to commit supersedes the others, "
                   "and that is normally the oldest. To choose, cancel the others before you lift "
-                  "the hold: caisson promotion cancel ID --only");
+                  "the hold: caisson promotion cancel ID --no-linked");
     }
     if (n_ready > 1) {
         say(args, "gates are checked again before each commit, so one commit can block another, "

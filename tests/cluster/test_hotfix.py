@@ -134,9 +134,9 @@ def test_lifting_marks_promotions_that_set_the_same_tag(node):
     assert re.findall(r"^(can commit|conflicts): (\w+)", shown, re.MULTILINE) == [
         ("conflicts", waiting), ("can commit", older), ("conflicts", newer), ("can commit", other)]
     assert f"{older} also sets prod/{shop.name}/web:stable" in shown and "one commit can block another" in shown
-    assert "caisson promotion cancel ID --only" in shown and f"freeze {shop.freeze} would be lifted" in shown
+    assert "caisson promotion cancel ID --no-linked" in shown and f"freeze {shop.freeze} would be lifted" in shown
     for unwanted in (waiting, older):
-        shop.run("promotion", "cancel", unwanted, "--only")
+        shop.run("promotion", "cancel", unwanted, "--no-linked")
     assert "conflicts" not in shop.run(*unfreeze)
     assert shop.state(newer, wait=30) == "committed"
 

@@ -96,8 +96,8 @@ def test_a_decision_applies_only_where_it_should(cluster):
     assert "already committed" in shop.run("promotion", "cancel", us)
 
     eu, us = shop.ask("--tag", "a")
-    assert "several" in shop.run("approve", shop.image, "--only", auth=shop.ann, code=64)
-    shop.run("reject", us, "--only", auth=shop.ann)
+    assert "several" in shop.run("approve", shop.image, "--no-linked", auth=shop.ann, code=64)
+    shop.run("reject", us, "--no-linked", auth=shop.ann)
     assert shop.states()[2:] == ["awaiting_approval", "rejected"]
     eu, us = shop.ask("--tag", "b")
     shop.run("approve", eu, "--plan", shop.promotions()[4]["plan_hash"], auth=shop.ann)

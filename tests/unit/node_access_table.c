@@ -102,10 +102,13 @@ static const struct expected {
     {GET, "/api/v1/diff", ACCESS_LOGIN},
     {GET, "/api/v1/environments/{stage}/history", ACCESS_LOGIN},
     {GET, "/api/v1/environments/{stage}/lock", ACCESS_LOGIN},
+    {GET, "/api/v1/environments/{stage}/changes", ACCESS_LOGIN},
+    {GET, "/api/v1/environments/{stage}/images", ACCESS_LOGIN},
     {GET, "/api/v1/environments/{stage}/report", ACCESS_LOGIN},
     {GET, "/api/v1/digests/{digest}", ACCESS_LOGIN},
     {GET, "/api/v1/promotions/{id}/receipt", ACCESS_LOGIN},
     {GET, "/api/v1/promotions/{id}/scans", ACCESS_LOGIN},
+    {GET, "/api/v1/promotions/{id}/changes", ACCESS_LOGIN},
     {GET, "/api/v1/promotions/{id}/findings", ACCESS_LOGIN},
     {GET, "/api/v1/audit/entries", ACCESS_AUDIT},
     {GET, "/api/v1/activity", ACCESS_LOGIN}, /* What the caller may see of it. */
