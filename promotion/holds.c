@@ -3,16 +3,13 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/digest.h"
-#include "base/digest_set.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "base/memory.h"
 #include "base/pack.h"
 #include "base/text/name.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy_load.h"
 #include "promotion/record/apply.h"
-#include "promotion/record/closure.h"
 #include "promotion/record/promotion.h"
 #include "promotion/stage_receipts.h"
 #include "store/catalog/audit/trail.h"
@@ -22,204 +19,6 @@
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/table.h"
-
-#include <stdlib.h>
-
-/* TABLE_HOLDS: id -> [kind, pipeline, stage, repositories, digest or nil, blocks pull, reason,
- * until, actor, time(, platforms, unread, fingerprints)]. platforms and unread are the lists of a
- * struct platforms. The next command about holds deletes those that have ended.
- *
- * hold.put: [id, the first eight of these]; hold.lift: [id, reason]. */
-
-static const char *const kind_names[] = {
-    [HOLD_FREEZE] = "freeze",
-    [HOLD_QUARANTINE] = "quarantine",
-    [HOLD_AUTOMATIC] = "automatic",
-};
-
-const char *hold_kind_name(enum hold_kind kind)
-{
-    PRE(kind >= HOLD_FREEZE && kind <= HOLD_AUTOMATIC);
-    return kind_names[kind];
-}
-
-static void pack_scope(struct buffer *out, const struct hold *hold)
-{
-    pack_uint(out, hold->kind);
-    pack_string(out, hold->pipeline);
-    pack_string(out, hold->stage);
-    pack_string(out, hold->repositories);
-    pack_digest(out, &hold->digest);
-    pack_bool(out, hold->blocks_pull);
-    pack_string(out, hold->reason);
-    pack_uint(out, hold->until_ms);
-}
-
-static void unpack_scope(struct unpacker *in, struct hold *hold)
-{
-    hold->kind = (enum hold_kind)unpack_uint(in);
-    hold->pipeline = unpack_string(in, PIPELINE_NAME_MAX);
-    hold->stage = unpack_string(in, PIPELINE_NAME_MAX);
-    hold->repositories = unpack_string(in, NAME_MAX_SIZE);
-    unpack_digest(in, &hold->digest);
-    hold->blocks_pull = unpack_bool(in);
-    hold->reason = unpack_string(in, HOLD_REASON_MAX);
-    hold->until_ms = unpack_uint(in);
-}
-
-static void hold_read(struct bytes key, struct bytes value, struct hold *out)
-{
-    struct unpacker in;
-
-    *out = (struct hold){.id = key};
-    unpack_start(&in, value);
-    out->has_platforms = unpack_array(&in) > 10;
-    unpack_scope(&in, out);
-    out->actor = unpack_string(&in, ACTOR_MAX);
-    out->time_ms = unpack_uint(&in);
-    if (out->has_platforms) {
-        out->platforms = unpack_bin(&in, value.size);
-        out->unread = unpack_bin(&in, value.size);
-        out->fingerprints = unpack_bin(&in, value.size);
-    }
-    CHECK(unpack_end(&in) == OK);
-}
-
-/* hold may borrow from the record that it replaces. */
-static void hold_write(struct catalog_txn *txn, const struct hold *hold)
-{
-    struct buffer value;
-
-    buffer_init(&value, 4096 + hold->platforms.size + hold->unread.size + hold->fingerprints.size);
-    pack_array(&value, hold->has_platforms ? 13 : 10);
-    pack_scope(&value, hold);
-    pack_string(&value, hold->actor);
-    pack_uint(&value, hold->time_ms);
-    if (hold->has_platforms) {
-        pack_bin(&value, hold->platforms);
-        pack_bin(&value, hold->unread);
-        pack_bin(&value, hold->fingerprints);
-    }
-    CHECK(buffer_status(&value) == OK);
-    table_put(txn, TABLE_HOLDS, hold->id, buffer_view(&value));
-    buffer_release(&value);
-}
-
-static bool has_ended(const struct hold *hold, uint64_t now_ms)
-{
-    return hold->until_ms != 0 && hold->until_ms <= now_ms;
-}
-
-bool hold_next(struct table_cursor *cursor, uint64_t now_ms, struct hold *out)
-{
-    while (table_cursor_next(cursor)) {
-        hold_read(cursor->key, cursor->value, out);
-        if (!has_ended(out, now_ms)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* --- the platforms of an index ---------------------------------------------------------------- */
-
-void hold_platforms(struct catalog_txn *txn, const struct hold *hold, struct platforms *out)
-{
-    struct buffer root;
-
-    buffer_init(&root, DIGEST_TEXT_MAX);
-    if (!hold->has_platforms && hold->kind == HOLD_QUARANTINE &&
-        catalog_level(txn) >= LEVEL_VERIFIED) {
-        pack_digest(&root, &hold->digest);
-    }
-    platforms_find(txn, hold->platforms, hold->has_platforms ? hold->unread : buffer_view(&root),
-                   out);
-    buffer_release(&root);
-}
-
-/* The fingerprints of the images that a hold covers, as a list in a new buffer. */
-static void find_fingerprints(struct catalog_txn *txn, const struct hold *hold, struct buffer *out)
-{
-    struct platforms platforms;
-
-    buffer_init(out, SIZE_MAX / 8);
-    buffer_append(out, hold->fingerprints);
-    if (hold->kind != HOLD_QUARANTINE || catalog_level(txn) < LEVEL_VERIFIED ||
-        (hold->has_platforms && hold->unread.size == 0)) {
-        return;
-    }
-    hold_platforms(txn, hold, &platforms);
-    pack_digest(&platforms.found, &hold->digest);
-    image_fingerprints_add(txn, buffer_view(&platforms.found), out);
-    platforms_release(&platforms);
-}
-
-/* Is one of the hold's platforms this digest, or in this set? Either may be NULL. */
-static bool has_platform(struct catalog_txn *txn, const struct hold *hold,
-                         const struct digest *digest, const struct digest_set *set)
-{
-    struct platforms platforms;
-    struct digest platform;
-    bool is_found = false;
-
-    hold_platforms(txn, hold, &platforms);
-    DIGEST_LIST_FOR_EACH (platform, buffer_view(&platforms.found)) {
-        is_found = is_found || (digest != NULL && digest_equal(&platform, digest)) ||
-                   (set != NULL && digest_set_has(set, &platform));
-    }
-    platforms_release(&platforms);
-    return is_found;
-}
-
-bool hold_covers(struct catalog_txn *txn, const struct hold *hold, const struct digest *digest)
-{
-    return hold->kind == HOLD_QUARANTINE &&
-           (digest_equal(&hold->digest, digest) || has_platform(txn, hold, digest, NULL));
-}
-
-uint64_t holds_measure_platforms(struct catalog_txn *txn, uint64_t now_ms)
-{
-    struct platforms platforms;
-    struct hold hold;
-    uint64_t size = 0;
-
-    HOLD_FOR_EACH (hold, txn, now_ms) {
-        if (hold.blocks_pull) {
-            hold_platforms(txn, &hold, &platforms);
-            size += platforms.found.size;
-            platforms_release(&platforms);
-        }
-    }
-    return size;
-}
-
-/* Store with the hold what the catalog has learned about its platforms. */
-static void store_platforms(struct catalog_txn *txn, struct bytes id)
-{
-    struct platforms platforms;
-    struct buffer fingerprints;
-    struct bytes value;
-    struct hold hold;
-
-    CHECK(table_get(txn, TABLE_HOLDS, id, &value) == OK);
-    hold_read(id, value, &hold);
-    if (hold.kind != HOLD_QUARANTINE || catalog_level(txn) < LEVEL_VERIFIED) {
-        return;
-    }
-    hold_platforms(txn, &hold, &platforms);
-    find_fingerprints(txn, &hold, &fingerprints);
-    if (!hold.has_platforms || platforms.found.size != hold.platforms.size ||
-        fingerprints.size != hold.fingerprints.size ||
-        !bytes_equal(buffer_view(&platforms.unread), hold.unread)) {
-        hold.has_platforms = true;
-        hold.platforms = buffer_view(&platforms.found);
-        hold.unread = buffer_view(&platforms.unread);
-        hold.fingerprints = buffer_view(&fingerprints);
-        hold_write(txn, &hold);
-    }
-    buffer_release(&fingerprints);
-    platforms_release(&platforms);
-}
 
 /* A collection may drop an index whose platforms are not stored yet: one that arrived after its
  * quarantine, or was quarantined below LEVEL_VERIFIED. */
@@ -236,244 +35,23 @@ void apply_collect_after_holds(const struct command_context *context, struct unp
         }
     }
     for (size_t at = 0; at < ids.size; at += PROMOTION_ID_SIZE) {
-        store_platforms(context->txn, bytes_of(ids.data + at, PROMOTION_ID_SIZE));
+        hold_store_platforms(context->txn, bytes_of(ids.data + at, PROMOTION_ID_SIZE));
     }
     buffer_release(&ids);
     apply_by_store(context, COMMAND_COLLECT, unpack_raw(body), outcome);
 }
 
-/* --- matching --------------------------------------------------------------------------------- */
+/* --- commands --------------------------------------------------------------------------------- */
 
-/* A planned promotion that is compared with the holds. */
-struct search {
-    struct catalog_txn *txn;
-    const struct promotion *promotion;
-    struct manifest_record *foreign; /* The promoted manifests with foreign layers. */
-    size_t n_foreign;
-    struct digest_set manifests;    /* All that are promoted. */
-    struct digest_set fingerprints; /* Of the images among them. */
-};
-
-static bool refers_to(const struct manifest_record *manifest, const struct digest *digest)
-{
-    struct reference reference;
-
-    if (manifest == NULL) {
-        return false;
-    }
-    REFERENCE_FOR_EACH (reference, manifest) {
-        if (digest_equal(&reference.digest, digest)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool has_foreign(const struct manifest_record *manifest)
-{
-    struct reference reference;
-
-    REFERENCE_FOR_EACH (reference, manifest) {
-        if (reference.external) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Foreign layers that were never pushed are not in the closure, but clients that pull the image
- * fetch them. */
-static void find_manifests(struct search *search)
-{
-    const struct promotion *promotion = search->promotion;
-    struct manifest_record record;
-    struct digest fingerprint;
-    size_t i, k;
-
-    for (i = 0; i < promotion->n_items; i++) {
-        const struct promotion_item *item = &promotion->items[i];
-
-        for (k = 0; k < item->closure.n; k++) {
-            const struct closure_entry *entry = &item->closure.entries[k];
-
-            if ((entry->roles & CLOSURE_MANIFEST) == 0) {
-                continue;
-            }
-            (void)digest_set_add(&search->manifests, &entry->digest);
-            if (catalog_manifest(search->txn, item->source, &entry->digest, &record) != OK) {
-                continue;
-            }
-            if (image_fingerprint(&record, &fingerprint)) {
-                (void)digest_set_add(&search->fingerprints, &fingerprint);
-            }
-            if (!has_foreign(&record)) {
-                continue;
-            }
-            search->foreign =
-                memory_resize(search->foreign, (search->n_foreign + 1) * sizeof *search->foreign);
-            search->foreign[search->n_foreign++] = record;
-        }
-    }
-}
-
-static bool is_promoted(const struct search *search, const struct digest *digest)
-{
-    const struct promotion *promotion = search->promotion;
-    size_t i, k;
-
-    for (i = 0; i < promotion->n_items; i++) {
-        const struct closure *closure = &promotion->items[i].closure;
-
-        for (k = 0; k < closure->n; k++) {
-            if (digest_equal(&closure->entries[k].digest, digest)) {
-                return true;
-            }
-        }
-    }
-    for (i = 0; i < search->n_foreign; i++) {
-        if (refers_to(&search->foreign[i], digest)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool is_in_repositories(const struct promotion *promotion, struct bytes glob)
-{
-    size_t i;
-
-    for (i = 0; i < promotion->n_items; i++) {
-        if (repository_glob_match(glob, promotion->items[i].target) ||
-            repository_glob_match(glob, promotion->items[i].source)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool is_in_scope(const struct hold *hold, const struct promotion *promotion)
-{
-    return (hold->kind != HOLD_AUTOMATIC || promotion_is(promotion, KIND_AUTOMATIC)) &&
-           (hold->pipeline.size == 0 || bytes_equal(hold->pipeline, promotion->pipeline)) &&
-           (hold->stage.size == 0 || bytes_equal(hold->stage, promotion->to)) &&
-           (hold->repositories.size == 0 || is_in_repositories(promotion, hold->repositories));
-}
-
-/* Sets hold->is_found_by_content. */
-static bool stops(struct hold *hold, const struct search *search)
-{
-    struct buffer fingerprints;
-    struct digest fingerprint;
-
-    if (!is_in_scope(hold, search->promotion)) {
-        return false;
-    }
-    if (hold->digest.algorithm == 0 || is_promoted(search, &hold->digest) ||
-        has_platform(search->txn, hold, NULL, &search->manifests)) {
-        return true;
-    }
-    find_fingerprints(search->txn, hold, &fingerprints);
-    DIGEST_LIST_FOR_EACH (fingerprint, buffer_view(&fingerprints)) {
-        if (digest_set_has(&search->fingerprints, &fingerprint)) {
-            hold->is_found_by_content = true;
-        }
-    }
-    buffer_release(&fingerprints);
-    return hold->is_found_by_content;
-}
-
-bool hold_find(struct catalog_txn *txn, const struct promotion *promotion, uint64_t now_ms,
-               struct hold *out)
-{
-    return hold_find_among(txn, promotion, now_ms, NULL, NULL, out);
-}
-
-bool hold_find_among(struct catalog_txn *txn, const struct promotion *promotion, uint64_t now_ms,
-                     bool (*counts)(const void *data, const struct hold *hold), const void *data,
-                     struct hold *out)
-{
-    struct search search = {.txn = txn, .promotion = promotion};
-    bool is_found = false;
-    struct hold hold;
-
-    if (table_count(txn, TABLE_HOLDS) == 0) {
-        return false;
-    }
-    find_manifests(&search);
-    HOLD_FOR_EACH (hold, txn, now_ms) {
-        if (stops(&hold, &search) && (counts == NULL || counts(data, &hold))) {
-            *out = hold;
-            is_found = true;
-            break;
-        }
-    }
-    free(search.foreign);
-    digest_set_release(&search.manifests);
-    digest_set_release(&search.fingerprints);
-    return is_found;
-}
-
-size_t holds_find_freezes(struct catalog_txn *txn, const struct promotion *promotion,
-                          uint64_t now_ms, struct hold *out, size_t max)
-{
-    struct hold hold;
-    size_t n = 0;
-
-    HOLD_FOR_EACH (hold, txn, now_ms) {
-        if (hold.kind == HOLD_FREEZE && is_in_scope(&hold, promotion) && n++ < max) {
-            out[n - 1] = hold;
-        }
-    }
-    return n;
-}
-
-static void add_children(const struct manifest_record *manifest, struct digest_set *set)
-{
-    struct reference reference;
-
-    REFERENCE_FOR_EACH (reference, manifest) {
-        if (reference.kind == REFERENCE_MANIFEST) {
-            (void)digest_set_add(set, &reference.digest);
-        }
-    }
-}
-
-bool hold_allows_pull(struct catalog_txn *txn, struct bytes repository, const struct digest *digest,
-                      const struct manifest_record *manifest, uint64_t now_ms, struct hold *out)
-{
-    struct digest_set children = {0};
-    bool is_allowed = true;
-    struct hold hold;
-
-    if (table_count(txn, TABLE_HOLDS) == 0) {
-        return true;
-    }
-    if (manifest != NULL) {
-        add_children(manifest, &children);
-    }
-    HOLD_FOR_EACH (hold, txn, now_ms) {
-        if (hold.blocks_pull &&
-            (hold.repositories.size == 0 || repository_glob_match(hold.repositories, repository)) &&
-            (digest_equal(&hold.digest, digest) || refers_to(manifest, &hold.digest) ||
-             has_platform(txn, &hold, digest, &children))) {
-            *out = hold;
-            is_allowed = false;
-            break;
-        }
-    }
-    digest_set_release(&children);
-    return is_allowed;
-}
-
-/* The names of their start and end in the audit trail. */
 static const char *const opened_names[] = {[HOLD_FREEZE] = "freeze.opened",
                                            [HOLD_QUARANTINE] = "quarantine.set",
                                            [HOLD_AUTOMATIC] = "automatic.held"};
+
 static const char *const closed_names[] = {[HOLD_FREEZE] = "freeze.closed",
                                            [HOLD_QUARANTINE] = "quarantine.cleared",
                                            [HOLD_AUTOMATIC] = "automatic.released"};
 
-/* --- commands --------------------------------------------------------------------------------- */
+/* hold.put: [id, the first eight fields of a record]; hold.lift: [id, reason]. */
 
 void command_hold_put(struct buffer *out, const struct command_id *id, struct bytes actor,
                       const struct hold *hold)
@@ -481,7 +59,7 @@ void command_hold_put(struct buffer *out, const struct command_id *id, struct by
     command_begin(out, COMMAND_HOLD_PUT, id, actor);
     pack_array(out, 9);
     pack_string(out, hold->id);
-    pack_scope(out, hold);
+    hold_pack_scope(out, hold);
 }
 
 void command_hold_lift(struct buffer *out, const struct command_id *id, struct bytes actor,
@@ -501,7 +79,7 @@ static json_t *hold_details(const struct hold *hold)
         digest_format(&hold->digest, digest);
     }
     return json_pack("{s:o, s:s, s:o, s:o, s:s, s:b, s:o, s:I}", "id", json_of_text(hold->id),
-                     "kind", kind_names[hold->kind], "stage", json_of_text(hold->stage),
+                     "kind", hold_kind_name(hold->kind), "stage", json_of_text(hold->stage),
                      "repositories", json_of_text(hold->repositories), "digest", digest,
                      "blocks_pull", hold->blocks_pull, "reason", json_of_text(hold->reason),
                      "until_ms", (json_int_t)hold->until_ms);
@@ -515,7 +93,7 @@ static void take_out_ended(const struct command_context *context)
 
     TABLE_FOR_EACH (row, context->txn, TABLE_HOLDS) {
         hold_read(row.key, row.value, &hold);
-        if (has_ended(&hold, context->time_ms)) {
+        if (hold_has_ended(&hold, context->time_ms)) {
             memcpy(ids[n++], row.key.data, PROMOTION_ID_SIZE);
         }
         if (n == sizeof ids / sizeof ids[0]) {
@@ -532,7 +110,7 @@ static void save_hold(const struct command_context *context, struct hold *hold)
     hold->actor = context->actor;
     hold->time_ms = context->time_ms;
     hold_write(context->txn, hold);
-    store_platforms(context->txn, hold->id);
+    hold_store_platforms(context->txn, hold->id);
     audit_append(context, opened_names[hold->kind], hold->pipeline, BYTES_NONE, hold_details(hold));
 }
 
@@ -610,7 +188,7 @@ void apply_hold_put(const struct command_context *context, struct unpacker *body
 
     unpack_array_of(body, 9);
     hold.id = unpack_string(body, PROMOTION_ID_SIZE);
-    unpack_scope(body, &hold);
+    hold_unpack_scope(body, &hold);
     if (unpack_end(body) != OK || !is_valid(&hold)) {
         (void)outcome_fail(outcome, ERROR_INVALID, "hold.put: malformed command");
         return;

@@ -2,90 +2,16 @@
 #define PROMOTION_HOLDS_H
 
 #include "base/bytes.h"
-#include "base/digest.h"
-#include "store/catalog/table.h"
+#include "promotion/record/hold_records.h"
 
-/* Holds stop promotions regardless of their gates: a freeze of a stage, a whole pipeline or some
- * repositories, or a quarantined digest. Each has a scope, a reason and optionally an end; it
- * expires or is lifted, and both leave an audit record. No gate mode or approval bypasses a
- * hold, but a stage can let people exempt one promotion from a freeze (promotion/hold_check.h).
- *
- * From LEVEL_VERIFIED on, the quarantine of an index also covers the runnable platforms below it,
- * as if each had the same quarantine. They are stored with the hold, so that it outlasts the index.
- * What the catalog did not know at that time is looked up whenever the hold is used. In the same
- * way, a quarantine keeps the fingerprints of the images that it covers, and stops the promotion of
- * other manifests with the same config and layers. It does not block their pulls. */
+/* The commands that set and lift holds. */
 
-struct catalog_txn;
 struct command_context;
 struct command_id;
-struct manifest_record;
-struct platforms;
-struct promotion;
-
-enum hold_kind {
-    HOLD_FREEZE = 1, /* Nothing enters: a change freeze or an incident. */
-    HOLD_QUARANTINE, /* A digest is bad: nothing that contains it moves. */
-    HOLD_AUTOMATIC,  /* Automatic promotions wait: the stage was rolled back. */
-};
-
-#define HOLD_REASON_MAX 512
-#define HOLDS_MAX       1000
-
-struct hold {
-    struct bytes id; /* PROMOTION_ID_SIZE, made by the proposer. */
-    enum hold_kind kind;
-    /* The scope. An empty member matches everything; all empty: the whole cluster. */
-    struct bytes pipeline, stage, repositories; /* repositories: a glob, of source or target. */
-    struct digest digest;                       /* Quarantine. */
-    bool blocks_pull;                           /* Quarantine: pulls are refused, too. */
-    struct bytes reason;
-    uint64_t until_ms; /* 0: until it is lifted. */
-    /* Set by apply. */
-    struct bytes actor;
-    uint64_t time_ms;
-    /* Set by hold_find(): only the config and layers of a promoted image match the quarantine. */
-    bool is_found_by_content;
-    /* Private: see hold_platforms(). */
-    bool has_platforms;
-    struct bytes platforms, unread, fingerprints;
-};
-
-const char *hold_kind_name(enum hold_kind kind);
 
 /* In apply, after a rollback of an automatic stage: hold its automatic promotions, or the images
  * that were just rolled back would return by themselves. */
 void hold_automatic(const struct command_context *context, const struct promotion *rollback);
-
-/* The holds in force at now_ms, oldest first. Borrowed from the transaction. */
-#define HOLD_FOR_EACH(hold, txn, now_ms)                                                           \
-    RECORD_FOR_EACH_WHERE (hold, table_cursor_under(txn, TABLE_HOLDS, BYTES_NONE), hold_next,      \
-                           now_ms)
-bool hold_next(struct table_cursor *cursor, uint64_t now_ms, struct hold *out);
-/* The platforms that a hold covers beside its digest; release them with platforms_release(). */
-void hold_platforms(struct catalog_txn *txn, const struct hold *hold, struct platforms *out);
-/* Is the digest that of the quarantine, or one of its platforms? */
-bool hold_covers(struct catalog_txn *txn, const struct hold *hold, const struct digest *digest);
-/* A number that grows when quarantines with blocks_pull cover more platforms, although no hold has
- * changed: their indexes have arrived, or the cluster has reached LEVEL_VERIFIED. */
-uint64_t holds_measure_platforms(struct catalog_txn *txn, uint64_t now_ms);
-/* Find the first hold that stops a planned promotion; false if there is none. out is borrowed. It
- * does not look at exemptions: see hold_find_blocking(). */
-bool hold_find(struct catalog_txn *txn, const struct promotion *promotion, uint64_t now_ms,
-               struct hold *out);
-/* The same among the holds for which counts() returns true. NULL: among all. */
-bool hold_find_among(struct catalog_txn *txn, const struct promotion *promotion, uint64_t now_ms,
-                     bool (*counts)(const void *data, const struct hold *hold), const void *data,
-                     struct hold *out);
-/* Returns the number of freezes that cover the promotion, which need not be planned. The oldest of
- * them, up to max, go to out and are borrowed. */
-size_t holds_find_freezes(struct catalog_txn *txn, const struct promotion *promotion,
-                          uint64_t now_ms, struct hold *out, size_t max);
-/* True if the content may be pulled from the repository at now_ms. manifest: its record, or NULL
- * for a blob. Otherwise the content, or something that the manifest refers to, is quarantined with
- * blocks_pull; *out is the hold. Costs nothing while there are no holds. */
-bool hold_allows_pull(struct catalog_txn *txn, struct bytes repository, const struct digest *digest,
-                      const struct manifest_record *manifest, uint64_t now_ms, struct hold *out);
 
 /* ERROR_EXISTS: the id is taken. ERROR_TOO_LARGE: HOLDS_MAX are in force. */
 void command_hold_put(struct buffer *out, const struct command_id *id, struct bytes actor,
