@@ -4,10 +4,7 @@
 #include <stdbool.h>
 
 /* The check "sources" of a stage with several sources: a promotion waits until each image is
- * in all of them. It is not a gate, so no override applies to it.
- *
- * An image is in a stage if a tag there points to it, and no rollback has moved a tag away from it
- * since it last got one. A rollback keeps the image's version tag, so a tag alone is not enough. */
+ * in all of them (promotion/gates/presence.h). It is not a gate, so no override applies to it. */
 
 struct catalog_txn;
 struct gate_outcome;

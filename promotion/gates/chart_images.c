@@ -8,10 +8,13 @@
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gates.h"
+#include "promotion/gates/presence.h"
 #include "promotion/gates/scope.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
 #include "promotion/record/attachment.h"
+#include "promotion/record/closure.h"
+#include "promotion/record/hold_records.h"
 #include "promotion/record/image_walk.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/changes.h"
@@ -20,6 +23,7 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/table.h"
 
 #include <stdio.h>
 
@@ -151,28 +155,6 @@ static bool is_external(const struct chart_settings *settings, const struct char
     return false;
 }
 
-/* Attachments enter a stage without passing its gates as images, so they are not accepted. Neither
- * is a manifest without a tag that an index lists, because that index may be an attachment. */
-static bool has_digest(struct catalog_txn *txn, struct bytes repository,
-                       const struct digest *digest)
-{
-    struct manifest_record manifest;
-    bool is_attached = false;
-    struct bytes tag;
-
-    if (catalog_manifest(txn, repository, digest, &manifest) != OK) {
-        return false;
-    }
-    TAG_OF_FOR_EACH (tag, txn, repository, digest) {
-        if (!attachment_tag_is(tag)) {
-            return true;
-        }
-        is_attached = true;
-    }
-    return !is_attached && manifest.subject.algorithm == 0 &&
-           !catalog_is_referred(txn, repository, digest);
-}
-
 static bool sets_tag(const struct promotion_item *item, struct bytes tag)
 {
     for (size_t i = 0; i < item->n_tags; i++) {
@@ -183,27 +165,49 @@ static bool sets_tag(const struct promotion_item *item, struct bytes tag)
     return false;
 }
 
-/* Returns true if the repository will have the image after the commit. As in container engines, a
- * digest takes precedence over a tag, and the default tag is "latest". */
-static bool will_have(const struct gate_input *input, struct bytes repository,
-                      const struct chart_image *image)
+/* Returns true if the promotion itself brings the image, or gives it a tag again. Otherwise *digest
+ * is the image to look for in the repository; its algorithm is 0 if the tag does not exist. As in
+ * container engines, a digest takes precedence over a tag, and the default tag is "latest". */
+static bool is_promoted(const struct gate_input *input, struct bytes repository,
+                        const struct chart_image *image, struct digest *digest)
 {
     struct bytes tag = image->tag.size > 0 ? image->tag : BYTES_LITERAL("latest");
     bool is_by_digest = image->digest.algorithm != 0;
     struct tag_record record;
 
+    *digest = image->digest;
+    if (!is_by_digest && !attachment_tag_is(tag) &&
+        catalog_tag(input->txn, repository, tag, &record) == OK) {
+        *digest = record.digest;
+    }
     for (size_t i = 0; i < input->promotion->n_items; i++) {
         const struct promotion_item *item = &input->promotion->items[i];
+        bool is_same = digest->algorithm != 0 && digest_equal(&item->root, digest);
 
         if (bytes_equal(item->target, repository) &&
-            (is_by_digest ? digest_equal(&item->root, &image->digest) : sets_tag(item, tag))) {
+            (is_by_digest ? is_same : sets_tag(item, tag) || (is_same && item->n_tags > 0))) {
             return true;
         }
     }
-    if (is_by_digest) {
-        return has_digest(input->txn, repository, &image->digest);
+    return false;
+}
+
+static bool is_quarantine(const void *data, const struct hold *hold)
+{
+    (void)data;
+    return hold->kind == HOLD_QUARANTINE;
+}
+
+static bool has_quarantines(const struct gate_input *input)
+{
+    struct hold hold;
+
+    HOLD_FOR_EACH (hold, input->txn, input->now_ms) {
+        if (hold.kind == HOLD_QUARANTINE) {
+            return true;
+        }
     }
-    return !attachment_tag_is(tag) && catalog_tag(input->txn, repository, tag, &record) == OK;
+    return false;
 }
 
 /* --- deciding --------------------------------------------------------------------------------- */
@@ -215,6 +219,8 @@ struct chart_walk {
     struct gate_outcome *out;
     struct bytes chart; /* The repository of the current chart. */
     size_t n_charts, n_images, n_external, n_missing, n_empty;
+    size_t reads_left;
+    bool has_quarantines;
 };
 
 static void refuse_too_many(const struct chart_walk *walk)
@@ -241,19 +247,88 @@ static void refuse_foreign(const struct chart_walk *walk, const struct chart_ima
              "allow an image from outside the pipeline, add a pattern to the gate's external");
 }
 
-static void await_image(const struct chart_walk *walk, const struct chart_image *image,
-                        struct bytes repository)
+/* Counts a missing image. Returns true for the first, whose next step the caller then writes.
+ * state: words that the stage's name follows. */
+static bool await_image(struct chart_walk *walk, const struct chart_image *image,
+                        struct bytes repository, const char *state, const char *end)
 {
     struct gate_outcome *out = walk->out;
 
+    if (walk->n_missing++ > 0) {
+        return false;
+    }
     gate_refuse(out, GATE_PENDING, "CHART_IMAGE_MISSING");
     out->awaited_repository = change_head(repository);
-    snprintf(out->text, sizeof out->text,
-             "the chart %.*s declares %.*s, which is neither in stage %s nor in this promotion",
-             BYTES_ARG(walk->chart), BYTES_ARG(image->text), walk->input->stage->name);
-    snprintf(out->next, sizeof out->next,
-             "promote the chart's images to stage %s; this promotion then continues automatically",
-             walk->input->stage->name);
+    snprintf(out->text, sizeof out->text, "the chart %.*s declares %.*s, which %s %s%s",
+             BYTES_ARG(walk->chart), BYTES_ARG(image->text), state, walk->input->stage->name, end);
+    return true;
+}
+
+/* A quarantine counts if it would stop a promotion of the image into the stage. */
+static void check_quarantines(struct chart_walk *walk, const struct chart_image *image,
+                              struct bytes repository, const struct digest *digest)
+{
+    const struct gate_input *input = walk->input;
+    struct promotion_item item = {.source = repository, .target = repository, .root = *digest};
+    struct promotion probe = *input->promotion;
+    struct gate_outcome *out = walk->out;
+    bool is_read, is_held = false;
+    struct reason why;
+    struct hold hold;
+
+    probe.items = &item;
+    probe.n_items = 1;
+    is_read = closure_find(input->txn, repository, digest, &item.closure, &why) == OK;
+    if (is_read) {
+        is_read = presence_spend(&walk->reads_left,
+                                 item.closure.edges + table_count(input->txn, TABLE_HOLDS));
+        is_held = hold_find_among(input->txn, &probe, input->now_ms, is_quarantine, NULL, &hold);
+        closure_release(&item.closure);
+    } else {
+        walk->reads_left = 0; /* The failed search may have been long. */
+    }
+    if (is_held && await_image(walk, image, repository, "is quarantined in stage", "")) {
+        out->ready_ms = hold.until_ms;
+        snprintf(out->next, sizeof out->next,
+                 "promote a chart that declares another image, or wait until the quarantine ends; "
+                 "this promotion then continues automatically");
+    } else if (!is_held && !is_read &&
+               await_image(walk, image, repository, "could not be checked for quarantines in stage",
+                           "")) {
+        snprintf(out->next, sizeof out->next,
+                 "promote fewer charts at once; if the image is incomplete, promote it again");
+    }
+}
+
+static void check_image(struct chart_walk *walk, const struct chart_image *image,
+                        struct bytes repository)
+{
+    const struct stage *stage = walk->input->stage;
+    enum presence presence = PRESENCE_NO_TAG;
+    struct gate_outcome *out = walk->out;
+    struct digest digest;
+
+    if (is_promoted(walk->input, repository, image, &digest)) {
+        return;
+    }
+    if (digest.algorithm != 0) {
+        presence = presence_find(walk->input->txn, stage, repository, &digest, &walk->reads_left);
+    }
+    if (presence == PRESENCE_IN_STAGE) {
+        if (walk->has_quarantines) {
+            check_quarantines(walk, image, repository, &digest);
+        }
+    } else if (presence != PRESENCE_NO_TAG) {
+        if (await_image(walk, image, repository, presence_describe(presence), "")) {
+            presence_advise(presence, stage, out->next, sizeof out->next);
+        }
+    } else if (await_image(walk, image, repository, "is neither in stage",
+                           " nor in this promotion")) {
+        snprintf(out->next, sizeof out->next,
+                 "promote the chart's images to stage %s, each with a tag; this promotion then "
+                 "continues automatically",
+                 stage->name);
+    }
 }
 
 static void visit_image(void *data, const struct chart_image *image)
@@ -268,9 +343,7 @@ static void visit_image(void *data, const struct chart_image *image)
     if (++walk->n_images > IMAGES_MAX) {
         refuse_too_many(walk);
     } else if (map_to_target(walk->input, image, &target)) {
-        if (!will_have(walk->input, buffer_view(&target), image) && walk->n_missing++ == 0) {
-            await_image(walk, image, buffer_view(&target));
-        }
+        check_image(walk, image, buffer_view(&target));
     } else if (is_external(walk->settings, image)) {
         walk->n_external++;
     } else {
@@ -387,7 +460,11 @@ static void conclude(const struct chart_walk *walk)
 
 static void decide(const struct gate_input *input, struct gate_outcome *out)
 {
-    struct chart_walk walk = {.input = input, .settings = input->gate->settings, .out = out};
+    struct chart_walk walk = {.input = input,
+                              .settings = input->gate->settings,
+                              .out = out,
+                              .reads_left = PRESENCE_READS_MAX,
+                              .has_quarantines = has_quarantines(input)};
 
     for (size_t i = 0; i < input->promotion->n_items && out->result != GATE_FAIL; i++) {
         const struct promotion_item *item = &input->promotion->items[i];

@@ -8,19 +8,25 @@
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gates.h"
+#include "promotion/gates/presence.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/policy/repository_map.h"
 #include "promotion/record/attachment.h"
 #include "promotion/record/promotion.h"
+#include "store/catalog/changes.h"
 #include "store/catalog/content/index_parts.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/repository_record.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/name.h"
 
 #include <stdio.h>
 #include <string.h>
 
 struct promotion_item;
 
-/* "soak": the time that the image has been in its stage without a break. */
+/* "soak": the time that the image has been in its stage without a break. If the target has several
+ * sources, the shortest of its times in them counts. */
 
 struct soak_settings {
     uint64_t min_ms;
@@ -46,14 +52,12 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
 }
 
 /* The start of the image's unbroken time in its stage, taken from the tag that has named it
- * longest. An image that never had a tag (promoted by digest alone) counts from its arrival; one
- * that lost its last tag is no longer in the stage. */
-static uint64_t residence_since(struct catalog_txn *txn, struct bytes repository,
-                                const struct digest *digest)
+ * longest. UINT64_MAX: it has no tag. */
+static uint64_t tagged_since(struct catalog_txn *txn, struct bytes repository,
+                             const struct digest *digest)
 {
     uint64_t since_ms = UINT64_MAX;
     struct manifest_record manifest;
-    struct tag_interval interval;
     struct tag_record record;
     struct bytes tag;
 
@@ -69,8 +73,20 @@ static uint64_t residence_since(struct catalog_txn *txn, struct bytes repository
             since_ms = tagged_ms < since_ms ? tagged_ms : since_ms;
         }
     }
-    if (since_ms != UINT64_MAX) {
-        return since_ms > manifest.since_ms ? since_ms : manifest.since_ms;
+    return since_ms > manifest.since_ms ? since_ms : manifest.since_ms;
+}
+
+/* The same, but an image that never had a tag (promoted by digest alone) counts from its arrival;
+ * one that lost its last tag is no longer in the stage. */
+static uint64_t residence_since(struct catalog_txn *txn, struct bytes repository,
+                                const struct digest *digest)
+{
+    uint64_t since_ms = tagged_since(txn, repository, digest);
+    struct manifest_record manifest;
+    struct tag_interval interval;
+
+    if (since_ms != UINT64_MAX || catalog_manifest(txn, repository, digest, &manifest) != OK) {
+        return since_ms;
     }
     INTERVAL_FOR_EACH (interval, txn, repository, BYTES_NONE) {
         if (digest_equal(&interval.digest, digest)) {
@@ -78,6 +94,44 @@ static uint64_t residence_since(struct catalog_txn *txn, struct bytes repository
         }
     }
     return manifest.since_ms;
+}
+
+/* The number of sources after the first. Rollbacks and syncs do not come from them. */
+static size_t count_further_sources(const struct gate_input *input)
+{
+    return promotion_is(input->promotion, KIND_ROLLBACK) ||
+                   promotion_is(input->promotion, KIND_SYNC)
+               ? 0
+               : input->stage->n_also_from;
+}
+
+/* The start of the item's time in a further source. If it has not arrived there, the gate waits,
+ * and the result is UINT64_MAX. The text names only the item's own repository, because readers of
+ * the promotion may lack permission for the other one. */
+static uint64_t further_source_since(const struct gate_input *input, const struct stage *source,
+                                     const struct promotion_item *item, struct gate_outcome *out)
+{
+    uint64_t since = UINT64_MAX;
+    struct buffer name;
+    struct reason why;
+
+    buffer_init(&name, NAME_MAX_SIZE);
+    if (repository_pattern_map(&input->stage->repos, &source->repos, item->target, &name, &why) ==
+        OK) {
+        since = tagged_since(input->txn, buffer_view(&name), &item->root);
+    }
+    if (since != UINT64_MAX) {
+        since = catalog_in_stage_since(input->txn, buffer_view(&name), since);
+    } else {
+        gate_refuse(out, GATE_PENDING, "SOAK_TOO_SHORT");
+        out->awaited_repository = change_head(buffer_view(&name));
+        snprintf(out->text, sizeof out->text,
+                 "the image of %.*s has no tag in stage %s, so its time there has not started",
+                 BYTES_ARG(item->source), source->name);
+        presence_advise(PRESENCE_NO_TAG, source, out->next, sizeof out->next);
+    }
+    buffer_release(&name);
+    return since;
 }
 
 static void soak_fail(const struct promotion *promotion, const struct promotion_item *item,
@@ -100,6 +154,7 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
     const struct promotion *promotion = input->promotion;
     const struct promotion_item *youngest = NULL;
     char soaked[DURATION_TEXT_MAX], wanted[DURATION_TEXT_MAX], rest[DURATION_TEXT_MAX];
+    struct bytes stage = promotion->from;
     uint64_t newest = 0, age;
     size_t i;
 
@@ -117,12 +172,28 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
             youngest = item;
         }
     }
+    for (size_t k = 0; k < count_further_sources(input); k++) {
+        const struct stage *source = input->stage->also_from[k];
+
+        for (i = 0; i < promotion->n_items; i++) {
+            uint64_t since = further_source_since(input, source, &promotion->items[i], out);
+
+            if (since == UINT64_MAX) {
+                return;
+            }
+            if (since > newest) {
+                newest = since;
+                youngest = &promotion->items[i];
+                stage = bytes_of_string(source->name);
+            }
+        }
+    }
     CHECK(youngest != NULL);
     age = input->now_ms > newest ? input->now_ms - newest : 0;
     duration_format(age, soaked);
     duration_format(settings->min_ms, wanted);
     snprintf(out->text, sizeof out->text, "%.*s is in %.*s for %s, of %s wanted",
-             BYTES_ARG(youngest->source), BYTES_ARG(promotion->from), soaked, wanted);
+             BYTES_ARG(youngest->source), BYTES_ARG(stage), soaked, wanted);
     if (age < settings->min_ms) {
         duration_format(settings->min_ms - age, rest);
         gate_refuse(out, GATE_PENDING, "SOAK_TOO_SHORT");
@@ -140,9 +211,11 @@ static void sum_up(const struct gate_input *input, json_t *view)
     duration_format(settings->min_ms, wanted);
     json_object_set_new(view, "want", json_string(wanted));
     if (known != NULL && strcmp(known, "SOAK_TOO_SHORT") == 0) {
-        json_object_set_new(
-            view, "short",
-            json_sprintf("not yet %s in " BYTES_FMT, wanted, BYTES_ARG(input->promotion->from)));
+        struct bytes stage = count_further_sources(input) > 0 ? BYTES_LITERAL("all previous stages")
+                                                              : input->promotion->from;
+
+        json_object_set_new(view, "short",
+                            json_sprintf("not yet %s in " BYTES_FMT, wanted, BYTES_ARG(stage)));
     }
 }
 

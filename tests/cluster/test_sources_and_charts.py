@@ -12,6 +12,7 @@ from pipelines import PROMOTIONS, new_name, put_pipeline, two_stages
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 import conda_tool  # noqa: E402
+import scanning  # noqa: E402
 
 
 def regions(cluster, **more):
@@ -65,6 +66,42 @@ def test_an_image_that_was_rolled_back_is_not_in_the_stage(cluster):
                                                           code=1)
     release(cluster, name, "3.0.0", "us")
     await_tag(cluster, f"all/{name}/web", "3.0.0")
+
+
+def test_the_soak_time_counts_in_every_source(cluster):
+    name = regions(cluster, gates=[{"id": "soak", "type": "soak", "min": "1h"}])
+    release(cluster, name, "1.0.0", "eu")
+    assert "its time there has not started" in command.run(cluster, "promote", f"eu/{name}/web:1.0.0", code=3)
+    release(cluster, name, "1.0.0", "us")
+    assert " in us for " in command.run(cluster, "why", open_promotions(cluster, name)[0]["id"], code=3)
+
+
+def test_a_chart_waits_for_images_that_are_rolled_back_or_quarantined(cluster):
+    name = new_name()
+    put_pipeline(cluster, two_stages(name, [{"id": "chart", "type": "chart-images"}]))
+
+    def promote_chart(version):
+        chart = scanning.artifact(b"{}", [version.encode()], "application/vnd.cncf.helm.config.v1+json",
+                                  "application/vnd.cncf.helm.chart.content.v1.tar+gzip")
+        manifest = json.loads(cluster.call(
+            1, f"/v2/dev/{name}/chart/manifests/{scanning.push(cluster, f'dev/{name}/chart:plain', chart)}").body)
+        manifest["annotations"] = {"images": f"- image: dev/{name}/web:{version}"}
+        caisson.expect(cluster.call(1, f"/v2/dev/{name}/chart/manifests/{version}", "PUT", json.dumps(manifest).encode(),
+                                    headers={"Content-Type": manifest["mediaType"]}), 201)
+        return command.run(cluster, "promote", f"dev/{name}/chart:{version}", code=3)
+
+    for version in ("1.0.0", "2.0.0"):
+        release(cluster, name, version, "test")
+    command.run(cluster, "rollback", f"test/{name}/web", "--yes", "--wait", "20s")
+    assert "was rolled back in stage test" in promote_chart("2.0.0")
+    release(cluster, name, "2.0.0", "test")
+    await_tag(cluster, f"test/{name}/chart", "2.0.0")
+
+    hold = json.loads(command.run(cluster, "image", "quarantine", f"test/{name}/web:1.0.0", "--reason", "bad",
+                                  "-o", "json"))
+    assert "is quarantined in stage test" in promote_chart("1.0.0")
+    command.run(cluster, "hold", "delete", hold["id"], "--reason", "good", "--yes")
+    await_tag(cluster, f"test/{name}/chart", "1.0.0")
 
 
 def test_a_rollback_does_not_wait_for_the_sources(cluster):

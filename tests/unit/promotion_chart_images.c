@@ -1,6 +1,8 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "promotion/gates/presence.h"
+#include "promotion/policy/pipeline.h"
 #include "store/catalog/content/artifact_kind.h"
 #include "tests/lib/promotion_fixture.h"
 #include "tests/lib/registry_scan_fixture.h"
@@ -133,6 +135,27 @@ static void test_chart_images__invalid_settings_are_refused(void **state)
     fixture_release(&older);
 }
 
+static void test_chart_images__a_long_history_is_not_read_to_its_end(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct digest one = runnable_image(fixture, "dev/shop/web", "one", "1.0");
+    static const struct stage without_rules = {.name = "dev"};
+    size_t enough = 100, too_few = 10;
+    struct catalog_txn txn;
+    char tag[16];
+
+    for (int i = 0; i < 20; i++) {
+        snprintf(tag, sizeof tag, "2.%d", i);
+        (void)runnable_image(fixture, "dev/shop/web", tag, tag);
+    }
+    catalog_read(fixture->catalog, &txn);
+    assert_int_equal(presence_find(&txn, &without_rules, text_of("dev/shop/web"), &one, &enough),
+                     PRESENCE_IN_STAGE);
+    assert_int_equal(presence_find(&txn, &without_rules, text_of("dev/shop/web"), &one, &too_few),
+                     PRESENCE_UNREAD);
+    catalog_read_end(&txn);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -140,6 +163,7 @@ int main(void)
         SHOP_TEST(test_chart_images__other_images_need_a_pattern),
         SHOP_TEST(test_chart_images__a_chart_without_images_needs_a_setting),
         SHOP_TEST(test_chart_images__invalid_settings_are_refused),
+        SHOP_TEST(test_chart_images__a_long_history_is_not_read_to_its_end),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,40 @@
+#ifndef PROMOTION_GATES_PRESENCE_H
+#define PROMOTION_GATES_PRESENCE_H
+
+#include "base/bytes.h"
+
+#include <stddef.h>
+
+/* Decides whether an image is in a stage, for the check "sources" and the gate "chart-images".
+ *
+ * An image is in a stage if a tag there points to it, and no rollback has moved a tag away from it
+ * since it last got one. A rollback keeps the image's version tag, so a tag alone is not enough. */
+
+struct catalog_txn;
+struct digest;
+struct stage;
+
+/* The records that one check may read for all its images together, because it runs in apply. */
+#define PRESENCE_READS_MAX ((size_t)100000)
+
+enum presence {
+    PRESENCE_IN_STAGE,
+    PRESENCE_NO_TAG,
+    PRESENCE_ROLLED_BACK,
+    PRESENCE_FORGOTTEN, /* The promotion that replaced it was deleted, and may be a rollback. */
+    PRESENCE_UNREAD,    /* The limit on reads was reached. */
+};
+
+/* repository: one of the stage. Subtracts what it reads from *reads_left. */
+enum presence presence_find(struct catalog_txn *txn, const struct stage *stage,
+                            struct bytes repository, const struct digest *digest,
+                            size_t *reads_left);
+/* Subtracts n from *reads_left. Returns false, and leaves 0, if that reaches the limit. */
+bool presence_spend(size_t *reads_left, size_t n);
+
+/* Says why an image is not in a stage, in words that the stage's name follows. */
+const char *presence_describe(enum presence presence);
+/* Writes the next step for an image that is not in the stage. */
+void presence_advise(enum presence presence, const struct stage *stage, char *out, size_t size);
+
+#endif
