@@ -100,6 +100,9 @@ static void print_coverage(const struct report_chain *chain, line_printer print)
     print("Cluster:    %s", cli_text(report, "cluster"));
     print("Period:     from %s until before %s", cli_text(report, "since"),
           cli_text(report, "until"));
+    if (json_member_string(report, "pipeline_created") != NULL) {
+        print("            The pipeline was created at %s.", cli_text(report, "pipeline_created"));
+    }
     print("Exported:   by %s at %s", cli_text(report, "created_by"), cli_text(report, "created"));
     if (first > last) {
         print("Revisions:  none in this period");
@@ -118,12 +121,17 @@ static void print_coverage(const struct report_chain *chain, line_printer print)
     if (n_unlisted > 0) {
         print("Missing:    %lld more revision%s", n_unlisted, cli_plural(n_unlisted));
     }
+    json_array_foreach(json_object_get(report, "unguarded"), i, gap)
+    {
+        print("Unguarded:  from %s until %s, %s", cli_text(gap, "since"), cli_text(gap, "until"),
+              stage_report_describe_period(gap));
+    }
     if (number(totals, "abridged") > 0) {
         print("Abridged:   %lld of the releases exceeded a limit on recorded evidence",
               number(totals, "abridged"));
     }
     print("Coverage:   %s, %lld release%s",
-          json_array_size(chain->gaps) == 0 ? "complete" : "INCOMPLETE", n, cli_plural(n));
+          report_chain_is_complete(chain) ? "complete" : "INCOMPLETE", n, cli_plural(n));
 }
 
 static int conclude(const struct run *run)
@@ -141,8 +149,14 @@ static int conclude(const struct run *run)
     } else if (!cli_is_quiet()) {
         print_coverage(chain, cli_line);
     }
-    if (json_array_size(chain->gaps) == 0 || given.allows_incomplete) {
+    if (report_chain_is_complete(chain) || given.allows_incomplete) {
         return CLI_OK;
+    }
+    if (json_array_size(chain->gaps) == 0) {
+        return cli_fail(CLI_BLOCKED,
+                        "the report is incomplete, because images may have entered the stage "
+                        "without a promotion. Export a period in which the stage accepted only "
+                        "promotions, or accept the gaps with --allow-incomplete");
     }
     return cli_fail(CLI_BLOCKED,
                     "the report is incomplete (releases removed from the history: %lld; hidden "
@@ -430,7 +444,8 @@ const struct cli_command cli_stage_report_commands[] = {
      "--html, the JSON goes to standard output. `caisson stage verify` verifies it.\n"
      "\n"
      "Exit codes: 0 if the report is complete; 2 if it was written, but lacks releases\n"
-     "that were removed from the history or that you may not see.\n"
+     "that were removed from the history or that you may not see, or if images could\n"
+     "enter the stage without a promotion.\n"
      "\n"
      "Example:\n"
      "  caisson stage report prod --since 2026-11-01 --file prod.json --html prod.html\n",
@@ -448,7 +463,7 @@ const struct cli_command cli_stage_report_commands[] = {
      "\n"
      "Exit codes: 0 if the file is authentic and complete; 1 if any part was changed,\n"
      "removed, added or signed with another key; 2 if the report is authentic, but\n"
-     "says that releases are missing.\n"
+     "says that it is incomplete.\n"
      "\n"
      "Example:\n"
      "  caisson stage verify prod.json --public-key cluster.pub\n",

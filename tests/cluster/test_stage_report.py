@@ -122,6 +122,7 @@ def test_the_report_has_the_evidence_of_each_release(cluster, shop):
     for text in ("looks good", "incident 7", "not reachable", f"reported by <b>{shop.ci[0]}", "<mark>overridden",
                  "&#60;script&#62;alert(&#39;x&#39;)", "\\u202e", "Coverage: complete"):
         assert text in html
+    assert "unchanged since the plan was created" in html and "wanted" not in html and "(tags)" not in html
     assert "<script" not in html and "\u202e" not in html
     assert f"Revisions:  1 to {LAST}" in verify(shop, shop.pages, "--html", shop.folder / "again.html")
     assert (shop.folder / "again.html").read_text() == html
@@ -136,6 +137,35 @@ def test_the_report_has_the_evidence_of_each_release(cluster, shop):
         shop.report(*options, code=64)
     found = cluster.call(1, f"/api/v1/audit/entries?object=prod/{shop.name}/secret&action=promotion.committed").json()
     assert [one["details"]["revision"] for one in found["entries"]] == [2]
+
+
+def test_periods_without_protection_make_a_report_incomplete(cluster, shop, tmp_path):
+    name = new_name()
+
+    def report(code, stage="test", since="1d"):
+        said = command.run(cluster, "stage", "report", stage, "--pipeline", name, "--since", since,
+                           "--file", tmp_path / "r.json", "--html", tmp_path / "r.html", code=code)
+        return said, predicate_of(json.loads((tmp_path / "r.json").read_text())[0])["report"]
+
+    def reasons(stage="test"):
+        return [one["reason"] for one in report(2, stage)[1]["unguarded"]]
+
+    cluster.push_image(1, f"dev/{name}/web", "1", name)
+    put_pipeline(cluster, two_stages(name))
+    assert "The pipeline was created at" in report(0)[0]
+    assert reasons("dev") == ["before_pipeline", "open"]
+    put_pipeline(cluster, two_stages(name, write="open"))
+    put_pipeline(cluster, two_stages(name))
+    assert reasons() == ["open"]
+    assert "accepted images without a promotion" in verify(shop, (tmp_path / "r.json").read_text(), code=2)
+    html = (tmp_path / "r.html").read_text()
+    assert "Coverage: incomplete" in html and "accepted images without a promotion" in html
+    command.run(cluster, "pipeline", "delete", name, "--yes")
+    put_pipeline(cluster, two_stages(name))
+    put_pipeline(cluster, two_stages(name, repos=f"other/{name}/*"))
+    put_pipeline(cluster, two_stages(name))
+    assert reasons() == ["open", "absent", "absent"]
+    report(0, since=report(2)[1]["unguarded"][-1]["until"])
 
 
 def test_a_rollback_is_a_release(cluster):

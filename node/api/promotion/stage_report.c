@@ -105,7 +105,8 @@ static enum error read_time(struct api_call *call, const char *key, uint64_t now
     return OK;
 }
 
-static enum error position_begin(struct api_call *call, struct bytes pipeline, json_t **out)
+static enum error position_begin(struct api_call *call, struct bytes pipeline,
+                                 const struct stage *stage, json_t **out)
 {
     uint64_t newest = promotion_stage_revision(call->txn, pipeline, call->name);
     uint64_t newest_ms = committed_ms(call, pipeline, newest);
@@ -136,6 +137,8 @@ static enum error position_begin(struct api_call *call, struct bytes pipeline, j
                      json_of_text(call->actor), "raft_index",
                      (json_int_t)catalog_txn_index(call->txn), "page", 1, "previous", "revision",
                      first, "totals", "releases", 0, "abridged", 0, "cut", 0, "hidden", 0);
+    stage_report_add_periods(call->txn, pipeline, stage, since_ms, until_ms,
+                             json_object_get(*out, "report"));
     return OK;
 }
 
@@ -267,9 +270,13 @@ static json_t *page_json(struct api_call *call, struct bytes pipeline, json_t *p
     json_decref(page.policy.document);
     json_object_set_new(position, "revision", json_integer(revision));
     if (revision > last) {
+        size_t n_unguarded = json_array_size(json_object_get(report, "unguarded"));
+
         totals = json_copy(page.totals);
+        json_object_set_new(totals, "unguarded", json_integer((json_int_t)n_unguarded));
         json_object_set_new(totals, "is_complete",
-                            json_boolean(json_member_int(totals, "cut", 0) == 0 &&
+                            json_boolean(n_unguarded == 0 &&
+                                         json_member_int(totals, "cut", 0) == 0 &&
                                          json_member_int(totals, "hidden", 0) == 0));
     }
     return json_pack("{s:O, s:I, s:O, s:o, s:o, s:o*}", "report", report, "page",
@@ -359,13 +366,13 @@ static enum error read_request(struct api_call *call, json_t **position)
     struct pipeline *pipeline = NULL;
     enum error error = query_stage(call, &pipeline, &stage);
 
-    pipeline_release(pipeline);
-    if (error != OK) {
-        return error;
+    if (error == OK) {
+        error = exchange_query(call->exchange, "after", 0, &cursor)
+                    ? position_read(call, name, cursor, position)
+                    : position_begin(call, name, stage, position);
     }
-    return exchange_query(call->exchange, "after", 0, &cursor)
-               ? position_read(call, name, cursor, position)
-               : position_begin(call, name, position);
+    pipeline_release(pipeline);
+    return error;
 }
 
 /* Only a valid request makes the key. */

@@ -23,6 +23,7 @@
 struct api_call;
 struct catalog_txn;
 struct promotion;
+struct stage;
 
 /* The steps of GET /api/v1/environments/{stage}/report. */
 enum error stage_report_make_key(struct api_call *call) MUST_USE;
@@ -39,6 +40,13 @@ struct report_policy {
 /* A committed promotion as an entry of "releases". The caller owns it. */
 json_t *stage_report_release(struct catalog_txn *txn, const struct promotion *promotion,
                              struct report_policy *policy);
+
+/* Add "repositories", "unguarded" and "pipeline_created" to "report". stage: as it is now. */
+void stage_report_add_periods(struct catalog_txn *txn, struct bytes pipeline,
+                              const struct stage *stage, uint64_t since_ms, uint64_t until_ms,
+                              json_t *report);
+/* The reason of an entry of "unguarded", as a static text. */
+const char *stage_report_describe_period(const json_t *period);
 
 #define STAGE_REPORT_HTML_MAX ((size_t)32 << 20) /* Bytes for one page. */
 

@@ -7,6 +7,7 @@
 #include "base/controls.h"
 #include "base/json.h"
 #include "promotion/evidence/severity.h"
+#include "promotion/remedy.h"
 
 #include <string.h>
 
@@ -141,9 +142,18 @@ static void add_result(struct buffer *out, const json_t *outcome)
 
 static void add_gate(struct buffer *out, const json_t *gate)
 {
-    add(out, gate, "<b>{id}</b> ({type}): ");
+    const char *detail = json_member_string(gate, "detail");
+    char text[REMEDY_SIZE];
+
+    add(out, gate,
+        json_equal(json_object_get(gate, "id"), json_object_get(gate, "type"))
+            ? "<b>{id}</b>: "
+            : "<b>{id}</b> ({type}): ");
     add_result(out, gate);
-    add_if(out, gate, "detail", ": {detail}");
+    if (detail != NULL && detail[0] != '\0') {
+        buffer_append_string(out, "<br>");
+        add_text(out, bytes_of_string(remedy_reword_detail(detail, text, sizeof text)));
+    }
 }
 
 static void add_check(struct buffer *out, const json_t *check)
@@ -294,7 +304,11 @@ static void add_header(struct buffer *out, const json_t *report, struct bytes ke
     add(out, report,
         "<title>Releases to {stage} of {pipeline}</title></head><body><header>"
         "<h1>Releases to stage {stage} of pipeline {pipeline}</h1><dl>"
-        "<dt>Period</dt><dd>from {since} until before {until}</dd><dt>Revisions</dt><dd>");
+        "<dt>Period</dt><dd>from {since} until before {until}</dd>");
+    add_if(out, report, "pipeline_created",
+           "<dd>The pipeline was created at {pipeline_created}.</dd>");
+    add_if(out, report, "repositories", "<dt>Repositories</dt><dd>{repositories}</dd>");
+    buffer_append_string(out, "<dt>Revisions</dt><dd>");
     add(out, report,
         json_member_int(report, "first_revision", 0) > json_member_int(report, "last_revision", 0)
             ? "none in this period"
@@ -312,15 +326,22 @@ static void add_header(struct buffer *out, const json_t *report, struct bytes ke
                          "cut short.</p></header><main>\n");
 }
 
-static void add_coverage(struct buffer *out, const json_t *totals)
+static void add_coverage(struct buffer *out, const json_t *report, const json_t *totals)
 {
+    const json_t *periods = json_object_get(report, "unguarded");
+
     add(out, totals,
         json_is_true(json_object_get(totals, "is_complete"))
             ? "</main><footer><h2>Coverage: complete</h2><p>Every release of the period is listed."
-            : "</main><footer><h2><mark>Coverage: incomplete</mark></h2><p>Releases are missing.");
+            : "</main><footer><h2><mark>Coverage: incomplete</mark></h2><p>Images may have "
+              "entered the stage that this report does not list.");
     add(out, totals, "</p><ul><li>Releases in this report: {releases}</li>");
     add_if(out, totals, "cut", "<li>Removed from the history: {cut}</li>");
     add_if(out, totals, "hidden", "<li>Hidden from the user who exported it: {hidden}</li>");
+    for (size_t i = 0; i < json_array_size(periods); i++) {
+        add(out, json_array_get(periods, i), "<li>From {since} until {until}, ");
+        buffer_print(out, "%s.</li>", stage_report_describe_period(json_array_get(periods, i)));
+    }
     add_if(out, totals, "abridged", "<li>Listed, but abridged: {abridged}</li>");
     buffer_append_string(out, "</ul></footer></body></html>\n");
 }
@@ -347,6 +368,6 @@ void stage_report_html(const json_t *page, struct bytes key, struct buffer *out)
         }
     }
     if (json_object_get(page, "totals") != NULL) {
-        add_coverage(out, json_object_get(page, "totals"));
+        add_coverage(out, json_object_get(page, "report"), json_object_get(page, "totals"));
     }
 }
