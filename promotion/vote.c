@@ -60,6 +60,19 @@ static bool names_pipeline(const struct waiting_change *pending, struct bytes pi
     return false;
 }
 
+json_t *pending_change_pipelines(const struct waiting_change *pending)
+{
+    json_t *names = json_array();
+    struct unpacker in;
+    struct bytes name;
+
+    unpack_start(&in, pending->pipelines);
+    while (next_text(&in, &name)) {
+        json_array_append_new(names, json_of_text(name));
+    }
+    return names;
+}
+
 struct table_cursor pending_change_cursor(struct catalog_txn *txn)
 {
     return table_cursor_under(txn, TABLE_PIPELINES, PREFIX);

@@ -8,6 +8,8 @@
 #include "store/catalog/name.h"
 #include "store/catalog/table.h"
 
+#include <jansson.h>
+
 /* From LEVEL_GUARANTEES on, a pipeline's "changes" also guards its promotion-only stages against
  * commands that fill or empty them without a gate: imports, retention settings, and the pipeline's
  * deletion; from LEVEL_VERIFIED on also against changes of its scanners, and against
@@ -73,6 +75,8 @@ struct waiting_change {
 struct table_cursor pending_change_cursor(struct catalog_txn *txn);
 bool pending_change_next(struct table_cursor *cursor, struct bytes pipeline, uint64_t now_ms,
                          struct waiting_change *out);
+/* A new list with the names of the pipelines that vote on it. */
+json_t *pending_change_pipelines(const struct waiting_change *pending);
 /* Find one of them; revision NULL: the first. False if there is none. */
 bool pending_change_find(struct catalog_txn *txn, struct bytes pipeline,
                          const struct digest *revision, uint64_t now_ms,

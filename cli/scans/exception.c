@@ -11,6 +11,7 @@
 #include "cli/config/edit.h"
 #include "cli/config/setting.h"
 #include "cli/options.h"
+#include "cli/output.h"
 #include "cli/report.h"
 #include "cli/table.h"
 #include "promotion/exception_commands.h"
@@ -53,6 +54,23 @@ static void print_exception(const json_t *exception)
     cli_fields_print(fields, exception);
 }
 
+/* "pipeline a, pipeline b". The caller owns it. */
+static json_t *name_pipelines(const json_t *pending)
+{
+    const json_t *pipelines = json_object_get(pending, "pipelines");
+    struct buffer text;
+    json_t *names;
+
+    buffer_init(&text, CLI_URL_MAX);
+    for (size_t i = 0; i < json_array_size(pipelines); i++) {
+        buffer_print(&text, "%spipeline " BYTES_FMT, i > 0 ? ", " : "",
+                     BYTES_ARG(json_bytes(json_array_get(pipelines, i))));
+    }
+    names = json_of_text(buffer_view(&text));
+    buffer_release(&text);
+    return names;
+}
+
 static void print_exceptions(const json_t *body)
 {
     static const struct cli_column columns[] = {
@@ -66,8 +84,19 @@ static void print_exceptions(const json_t *body)
         {"REASON", "reason", .is_minor = true},
         {0},
     };
+    const json_t *pending = json_object_get(body, "pending");
+    json_t *rows = json_array();
 
-    cli_table_list(columns, json_object_get(body, "exceptions"));
+    json_array_extend(rows, json_object_get(body, "exceptions"));
+    for (size_t i = 0; i < json_array_size(pending); i++) {
+        json_t *row = json_copy(json_array_get(pending, i)), *names = name_pipelines(row);
+
+        json_object_set_new(row, "state", json_sprintf("waits for %s", json_string_value(names)));
+        json_array_append_new(rows, row);
+        json_decref(names);
+    }
+    cli_table_list(columns, rows);
+    json_decref(rows);
 }
 
 static int check_complete(const json_t *body)
@@ -182,6 +211,39 @@ static int find_only(const json_t *answer, const char *vulnerability, const char
     return code;
 }
 
+/* Says so if the exception waits for a vote. That is an error unless an earlier form of it is in
+ * effect. name: its name or, if there is no such exception, its vulnerability. */
+static int check_pending(const json_t *answer, const char *name)
+{
+    const json_t *list = json_object_get(answer, "pending");
+    bool exists = has_name(json_object_get(answer, "exceptions"), name);
+    int code = CLI_OK;
+
+    for (size_t i = 0; i < json_array_size(list) && code == CLI_OK; i++) {
+        const json_t *pending = json_array_get(list, i);
+        const char *first =
+            json_string_value(json_array_get(json_object_get(pending, "pipelines"), 0));
+        json_t *names;
+
+        if (first == NULL ||
+            (strcmp(cli_text(pending, "name"), name) != 0 && (exists || !is_for(pending, name)))) {
+            continue;
+        }
+        names = name_pipelines(pending);
+        if (exists && !cli_wants_data()) {
+            cli_note("A change of the exception %s waits for the approvers of %s.", name,
+                     json_string_value(names));
+        } else if (!exists) {
+            code = cli_fail(CLI_FAILED,
+                            "the exception %s is not in effect yet, because it waits for the "
+                            "approvers of %s: see `caisson pipeline show %s --pending`",
+                            cli_text(pending, "name"), json_string_value(names), first);
+        }
+        json_decref(names);
+    }
+    return code;
+}
+
 /* Runs the action for the exception that the argument specifies: by name, or else by its
  * vulnerability. */
 static int run_on_named(const struct cli_args *args, int (*action)(const struct cli_args *args))
@@ -195,6 +257,7 @@ static int run_on_named(const struct cli_args *args, int (*action)(const struct 
     if (code == CLI_OK && !has_name(json_object_get(answer, "exceptions"), name)) {
         code = find_only(answer, args->items[0], &name);
     }
+    code = code != CLI_OK ? code : check_pending(answer, name);
     if (code == CLI_OK && exception_name_check(bytes_of_string(name), &why) != OK) {
         code = cli_fail(CLI_FAILED, "there is no exception %s: see `caisson exception list`", name);
     }
@@ -329,7 +392,7 @@ const struct cli_command cli_exception_commands[] = {
      "Usage: caisson exception list\n"
      "\n"
      "Lists the exceptions for the repositories that you may pull from, including\n"
-     "expired ones.\n"
+     "expired ones. Administrators and voters also see those that wait for a vote.\n"
      "\n"
      "Example:\n"
      "  caisson exception list\n",

@@ -139,8 +139,10 @@ def test_names_files_and_invalid_input(node, cli, tmp_path):
     create("prod/" + "a" * 190)
     assert "has 3 exceptions" in cli("exception", "delete", CVE, code=64)
     assert "--name" in create("prod/api", "--name", "a/b", code=64)
-    cli("exception", "create", "RHSA-2026:1234", "--repositories", "prod/web", *LATER)
-    cli("exception", "delete", "RHSA-2026:1234")
+    for one, is_usual in (("RHSA-2026:1234", True), ("GHSA-cfgh-jmpq-rvwx", True), ("banana", False)):
+        assert ("does not look like" not in cli("exception", "create", one, "--repositories", "prod/web",
+                                                *LATER)) == is_usual
+        cli("exception", "delete", one)
     before = listed(node)
     for wrong in ({"until": "2020-01-01"}, {"until": "30d"}, {"until": "2099-02-30"}, {"until": None}, {"reason": " "},
                   {"reason": "x" * 513}, {"vulnerability": "CVE-*"}, {"package": ""}, {"by": "bob"}):
@@ -174,6 +176,10 @@ def test_only_a_change_that_accepts_more_needs_the_vote(node, cli, tmp_path):
 
     cli("exception", "create", CVE, "--repositories", f"*/{name}/**", "--name", "x", *LATER, auth=eve, code=3)
     assert not listed(node)
+    assert f"waits for pipeline {name}" in cli("exception", "list", auth=ann)
+    assert CVE not in cli("exception", "list", auth=new_user(node, "bob" + name, ["pull"], "**"))
+    for given in ("x", CVE):
+        assert f"waits for the approvers of pipeline {name}" in cli("exception", "show", given, code=1)
     seen = cli("pipeline", "approve", name, auth=ann)
     assert all(text in seen for text in (CVE, f"*/{name}/**", "2099-01-31", "not reachable", eve[0])), seen
     expect(put(node, "x", f"*/{name}/**"), 200)  # Nothing changes.
@@ -182,6 +188,7 @@ def test_only_a_change_that_accepts_more_needs_the_vote(node, cli, tmp_path):
     update("--repositories", f"prod/{name}/web", "--package", "curl", "--until", "2098-01-01", code=0)
     before = listed(node)
     update("--repositories", f"prod/{name}/*", code=3)
+    assert "A change of the exception x waits" in cli("exception", "show", "x")
     update("--unset", "package", code=3)
     update("--until", "2098-01-02", code=3)
     file = tmp_path / "exception.yaml"

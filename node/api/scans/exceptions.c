@@ -12,12 +12,17 @@
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
 #include "promotion/exception_commands.h"
+#include "promotion/policy/people.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/policy_load.h"
+#include "promotion/vote.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/audit/changes/exception_records.h"
 #include "store/catalog/command.h"
 #include "store/catalog/scans/exceptions.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #define PLACE "the exception"
 
@@ -100,6 +105,58 @@ static bool may_see(struct viewer *viewer, const struct exception_record *except
     return n > 0;
 }
 
+/* As for a pipeline's other pending changes, only administrators and its voters may see them.
+ * known: the earlier answers, by pipeline. */
+static bool may_see_votes(struct api_call *call, const json_t *name, json_t *known)
+{
+    const char *key = json_string_value(name);
+    struct pipeline *pipeline = NULL;
+
+    if (json_object_get(known, key) == NULL) {
+        bool may = exchange_may_in(call->exchange, call->txn, ACTION_ADMIN, BYTES_NONE) ||
+                   (policy_load(call->txn, json_bytes(name), &pipeline, NULL) == OK &&
+                    pipeline->changes.min > 0 &&
+                    approvers_include(call->txn, &pipeline->changes, call->actor));
+
+        pipeline_release(pipeline);
+        json_object_set_new(known, key, json_boolean(may));
+    }
+    return json_is_true(json_object_get(known, key));
+}
+
+/* The new and changed exceptions that wait for a vote. */
+static json_t *list_pending(struct api_call *call)
+{
+    json_t *list = json_array(), *known = json_object();
+    struct waiting_change pending;
+
+    PENDING_CHANGE_FOR_EACH (pending, call->txn, BYTES_NONE, agreed_time_ms(call->worker)) {
+        struct outcome outcome = {.error = OK};
+        struct exception_record exception;
+        json_t *pipelines, *object;
+
+        if (pending.kind != COMMAND_EXCEPTION_PUT ||
+            !exception_put_read(pending.body, &exception, &outcome)) {
+            continue;
+        }
+        pipelines = pending_change_pipelines(&pending);
+        for (size_t i = json_array_size(pipelines); i-- > 0;) {
+            if (!may_see_votes(call, json_array_get(pipelines, i), known)) {
+                json_array_remove(pipelines, i);
+            }
+        }
+        if (json_array_size(pipelines) > 0) {
+            object = named_settings(&exception);
+            json_object_set_new(object, "author", json_of_text(pending.change.author));
+            json_object_set(object, "pipelines", pipelines);
+            json_array_append_new(list, object);
+        }
+        json_decref(pipelines);
+    }
+    json_decref(known);
+    return list;
+}
+
 static enum error exception_list(struct api_call *call)
 {
     struct exception_record exception;
@@ -112,7 +169,8 @@ static enum error exception_list(struct api_call *call)
             json_array_append_new(list, exception_json(call, &exception));
         }
     }
-    call->answer = json_pack("{s:o, s:b}", "exceptions", list, "is_complete", !viewer.is_cut);
+    call->answer = json_pack("{s:o, s:o, s:b}", "exceptions", list, "pending", list_pending(call),
+                             "is_complete", !viewer.is_cut);
     return OK;
 }
 
@@ -207,6 +265,34 @@ void exception_note_expiry(const json_t *object, uint64_t now_ms, json_t *notes)
     }
 }
 
+/* A prefix, a hyphen, and a digit after it. Only a GHSA id may have no digit. */
+static bool has_usual_form(const char *id)
+{
+    const char *hyphen = strchr(id, '-');
+
+    return hyphen != NULL && hyphen > id &&
+           (strpbrk(hyphen, "0123456789") != NULL ||
+            (bytes_starts_with(bytes_of_string(id), BYTES_LITERAL("GHSA-")) &&
+             strlen(id) == strlen("GHSA-XXXX-XXXX-XXXX")));
+}
+
+void exception_note_id(const json_t *object, struct bytes name, json_t *notes)
+{
+    struct put_body body;
+    struct reason why;
+
+    if (body_read(name, object, &body, &why) == OK && !has_usual_form(body.id)) {
+        json_array_append_new(
+            notes,
+            json_pack("{s:o, s:n, s:b, s:o}", "pattern", json_of_text(body.record.repositories),
+                      "matches", "warning", true, "message",
+                      json_sprintf("%s does not look like a vulnerability ID such as "
+                                   "CVE-2026-1111, so the exception may match no finding: use the "
+                                   "ID that your scanner reports",
+                                   body.id)));
+    }
+}
+
 /* Only files may bring a new expiry time that has passed: in a request, it is a mistake. */
 static enum error check_new_time(const struct api_call *call)
 {
@@ -234,6 +320,7 @@ static enum error put_and_warn(struct api_call *call)
     gated = exception_gated_patterns(call->txn, NULL);
     notes = json_array();
     exception_note_reach(gated, json_member_bytes(call->body, "repositories"), notes);
+    exception_note_id(call->body, call->name, notes);
     pattern_notes_set_headers(call->exchange, notes);
     json_decref(notes);
     json_decref(gated);

@@ -23,6 +23,8 @@ enum error exception_lint(const json_t *object, struct reason *why) MUST_USE;
 /* If an exception of a file has expired at now_ms, appends a warning in the form of
  * pattern_note(). */
 void exception_note_expiry(const json_t *object, uint64_t now_ms, json_t *notes);
+/* The same if its vulnerability has none of the usual forms of an ID. */
+void exception_note_id(const json_t *object, struct bytes name, json_t *notes);
 
 /* For approvers: sets "before" and "after" in the object, from the body of an exception.put that
  * waits for their vote. */
