@@ -1612,6 +1612,10 @@ paths:
                 required: [exceptions, is_complete]
                 properties:
                   exceptions: {type: array, items: {$ref: '#/components/schemas/Exception'}}
+                  pending:
+                    type: array
+                    description: New and changed exceptions that wait for a vote; only for administrators and voters
+                    items: {type: object, required: [name, vulnerability, repositories, until, reason, author, pipelines]}
                   is_complete: {type: boolean, description: False if checking your permissions for some patterns would take too long}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/exceptions/{exception}:
@@ -4907,7 +4911,7 @@ paths:
                   totals:
                     type: object
                     description: Only with the last page, whose statement has the same totals
-                    required: [releases, abridged, cut, hidden, is_complete]
+                    required: [releases, abridged, cut, hidden, unguarded, is_complete]
                   html: {type: string, description: 'The texts of all pages, in order, form one document'}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/environments/{stage}/lock:

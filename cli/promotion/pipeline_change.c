@@ -28,8 +28,13 @@ static void print_change(const char *name, const json_t *document, const json_t 
     json_t *after = subject != NULL
                         ? json_incref(json_object_get(change, "after"))
                         : document_of_pipeline(name, json_object_get(change, "document"));
-    json_t *changes = json_pack("[{s:s, s:s, s:s, s:o?, s:o?}]", "kind", "pipeline", "name", name,
-                                "action", "change", "before", before, "after", after);
+    bool is_exception = subject != NULL &&
+                        bytes_starts_with(bytes_of_string(subject), BYTES_LITERAL("exception "));
+    json_t *changes = json_pack("[{s:s, s:s, s:s, s:o?, s:o?}]", "kind",
+                                is_exception ? "exception" : "pipeline", "name",
+                                is_exception ? cli_text(after, "name") : name, "action",
+                                is_exception && json_object_size(before) == 0 ? "add" : "change",
+                                "before", before, "after", after);
 
     cli_line("%s, revision %s", subject != NULL ? subject : "a new document",
              cli_text(change, "revision"));

@@ -273,8 +273,8 @@ static void check_quarantines(struct chart_walk *walk, const struct chart_image 
     struct promotion probe = *input->promotion;
     struct gate_outcome *out = walk->out;
     bool is_read, is_held = false;
+    struct hold hold = {.until_ms = 0};
     struct reason why;
-    struct hold hold;
 
     probe.items = &item;
     probe.n_items = 1;

@@ -117,8 +117,7 @@ const char *presence_describe(enum presence presence)
         [PRESENCE_IN_STAGE] = "is in stage",
         [PRESENCE_NO_TAG] = "has no tag in stage",
         [PRESENCE_ROLLED_BACK] = "was rolled back in stage",
-        [PRESENCE_FORGOTTEN] = "was replaced so long ago that a rollback cannot be ruled out in "
-                               "stage",
+        [PRESENCE_FORGOTTEN] = "was replaced too long ago to rule out a rollback in stage",
         [PRESENCE_UNREAD] = "was not checked, because there are too many records to read in stage"};
 
     return words[presence];

@@ -181,6 +181,7 @@ def test_only_a_change_that_accepts_more_needs_the_vote(node, cli, tmp_path):
     for given in ("x", CVE):
         assert f"waits for the approvers of pipeline {name}" in cli("exception", "show", given, code=1)
     seen = cli("pipeline", "approve", name, auth=ann)
+    assert "+ exception x" in seen, seen
     assert all(text in seen for text in (CVE, f"*/{name}/**", "2099-01-31", "not reachable", eve[0])), seen
     expect(put(node, "x", f"*/{name}/**"), 200)  # Nothing changes.
     assert listed(node)["x"]["author"] == eve[0]

@@ -359,7 +359,8 @@ def audit_the_month(shop):
     assert set(overridden) == {(6, "freeze"), (6, "status")}
     assert "(holidays) by sam (INC-2) and sue (INC-2)" in overridden[6, "freeze"]
     assert "sam" in overridden[6, "status"] and "sue" in overridden[6, "status"]
-    for text in ("CHG-1", "web parses no XML", "erin", "INC-1", overridden[6, "freeze"], overridden[6, "status"]):
+    for text in ("CHG-1", "web parses no XML", "erin", "INC-1", overridden[6, "freeze"],
+                 overridden[6, "status"].replace("was not reported", "has not been reported")):
         assert text in html
 
 

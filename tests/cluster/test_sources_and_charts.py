@@ -86,8 +86,8 @@ def test_a_chart_waits_for_images_that_are_rolled_back_or_quarantined(cluster):
         manifest = json.loads(cluster.call(
             1, f"/v2/dev/{name}/chart/manifests/{scanning.push(cluster, f'dev/{name}/chart:plain', chart)}").body)
         manifest["annotations"] = {"images": f"- image: dev/{name}/web:{version}"}
-        caisson.expect(cluster.call(1, f"/v2/dev/{name}/chart/manifests/{version}", "PUT", json.dumps(manifest).encode(),
-                                    headers={"Content-Type": manifest["mediaType"]}), 201)
+        caisson.expect(cluster.call(1, f"/v2/dev/{name}/chart/manifests/{version}", "PUT",
+                                    json.dumps(manifest).encode(), {"Content-Type": manifest["mediaType"]}), 201)
         return command.run(cluster, "promote", f"dev/{name}/chart:{version}", code=3)
 
     for version in ("1.0.0", "2.0.0"):

@@ -326,6 +326,7 @@ static void note_exceptions(const struct api_call *call, const struct config_pla
             gated = exception_gated_patterns(call->txn, json_object_get(call->body, "settings"));
         }
         exception_note_reach(gated, json_member_bytes(step->after, "repositories"), notes);
+        exception_note_id(step->after, json_member_bytes(step->after, "name"), notes);
         exception_note_expiry(step->after, agreed_time_ms(call->worker), notes);
     }
     json_decref(gated);

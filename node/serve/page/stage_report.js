@@ -35,12 +35,15 @@ async function downloadReport(pipeline, name, {since, until, format}) {
         answer = await get(route, {pipeline, html, ...(answer ? {after: answer.next} : {since, until})});
         texts.push(html ? answer.html : `${texts.length === 0 ? '[' : ','}\n${JSON.stringify(answer.page)}`);
     } while (answer.next);
-    const {releases, cut, hidden, is_complete: isComplete} = answer.totals;
+    const {releases, cut, hidden, unguarded, is_complete: isComplete} = answer.totals;
 
     saveFile(`${pipeline}-${name}-${since}${isComplete ? '' : '-incomplete'}.${format}`,
         html ? texts : [...texts, '\n]\n']);
     say(isComplete ? `The report is complete, with ${count(releases, 'release')}.`
-        : `The report is incomplete. It has ${count(releases, 'release')}, but lacks ${cut} that were removed from ` +
-            `the history, and ${hidden} that you may not see.`, isComplete ? 'good' : 'gone');
+        : `The report is incomplete. It has ${count(releases, 'release')}.` +
+            (cut + hidden > 0
+                ? ` It lacks ${cut} that were removed from the history, and ${hidden} that you may not see.`
+                : '') + (unguarded > 0 ? ' Images may have entered the stage without a promotion.' : ''),
+    isComplete ? 'good' : 'gone');
     return true;
 }
