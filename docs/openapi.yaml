@@ -4775,7 +4775,7 @@ paths:
     parameters:
       - {name: stage, in: path, required: true, schema: {type: string}}
     get:
-      summary: List the services whose newest image differs from that in another stage
+      summary: List the services whose current release differs from that in another stage
       operationId: getEnvironmentChanges
       tags: [Stages]
       x-caisson-right: pull
@@ -4837,7 +4837,7 @@ paths:
     get:
       summary: List the current images of a stage, with their vulnerabilities and evidence gates
       description: >-
-        An image is current if it has its repository's newest tag, if a channel points to it, or if it has a lease.
+        An image is current if it has its repository's newest tag or highest version, if a channel points to it, or if it has a lease.
         The filters also list all unknown images. A page may be short or empty, so continue until last is null.
       operationId: listEnvironmentImages
       tags: [Stages]
@@ -4867,6 +4867,11 @@ paths:
                     type: object
                     description: Numbers of images that this page has checked, before the filters. Add up all pages
                     required: [images, failing, unknown, unreadable, with_critical, with_high, with_medium, with_low, with_unknown]
+                    properties:
+                      not_checked: {type: integer, description: 'Tagged images that are not current, among the first 10000 tags of each repository'}
+                      severe: {type: integer, description: Images with a finding of the requested severity or higher}
+                      unrated: {type: integer, description: 'With severity, the other images that have unrated findings'}
+                      hidden: {type: integer, description: '1 if repositories that the caller may not pull were left out, otherwise 0'}
                     additionalProperties: {type: integer}
                   last: {type: string, nullable: true}
         default: {$ref: '#/components/responses/Errors'}
@@ -5069,7 +5074,7 @@ paths:
     get:
       summary: Compare the images of a promotion with those that they replace
       description: >-
-        An image is compared with the one that its tags leave, or else with the newest image of the target. The
+        An image is compared with the one that its tags leave, or else with the current release of the target. The
         vulnerabilities come from the current scans. A promotion of one image always has findings and packages.
       operationId: getPromotionChanges
       tags: [Promotions]
@@ -6343,7 +6348,7 @@ components:
       required: [pipeline, from, to, has_hidden, services]
       properties:
         is_next_stage: {type: boolean, description: Only for two stages. True if images are promoted directly between them}
-        has_hidden: {type: boolean, description: The caller may not see some images. Always false for two stages with a filter}
+        has_hidden: {type: boolean, description: The caller may not see some images. For two stages, it is false with ?repository=, and with a pattern that stays within the caller's permissions}
         services: {type: array, items: {$ref: '#/components/schemas/ServiceChange'}}
         coverage: {type: object, properties: {same: {type: integer, description: The services with the same image in both stages}}}
         last: {$ref: '#/components/schemas/NextPage'}
@@ -6351,7 +6356,9 @@ components:
       type: object
       required: [name, source, target, change, before, after, vulnerabilities]
       properties:
-        change: {type: string, enum: [new, upgrade, downgrade, different, none, only_in_target, unknown]}
+        change: {type: string, enum: [new, upgrade, downgrade, rebuilt, different, none, other_versions, only_in_target, unknown]}
+        other_versions: {type: array, items: {type: string}, description: 'Only for two stages. Hotfixes and passed-over pre-releases that the target lacks'}
+        notes: {type: array, items: {type: string}, description: 'Sentences about other_versions, and about added and dropped platforms'}
         before: {$ref: '#/components/schemas/ServiceImage'}
         after: {$ref: '#/components/schemas/ServiceImage'}
         vulnerabilities:
@@ -6360,7 +6367,7 @@ components:
           properties:
             added: {$ref: '#/components/schemas/ChangedVulnerabilities'}
             fixed: {$ref: '#/components/schemas/ChangedVulnerabilities'}
-            unknown: {type: string, nullable: true, description: Why added or fixed is null}
+            unknown: {type: string, nullable: true, description: 'Why added or fixed is null. Null if there is nothing to compare, as for a chart'}
         packages:
           type: object
           description: Only for one service. Each entry has a name, and the lists of versions before and after
@@ -6369,10 +6376,12 @@ components:
             added: {type: array, nullable: true, items: {type: object}}
             removed: {type: array, nullable: true, items: {type: object}}
             changed: {type: array, nullable: true, items: {type: object}}
-            unknown: {type: string, nullable: true, description: Why the lists are null}
+            unknown: {type: string, nullable: true, description: Why the lists are null. Null if there is nothing to compare}
+            not_compared: {type: array, items: {type: string}, description: The other platforms of the new image}
             platform: {type: string, nullable: true, description: 'The platform that was compared: linux/amd64, or else the first'}
         tags: {type: array, items: {type: string}, description: 'With is_next_stage, the tags that a promotion of the difference sets'}
         channels: {type: array, items: {type: string}, description: 'With is_next_stage, the channels that the target has now'}
+        higher_channels: {type: array, items: {type: object}, description: 'With is_next_stage, the tag, digest and version of those channels that have a higher version than the new image'}
         obstacle: {type: string, nullable: true, description: 'With is_next_stage, why a promotion of the difference cannot include this service'}
     ServiceImage:
       type: object
@@ -6390,6 +6399,7 @@ components:
       required: [total, counts]
       properties:
         total: {type: integer}
+        excepted: {type: integer, description: Only for added ones. How many of them exceptions cover}
         counts: {type: object, description: By severity}
         list: {type: array, items: {type: object}, description: Only for one service. The 1000 most severe}
     NewestTag:
@@ -6561,6 +6571,7 @@ components:
             properties:
               repository: {type: string}
               newest: {allOf: [{$ref: '#/components/schemas/NewestTag'}], nullable: true}
+              current: {allOf: [{$ref: '#/components/schemas/NewestTag'}], description: 'The current release, if it is not the image of the newest tag, as after a hotfix for an older release line'}
               promotions:
                 type: array
                 description: Open promotions into this stage, most recent request first

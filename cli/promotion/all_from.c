@@ -110,6 +110,41 @@ static void add_item(json_t *items, const json_t *row, const struct cli_list *mo
                          cli_text(json_object_get(row, "after"), "digest"), "tags", tags));
 }
 
+/* The channel that --tag would move to a lower version; NULL: there is none. */
+static const json_t *find_downgrade(const json_t *row, const struct cli_list *tags)
+{
+    const json_t *channel;
+    size_t i;
+
+    json_array_foreach(json_object_get(row, "higher_channels"), i, channel)
+    {
+        for (size_t k = 0; k < tags->n; k++) {
+            if (strcmp(tags->items[k], cli_text(channel, "tag")) == 0) {
+                return channel;
+            }
+        }
+    }
+    return NULL;
+}
+
+/* Report the hotfixes and other versions that are never included, and return their number. */
+static size_t note_other_versions(const json_t *document)
+{
+    const json_t *row, *tag;
+    size_t i, k, n = 0;
+
+    json_array_foreach(json_object_get(document, "services"), i, row)
+    {
+        json_array_foreach(json_object_get(row, "other_versions"), k, tag)
+        {
+            cli_note("%s:" BYTES_FMT " is not included, because it is not the current release",
+                     cli_text(row, "source"), BYTES_ARG(json_bytes(tag)));
+            n++;
+        }
+    }
+    return n;
+}
+
 /* Returns the number of services that are left out, each of which is reported. */
 static size_t add_items(json_t *items, const json_t *document, const struct cli_list *tags)
 {
@@ -119,9 +154,16 @@ static size_t add_items(json_t *items, const json_t *document, const struct cli_
 
     json_array_foreach(json_object_get(document, "services"), i, row)
     {
+        const json_t *higher = find_downgrade(row, tags);
+
         if (json_member_string(row, "obstacle") != NULL) {
             cli_note("%s cannot be included: %s", cli_text(row, "source"),
                      cli_text(row, "obstacle"));
+            n_left_out++;
+        } else if (higher != NULL) {
+            cli_note("%s cannot be included: moving %s from %s to %s would be a downgrade",
+                     cli_text(row, "source"), cli_text(higher, "tag"), cli_text(higher, "version"),
+                     cli_text(json_object_get(row, "after"), "version"));
             n_left_out++;
         } else if (json_is_array(json_object_get(row, "tags"))) {
             add_item(items, row, tags, unmoved);
@@ -149,7 +191,7 @@ static bool prints_text(void)
 static int take_difference(const struct cli_all_from *all, const json_t *document,
                            const struct cli_list *tags, json_t *items)
 {
-    size_t n_left_out, n;
+    size_t n_left_out, n_others, n;
 
     if (!json_is_true(json_object_get(document, "is_next_stage"))) {
         return cli_fail(CLI_USAGE, "stage %s does not take images from %s: see caisson stage list",
@@ -164,6 +206,7 @@ static int take_difference(const struct cli_all_from *all, const json_t *documen
         fflush(stdout);
     }
     n_left_out = add_items(items, document, tags);
+    n_others = note_other_versions(document);
     n = json_array_size(items);
     if (n > PROMOTION_ITEMS_MAX) {
         return cli_fail(CLI_FAILED,
@@ -175,6 +218,20 @@ static int take_difference(const struct cli_all_from *all, const json_t *documen
         return cli_fail(CLI_BLOCKED, "nothing was promoted: %zu service%s cannot be included%s",
                         n_left_out, cli_plural((int64_t)n_left_out),
                         n > 0 ? ". To promote only the others, add --partial" : "");
+    }
+    if (json_is_true(json_object_get(document, "has_hidden")) && !all->is_partial) {
+        return cli_fail(
+            CLI_BLOCKED,
+            "nothing was promoted: some repositories of %s could not be compared. Add "
+            "--partial, or select only repositories that you may pull with --repositories PATTERN",
+            all->from);
+    }
+    if (n_others > 0 && n == 0 && !all->is_partial) {
+        return cli_fail(
+            CLI_BLOCKED,
+            "nothing was promoted: %s lacks only versions that are not current. To "
+            "release one, specify it in `caisson promote`. To ignore them, add --partial",
+            all->to);
     }
     return CLI_OK;
 }
@@ -201,7 +258,9 @@ static void report_nothing(const struct cli_all_from *all, const json_t *targets
 
     cli_join(targets, " or ", names, sizeof names);
     fprintf(prints_text() ? stdout : stderr,
-            "nothing to promote: %s has no image that is new to %s\n", all->from,
+            "nothing to promote: %s has no %simage that %sis new to %s\n", all->from,
+            json_array_size(json_object_get(document, "services")) > 0 ? "current " : "",
+            json_is_true(json_object_get(document, "has_hidden")) ? "you may pull and that " : "",
             all->has_several_targets ? names : all->to);
     if (cli_wants_data()) {
         cli_print_data(document);

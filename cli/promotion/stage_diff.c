@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/escape.h"
 #include "base/json.h"
+#include "base/memory.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
@@ -13,6 +14,7 @@
 #include "promotion/evidence/severity.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define COMMIT_SHORT  7
@@ -111,14 +113,24 @@ static void change_cell(struct cli_table *table, const json_t *row)
 {
     const char *change = cli_text(row, "change");
 
-    cli_table_cell(table, "%s", strcmp(change, "only_in_target") == 0 ? "target only" : change);
+    cli_table_cell(table, "%s",
+                   strcmp(change, "only_in_target") == 0   ? "target only"
+                   : strcmp(change, "other_versions") == 0 ? "other versions"
+                                                           : change);
 }
 
-/* "1 critical, 3 high" */
-static void counts_cell(struct cli_table *table, const json_t *group)
+/* "1 critical, 3 high (1 with exception)", or "-" if there is nothing to compare. */
+static void counts_cell(struct cli_table *table, const json_t *vulnerabilities, const char *key)
 {
+    const json_t *group = json_object_get(vulnerabilities, key);
+    long long n_excepted = json_member_int(group, "excepted", 0);
     struct buffer text;
 
+    if (!json_is_object(group)) {
+        cli_table_cell(table, "%s",
+                       json_is_null(json_object_get(vulnerabilities, "unknown")) ? "-" : "unknown");
+        return;
+    }
     buffer_init(&text, TEXT_MAX);
     for (size_t i = 0; i < SEVERITIES; i++) {
         long long n = json_member_int(json_object_get(group, "counts"), severity_names[i], 0);
@@ -128,8 +140,35 @@ static void counts_cell(struct cli_table *table, const json_t *group)
                          i == SEVERITY_UNKNOWN ? "unrated" : severity_names[i]);
         }
     }
+    if (n_excepted > 0) {
+        buffer_print(&text, " (%lld with exception)", n_excepted);
+    }
     cli_table_cell(table, "%s", text.size > 0 ? buffer_string(&text) : "none");
     buffer_release(&text);
+}
+
+static void added_cell(struct cli_table *table, const json_t *vulnerabilities)
+{
+    counts_cell(table, vulnerabilities, "added");
+}
+
+static void fixed_cell(struct cli_table *table, const json_t *vulnerabilities)
+{
+    counts_cell(table, vulnerabilities, "fixed");
+}
+
+static void print_notes(const json_t *rows)
+{
+    const json_t *row, *note;
+    size_t i, k;
+
+    json_array_foreach(rows, i, row)
+    {
+        json_array_foreach(json_object_get(row, "notes"), k, note)
+        {
+            cli_line("%s: " BYTES_FMT, cli_text(row, "name"), BYTES_ARG(json_bytes(note)));
+        }
+    }
 }
 
 static void print_reasons(const json_t *rows)
@@ -192,6 +231,27 @@ static void print_findings(const json_t *vulnerabilities)
     }
 }
 
+static int compare_packages(const void *left, const void *right)
+{
+    return strcmp(cli_text(*(json_t *const *)left, "name"),
+                  cli_text(*(json_t *const *)right, "name"));
+}
+
+static void sort_packages(json_t *list)
+{
+    size_t n = json_array_size(list);
+    json_t **items = memory_alloc((n + 1) * sizeof(json_t *));
+
+    for (size_t i = 0; i < n; i++) {
+        items[i] = json_incref(json_array_get(list, i));
+    }
+    qsort((void *)items, n, sizeof(json_t *), compare_packages);
+    for (size_t i = 0; i < n; i++) {
+        json_array_set_new(list, i, items[i]);
+    }
+    free((void *)items);
+}
+
 static void print_packages(const json_t *packages)
 {
     static const struct cli_column columns[] = {
@@ -201,21 +261,33 @@ static void print_packages(const json_t *packages)
         {0},
     };
     const char *platform = json_member_string(packages, "platform");
-    json_t *all = json_array();
+    char others[TEXT_MAX];
+    json_t *all;
 
+    if (!json_is_array(json_object_get(packages, "changed"))) {
+        if (json_member_string(packages, "unknown") != NULL) {
+            cli_line("packages are unknown: %s", cli_text(packages, "unknown"));
+        }
+        return;
+    }
+    all = json_array();
     json_array_extend(all, json_object_get(packages, "changed"));
     json_array_extend(all, json_object_get(packages, "added"));
     json_array_extend(all, json_object_get(packages, "removed"));
-    if (json_member_string(packages, "unknown") != NULL) {
-        cli_line("packages are unknown: %s", cli_text(packages, "unknown"));
-    } else if (json_array_size(all) == 0) {
-        cli_line("no package changes");
+    if (json_array_size(all) == 0) {
+        cli_line("no package changes%s%s", platform != NULL ? " for " : "",
+                 platform != NULL ? platform : "");
     } else {
+        sort_packages(all);
         printf("\n");
         cli_table_list(columns, all);
+        if (platform != NULL) {
+            cli_line("packages were compared for %s", platform);
+        }
     }
-    if (platform != NULL && json_member_string(packages, "unknown") == NULL) {
-        cli_line("packages were compared for %s", platform);
+    cli_join(json_object_get(packages, "not_compared"), ", ", others, sizeof others);
+    if (others[0] != '\0') {
+        cli_line("packages were not compared for %s", others);
     }
     json_decref(all);
 }
@@ -228,8 +300,8 @@ void cli_services_print(const json_t *document)
         {"BECOMES", "after", version_cell, .absent = "-"},
         {"CHANGE", .cell = change_cell},
         {"COMMITS", .cell = commits_cell, .is_minor = true},
-        {"ADDS", "added", counts_cell, "vulnerabilities", .absent = "unknown"},
-        {"FIXES", "fixed", counts_cell, "vulnerabilities", .absent = "unknown"},
+        {"ADDS", "vulnerabilities", added_cell, .absent = "unknown"},
+        {"FIXES", "vulnerabilities", fixed_cell, .absent = "unknown"},
         {0},
     };
     const json_t *rows = json_object_get(document, "services"), *first = json_array_get(rows, 0);
@@ -241,9 +313,11 @@ void cli_services_print(const json_t *document)
         return;
     }
     if (json_array_size(rows) == 0) {
-        cli_line("no service differs between %s and %s", cli_text(document, "from"),
-                 cli_text(document, "to"));
+        cli_line("no service%s differs between %s and %s",
+                 json_is_true(json_object_get(document, "has_hidden")) ? " that you may pull" : "",
+                 cli_text(document, "from"), cli_text(document, "to"));
     }
+    print_notes(rows);
     print_reasons(rows);
     if (json_object_get(first, "packages") != NULL) {
         print_findings(json_object_get(first, "vulnerabilities"));

@@ -196,6 +196,28 @@ static void print_images(const json_t *document)
 
 /* --- the command ------------------------------------------------------------------------------ */
 
+/* Say what the list does not cover. */
+static void note_omitted(const json_t *totals)
+{
+    long long n_unrated = json_member_int(totals, "unrated", 0);
+    long long n_others = json_member_int(totals, "not_checked", 0);
+    bool is_verbose = !cli_wants_data() && !cli_is_quiet();
+
+    if (is_verbose && n_unrated > 0) {
+        cli_note("found unrated vulnerabilities in %lld other image%s: to list them, use "
+                 "--severity unknown",
+                 n_unrated, cli_plural(n_unrated));
+    }
+    if (is_verbose && n_others > 0) {
+        cli_note("did not check %lld other tagged image%s: to check all, add --all", n_others,
+                 cli_plural(n_others));
+    }
+    if (json_member_int(totals, "hidden", 0) > 0) {
+        cli_note("repositories of %s that you do not have permission to pull were left out",
+                 options->stage);
+    }
+}
+
 /* An empty list must not look like a clean stage. Returns the exit code. */
 static int note_totals(const json_t *document)
 {
@@ -203,18 +225,26 @@ static int note_totals(const json_t *document)
     long long n = json_member_int(totals, "images", 0);
     long long unknown = json_member_int(totals, "unknown", 0);
     long long unreadable = json_member_int(totals, "unreadable", 0);
-    char failing[48] = "no evidence gates";
+    char failing[48] = "no evidence gates", severe[64] = "critical vulnerabilities";
 
+    if (options->severity != NULL && strcmp(options->severity, "unknown") == 0) {
+        snprintf(severe, sizeof severe, "vulnerabilities");
+    } else if (options->severity != NULL && strcmp(options->severity, "critical") != 0) {
+        snprintf(severe, sizeof severe, "vulnerabilities of severity %s or higher",
+                 options->severity);
+    }
     if (json_array_size(json_object_get(document, "evidence_gates")) > 0) {
         snprintf(failing, sizeof failing, "%lld failing",
                  (long long)json_member_int(totals, "failing", 0));
     }
     if (!cli_wants_data() && (!cli_is_quiet() || unknown > 0)) {
-        cli_note("checked %lld %simage%s in %s: %lld with critical vulnerabilities, %s, %lld "
-                 "unknown",
-                 n, options->is_all ? "" : "current ", cli_plural(n), options->stage,
-                 (long long)json_member_int(totals, "with_critical", 0), failing, unknown);
+        cli_note("checked %lld %simage%s in %s: %lld with %s, %s, %lld unknown", n,
+                 options->is_all ? "" : "current ", cli_plural(n), options->stage,
+                 (long long)json_member_int(
+                     totals, options->severity != NULL ? "severe" : "with_critical", 0),
+                 severe, failing, unknown);
     }
+    note_omitted(totals);
     if (unreadable == 0) {
         return CLI_OK;
     }

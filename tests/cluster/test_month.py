@@ -254,7 +254,7 @@ def vote_on_an_exception_while_the_leader_dies(shop):
 def release_with_the_exception(shop):
     """Alice does not approve again."""
     diff = ("stage", "diff", "test", "prod-eu")
-    assert row(shop.run("bob", *diff, "--services"), "web")[-2] == "1 critical"
+    assert row(shop.run("bob", *diff, "--services"), "web")[-2] == "1 critical (1 with exception)"
     assert "added, with exception" in row(shop.run("bob", *diff, "--repository", "web"), NEW_CVE.id)[1]
     shop.run("bob", "approve", "test/shop/web:1.2.0")
     for region in ("prod-eu", "prod-us"):

@@ -16,6 +16,7 @@ from pipelines import new_name, put_pipeline, two_stages
 from terminal import Terminal
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
+import scanning  # noqa: E402
 from scan_worker import Finding, ScanWorker  # noqa: E402
 
 OLD, KEPT, NEW = Finding("CVE-2026-1", "critical"), Finding("CVE-2026-2", "low"), Finding("CVE-2026-3", "high")
@@ -73,6 +74,22 @@ class Team:
                              installed="ssl\t2\nsame\t1\nzlib\t3\n")
         self.push("api", "2.1.0")
         self.push("cart", "0.1.0", [KEPT])
+
+    def withdraw_api(self):
+        """Leaves dev with a lower version than test has."""
+        self.push("api", "1.9.0")
+        for version in ("2.0.0", "2.1.0"):
+            caisson.expect(self.cluster.call(1, f"/v2/dev/{self.name}/api/manifests/{version}", "DELETE"), 202)
+
+    def release(self, service, version, *channels, findings=None):
+        digest = self.push(service, version, findings)
+        run(self.cluster, "promote", f"dev/{self.name}/{service}:{version}", "--wait", "20s",
+            *[f"--tag={tag}" for tag in (version, *channels)])
+        return digest
+
+    def versions(self, service):
+        row = self.rows(f"repository={service}")[service]
+        return row["before"] and row["before"]["version"], row["after"]["version"], row["change"]
 
 
 @pytest.fixture(name="team")
@@ -147,11 +164,11 @@ def test_cached_numbers_follow_rescans_exceptions_and_gates(cluster, team):
         images = cluster.call(3, f"/api/v1/environments/test/images?pipeline={team.name}&severity=critical").json()
         return [(one["verdict"], ["exception" in found for found in one["findings"]]) for one in images["images"]]
 
-    assert totals() == totals() == [(1, 2), (2, 2), (2000, 2), (0, 2)]
+    assert totals() == totals() == [(2, 2), (3, 2), (2001, 2), (1, 2)]  # KEPT is more severe now.
     assert critical() == critical() == [("unchecked", [False])] * 4
     team.worker.scan(new[1], [OLD, OLD._replace(package="zlib"), NEW, NEW._replace(severity="low", package="zlib")])
     team.worker.scan(old[3], [KEPT])
-    assert totals() == [(1, 2), (1, 2), (2000, 2), (0, 0)]
+    assert totals() == [(2, 2), (2, 2), (2001, 2), (1, 0)]  # OLD is in a further package.
     put_pipeline(cluster, two_stages(team.name, [{"id": "scan", "type": "vulnerabilities", "max": {"critical": 0}}])
                  | {"keys": {"registry": {"scanner": team.worker.name}}})
     assert critical() == [("fail", [False])] * 3
@@ -175,7 +192,9 @@ def test_approvers_see_the_rows_and_others_only_what_they_may(cluster, team):
         row, = answer.json()["services"]
         assert (row["change"], row["vulnerabilities"]["added"], answer.json()["has_hidden"]) == ("unknown", None, True)
         assert not re.search(f"cart|{OLD.id}|{team.old}|1\\.0\\.0", answer.body.decode())
-    assert not team.changes(f"repositories=dev/{team.name}/cart", auth=reader).json()["has_hidden"]
+    # A pattern does not tell whether a hidden name exists.
+    assert [team.changes(f"repositories=dev/{team.name}/{one}", auth=reader).json()["has_hidden"]
+            for one in ("cart", "none", "c*", "n*", "web")] == [True, True, True, True, False]
     assert "permission" in team.promote_all("--partial", auth=reader, code=2)
     stranger = new_user(cluster, "s" + team.name, ["pull"], "none/*")
     assert cluster.call(2, path, auth=stranger).status == 404
@@ -193,7 +212,7 @@ def test_nothing_goes_back_or_is_left_out_silently(cluster, team):
     assert "the channel stable is not moved in 1 service" in team.promote_all("--repositories", "*/*/web", "--dry-run")
     team.promote_all("--repositories", "*/*/web", "--tag", "stable", "--wait", "20s")
     run(cluster, "rollback", f"test/{team.name}/web", "--yes", "--wait", "20s")
-    team.push("api", "1.9.0")
+    team.withdraw_api()
     team.push("docs", "main")
     refused = team.promote_all(code=2)
     for text in ("web cannot be included: stage test already had this image", "api cannot be included: stage test "
@@ -204,6 +223,104 @@ def test_nothing_goes_back_or_is_left_out_silently(cluster, team):
     assert team.revision() == 4 and [*team.rows()] == ["api", "docs", "web"]
     assert "does not take images from" in team.promote_all("--to", "dev", code=64)
     run(cluster, "promote", f"dev/{team.name}/web:1.1.0", "--partial", code=64)
+
+
+def test_a_hotfix_for_an_old_line_does_not_replace_the_current_release(cluster, team):
+    current = team.release("web", "1.5.0", "stable", findings=[OLD])
+    team.release("web", "1.4.3", findings=[])
+    assert "web:1.5.0 " in run(cluster, "image", "list", "--stage", "test", "--pipeline", team.name)
+    cell = cluster.call(1, f"/api/v1/board?pipeline={team.name}").json()["images"][0]["cells"][1]
+    assert (cell["newest"]["tag"], cell["current"]["digest"]) == ("1.4.3", current)
+    team.push("web", "1.4.4")
+    assert "the target also lacks" in team.diff("--services")
+    assert team.versions("web") == ("1.5.0", "1.5.0", "other_versions")
+    assert "web:1.4.4 is not included" in team.promote_all("--tag", "stable", code=2)
+    assert team.revision() == 2
+
+    team.push("web", "1.6.0")
+    team.release("web", "1.4.5")
+    assert team.versions("web") == ("1.5.0", "1.6.0", "upgrade")
+    team.promote_all("--tag", "stable", "--wait", "20s")
+    team.release("web", "1.7.0", "stable")
+    run(cluster, "rollback", "test", "--pipeline", team.name, "--to-revision", "3", "--yes", "--wait", "20s")
+    team.release("web", "1.4.6")
+    assert team.versions("web") == ("1.5.0", "1.7.0", "upgrade")  # The rollback has undone two releases.
+
+
+def test_which_tag_is_current(team):
+    cases = {"commits": ("2.0.0", "4815162"), "dates": ("20270101", "20260101"), "calendar": ("2026.1.1", "1.0.0"),
+             "abandoned": ("2.0.0-rc.1", "1.6.0"), "next": ("1.6.0", "2.0.0-rc.1"), "branch": ("1.6.0", "0.0.0-main"),
+             "numbers": ("1.10.0", "1.9.0"), "late": ("1.6.0", "1.6.0-rc.2")}
+    for service, tags in cases.items():
+        for tag in tags:
+            team.push(service, tag)
+    assert {name: (row["after"]["version"], row["other_versions"]) for name, row in team.rows().items()} == {
+        **{name: (tags[1], []) for name, tags in cases.items()}, "abandoned": ("1.6.0", ["2.0.0-rc.1"]),
+        "numbers": ("1.10.0", ["1.9.0"]), "late": ("1.6.0", [])}
+
+
+def test_no_channel_moves_to_a_lower_version(cluster, team):
+    team.release("web", "2.0.0-rc.1", "stable")
+    team.release("web", "1.5.0")
+    digest = team.push("web", "1.5.1")
+    assert "moving stable from 2.0.0-rc.1 to 1.5.1 would be a downgrade" in team.promote_all("--tag", "stable", code=2)
+    manifest = cluster.call(1, f"/v2/dev/{team.name}/web/manifests/{digest}").body
+    caisson.expect(cluster.put_manifest(1, f"dev/{team.name}/web", "stable", manifest), 201)
+    assert team.versions("web") == ("2.0.0-rc.1", "1.5.1", "downgrade")
+    assert "has a later image" in team.promote_all(code=2)
+
+
+def test_hidden_repositories_need_an_explicit_choice(cluster, team):
+    team.push("web", "1.0.0")
+    team.push("secret", "1.0.0")
+    owner = new_user(cluster, "o" + team.name, ["pull", "promote"], f"*/{team.name}/web")
+    for options in ((), ("--repositories", "**")):
+        assert "could not be compared" in team.promote_all(*options, auth=owner, code=2)
+    assert team.revision() == 0
+    team.promote_all("--repositories", "*/*/web", "--wait", "20s", auth=owner)
+    assert team.revision() == 1
+    assert "nothing to promote" not in team.promote_all(auth=owner, code=2)
+    assert "no image that you may pull" in team.promote_all("--partial", auth=owner)
+
+
+def test_rows_name_exceptions_platforms_and_rebuilds(cluster, team):
+    def push(tag, *architectures):
+        parts = [scanning.image(seed=team.name + tag, architecture=one) for one in architectures]
+        scanning.push(cluster, f"dev/{team.name}/multi:{tag}", scanning.index(*parts))
+        for part in parts:
+            team.worker.scan(part.digest, [], installed="same\t1\n")
+
+    push("1.0.0", "amd64", "arm64", "s390x")
+    team.push("web", "1.0.0", [KEPT], installed="b\t1\nc\t1\n")
+    team.push("again", "1.0.0")
+    team.release("gone", "1.0.0")
+    team.promote_all("--wait", "20s")
+    push("1.1.0", "amd64", "arm64", "riscv64")
+    team.push("web", "1.1.0", [OLD, NEW, NEW._replace(package="zlib")], installed="a\t1\nc\t2\n")
+    scanning.push(cluster, f"dev/{team.name}/again:1.0.0", scanning.image(seed=team.name))
+    caisson.expect(cluster.call(1, f"/v2/dev/{team.name}/gone/manifests/1.0.0", "DELETE"), 202)
+    config, layer, text = cluster.image(team.name + " chart")
+    chart = json.loads(text)
+    chart["config"]["mediaType"] = "application/vnd.cncf.helm.config.v1+json"
+    chart["layers"][0]["mediaType"] = "application/vnd.cncf.helm.chart.content.v1.tar+gzip"
+    for blob in (config, layer):
+        cluster.push_blob(1, f"dev/{team.name}/chart", blob)
+    caisson.expect(cluster.put_manifest(1, f"dev/{team.name}/chart", "1.0.0", json.dumps(chart).encode()), 201)
+
+    shown = team.diff("--services")
+    rows = {row[0]: row for row in table(shown)}
+    assert (rows["again"][3], rows["chart"][-2:], rows["gone"][-2:]) == ("rebuilt", ["-", "-"], ["-", "-"])
+    assert re.findall(r"unknown for (\w+)", shown) == ["again"]
+    assert "multi: the new image adds linux/riscv64" in shown and "multi: the new image drops linux/s390x" in shown
+    assert ("no package changes for linux/amd64\npackages were not compared for linux/arm64, linux/riscv64"
+            in team.diff("--repository", "multi"))
+    for finding in (OLD, NEW):  # NEW remains uncovered in its other package.
+        run(cluster, "exception", "create", finding.id, "--repositories", f"test/{team.name}/web", "--package",
+            "libssl3", "--reason", "not reachable", "--until", "2099-01-01")
+    for options in (("--services",), ("--repository", "web")):
+        shown = team.diff(*options)
+        assert "1 critical, 1 high (1 with exception)" in shown
+    assert [row[0] for row in table(shown)[-3:]] == ["a", "b", "c"]
 
 
 def test_several_stages_must_need_the_same_images(cluster, team):
@@ -248,7 +365,7 @@ def test_more_services_than_one_promotion_holds(cluster, team):
 
 def test_the_web_ui_shows_and_promotes_the_difference(cluster, team, open_browser):
     team.release_twice()
-    team.push("api", "1.9.0")
+    team.withdraw_api()
     team.set_gates(REVIEW)
     page = open_browser(cluster.url(1)).log_in(cluster.admin)
     page.go(f"#/stage/{team.name}/test", "a", "Compare dev with test")

@@ -79,6 +79,29 @@ def test_filters_list_what_matches_and_what_is_unknown(prod):
     assert f"1 critical, but the limit is 0: {CRITICAL.id} libssl3" in failing and "/db:1" not in failing
     assert "checked 4 current images in prod: 2 with critical vulnerabilities, 3 failing, 1 unknown" in failing
     assert "unknown (incomplete scan)" in prod.run("--severity", "critical")
+    assert "did not check 1 other tagged image: to check all, add --all" in failing and "left out" not in failing
+    assert "did not check" not in prod.run("--all")
+
+
+def test_the_summary_follows_the_filters(cluster, tmp_path):
+    name, signer = new_name(), Signer(tmp_path)
+    put_pipeline(cluster, two_stages(name, [{"id": "signed", "type": "signature"}])
+                 | {"keys": {"ci": {"pem": signer.pem}}})
+
+    def listed(stage, *options):
+        return command.run(cluster, "image", "list", "--stage", stage, "--pipeline", name, *options)
+
+    with ScanWorker(cluster, f"dev/{name}/*") as worker:
+        for image, findings in ("web:1.5.0", [HIGH]), ("web:1.4.3", []), ("api:1", [HIGH._replace(severity="unknown")]):
+            worker.scan(scanning.push(cluster, f"dev/{name}/{image}", scanning.image(seed=name + image)), findings)
+        high = listed("dev", "--severity", "high")
+    assert "web:1.5.0" in high and "3 current images in dev: 1 with vulnerabilities of severity high or higher" in high
+    assert "found unrated vulnerabilities in 1 other image" in high
+    digest = scanning.push(cluster, f"dev/{name}/db:1", scanning.image(seed=name))
+    Attacher(cluster).sign(1, f"dev/{name}/db", digest, [signer])
+    promote(cluster, name, "db")
+    wait_verdicts(cluster, name, db="pass")
+    assert "db:1" in listed("test") and "db:1" not in listed("test", "--failing")
 
 
 def test_pages_add_up_and_show_only_what_the_caller_may_pull(cluster, prod):
@@ -92,6 +115,8 @@ def test_pages_add_up_and_show_only_what_the_caller_may_pull(cluster, prod):
     seen = prod.get(auth=reader).json()
     assert [one["repository"] for one in seen["images"]] == [f"prod/{prod.name}/db"]
     assert (seen["totals"]["images"], seen["totals"]["failing"]) == (1, 0)
+    assert (seen["totals"]["hidden"], whole["totals"]["hidden"]) == (1, 0)
+    assert "do not have permission to pull were left out" in prod.run("--severity", "critical", auth=reader)
     for query in ("severity=bad", "failing=yes", "last=nonsense"):
         caisson.expect(prod.get(query), 400)
     assert "must be critical" in prod.run("--severity", "bad", code=64)
@@ -243,6 +268,7 @@ def test_the_board_links_each_stage_to_its_list(cluster, prod, open_browser):
     page.go(f"#/board/{prod.name}", ".tabs a", "Vulnerabilities")
     page.press(".tabs a", "Vulnerabilities")
     page.until(".stage-states tbody tr", "1 unknown")
+    page.until(".stage-states tbody tr", "1 other tagged image not checked")
     page.press(".stage-states tr:last-child a", "2 critical")
     page.until(".stage-images tbody tr", f"{CRITICAL.id} in libssl3")
     assert page.texts(".stage-images tbody th") == [f"prod/{prod.name}/{one}" for one in ("api:1", "multi:1", "web:2")]

@@ -1,9 +1,11 @@
 #include "node/api/lists/lists.h"
 
 #include "base/bytes.h"
+#include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
 #include "node/access/decision.h"
+#include "node/api/lists/current_release.h"
 #include "node/api/lists/moving.h"
 #include "node/api/lists/page.h"
 #include "node/api/lists/tagged.h"
@@ -56,6 +58,18 @@ static bool name_in(const struct stage *from, const struct stage *to, struct byt
     return repository_pattern_map(&from->repos, &to->repos, repository, out, NULL) == OK;
 }
 
+/* NULL: the current release is the image of the newest tag. */
+static json_t *current_json(struct board *board, const struct stage *stage, struct bytes repository)
+{
+    struct current_release release;
+
+    return current_release_find(board->txn, repository, &release) &&
+                   !digest_equal(&release.current.digest, &release.newest.digest)
+               ? tag_summary_json(&(struct tags_view){board->txn, &board->access, repository},
+                                  stage, release.current.tag)
+               : NULL;
+}
+
 /* null: the image is not in this stage nor on its way to it, as far as the caller may know. */
 static json_t *cell_json(struct board *board, const struct stage *stage, struct bytes repository)
 {
@@ -71,8 +85,10 @@ static json_t *cell_json(struct board *board, const struct stage *stage, struct 
         json_decref(promotions);
         return json_null();
     }
-    return json_pack("{s:o, s:o, s:o, s:b}", "repository", json_of_text(repository), "newest",
-                     newest, "promotions", promotions, "may_promote",
+    return json_pack("{s:o, s:o, s:o*, s:o, s:b}", "repository", json_of_text(repository), "newest",
+                     newest, "current",
+                     json_is_null(newest) ? NULL : current_json(board, stage, repository),
+                     "promotions", promotions, "may_promote",
                      access_view_may(&board->access, ACTION_PROMOTE, repository));
 }
 

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "node/access/decision.h"
+#include "node/api/lists/current_release.h"
 #include "node/api/lists/page.h"
 #include "node/api/lists/scan_reader.h"
 #include "node/api/lists/tagged.h"
@@ -14,6 +15,7 @@
 #include "node/api/promotion/promotion.h"
 #include "node/api/promotion/visible.h"
 #include "node/api/read.h"
+#include "node/content/image_version.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
 #include "node/http/remote_name.h"
@@ -24,6 +26,7 @@
 #include "promotion/record/promotion.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
+#include "store/catalog/content/manifests.h"
 #include "store/catalog/content/newest.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/name.h"
@@ -158,8 +161,14 @@ static void read_ahead(const struct step *step)
 static bool describe_row(const struct step *step, json_t *row)
 {
     struct stage_changes *changes = step->changes;
-    const struct change_pair pair = pair_of(step, row);
+    struct change_pair pair = pair_of(step, row);
 
+    if (json_object_get(row, "change") == NULL) {
+        change_describe(&pair, row);
+        if (step->to != NULL && step->to->from == step->from && change_plan(&pair, step->to, row)) {
+            pair = pair_of(step, row);
+        }
+    }
     if (pair.has_details && json_object_get(row, "packages") == NULL) {
         json_t *packages = change_packages(&pair, &changes->packages);
 
@@ -176,10 +185,6 @@ static bool describe_row(const struct step *step, json_t *row)
     if (scan_reader_lacks(changes->reader)) {
         read_ahead(step);
         return false;
-    }
-    change_describe(&pair, row);
-    if (step->to != NULL && step->to->from == step->from) {
-        change_plan(&pair, step->to, row);
     }
     return true;
 }
@@ -264,15 +269,79 @@ void stage_changes_release(void *state)
 
 /* --- two stages ------------------------------------------------------------------------------- */
 
-static struct change_side current_image(const struct step *step, struct bytes repository)
+/* *release is zero if the caller sees no image. */
+static struct change_side current_image(const struct step *step, struct bytes repository,
+                                        struct current_release *release)
 {
     struct change_side side = {.repository = repository};
 
+    *release = (struct current_release){.n_others = 0};
     side.is_known = access_view_may(&step->access, ACTION_PULL, repository);
-    if (side.is_known) {
-        (void)newest_digest(step->call->txn, repository, &side.digest);
+    if (side.is_known && current_release_find(step->call->txn, repository, release)) {
+        side.digest = release->current.digest;
     }
     return side;
+}
+
+/* The tags of the source's other releases that the target lacks; NULL: there are none. */
+static json_t *missing_versions(const struct step *step, const struct current_release *release,
+                                const struct change_side *target)
+{
+    struct manifest_record manifest;
+    json_t *tags = NULL;
+
+    for (size_t i = 0; i < release->n_others && target->is_known; i++) {
+        if (catalog_manifest(step->call->txn, target->repository, &release->others[i].digest,
+                             &manifest) != OK) {
+            tags = tags != NULL ? tags : json_array();
+            json_array_append_new(tags, json_of_text(release->others[i].tag));
+        }
+    }
+    return tags;
+}
+
+/* May the caller pull the source repository that results from filling in the pattern's wildcards?
+ * A pattern that is not written for the source stage contributes only its last component. */
+static bool may_pull_example(const struct step *step, struct bytes pattern)
+{
+    const struct repository_pattern *repos = &step->from->repos;
+    struct bytes head = BYTES_NONE, capture;
+    struct buffer name;
+    bool may_pull;
+
+    if (!bytes_starts_with(pattern, repos->prefix)) {
+        head = repos->prefix;
+        while (head.size > 0 && head.data[head.size - 1] != '/') {
+            head.size--;
+        }
+        while (bytes_find(pattern, '/') >= 0) {
+            pattern = bytes_slice(pattern, (size_t)bytes_find(pattern, '/') + 1, pattern.size);
+        }
+    }
+    buffer_init(&name, NAME_MAX_SIZE);
+    buffer_append(&name, head);
+    for (size_t i = 0; i < pattern.size; i++) {
+        buffer_append(&name,
+                      pattern.data[i] == '*' ? BYTES_LITERAL("0x0") : bytes_slice(pattern, i, 1));
+    }
+    may_pull = buffer_status(&name) == OK &&
+               repository_pattern_match(repos, buffer_view(&name), &capture) &&
+               access_view_may(&step->access, ACTION_PULL, buffer_view(&name));
+    buffer_release(&name);
+    return may_pull;
+}
+
+/* A pattern excludes a hidden repository only if it also stays within the caller's permissions.
+ * Otherwise the caller could find hidden names by trying patterns. */
+static void note_hidden(const struct step *step, struct bytes source, bool is_matched)
+{
+    struct stage_changes *changes = step->changes;
+
+    if (!changes->is_in_target && changes->only.size == 0 &&
+        !access_view_may(&step->access, ACTION_PULL, source) &&
+        (is_matched || !may_pull_example(step, api_query(step->call, "repositories")))) {
+        json_object_set_new(changes->answer, "has_hidden", json_true());
+    }
 }
 
 /* A service is listed at its source if the caller sees an image there, otherwise at its target. */
@@ -281,29 +350,38 @@ static void compare_service(const struct step *step, struct bytes source, struct
     struct stage_changes *changes = step->changes;
     struct bytes name = service_name(step->from, source);
     struct bytes pattern = api_query(step->call, "repositories");
+    struct current_release in_source, in_target;
     struct change_side after, before;
+    json_t *missing;
 
     if (!is_named(step, name, source, target) ||
         (pattern.size > 0 && !repository_glob_match(pattern, source) &&
          !repository_glob_match(pattern, target))) {
+        note_hidden(step, source, false);
         return;
     }
-    after = current_image(step, source);
-    /* With a filter, this would tell whether a hidden name exists. */
-    if (!after.is_known && !changes->is_in_target && pattern.size + changes->only.size == 0) {
-        json_object_set_new(changes->answer, "has_hidden", json_true());
-    }
-    if (changes->is_in_target == (after.digest.algorithm != 0)) {
+    /* The first walk has listed these, and finding the current release again takes longer. */
+    if (changes->is_in_target && access_view_may(&step->access, ACTION_PULL, source) &&
+        newest_digest(step->call->txn, source, &after.digest)) {
         return;
     }
-    before = current_image(step, target);
+    after = current_image(step, source, &in_source);
+    if (!after.is_known) {
+        note_hidden(step, source, true);
+    }
+    if (!changes->is_in_target && after.digest.algorithm == 0) {
+        return;
+    }
+    before = current_image(step, target, &in_target);
     if (after.digest.algorithm == 0 && before.digest.algorithm == 0) {
         return;
     }
-    if (digest_equal(&after.digest, &before.digest) && changes->only.size == 0) {
+    missing = missing_versions(step, &in_source, &before);
+    if (digest_equal(&after.digest, &before.digest) && changes->only.size == 0 && missing == NULL) {
         changes->n_same++;
     } else {
-        (void)add_row(step, name, &after, &before);
+        json_object_set_new(add_row(step, name, &after, &before), "other_versions",
+                            missing != NULL ? missing : json_array());
     }
 }
 
@@ -456,6 +534,31 @@ enum error stage_changes_get(struct api_call *call)
 
 /* --- a promotion ------------------------------------------------------------------------------ */
 
+/* Of the images that the item's tags leave, the one with the highest version, so that a downgrade
+ * of any channel shows. NULL: no tag moves. */
+static const struct digest *highest_left(const struct step *step, const struct promotion_item *item)
+{
+    const struct tags_view in = {step->call->txn, &step->access, item->target};
+    const struct digest *highest = NULL;
+
+    for (size_t i = 0; i < item->n_tags; i++) {
+        const struct digest *left = &item->tags[i].expect;
+
+        if (left->algorithm == 0 || digest_equal(left, &item->root)) {
+            continue;
+        }
+        if (highest != NULL) {
+            json_t *own = image_version_json(&in, left), *other = image_version_json(&in, highest);
+
+            left = tag_is_higher(json_bytes(own), json_bytes(other)) ? left : highest;
+            json_decref(own);
+            json_decref(other);
+        }
+        highest = left;
+    }
+    return highest;
+}
+
 /* The image that a tag of the item leaves, otherwise the target's current one. For a committed
  * promotion, that is the newest one with a tag from before the commit; without such a tag, the
  * target may still have had an image. */
@@ -463,7 +566,9 @@ static struct change_side replaced_image(const struct step *step, const struct p
                                          const struct promotion_item *item)
 {
     static const struct newest_place start = {0, {NULL, 0}};
-    struct change_side side = current_image(step, item->target);
+    struct current_release release;
+    struct change_side side = current_image(step, item->target, &release);
+    const struct digest *left;
     struct newest_place place;
     struct tag_record tag;
     unsigned n = 0;
@@ -475,12 +580,10 @@ static struct change_side replaced_image(const struct step *step, const struct p
         side.digest = item->root;
         return side;
     }
-    for (size_t i = 0; i < item->n_tags; i++) {
-        if (item->tags[i].expect.algorithm != 0 &&
-            !digest_equal(&item->tags[i].expect, &item->root)) {
-            side.digest = item->tags[i].expect;
-            return side;
-        }
+    left = highest_left(step, item);
+    if (left != NULL) {
+        side.digest = *left;
+        return side;
     }
     if (promotion->state != PROMOTION_COMMITTED) {
         return side;

@@ -72,10 +72,13 @@ struct change_pair {
     bool has_details; /* Name the vulnerabilities, and compare the packages. */
 };
 
-/* Set "change" in the row, and the versions and commits of its "before" and "after". */
+/* Set "change" and "notes" in the row, and the versions and commits of its "before" and "after". */
 void change_describe(const struct change_pair *pair, json_t *row);
-/* After that, set "tags", "channels" and "obstacle" for a promotion into the stage. */
-void change_plan(const struct change_pair *pair, const struct stage *to, json_t *row);
+/* After that, set "tags", "channels", "higher_channels" and "obstacle" for a promotion into the
+ * stage. True: a channel would move to a lower version, and its image has replaced "before". */
+bool change_plan(const struct change_pair *pair, const struct stage *to, json_t *row);
+/* True if there is nothing to compare: the source has no image, or only a chart or other data. */
+bool change_has_no_content(const struct change_pair *pair);
 /* The member "vulnerabilities" of a row; the caller owns it. It must be discarded if the reader
  * behind pair->source lacks a blob afterwards. */
 json_t *change_vulnerabilities(const struct change_pair *pair, const struct scan_reader *reader);

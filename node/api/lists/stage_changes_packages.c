@@ -10,7 +10,8 @@
 #include "store/catalog/table.h"
 
 /* The packages that differ between two images, by the lists that one of the registry's scanners
- * made of them (promotion/evidence/scan_result.h). Only one platform is compared. */
+ * made of them (promotion/evidence/scan_result.h). Only one platform is compared, and the
+ * others are named. */
 
 /* --- the lists -------------------------------------------------------------------------------- */
 
@@ -139,7 +140,7 @@ static json_t *compare_names(struct bytes old_text, struct bytes new_text)
 
 static json_t *unknown_json(const char *reason)
 {
-    return json_pack("{s:n, s:n, s:n, s:s}", "added", "removed", "changed", "unknown", reason);
+    return json_pack("{s:n, s:n, s:n, s:s?}", "added", "removed", "changed", "unknown", reason);
 }
 
 static json_t *compare_results(const struct scan_record rows[2], struct package_lists *lists)
@@ -171,12 +172,38 @@ static json_t *compare_results(const struct scan_record rows[2], struct package_
                : compare_names(texts[0], texts[1]);
 }
 
+/* The platforms of the new image, other than the one that is compared. */
+static json_t *other_platforms(const struct change_pair *pair, const json_t *compared)
+{
+    json_t *names = json_array(), *entry;
+    struct image_view view;
+    size_t i;
+
+    if (image_view_make(pair->txn, pair->after.repository, &pair->after.digest, BYTES_NONE, &view,
+                        NULL) != OK) {
+        return names;
+    }
+    json_array_foreach(json_object_get(view.document, "platforms"), i, entry)
+    {
+        json_t *name = json_object_get(entry, "platform");
+
+        if (json_is_string(name) && !json_equal(name, compared)) {
+            json_array_append(names, name);
+        }
+    }
+    image_view_release(&view);
+    return names;
+}
+
 json_t *change_packages(const struct change_pair *pair, struct package_lists *lists)
 {
     struct scan_record rows[2] = {{.has_result = false}, {.has_result = false}};
     struct digest manifests[2] = {{0}, {0}};
     json_t *platform = NULL, *result;
 
+    if (change_has_no_content(pair)) {
+        return unknown_json(NULL);
+    }
     if (!pair->before.is_known || pair->after.digest.algorithm == 0) {
         return unknown_json("an image is missing, or you do not have permission to pull it");
     }
@@ -191,6 +218,7 @@ json_t *change_packages(const struct change_pair *pair, struct package_lists *li
     }
     if (result != NULL) {
         json_object_set(result, "platform", platform != NULL ? platform : json_null());
+        json_object_set_new(result, "not_compared", other_platforms(pair, platform));
     }
     json_decref(platform);
     return result;

@@ -12,16 +12,19 @@
 #include "node/api/lists/stage_state_cache.h"
 #include "promotion/evidence/severity.h"
 #include "promotion/record/image_walk.h"
+#include "promotion/record/scan_exceptions.h"
 #include "promotion/record/scan_search.h"
 #include "promotion/scans/image_scan.h"
 #include "store/catalog/scans/scans.h"
 #include "store/catalog/table.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* The vulnerabilities that an image adds and fixes when it replaces another. Each id is counted
- * once, with its worst severity, however many packages and platforms have it. */
+/* The vulnerabilities that an image adds and fixes when it replaces another. A finding is added
+ * unless the old image has it in the same package, and at least as severe. A vulnerability is fixed
+ * if no package has it anymore. Each id is counted once, with its worst severity. */
 
 #define LISTED_MAX    1000u  /* Of the added ones, and of the fixed ones. */
 #define COUNTED_MAX   20000u /* Findings of both images that count_ids() takes. */
@@ -31,6 +34,7 @@
 
 struct tally {
     uint32_t added[SEVERITIES], fixed[SEVERITIES];
+    uint32_t excepted; /* Added ids, of which exceptions cover every added finding. */
     bool is_fixed_known;
 };
 
@@ -80,10 +84,15 @@ static void add_results(void *data, const struct image_manifest *manifest)
 /* False: they are not complete, and the comparison cannot be cached. */
 static bool find_inputs(const struct change_pair *pair, struct inputs *out)
 {
+    json_t *exceptions = scan_exceptions_for(pair->txn, pair->before.repository, pair->now_ms);
     bool is_whole;
 
     *out = (struct inputs){.txn = pair->txn};
     buffer_init(&out->text, KEY_TEXT_MAX);
+    if (exceptions != NULL) {
+        json_write(&out->text, exceptions);
+        json_decref(exceptions);
+    }
     is_whole =
         pair->before.digest.algorithm == 0 ||
         image_walk(pair->txn, pair->before.repository, &pair->before.digest, add_results, out);
@@ -207,6 +216,57 @@ static bool is_listed_in_full(const json_t *document)
 
 /* --- two images ------------------------------------------------------------------------------- */
 
+#define FINDING_KEY_MAX (2 * (SCAN_QUERY_MAX + 1))
+
+static const char *key_of(const json_t *finding, char key[FINDING_KEY_MAX])
+{
+    const char *package = json_member_string(finding, "package");
+
+    snprintf(key, FINDING_KEY_MAX, "%s %s", json_member_string(finding, "vulnerability"),
+             package != NULL ? package : "");
+    return key;
+}
+
+/* The worst added finding of each vulnerability. Both images list their worst findings first. */
+static json_t *added_in(const json_t *image, const json_t *old, struct tally *tally)
+{
+    json_t *known = json_object(), *is_excepted = json_object(), *added = json_array(), *finding;
+    char key[FINDING_KEY_MAX];
+    size_t i;
+
+    json_array_foreach(json_object_get(old, "list"), i, finding)
+    {
+        if (json_object_get(known, key_of(finding, key)) == NULL) {
+            json_object_set(known, key, finding);
+        }
+    }
+    json_array_foreach(json_object_get(image, "list"), i, finding)
+    {
+        const char *id = json_member_string(finding, "vulnerability");
+        const json_t *before = json_object_get(known, key_of(finding, key));
+        size_t severity = severity_of(json_member_string(finding, "severity"));
+        bool has_exception = json_is_object(json_object_get(finding, "exception"));
+
+        if (before != NULL && severity_of(json_member_string(before, "severity")) <= severity) {
+            continue;
+        }
+        if (json_object_get(is_excepted, id) == NULL) {
+            json_object_set_new(is_excepted, id, json_boolean(has_exception));
+            tally->excepted += has_exception;
+            tally->added[severity]++;
+            if (json_array_size(added) < LISTED_MAX) {
+                json_array_append(added, finding);
+            }
+        } else if (!has_exception && json_is_true(json_object_get(is_excepted, id))) {
+            json_object_set_new(is_excepted, id, json_false());
+            tally->excepted--;
+        }
+    }
+    json_decref(known);
+    json_decref(is_excepted);
+    return added;
+}
+
 /* The first finding, which is the worst, of each vulnerability that only the first image has. */
 static json_t *only_in(const json_t *image, const json_t *other, uint32_t counts[SEVERITIES])
 {
@@ -266,7 +326,7 @@ static bool compare(const struct change_pair *pair, struct tally *tally, json_t 
     bool is_read = (before == NULL || is_listed_in_full(before)) && is_listed_in_full(after);
 
     if (is_read) {
-        lists[0] = only_in(after, before, tally->added);
+        lists[0] = added_in(after, before, tally);
         lists[1] = only_in(before, after, tally->fixed);
         tally->is_fixed_known =
             is_confirmed(pair, json_object_get(before, "reports"),
@@ -283,8 +343,13 @@ static bool compare(const struct change_pair *pair, struct tally *tally, json_t 
  * numbers only require the ids in the blobs. */
 struct id {
     struct map_link link;
-    struct bytes text;
+    struct bytes text, package;
     size_t worst[2]; /* Its severity in the old and the new image; SEVERITIES: it is not there. */
+    const json_t *report; /* One that has it in the new image. */
+    /* There is one for each package. The first one of an id sums up all of them. */
+    struct id *first;
+    size_t worst_old, worst_added;
+    bool remains, lacks_exception;
 };
 
 struct ids {
@@ -293,25 +358,42 @@ struct ids {
     size_t n;
 };
 
-static void add_id(struct ids *ids, struct bytes text, size_t side, size_t severity)
+/* The entry is a text such as "CVE-2026-1111 openssl" or "CVE-2026-1111 openssl@3.0.1". */
+static struct id *find_id(struct ids *ids, const char *entry)
 {
+    struct bytes text = bytes_of(entry, strcspn(entry, " "));
+    const char *name = entry + text.size + (entry[text.size] == ' '), *at = strrchr(name, '@');
+    struct bytes package =
+        bytes_of(name, at != NULL && at != name ? (size_t)(at - name) : strlen(name));
     uint64_t hash = map_hash(&ids->map, text, BYTES_NONE);
-    struct id *id = NULL;
+    struct id *id = &ids->all[ids->n], *first = id;
 
     MAP_FOR_EACH (link, &ids->map, hash) {
         struct id *known = container_of(link, struct id, link);
 
-        id = bytes_equal(known->text, text) ? known : id;
+        if (bytes_equal(known->text, text)) {
+            if (bytes_equal(known->package, package)) {
+                return known;
+            }
+            first = known->first;
+        }
     }
-    if (id == NULL) {
-        id = &ids->all[ids->n++];
-        *id = (struct id){.text = text, .worst = {SEVERITIES, SEVERITIES}};
-        map_add(&ids->map, &id->link, hash);
-    }
-    id->worst[side] = severity < id->worst[side] ? severity : id->worst[side];
+    ids->n++;
+    *id = (struct id){.text = text,
+                      .package = package,
+                      .worst = {SEVERITIES, SEVERITIES},
+                      .first = first,
+                      .worst_old = SEVERITIES,
+                      .worst_added = SEVERITIES};
+    map_add(&ids->map, &id->link, hash);
+    return id;
 }
 
-/* The entries are texts such as "CVE-2026-1111 openssl". */
+static size_t worse_of(size_t a, size_t b)
+{
+    return a < b ? a : b;
+}
+
 static void add_ids(struct ids *ids, const json_t *findings, size_t side)
 {
     const json_t *lists = json_object_get(findings, "vulnerabilities");
@@ -324,10 +406,57 @@ static void add_ids(struct ids *ids, const json_t *findings, size_t side)
             const char *entry = json_string_value(json_array_get(entries, k));
 
             if (entry != NULL) {
-                add_id(ids, bytes_of(entry, strcspn(entry, " ")), side, i / 2);
+                struct id *id = find_id(ids, entry);
+
+                id->worst[side] = worse_of(id->worst[side], i / 2);
+                id->report = findings;
             }
         }
     }
+}
+
+static bool has_exception(const json_t *exceptions, const struct id *id)
+{
+    char name[SCAN_QUERY_MAX + 1], package[SCAN_QUERY_MAX + 1];
+    json_t *names;
+    bool is_covered;
+
+    snprintf(name, sizeof name, BYTES_FMT, BYTES_ARG(id->text));
+    snprintf(package, sizeof package, BYTES_FMT, BYTES_ARG(id->package));
+    names = scan_exceptions_match(exceptions, id->report, name, package);
+    is_covered = names != NULL;
+    json_decref(names);
+    return is_covered;
+}
+
+/* Returns the worst of the fixed ones; NULL: there are none. */
+static const struct id *sum_ids(const struct change_pair *pair, const struct ids *ids,
+                                struct tally *tally)
+{
+    json_t *exceptions = scan_exceptions_for(pair->txn, pair->before.repository, pair->now_ms);
+    const struct id *gone = NULL;
+
+    for (struct id *id = ids->all; id < ids->all + ids->n; id++) {
+        struct id *first = id->first;
+
+        first->worst_old = worse_of(first->worst_old, id->worst[0]);
+        first->remains |= id->worst[1] != SEVERITIES;
+        if (id->worst[1] < id->worst[0]) {
+            first->worst_added = worse_of(first->worst_added, id->worst[1]);
+            first->lacks_exception |= exceptions == NULL || !has_exception(exceptions, id);
+        }
+    }
+    for (const struct id *id = ids->all; id < ids->all + ids->n; id++) {
+        if (id->worst_added != SEVERITIES) {
+            tally->added[id->worst_added]++;
+            tally->excepted += !id->lacks_exception;
+        } else if (id == id->first && !id->remains) {
+            tally->fixed[id->worst_old]++;
+            gone = gone == NULL || id->worst_old < gone->worst_old ? id : gone;
+        }
+    }
+    json_decref(exceptions);
+    return gone;
 }
 
 /* The number of findings in all blobs. SIZE_MAX: one is not available, or only counts some. */
@@ -356,7 +485,7 @@ static bool count_ids(const struct change_pair *pair, const struct inputs *input
 {
     const json_t *findings[2][BLOBS_MAX] = {{NULL}};
     size_t n = inputs->has_more ? SIZE_MAX : read_blobs(pair, inputs, findings), n_buckets = 1;
-    const struct id *gone = NULL;
+    const struct id *gone;
     struct ids ids = {.n = 0};
     char *name;
 
@@ -373,13 +502,8 @@ static bool count_ids(const struct change_pair *pair, const struct inputs *input
             add_ids(&ids, findings[side][i], side);
         }
     }
+    gone = sum_ids(pair, &ids, tally);
     for (struct id *id = ids.all; id < ids.all + ids.n; id++) {
-        if (id->worst[0] == SEVERITIES) {
-            tally->added[id->worst[1]]++;
-        } else if (id->worst[1] == SEVERITIES) {
-            tally->fixed[id->worst[0]]++;
-            gone = gone == NULL || id->worst[0] < gone->worst[0] ? id : gone;
-        }
         map_remove(&id->link);
     }
     name = gone != NULL ? bytes_to_string(gone->text) : NULL;
@@ -406,7 +530,7 @@ static json_t *group_json(const uint32_t counts[SEVERITIES], json_t *list)
 
 static json_t *unknown_json(const char *reason)
 {
-    return json_pack("{s:n, s:n, s:s}", "added", "fixed", "unknown", reason);
+    return json_pack("{s:n, s:n, s:s?}", "added", "fixed", "unknown", reason);
 }
 
 static enum error find_tally(const struct change_pair *pair, const struct scan_reader *reader,
@@ -441,8 +565,12 @@ json_t *change_vulnerabilities(const struct change_pair *pair, const struct scan
     struct tally tally = {.is_fixed_known = false};
     struct reason why = {""};
 
+    if (!pair->has_details && pair->after.digest.algorithm != 0 &&
+        digest_equal(&pair->before.digest, &pair->after.digest)) {
+        return unknown_json(NULL);
+    }
     if (find_tally(pair, reader, &tally, lists, &why) != OK) {
-        return unknown_json(why.text);
+        return unknown_json(change_has_no_content(pair) ? NULL : why.text);
     }
     result = json_pack("{s:o, s:o, s:s?}", "added",
                        group_json(tally.added, pair->has_details ? lists[0] : NULL), "fixed",
@@ -450,6 +578,7 @@ json_t *change_vulnerabilities(const struct change_pair *pair, const struct scan
                            ? group_json(tally.fixed, pair->has_details ? lists[1] : NULL)
                            : json_null(),
                        "unknown", tally.is_fixed_known ? NULL : NOT_CONFIRMED);
+    json_object_set_new(json_object_get(result, "added"), "excepted", json_integer(tally.excepted));
     json_decref(lists[0]);
     json_decref(lists[1]);
     return result;

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "node/access/decision.h"
+#include "node/api/lists/current_release.h"
 #include "node/api/lists/scan_reader.h"
 #include "node/api/lists/stage_state_image.h"
 #include "node/api/lists/tagged.h"
@@ -29,7 +30,8 @@
 #define STEP_NS 2000000u /* A step begins no further image after this time. */
 /* Lookups in the search for the channels of one repository. */
 #define LOOKUPS_MAX 2000u
-#define AHEAD_MAX   32u /* Repositories. */
+#define AHEAD_MAX   32u    /* Repositories. */
+#define COUNTED_MAX 10000u /* Tags of one repository, for the images that are not checked. */
 
 struct walking {
     struct stage_walk *walk;
@@ -114,14 +116,15 @@ static bool add_channels(struct walking *walking)
 static bool find_current(struct walking *walking)
 {
     struct catalog_txn *txn = walking->step->txn;
-    struct digest newest;
+    struct current_release release;
     struct pin pin;
     bool is_whole;
 
     walking->n_current = 0;
     is_whole = add_channels(walking);
-    if (newest_digest(txn, walking->repository, &newest)) {
-        add_current(walking, &newest);
+    if (current_release_find(txn, walking->repository, &release)) {
+        add_current(walking, &release.newest.digest);
+        add_current(walking, &release.highest.digest);
     } else {
         is_whole = false; /* The search gives up after many tags of attachments. */
     }
@@ -131,7 +134,7 @@ static bool find_current(struct walking *walking)
         }
     }
     if (walking->n_current > 0) {
-        qsort(walking->current, walking->n_current, sizeof newest, compare_digests);
+        qsort(walking->current, walking->n_current, sizeof *walking->current, compare_digests);
     }
     return is_whole;
 }
@@ -147,6 +150,31 @@ static bool is_current_or_tagged(const struct walking *walking, const struct dig
     }
     return walking->n_current > 0 && bsearch(digest, walking->current, walking->n_current,
                                              sizeof *digest, compare_digests) != NULL;
+}
+
+/* Count the tagged images that are not current. The list of current ones is used up. */
+static void count_others(struct walking *walking)
+{
+    const size_t n_current = walking->n_current;
+    struct tag_record record;
+    struct bytes tag;
+    unsigned n = 0;
+
+    TAG_RECORD_FOR_EACH (tag, record, walking->step->txn, walking->repository) {
+        if (!attachment_tag_is(tag) && bsearch(&record.digest, walking->current, n_current,
+                                               sizeof record.digest, compare_digests) == NULL) {
+            add_current(walking, &record.digest);
+        }
+        if (++n == COUNTED_MAX) {
+            break;
+        }
+    }
+    qsort(walking->current + n_current, walking->n_current - n_current, sizeof record.digest,
+          compare_digests);
+    for (size_t i = n_current; i < walking->n_current; i++) {
+        walking->walk->totals.not_checked +=
+            !digest_equal(&walking->current[i], &walking->current[i - 1]);
+    }
 }
 
 /* --- reading ahead ---------------------------------------------------------------------------- */
@@ -277,6 +305,9 @@ static enum stage_progress visit_images(struct walking *walking, struct digest a
             progress = visit_image(walking, &after);
         }
     }
+    if (progress == STAGE_DONE && walking->walk->counts_others) {
+        count_others(walking);
+    }
     return progress;
 }
 
@@ -288,9 +319,12 @@ static enum stage_progress visit_repository(struct walking *walking, struct byte
     struct bytes capture;
 
     walking->repository = repository;
-    if (repository_pattern_match(&step->stage->repos, repository, &capture) &&
-        (step->access == NULL || access_view_may(step->access, ACTION_PULL, repository))) {
-        progress = visit_images(walking, after);
+    if (repository_pattern_match(&step->stage->repos, repository, &capture)) {
+        if (step->access == NULL || access_view_may(step->access, ACTION_PULL, repository)) {
+            progress = visit_images(walking, after);
+        } else {
+            walking->walk->totals.has_hidden = true;
+        }
     }
     if (progress != STAGE_DONE) {
         return progress;

@@ -12,9 +12,9 @@
 #include <stdint.h>
 
 /* Walks over the current images of a stage, by repository and digest, and finds the state of each
- * (stage_state_image.h). An image is current if it has its repository's newest tag, if a channel
- * points to it, or if it has a lease. The walk works in short steps, each with its own transaction,
- * and loads blobs of findings between them. */
+ * (stage_state_image.h). An image is current if it has its repository's newest tag or its highest
+ * version (current_release.h), if a channel points to it, or if it has a lease. The walk works in
+ * short steps, each with its own transaction, and loads blobs of findings between them. */
 
 struct access_view;
 struct api_call;
@@ -30,12 +30,15 @@ struct worker;
 struct stage_totals {
     uint64_t images, failing, unknown, unreadable;
     uint64_t with[SEVERITIES]; /* Images with at least one finding of this severity. */
+    uint64_t not_checked;      /* Other tagged images, if the walk counts_others. */
+    bool has_hidden;           /* The walk skipped a repository that the caller may not pull. */
 };
 
 /* Start with all zeros, and set the options. */
 struct stage_walk {
     struct scan_reader *reader; /* First, for scan_reader_wait(). */
     bool is_all;                /* Also visit every other image that has a tag. */
+    bool counts_others;         /* Or only count them. */
     size_t n_listed;            /* See struct image_question. */
     /* Called for each image; may be NULL. Return false to end the walk after this image. */
     bool (*visit)(struct stage_walk *walk, const struct image_question *question,
@@ -76,7 +79,9 @@ struct stage_listing {
     struct stage_walk walk; /* First, for scan_reader_wait(). */
     bool is_failing, is_summary;
     uint64_t n, deadline_ms;
-    size_t size; /* Of the images as JSON, in bytes. */
+    uint64_t n_severe,
+        n_unrated; /* With the requested severity; otherwise with unrated findings. */
+    size_t size;   /* Of the images as JSON, in bytes. */
     json_t *images;
     const struct access_view *access; /* Of the current step. */
 };

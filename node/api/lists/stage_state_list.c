@@ -16,12 +16,14 @@
 #include "node/api/promotion/promotion.h"
 #include "node/api/version_tags.h"
 #include "node/http/exchange.h"
+#include "promotion/gates/gate_kind.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/regate.h"
 #include "store/catalog/content/pins.h"
 #include "store/catalog/untagged_lifetime.h"
 
 #include <stdio.h>
+#include <string.h>
 
 /* GET /environments/{stage}/images: the current images of a stage, with their state. */
 
@@ -77,14 +79,35 @@ static json_t *image_json(const struct stage_listing *listing, const struct rega
                      "is_cut", (int)state->is_cut);
 }
 
-/* A filter omits an image only if it is known not to match. */
-static bool is_wanted(const struct stage_listing *listing, const struct image_state *state)
+static bool is_scan_gate(const struct gate *gate)
+{
+    return strcmp(gate->kind->name, "vulnerabilities") == 0;
+}
+
+static bool has_scan_gate(const struct stage *stage)
+{
+    bool is_found = false;
+
+    for (size_t i = 0; i < stage->n_gates; i++) {
+        is_found |= is_scan_gate(&stage->gates[i]);
+        for (size_t k = 0; k < stage->gates[i].n_parts; k++) {
+            is_found |= is_scan_gate(&stage->gates[i].parts[k]);
+        }
+    }
+    return is_found;
+}
+
+/* A filter omits an image only if it is known not to match. A missing scan cannot affect the gates
+ * of a stage in which no gate reads scans. */
+static bool is_wanted(const struct stage_listing *listing, const struct stage *stage,
+                      const struct image_state *state)
 {
     size_t n_listed = listing->walk.n_listed;
 
     return !listing->is_summary &&
            (n_listed == 0 || image_state_count(state, n_listed) > 0 || state->unknown != NULL) &&
-           (!listing->is_failing || state->verdict >= REGATE_UNKNOWN || state->unknown != NULL);
+           (!listing->is_failing || state->verdict >= REGATE_UNKNOWN ||
+            (state->unknown != NULL && has_scan_gate(stage)));
 }
 
 static bool list_image(struct stage_walk *walk, const struct image_question *question,
@@ -92,7 +115,12 @@ static bool list_image(struct stage_walk *walk, const struct image_question *que
 {
     struct stage_listing *listing = container_of(walk, struct stage_listing, walk);
 
-    if (is_wanted(listing, state)) {
+    if (image_state_count(state, walk->n_listed) > 0) {
+        listing->n_severe++;
+    } else if (walk->n_listed > 0 && state->counts[SEVERITY_UNKNOWN] > 0) {
+        listing->n_unrated++;
+    }
+    if (is_wanted(listing, question->image.stage, state)) {
         listing->size +=
             list_add_item(listing->images, image_json(listing, &question->image, state));
     }
@@ -154,6 +182,7 @@ static enum error read_query(struct api_call *call, struct stage_listing *listin
         snprintf(walk->repository, sizeof walk->repository, BYTES_FMT, BYTES_ARG(after.repository));
     }
     walk->visit = list_image;
+    walk->counts_others = true;
     listing->n = page.n;
     listing->deadline_ms = clock_monotonic_ms() + ANSWER_MS;
     listing->images = json_array();
@@ -162,12 +191,15 @@ static enum error read_query(struct api_call *call, struct stage_listing *listin
 
 /* --- the response ----------------------------------------------------------------------------- */
 
-static json_t *totals_json(const struct stage_totals *totals)
+static json_t *totals_json(const struct stage_listing *listing)
 {
-    json_t *object = json_pack("{s:I, s:I, s:I, s:I}", "images", (json_int_t)totals->images,
-                               "failing", (json_int_t)totals->failing, "unknown",
-                               (json_int_t)totals->unknown, "unreadable",
-                               (json_int_t)totals->unreadable);
+    const struct stage_totals *totals = &listing->walk.totals;
+    json_t *object =
+        json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:i}", "images", (json_int_t)totals->images,
+                  "failing", (json_int_t)totals->failing, "unknown", (json_int_t)totals->unknown,
+                  "unreadable", (json_int_t)totals->unreadable, "not_checked",
+                  (json_int_t)totals->not_checked, "severe", (json_int_t)listing->n_severe,
+                  "unrated", (json_int_t)listing->n_unrated, "hidden", (int)totals->has_hidden);
     char key[32];
 
     for (size_t i = 0; i < SEVERITIES; i++) {
@@ -205,7 +237,7 @@ static void take_step(struct api_call *call, const struct pipeline *pipeline,
     }
     call->answer = json_pack("{s:s, s:s, s:o, s:O, s:o, s:o}", "pipeline", pipeline->name, "stage",
                              stage->name, "evidence_gates", regate_ids_json(stage), "images",
-                             listing->images, "totals", totals_json(&listing->walk.totals), "last",
+                             listing->images, "totals", totals_json(listing), "last",
                              progress == STAGE_DONE ? json_null() : position_json(&listing->walk));
 }
 

@@ -57,7 +57,11 @@ bool newest_digest(struct catalog_txn *txn, struct bytes repository, struct dige
 
 json_t *newest_tag_json(const struct tags_view *in, const struct stage *stage)
 {
-    struct bytes tag = newest_tag(in);
+    return tag_summary_json(in, stage, newest_tag(in));
+}
+
+json_t *tag_summary_json(const struct tags_view *in, const struct stage *stage, struct bytes tag)
+{
     struct tag_record record;
     struct version_choice choice = {.in = *in, .digest = &record.digest};
     /* Where people push, tags without a digit are branches, and most are long forgotten. */

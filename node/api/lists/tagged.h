@@ -19,6 +19,8 @@ bool newest_digest(struct catalog_txn *txn, struct bytes repository, struct dige
 /* The schema NewestTag of docs/openapi.yaml: the repository's newest tag, with the version of its
  * image and the channels; null if it has none. stage: the repository's; may be NULL. */
 json_t *newest_tag_json(const struct tags_view *in, const struct stage *stage);
+/* The same for another tag; null if it does not exist. */
+json_t *tag_summary_json(const struct tags_view *in, const struct stage *stage, struct bytes tag);
 /* Set "type", "bytes" and "platforms" of the image in an object. */
 void image_measures_add(struct catalog_txn *txn, struct bytes repository,
                         const struct digest *digest, json_t *object);

@@ -34,7 +34,8 @@ function changedCounts(group, reason, drawCounts) {
     if (group === null) {
         return [unknownValue(), reason && h('div', {}, h('small', {}, reason))];
     }
-    return group.total > 0 ? drawCounts(group.counts) : 'none';
+    return group.total > 0 ? [drawCounts(group.counts),
+        group.excepted > 0 && h('div', {}, h('small', {}, `${group.excepted.toLocaleString()} with exception`))] : 'none';
 }
 
 /* Without the colors of warnings. */
@@ -45,15 +46,16 @@ function fixedCounts(counts) {
 function serviceTable({from, to, services}, {view, rest}) {
     return table(['service', `in ${to}`, from === to ? 'becomes' : `in ${from}`, 'commits', 'adds', 'fixes'],
         services.map((row) => {
-            const {added, fixed, unknown} = row.vulnerabilities;
+            const {added, fixed, unknown} = row.vulnerabilities, isCompared = added !== null || unknown !== null;
 
             return [
                 row.packages ? row.name : link(address(view, rest, {repository: row.source}), row.name),
                 serviceImage(row.target, row.before),
-                [serviceImage(row.source, row.after), row.change === 'downgrade' && [' ', mark('bad', 'downgrade')]],
+                [serviceImage(row.source, row.after), row.change === 'downgrade' && [' ', mark('bad', 'downgrade')],
+                    row.change === 'rebuilt' && ' (rebuilt)', row.notes.map((note) => h('div', {}, h('small', {}, note)))],
                 serviceCommits(row),
-                changedCounts(added, unknown, severityMarks),
-                changedCounts(fixed, added && unknown, fixedCounts)];
+                isCompared ? changedCounts(added, unknown, severityMarks) : '-',
+                isCompared ? changedCounts(fixed, added && unknown, fixedCounts) : '-'];
         }), 'services');
 }
 
@@ -66,11 +68,12 @@ function changedFindings(title, group) {
         more > 0 && h('p', {class: 'soft'}, `${more.toLocaleString()} more are not listed.`));
 }
 
-function changedPackages({added, removed, changed, unknown, platform}) {
-    if (unknown) {
-        return h('p', {class: 'after soft'}, `The packages are unknown: ${unknown}.`);
+function changedPackages({added, removed, changed, unknown, platform, not_compared: others}) {
+    if (changed === null) {
+        return unknown && h('p', {class: 'after soft'}, `The packages are unknown: ${unknown}.`);
     }
-    const all = [...changed, ...added, ...removed], where = platform ? ` for ${platform}` : '';
+    const all = [...changed, ...added, ...removed].sort((a, b) => a.name.localeCompare(b.name));
+    const where = (platform ? ` for ${platform}` : '') + (others.length > 0 ? ` (not compared: ${others.join(', ')})` : '');
 
     return all.length === 0 ? h('p', {class: 'after'}, `No package changes${where}.`)
         : folded(`Packages${where}: ${changed.length} changed, ${added.length} added, ${removed.length} removed`,
@@ -115,7 +118,9 @@ function promotable({services}) {
 }
 
 function leftOut({from, services, has_hidden: hasHidden}) {
-    const rows = services.filter((row) => row.obstacle);
+    const rows = services.flatMap(({name, obstacle, other_versions: others}) => [
+        ...obstacle ? [{name, obstacle}] : [],
+        ...others.map((tag) => ({name, obstacle: `${tag} is not the current release, so promote it separately`}))]);
 
     return [
         rows.length > 0 && section('Not included in the promotion',
@@ -153,9 +158,10 @@ export const stageDiff = {
                     placeholder: 'For example, **/web*'}))),
             n > 0 && tooMany(changes, place),
             services.length > 0 ? serviceChanges(changes, place)
-                : empty(same > 0 ? 'No service differs' : 'No services to compare'),
+                : empty(same === 0 ? 'No services to compare'
+                    : `No service ${changes.has_hidden ? 'that you may pull ' : ''}differs`),
             same > 0 && h('p', {class: 'after soft'},
-                `${count(same, 'service has', 'services have')} the same newest image in both stages.`),
+                `${count(same, 'service has', 'services have')} the same current release in both stages.`),
             nextPage(place, changes.last),
             leftOut(changes)
         ];
@@ -175,6 +181,7 @@ export const askAll = {
         if (rows.length === 0 || tooMany(changes, place)) {
             return {changes};
         }
+        refuseDowngrades(rows, chosen);
         const items = itemsOfServices(rows, chosen);
         const [policy, plan] = await Promise.all([get(`pipelines/${part(pipeline)}`), tryOut({pipeline, to, items})]);
         const unmoved = rows.flatMap((row) => row.channels.filter((name) => !row.tags.includes(name)));
@@ -193,7 +200,7 @@ export const askAll = {
             leftOut(one)];
 
         if (!plan) {
-            return [top, tooMany(changes, place) || h('p', {}, 'There is nothing to promote.'), leftOut(changes)];
+            return [top, tooMany(changes, place) || h('p', {}, 'No service can be included.'), leftOut(changes)];
         }
         return [
             top,
@@ -216,7 +223,19 @@ async function trySameItems(place, stage, {to, items, chosen}) {
         throw new Refusal(409, {message: `The stages ${to} and ${stage} do not need the same images from ` +
             `${changes.from}. Promote to each stage separately, or go back and select services with a pattern.`});
     }
+    refuseDowngrades(promotable(changes), chosen);
     return {changes, plan: await tryOut({pipeline: changes.pipeline, to: stage, items})};
+}
+
+function refuseDowngrades(rows, channels) {
+    for (const {target, after, higher_channels: higher} of rows) {
+        const channel = higher.find((one) => channels.includes(one.tag));
+
+        if (channel) {
+            throw new Refusal(409, {message: `Moving ${target}:${channel.tag} from ${channel.version} to ` +
+                `${after.version} would be a downgrade. Go back and select other services with a pattern.`});
+        }
+    }
 }
 
 function itemsOfServices(rows, channels) {

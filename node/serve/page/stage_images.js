@@ -49,8 +49,9 @@ export function drawStageImages(pipeline, {states, list}, place) {
         section('Current images in each stage',
             table(['stage', 'images', 'vulnerable', 'gates', 'unknown'],
                 states.map((one) => stageStateCells(pipeline, one)), 'stage-states'),
-            h('p', {class: 'after soft'}, 'An image is current if it has the newest tag of its repository, if a ' +
-                'channel points to it, or if it has a lease. All numbers count images, and only those that you ' +
+            h('p', {class: 'after soft'}, 'An image is current if it has the newest tag or the highest version of ' +
+                'its repository, if a channel points to it, or if it has a lease. ' +
+                'All numbers count images, and only those that you ' +
                 'have permission to pull. Vulnerabilities with an exception are included. Only the gates that read ' +
                 'evidence are checked. An image is unknown if its evidence is missing, incomplete or outdated.')),
         list && section(stageListTitle(place.query), stageImagesTable(list.images), nextPage(place, list.last))
@@ -63,12 +64,15 @@ function stageStateCells(pipeline, {stage, totals, hasGates}) {
     const marks = Object.entries(SEVERITIES).filter(([severity]) => totals[`with_${severity}`] > 0).map(
         ([severity, kind]) => [toList({severity}, mark(`count ${kind}`,
             `${totals[`with_${severity}`].toLocaleString()} ${severity === 'unknown' ? 'unrated' : severity}`)), ' ']);
-    const none = (text) => (totals.images > 0 && totals.unknown === 0 ? mark('good', text)
+    const none = (text) => (totals.images > 0 && totals.unknown === 0 && !totals.hidden ? mark('good', text)
         : h('span', {class: 'soft'}, totals.images > 0 ? 'unknown' : 'no visible images'));
     const gates = totals.failing > 0
         ? toList({failing: true}, mark('count bad', `${totals.failing.toLocaleString()} failing`)) : none('all pass');
+    const omitted = [totals.not_checked > 0 && `${count(totals.not_checked, 'other tagged image')} not checked`,
+        totals.hidden > 0 && 'repositories that you may not pull are left out'].filter(Boolean);
 
-    return [stage, toList({}, count(totals.images, 'image')), marks.length > 0 ? marks : none('none found'),
+    return [stage, [toList({}, count(totals.images, 'image')), omitted.map((text) => h('div', {}, h('small', {}, text)))],
+        marks.length > 0 ? marks : none('none found'),
         hasGates ? gates : h('span', {class: 'soft'}, 'no evidence gates'),
         totals.unknown > 0 ? toList({}, mark('count wait', `${totals.unknown.toLocaleString()} unknown`)) : '0'];
 }
