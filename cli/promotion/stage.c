@@ -408,7 +408,7 @@ const struct cli_command cli_stage_commands[] = {
      "                      list only the services that match, in either stage\n"
      "  --tags              list the tags that differ instead\n" PIPELINE_HELP "\n"
      "The default is --services for a table at a terminal, and --tags in a pipe or with\n"
-     "-q or -o json. To promote the difference, use `caisson promote --all-from`.\n"
+     "-q or -o json. `caisson promote --all-from STAGE` promotes the difference.\n"
      "\n"
      "Examples:\n"
      "  caisson stage diff test prod\n"
