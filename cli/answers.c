@@ -281,6 +281,9 @@ void answer_join(const struct answer_form *form, json_t *all, const json_t *page
     }
     add_numbers(all, page, "coverage");
     add_numbers(all, page, "totals");
+    if (json_is_true(json_object_get(page, "has_hidden"))) {
+        json_object_set_new(all, "has_hidden", json_true());
+    }
     if (position != NULL && json_object_get(page, position) != NULL) {
         json_object_set(all, position, json_object_get(page, position));
     } else if (position != NULL) {

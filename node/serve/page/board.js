@@ -13,7 +13,7 @@ import {loadStatistics} from './plot.js';
 import {drawPromotionList, loadPromotionList} from './promotion_list.js';
 import {diffLink} from './stage_diff.js';
 import {drawStageImages, loadStageImages} from './stage_images.js';
-import {channelLabels, tagToPromote, versionLines, versionName} from './versions.js';
+import {channelLabels, currentRelease, tagToPromote, versionLines, versionName} from './versions.js';
 
 const TASKS_SHOWN = 50;
 const BOARD_TABS = [['versions', 'Versions'], ['graph', 'Graph'], ['statistics', 'Statistics'],
@@ -167,13 +167,13 @@ function drawMatrix({pipeline, stages: rules}, matrix, q) {
         h('p', {class: 'choices'}, stages.map(({name, from}) => from && diffLink(pipeline, from, name)))];
 }
 
-/* The newest version in a stage, and below it the promotions that wait, with the reason. */
+/* The current version in a stage, and below it the promotions that wait, with the reason. */
 function drawCell(pipeline, stages, row, i) {
-    const cell = row.cells[i], promotions = cell?.promotions ?? [];
+    const cell = row.cells[i], current = currentRelease(cell), promotions = cell?.promotions ?? [];
 
     return [
-        cell?.newest
-            ? versionLines(cell.repository, cell.newest, [' ', h('small', {}, ago(cell.newest.since))])
+        current
+            ? versionLines(cell.repository, current, [' ', h('small', {}, ago(current.since))])
             : h('div', {class: 'now none'}, 'none yet'),
         promotions.map((one) => h('a', {class: `coming ${COMING[one.state]}`, href: address('promotion', one.id)},
             h('b', {}, versionName(one)), channelLabels((one.tags ?? []).filter((tag) => tag !== versionName(one))),
@@ -187,9 +187,9 @@ const COMING = {blocked: 'bad', superseded: 'bad', awaiting_approval: 'wait', ev
 /* Offered if the stage before has another version that has not been requested, and the reader may request it. */
 function askLink(pipeline, stages, row, i) {
     const from = row.cells[stages.findIndex((one) => one.name === stages[i].from)];
-    const newest = from?.newest, tag = newest && tagToPromote(newest);
+    const current = currentRelease(from), tag = current && tagToPromote(current);
 
-    return newest && from.may_promote && newest.digest !== row.cells[i]?.newest?.digest &&
+    return current && from.may_promote && current.digest !== currentRelease(row.cells[i])?.digest &&
         h('a', {class: 'ask', href: address('ask', `${pipeline}/${stages[i].name}/${from.repository}:${tag}`)},
             `Promote ${tag}`);
 }

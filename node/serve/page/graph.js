@@ -12,7 +12,7 @@ import {filterField} from './controls.js';
 import {h, section} from './elements.js';
 import {code} from './formats.js';
 import {gateDemand, isEnforced, sourcesOf} from './gates.js';
-import {versionLines} from './versions.js';
+import {currentRelease, versionLines} from './versions.js';
 
 const GRAPH_IMAGES = 8;
 const GRAPH_PROMOTIONS = 50;
@@ -62,8 +62,9 @@ export function drawGraph(rules, graph, place) {
 
 function stageCard(pipelineName, rules, {stages, rows}) {
     const column = stages.findIndex((one) => one.name === rules.name);
-    const version = ({name, cells}) => h('div', {}, h('dt', {}, name), h('dd', {}, cells[column]?.newest
-        ? versionLines(cells[column].repository, cells[column].newest) : h('span', {class: 'none'}, 'none yet')));
+    const version = ({name, cells}) => h('div', {}, h('dt', {}, name), h('dd', {}, currentRelease(cells[column])
+        ? versionLines(cells[column].repository, currentRelease(cells[column]))
+        : h('span', {class: 'none'}, 'none yet')));
 
     return h('div', {class: 'graph-stage'},
         h('h3', {}, link(address('stage', `${pipelineName}/${rules.name}`), rules.name)),

@@ -63,3 +63,8 @@ export function channelsBehind(item, items, channels) {
 
     return channels.filter(({tag, digest}) => digest !== item.digest && !set.includes(tag));
 }
+
+/* The release that a cell of the board stands for. After a hotfix of an older version, that is not its newest tag. */
+export function currentRelease(cell) {
+    return cell?.current ?? cell?.newest;
+}
