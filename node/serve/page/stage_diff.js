@@ -35,7 +35,8 @@ function changedCounts(group, reason, drawCounts) {
         return [unknownValue(), reason && h('div', {}, h('small', {}, reason))];
     }
     return group.total > 0 ? [drawCounts(group.counts),
-        group.excepted > 0 && h('div', {}, h('small', {}, `${group.excepted.toLocaleString()} with exception`))] : 'none';
+        group.excepted > 0 && h('div', {}, h('small', {}, `${group.excepted.toLocaleString()} with exception`))]
+        : 'none';
 }
 
 /* Without the colors of warnings. */
@@ -52,7 +53,8 @@ function serviceTable({from, to, services}, {view, rest}) {
                 row.packages ? row.name : link(address(view, rest, {repository: row.source}), row.name),
                 serviceImage(row.target, row.before),
                 [serviceImage(row.source, row.after), row.change === 'downgrade' && [' ', mark('bad', 'downgrade')],
-                    row.change === 'rebuilt' && ' (rebuilt)', row.notes.map((note) => h('div', {}, h('small', {}, note)))],
+                    row.change === 'rebuilt' && ' (rebuilt)',
+                    row.notes.map((note) => h('div', {}, h('small', {}, note)))],
                 serviceCommits(row),
                 isCompared ? changedCounts(added, unknown, severityMarks) : '-',
                 isCompared ? changedCounts(fixed, added && unknown, fixedCounts) : '-'];
@@ -73,7 +75,8 @@ function changedPackages({added, removed, changed, unknown, platform, not_compar
         return unknown && h('p', {class: 'after soft'}, `The packages are unknown: ${unknown}.`);
     }
     const all = [...changed, ...added, ...removed].sort((a, b) => a.name.localeCompare(b.name));
-    const where = (platform ? ` for ${platform}` : '') + (others.length > 0 ? ` (not compared: ${others.join(', ')})` : '');
+    const where = (platform ? ` for ${platform}` : '') +
+        (others.length > 0 ? ` (not compared: ${others.join(', ')})` : '');
 
     return all.length === 0 ? h('p', {class: 'after'}, `No package changes${where}.`)
         : folded(`Packages${where}: ${changed.length} changed, ${added.length} added, ${removed.length} removed`,

@@ -71,7 +71,8 @@ function stageStateCells(pipeline, {stage, totals, hasGates}) {
     const omitted = [totals.not_checked > 0 && `${count(totals.not_checked, 'other tagged image')} not checked`,
         totals.hidden > 0 && 'repositories that you may not pull are left out'].filter(Boolean);
 
-    return [stage, [toList({}, count(totals.images, 'image')), omitted.map((text) => h('div', {}, h('small', {}, text)))],
+    return [stage, [toList({}, count(totals.images, 'image')),
+        omitted.map((text) => h('div', {}, h('small', {}, text)))],
         marks.length > 0 ? marks : none('none found'),
         hasGates ? gates : h('span', {class: 'soft'}, 'no evidence gates'),
         totals.unknown > 0 ? toList({}, mark('count wait', `${totals.unknown.toLocaleString()} unknown`)) : '0'];
