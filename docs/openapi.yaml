@@ -3697,10 +3697,10 @@ paths:
       responses:
         '200':
           description: Committed, in all requested stages
-          content: {application/json: {schema: {$ref: '#/components/schemas/PromotionResponse'}}}
+          content: {application/json: {schema: {$ref: '#/components/schemas/Promotion'}}}
         '202':
           description: Open, waiting for time, people or copies
-          content: {application/json: {schema: {$ref: '#/components/schemas/PromotionResponse'}}}
+          content: {application/json: {schema: {$ref: '#/components/schemas/Promotion'}}}
         '409': {$ref: '#/components/responses/Errors'}
         '412': {$ref: '#/components/responses/Errors'}
         '422': {$ref: '#/components/responses/Errors'}
@@ -6227,17 +6227,6 @@ components:
           additionalProperties: {type: string}
         dry_run: {type: boolean}
         wait: {oneOf: [{type: integer, maximum: 60}, {type: string}], description: 'Seconds, or a duration such as 30s'}
-    PromotionResponse:
-      oneOf: [{$ref: '#/components/schemas/Promotion'}, {$ref: '#/components/schemas/LinkedPromotions'}]
-    LinkedPromotions:
-      type: object
-      description: The response to a request whose member "to" is a list
-      required: [state, summary, promotions]
-      properties:
-        id: {type: string, description: The id of the first promotion; absent in a dry run}
-        state: {type: string, description: The worst state of the promotions. It is committed only if all are}
-        summary: {type: string}
-        promotions: {type: array, items: {$ref: '#/components/schemas/Promotion'}, description: In the order of the request}
     Promotion:
       type: object
       required: [id, pipeline, from, to, kind, state, requester, plan_hash, items, approvals]
@@ -6271,6 +6260,12 @@ components:
         raft_index: {type: integer}
         explanation: {type: string, description: The summary in the current wording; absent if that is the same}
         end_reason: {type: string, description: Why it ended without a commit}
+        promotions:
+          type: array
+          description: >-
+            Only in the response to a request whose member "to" is a list: all its promotions, in the order of the
+            request. The response itself is the one that is furthest from its commit, with a summary of all
+          items: {type: object, required: [to, state, plan_hash]}
         linked:
           type: array
           description: The other promotions of the same request. Present only if the request had several stages

@@ -62,12 +62,14 @@ static void copy_flag(json_t *view, const json_t *promotions, const char *flag, 
     }
     if (n >= least) {
         json_object_set_new(view, flag, json_true());
+    } else {
+        json_object_del(view, flag);
     }
 }
 
 json_t *linked_view(json_t *promotions)
 {
-    const json_t *first = json_array_get(promotions, 0), *worst = first;
+    const json_t *worst = json_array_get(promotions, 0);
     size_t n = json_array_size(promotions);
     struct buffer summary;
     json_t *view;
@@ -85,9 +87,9 @@ json_t *linked_view(json_t *promotions)
                      i == 0 ? "the promotion to " : ", the promotion to ", BYTES_ARG(to),
                      BYTES_ARG(state));
     }
-    view = json_pack("{s:O*, s:O*, s:o, s:O}", "id", json_object_get(first, "id"), "state",
-                     json_object_get(worst, "state"), "summary",
-                     json_of_text(buffer_view(&summary)), "promotions", promotions);
+    view = json_deep_copy(worst);
+    json_object_set_new(view, "summary", json_of_text(buffer_view(&summary)));
+    json_object_set(view, "promotions", promotions);
     buffer_release(&summary);
     copy_flag(view, promotions, "dry_run", n);
     copy_flag(view, promotions, "is_repeat", n);

@@ -34,4 +34,4 @@ def test_administrators_see_how_far_behind_a_webhook_is_and_why(fresh_cluster, o
 
         page = open_browser(cluster.url(1)).log_in(new_approver(cluster, "reader", "**"))
         page.go("#/settings?tab=webhook", ".empty", "There is no quota")
-        assert page.texts(".tabs a") == ["Quotas", "Backups"] and not page.texts("main button")
+        assert page.texts(".tabs a") == ["Quotas", "Exceptions", "Backups"] and not page.texts("main button")
