@@ -124,7 +124,7 @@ async function sendRequest(request) {
     const answer = await act('POST', 'promotions', request);
 
     if (answer?.id) {
-        location.hash = address('promotion', answer.id);
+        location.hash = address('promotion', answer.promotions?.[0].id ?? answer.id);
     }
 }
 
