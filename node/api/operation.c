@@ -10,6 +10,7 @@
 #include "node/api/setting_patterns.h"
 #include "node/core/control/control.h"
 #include "node/core/worker.h"
+#include "node/http/background.h"
 #include "node/http/caller.h"
 #include "node/http/dry_run.h"
 #include "node/http/error.h"
@@ -44,6 +45,9 @@ struct run {
     struct command_result result;
     struct buffer result_body;
     struct reason why;
+    enum error view_error;     /* The result of a long view. */
+    struct buffer answer_text; /* The answer of a long view, if has_answer_text. */
+    bool has_answer_text;
     json_t *patterns; /* Those of the body, once they are checked. */
     unsigned n_conflicts;
     uint64_t settings_seen; /* From the request, until a command was applied; 0: none. */
@@ -65,6 +69,7 @@ static void run_free(void *data)
     json_decref(run->call.detail);
     json_decref(run->call.body);
     buffer_release(&run->call.content);
+    buffer_release(&run->answer_text);
     buffer_release(&run->result_body);
     free(run);
 }
@@ -74,6 +79,7 @@ static struct run *run_create(struct exchange *exchange, const struct api_operat
     struct run *run = memory_zero(sizeof *run);
 
     PRE(operation->change != NULL || operation->view != NULL || operation->then != NULL);
+    PRE(!operation->is_long || (operation->view != NULL && operation->change == NULL));
     run->operation = operation;
     run->call = (struct api_call){.exchange = exchange,
                                   .worker = exchange_worker(exchange),
@@ -174,8 +180,7 @@ static void run_fail(const struct run *run, enum error error)
                        run->why.text[0] != '\0' ? run->why.text : error_text(error));
 }
 
-/* False: the step failed, and its error was answered. */
-static bool take_step(struct run *run, api_step step)
+static enum error call_step(struct run *run, api_step step)
 {
     struct catalog_txn txn;
     enum error error;
@@ -189,25 +194,36 @@ static bool take_step(struct run *run, api_step step)
     error = step(&run->call);
     run->call.txn = NULL;
     catalog_read_end(&txn);
+    return error;
+}
+
+static void fail_step(const struct run *run, enum error error)
+{
     if (error == ERROR_NOT_FOUND && run->operation->change == NULL) {
         /* Whoever creates it next can say when it was not there. */
         exchange_set_index(run->call.exchange, run->result.index);
     }
+    run_fail(run, error);
+}
+
+/* False: the step failed, and its error was answered. */
+static bool take_step(struct run *run, api_step step)
+{
+    enum error error = call_step(run, step);
+
     if (error != OK) {
-        run_fail(run, error);
+        fail_step(run, error);
     }
     return error == OK;
 }
 
-static void answer(struct exchange *exchange)
+/* Does what the view has asked for. */
+static void finish_view(struct run *run)
 {
-    struct run *run = exchange_data(exchange);
     struct api_call *call = &run->call;
+    struct exchange *exchange = call->exchange;
+    unsigned status = call->status != 0 ? call->status : 200;
 
-    call->wait = NULL;
-    if (run->operation->view != NULL && !take_step(run, run->operation->view)) {
-        return;
-    }
     if (call->wait != NULL) {
         json_decref(call->answer);
         call->answer = NULL;
@@ -222,13 +238,51 @@ static void answer(struct exchange *exchange)
     if (run->operation->then != NULL) {
         run->operation->then(call);
     } else if (call->content_type != NULL) {
-        exchange_answer(exchange, call->status != 0 ? call->status : 200, call->content_type,
-                        buffer_view(&call->content));
+        exchange_answer(exchange, status, call->content_type, buffer_view(&call->content));
+    } else if (run->has_answer_text) {
+        exchange_answer_json_text(exchange, status, &run->answer_text);
     } else if (call->answer != NULL) {
-        exchange_answer_json(exchange, call->status != 0 ? call->status : 200,
-                             json_incref(call->answer));
+        exchange_answer_json(exchange, status, json_incref(call->answer));
     } else {
         exchange_answer(exchange, call->status != 0 ? call->status : 204, NULL, BYTES_NONE);
+    }
+}
+
+static void long_view_run(struct exchange *exchange)
+{
+    struct run *run = exchange_data(exchange);
+    struct api_call *call = &run->call;
+
+    run->view_error = call_step(run, run->operation->view);
+    /* Writing and freeing a large answer takes about as long as building it. */
+    if (run->view_error == OK && call->answer != NULL && call->wait == NULL &&
+        run->operation->then == NULL) {
+        response_write_json(call->answer, &run->answer_text);
+        call->answer = NULL;
+        run->has_answer_text = true;
+    }
+}
+
+static void long_view_done(struct exchange *exchange)
+{
+    struct run *run = exchange_data(exchange);
+
+    if (run->view_error != OK) {
+        fail_step(run, run->view_error);
+    } else {
+        finish_view(run);
+    }
+}
+
+static void answer(struct exchange *exchange)
+{
+    struct run *run = exchange_data(exchange);
+
+    run->call.wait = NULL;
+    if (run->operation->is_long) {
+        exchange_view_in_background(exchange, long_view_run, long_view_done);
+    } else if (run->operation->view == NULL || take_step(run, run->operation->view)) {
+        finish_view(run);
     }
 }
 

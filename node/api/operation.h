@@ -151,7 +151,10 @@ struct api_operation {
 
     api_step view;    /* Sets the answer. */
     bool views_votes; /* Run the view even if the command only waits for a vote. */
-    bool is_local;    /* The route reads this node's own state, which needs no quorum. */
+    /* Set this if the time of the view grows with the registry. The view then runs on a
+     * background thread, and must follow the rules in node/http/background.h. */
+    bool is_long;
+    bool is_local; /* The route reads this node's own state, which needs no quorum. */
     /* A handler that takes over after the steps and sends the response, for a route that has
      * more to wait for. The call remains valid as long as its exchange, and occupies the
      * exchange's data pointer. */

@@ -1,6 +1,7 @@
 #include "node/http/exchange.h"
 
 #include "base/assert.h"
+#include "base/background.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/error.h"
@@ -46,6 +47,8 @@ struct exchange *exchange_create(struct connection *connection)
     exchange->worker = connection->listener->options.worker;
     exchange->worker->exchanges_pending++;
     exchange->is_internal = connection->listener->options.is_internal;
+    exchange->has_tls = connection->listener->options.tls != NULL;
+    exchange->prefix = exchange->is_internal ? NULL : connection->listener->options.prefix;
     exchange->peer_node = stream_peer_node(&connection->stream);
     exchange->references = 1;
     exchange->message.content_length = -1;
@@ -100,7 +103,11 @@ void exchange_detach(struct exchange *exchange)
     void (*drained_cb)(struct exchange *) = exchange->drained_cb;
     bool tell = exchange->body_state == BODY_STREAM && !exchange->is_ended;
 
-    exchange_record(exchange, false);
+    if (exchange->background != NULL) {
+        background_cancel(exchange->background);
+    } else {
+        exchange_record(exchange, false);
+    }
     exchange->connection = NULL;
     exchange->drained_cb = NULL;
     exchange->body_state = BODY_FINISHED;

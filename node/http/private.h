@@ -31,6 +31,7 @@
  * reference to its exchange in EXCHANGE and DRAIN. Handlers may hold more, so an exchange can
  * outlive its connection. */
 
+struct background_job;
 struct certificate_login; /* node/access/issuers/certificates.h */
 struct file_send;
 struct worker;
@@ -134,7 +135,11 @@ struct exchange {
     struct connection *connection; /* NULL: the client is gone. */
     struct worker *worker;
     unsigned references;
+    /* While this is set, another thread uses the exchange (node/http/background.h). */
+    struct background_job *background;
     bool is_internal;
+    bool has_tls;
+    const char *prefix; /* See proxied_prefix(). */
     uint64_t peer_node;
     struct http_message message;
     struct route_match match;

@@ -72,7 +72,7 @@ bool proxied_is_tls(const struct exchange *exchange)
     /* With several proxies, the first one was contacted by the client. */
     ptrdiff_t comma = bytes_find(proto, ',');
 
-    if (exchange->connection != NULL && exchange->connection->listener->options.tls != NULL) {
+    if (exchange->has_tls) {
         return true;
     }
     proto = bytes_trim(bytes_slice(proto, 0, comma < 0 ? proto.size : (size_t)comma));
@@ -81,9 +81,5 @@ bool proxied_is_tls(const struct exchange *exchange)
 
 const char *proxied_prefix(const struct exchange *exchange)
 {
-    const char *prefix = exchange->connection == NULL || exchange->is_internal
-                             ? NULL
-                             : exchange->connection->listener->options.prefix;
-
-    return prefix == NULL ? "" : prefix;
+    return exchange->prefix == NULL ? "" : exchange->prefix;
 }

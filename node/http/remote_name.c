@@ -207,7 +207,7 @@ struct bytes exchange_repository(struct exchange *exchange, struct bytes named)
     struct catalog_txn txn;
     bool fits;
 
-    PRE(exchange->n_views > 0);
+    PRE(exchange->background != NULL || exchange->n_views > 0);
     if (!repository_name_is_valid(named)) {
         return named;
     }

@@ -351,20 +351,31 @@ void exchange_send(struct exchange *exchange, unsigned status, const char *conte
     exchange_end(exchange);
 }
 
-void exchange_answer_json(struct exchange *exchange, unsigned status, json_t *value_taken)
+void response_write_json(json_t *value_taken, struct buffer *out)
 {
-    struct buffer body;
-
     PRE(value_taken != NULL);
-    buffer_init(&body, JSON_MAX);
-    json_write(&body, value_taken);
+    buffer_init(out, JSON_MAX);
+    json_write(out, value_taken);
     json_decref(value_taken);
-    if (buffer_status(&body) == OK) {
-        exchange_answer(exchange, status, "application/json", buffer_view(&body));
+}
+
+void exchange_answer_json_text(struct exchange *exchange, unsigned status,
+                               const struct buffer *text)
+{
+    if (buffer_status(text) == OK) {
+        exchange_answer(exchange, status, "application/json", buffer_view(text));
     } else {
         exchange_fail_as(exchange, 500, "UNKNOWN", NULL, "the response is too large for one page");
     }
-    buffer_release(&body);
+}
+
+void exchange_answer_json(struct exchange *exchange, unsigned status, json_t *value_taken)
+{
+    struct buffer text;
+
+    response_write_json(value_taken, &text);
+    exchange_answer_json_text(exchange, status, &text);
+    buffer_release(&text);
 }
 
 /* Has room for the reason of a gate with its remedy. */

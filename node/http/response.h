@@ -28,6 +28,11 @@ void exchange_set_pushed(struct exchange *exchange);
 void exchange_answer(struct exchange *exchange, unsigned status, const char *content_type,
                      struct bytes body);
 void exchange_answer_json(struct exchange *exchange, unsigned status, json_t *value_taken);
+/* The two halves of exchange_answer_json(). The first initializes out, and may run on any thread.
+ * The second answers with 500 if the text was too large. */
+void response_write_json(json_t *value_taken, struct buffer *out);
+void exchange_answer_json_text(struct exchange *exchange, unsigned status,
+                               const struct buffer *text);
 /* {"errors":[{code,message,detail}]} with the status for the code (node/http/error.h). */
 void exchange_fail(struct exchange *exchange, enum error error, const struct reason *why);
 /* The same with a given status, code and detail (NULL: the usual one). */

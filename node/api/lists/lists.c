@@ -29,7 +29,8 @@ const struct route routes_lists[] = {
               .state_release = findings_release_search),
     API_ROUTE(HTTP_GET_, "/api/v1/images", ACCESS_LOGIN, .view = images_get),
     /* Also without a login, where something is public: is_browsing() in node/http/caller.c. */
-    API_ROUTE(HTTP_GET_, "/api/v1/repositories", ACCESS_LOGIN, .view = repositories_get),
+    API_ROUTE(HTTP_GET_, "/api/v1/repositories", ACCESS_LOGIN, .view = repositories_get,
+              .is_long = true),
     API_ROUTE(HTTP_GET_, "/api/v1/repositories/{name}/tags", ACCESS_PULL, .view = tags_get,
               .state_size = sizeof(struct scan_reader *), .state_release = scan_reader_release),
     ROUTE(HTTP_GET_, "/api/v1/repositories/{name}/images/{digest}", ACCESS_PULL, image_get),

@@ -1,0 +1,114 @@
+#include "node/http/background.h"
+
+#include "base/assert.h"
+#include "base/background.h"
+#include "base/hash.h"
+#include "base/memory.h"
+#include "node/core/worker.h"
+#include "node/http/exchange.h"
+#include "node/http/private.h"
+#include "node/http/record.h"
+#include "node/http/remote_name.h"
+#include "node/http/response.h"
+#include "node/http/settled.h"
+#include "store/catalog/shared_view.h"
+
+#include <stdlib.h>
+
+struct exchange_job {
+    struct background_job job;
+    struct exchange *exchange;
+    void (*run)(struct exchange *exchange);
+    void (*done)(struct exchange *exchange);
+    bool has_other_name; /* The route's name has changed its meaning, so `run` was not called. */
+};
+
+static uint64_t client_of(const struct exchange *exchange)
+{
+    uint64_t hash;
+
+    if (exchange->identity.kind == IDENTITY_ANONYMOUS) {
+        return BACKGROUND_VISITORS;
+    }
+    /* In an open registry, only the address tells the callers apart. */
+    hash = hash_bytes(0, exchange->identity.kind == IDENTITY_TRUSTED
+                             ? bytes_of_string(exchange->request.address)
+                             : exchange_actor(exchange));
+    return hash > BACKGROUND_NODE ? hash : ~hash;
+}
+
+static void run_alone(struct background_job *job)
+{
+    const struct exchange_job *self = container_of(job, struct exchange_job, job);
+
+    self->run(self->exchange);
+}
+
+static void run_in_view(struct background_job *job)
+{
+    struct exchange_job *self = container_of(job, struct exchange_job, job);
+
+    shared_view_begin(self->exchange->worker->catalog);
+    self->has_other_name = !remote_name_is_current(self->exchange);
+    if (!self->has_other_name) {
+        self->run(self->exchange);
+    }
+    shared_view_end();
+}
+
+static void done_cb(struct background_job *job)
+{
+    struct exchange_job *self = container_of(job, struct exchange_job, job);
+    struct exchange *exchange = self->exchange;
+
+    exchange->background = NULL;
+    if (exchange_is_gone(exchange)) {
+        exchange_record(exchange, false); /* exchange_detach() could not read the headers. */
+    } else if (self->has_other_name) {
+        exchange_start_over(exchange);
+    } else {
+        self->done(exchange);
+    }
+    free(self);
+    exchange_release(exchange);
+}
+
+static void start(struct exchange *exchange, void (*wrapper)(struct background_job *job),
+                  void (*run)(struct exchange *exchange), void (*done)(struct exchange *exchange))
+{
+    struct exchange_job *self;
+
+    PRE(exchange->background == NULL);
+    if (exchange_is_gone(exchange)) {
+        return;
+    }
+    self = memory_alloc(sizeof *self);
+    *self = (struct exchange_job){
+        .job = {.client = client_of(exchange), .run = wrapper, .done = done_cb},
+        .exchange = exchange,
+        .run = run,
+        .done = done};
+    exchange->background = &self->job;
+    if (background_start(&exchange->worker->mailbox, &self->job)) {
+        exchange_hold(exchange);
+        return;
+    }
+    exchange->background = NULL;
+    free(self);
+    exchange_set_header(exchange, "Retry-After", "1");
+    exchange_fail_as(exchange, 429, "TOOMANYREQUESTS", NULL,
+                     "too many long requests are waiting at this node; try again in a second");
+}
+
+void exchange_in_background(struct exchange *exchange, void (*run)(struct exchange *exchange),
+                            void (*done)(struct exchange *exchange))
+{
+    start(exchange, run_alone, run, done);
+}
+
+void exchange_view_in_background(struct exchange *exchange, void (*run)(struct exchange *exchange),
+                                 void (*done)(struct exchange *exchange))
+{
+    PRE(exchange->n_views > 0);
+    start(exchange, run_in_view, run, done);
+}

@@ -1,0 +1,25 @@
+#ifndef NODE_HTTP_BACKGROUND_H
+#define NODE_HTTP_BACKGROUND_H
+
+/* Runs the long part of a request on a background thread (base/background.h), so that it delays no
+ * pull or push. An exchange has at most one such job at a time.
+ *
+ * `run` may use the exchange's data, read the request, check permissions, resolve names, set
+ * headers and read the catalog. It must not respond, hold or release the exchange, ask whether the
+ * client is gone, or use anything that belongs to the worker's loop. The handler must not touch
+ * the exchange until `done` is called on the loop.
+ *
+ * `done` is not called if the client has left, or if the queue is full, which is answered with
+ * 429. So the exchange's data must own everything that the two functions share. */
+
+struct exchange;
+
+void exchange_in_background(struct exchange *exchange, void (*run)(struct exchange *exchange),
+                            void (*done)(struct exchange *exchange));
+/* Like exchange_in_background(), for a handler that is in a view (node/http/view.h). `run` gets a
+ * new view that is at least as fresh. If the route's name means something else there, the handler
+ * starts over instead. */
+void exchange_view_in_background(struct exchange *exchange, void (*run)(struct exchange *exchange),
+                                 void (*done)(struct exchange *exchange));
+
+#endif
