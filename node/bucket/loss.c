@@ -4,14 +4,15 @@
  *
  * An empty bucket, a wrong prefix or a proxy that answers anything must make nothing count as lost.
  * The second question is for such a fault that ends between the read and that of owner.json.
- * Nothing is tried again here: the next read finds the same.
+ * A missing object is not tried again here, because the next read finds the same.
  *
  * Objects that a read fails to get for another reason (node/bucket/fault.h):
  *
  *   read owner.json --it is as expected--> has the fault lasted? --yes--> bucket.unreadable
  *          ^------ it fails ------ ask again <-- wait <--no--'
  *
- * An object that was wrong once is checked: it is read as a whole, and may be wrong again.
+ * An object that was wrong once is checked: it is read as a whole, and may be wrong again. If a
+ * request fails before there is a verdict, the check is repeated a few times.
  *
  * The log is always told. Only the new objects for lost ones are paced (OBJECT_WANTED_FOR_EACH). */
 
@@ -44,7 +45,9 @@
 
 #include <stdlib.h>
 
-#define LOSSES_MAX 64u
+#define LOSSES_MAX   64u
+#define RECHECKS_MAX 3u
+#define RECHECK_MS   1000u /* The pause before the first repetition. It then doubles. */
 /* A read of owner.json that takes longer suggests that the whole bucket hangs. */
 #define OWNER_SLOW_MS 1000u
 
@@ -60,6 +63,9 @@ struct loss {
     struct fault_streak streak;
     bool has_asked; /* The fault of a streak must also show in a request of this file. */
     bool is_silent; /* The last request got no answer. */
+    /* The object was wrong, so the end of this needs a verdict. */
+    bool was_wrong;
+    unsigned n_rechecks;
     /* Of a check. The hasher exists in LOSS_CHECKING. */
     struct hasher hasher;
     uint64_t size, n_read;
@@ -98,13 +104,30 @@ static void loss_over(struct loss *loss)
     periodic_close(&loss->pause, closed_cb, loss);
 }
 
+/* A request has failed, or has succeeded without showing that the content is right. */
+static void end_without_verdict(struct loss *loss)
+{
+    if (!loss->was_wrong || loss->n_rechecks == RECHECKS_MAX ||
+        periodic_is_closing(&loss->reads->downloads->job)) {
+        loss_over(loss);
+        return;
+    }
+    loss->kind = LOSS_SUSPECT;
+    loss->step = LOSS_WAITING;
+    periodic_after(&loss->pause, bucket_time_ms(RECHECK_MS << loss->n_rechecks++));
+}
+
 static void proposed_cb(struct control_propose *propose, enum error error,
                         const struct command_result *result)
 {
     struct loss *loss = container_of(propose, struct loss, propose);
     char digest[DIGEST_TEXT_MAX];
 
-    if (error == OK && result->error == OK) {
+    if (error != OK) {
+        end_without_verdict(loss);
+        return;
+    }
+    if (result->error == OK) {
         digest_format(&loss->name.digest, digest);
         if (loss->kind == LOSS_UNREADABLE) {
             LOG_ERROR("the bucket's object of %s is unreadable: %s", digest,
@@ -156,7 +179,7 @@ static void asked_cb(struct s3_request *request, enum error error, const struct 
                                 uv_now(&loss->reads->home->loop))) {
         read_owner(loss);
     } else {
-        loss_over(loss);
+        end_without_verdict(loss);
     }
 }
 
@@ -196,7 +219,9 @@ static void owner_cb(struct owner_wait *wait, enum bucket_owner owner)
         owner == BUCKET_OWNER_SELF ||
         (owner == BUCKET_OWNER_OTHER && !catalog_owns_bucket(&txn) && owner_is_named(home->bucket));
     catalog_read_end(&txn);
-    if (!is_expected || loss->moves != home->bucket->moves) {
+    if (owner == BUCKET_OWNER_UNKNOWN) {
+        end_without_verdict(loss);
+    } else if (!is_expected || loss->moves != home->bucket->moves) {
         loss_over(loss);
     } else if (loss->kind == LOSS_MISSING || (loss->kind == LOSS_UNREADABLE && !loss->has_asked)) {
         ask_again(loss);
@@ -277,7 +302,13 @@ static void check(struct loss *loss)
 
 static void paused_cb(struct periodic *pause)
 {
-    ask_again(container_of(pause, struct loss, pause));
+    struct loss *loss = container_of(pause, struct loss, pause);
+
+    if (loss->kind == LOSS_SUSPECT) {
+        check(loss);
+    } else {
+        ask_again(loss);
+    }
 }
 
 /* --- notes ------------------------------------------------------------------------------------ */
@@ -321,9 +352,11 @@ static void loss_begin(struct reads *reads, const struct object_name *name, cons
         periodic_begin(&reads->downloads->job);
     }
     loss->is_silent |= note->is_silent;
+    loss->was_wrong |= note->kind == LOSS_SUSPECT || note->kind == LOSS_WRONG;
     if (is_new && note->kind == LOSS_SUSPECT) {
+        loss->kind = LOSS_SUSPECT;
         check(loss);
-    } else if (is_new || (loss->step == LOSS_CHECKING && note->kind != LOSS_SUSPECT)) {
+    } else if (is_new || (loss->kind == LOSS_SUSPECT && note->kind != LOSS_SUSPECT)) {
         restart(loss, note->kind, &note->streak);
     }
 }

@@ -208,9 +208,14 @@ def test_later_rewrites_come_by_themselves_and_ever_more_slowly(short_times, buc
 def test_one_pull_of_a_damaged_object_is_enough(bucket, node):
     layer, key = cold_image(node, bucket, "app")
     bucket.put(key, b"rotten!!" + layer[8:])
+    reads, refused = [], []
 
     def slowly(request):  # The client then has its first bytes, so that the node cannot begin anew.
+        if request.key.endswith("owner.json") and len(reads) == 2:  # The check gets no verdict.
+            refused.append(request.key)
+            return buckets.error(500, "InternalError")
         if request.key.endswith(key):
+            reads.append(key)
             answer = request.forward()
             answer.pieces = (time.sleep(0.3) or part for part in (answer.body[:-100], answer.body[-100:]))
             return answer
@@ -220,6 +225,7 @@ def test_one_pull_of_a_damaged_object_is_enough(bucket, node):
     with pytest.raises((http.client.HTTPException, OSError)):
         pull(node, "app", layer)
     wait_until(lambda: state_of(node, layer) == "lost", 10, "the node has read it again")
+    assert refused
 
 
 def test_a_key_that_hangs_is_waited_for_only_once(bucket, fresh_cluster):
