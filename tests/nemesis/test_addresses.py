@@ -97,7 +97,9 @@ def pull(cluster, node, tag, digest):
     caisson.expect(answer, 200)
     assert answer.headers["Docker-Content-Digest"] == digest, answer
     layer = answer.json()["layers"][0]["digest"]
-    assert caisson.digest_of(cluster.call(node, f"/v2/dev/app/blobs/{layer}").body) == layer
+    answer = cluster.call(node, f"/v2/dev/app/blobs/{layer}")
+    caisson.expect(answer, 200)  # Its own copy may not have arrived before it lost its address.
+    assert caisson.digest_of(answer.body) == layer
     return True
 
 
