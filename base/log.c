@@ -5,6 +5,7 @@
 #include "base/controls.h"
 #include "base/json.h"
 #include "base/log_writer.h"
+#include "base/turn_cause.h"
 
 #include <ctype.h>
 #include <stdarg.h>
@@ -19,16 +20,18 @@ static char log_node[64];
 static bool log_text;
 static _Thread_local struct log_origin current;
 
-const struct log_origin log_origin_none = {"", ""};
+const struct log_origin log_origin_none = {.id = ""};
 
 struct log_origin log_origin(void)
 {
+    current.cause = turn_cause();
     return current;
 }
 
 void log_origin_set(const struct log_origin *request)
 {
     current = *request;
+    (void)turn_set_cause(request->cause);
 }
 
 bool log_origin_read(struct bytes id, struct log_origin *out)

@@ -2,6 +2,7 @@
 #define BASE_LOG_H
 
 #include "base/bytes.h"
+#include "base/turn_cause.h"
 
 #include <stdbool.h>
 
@@ -36,6 +37,7 @@ void log_line(enum log_level level, const char *format, ...) __attribute__((form
 struct log_origin {
     char id[LOG_ORIGIN_MAX + 1];
     char address[LOG_ADDRESS_MAX + 1]; /* Of the client, without a port; empty: unknown. */
+    struct turn_cause cause;           /* The route or job that the work counts for. */
 };
 extern const struct log_origin log_origin_none;
 struct log_origin log_origin(void);

@@ -5,6 +5,7 @@
 #include "base/mailbox.h"
 
 #include "base/assert.h"
+#include "base/turn_cause.h"
 
 #include <errno.h>
 #include <sched.h>
@@ -32,6 +33,7 @@ static void mailbox_poll_cb(uv_poll_t *poll, int status, int events)
         struct task *next = task->next;
 
         task->next = NULL;
+        (void)turn_set_cause(TURN_OTHER); /* From here on, other threads can see a stuck task. */
         task->run(task);
         task = next;
     }

@@ -1,11 +1,17 @@
 #include "node/core/periodic.h"
 
 #include "base/assert.h"
+#include "base/turn_cause.h"
 
-void periodic_init(struct periodic *job, uv_loop_t *loop, void (*tick)(struct periodic *job),
-                   void (*release)(struct periodic *job))
+#include <string.h>
+
+void periodic_init_in(const char *file, struct periodic *job, uv_loop_t *loop,
+                      void (*tick)(struct periodic *job), void (*release)(struct periodic *job))
 {
+    const char *folder = strstr(file, "node/");
+
     *job = (struct periodic){.state = PERIODIC_RUNNING, .tick = tick, .release = release};
+    job->name = folder != NULL ? folder + strlen("node/") : file;
     CHECK(uv_timer_init(loop, &job->timer) == 0);
 }
 
@@ -16,7 +22,9 @@ static void timer_cb(uv_timer_t *timer)
     struct periodic *job = container_of(timer, struct periodic, timer);
 
     PRE(job->state == PERIODIC_RUNNING);
+    (void)turn_set_cause(TURN_CAUSE("job", job->name));
     job->tick(job);
+    (void)turn_set_cause(TURN_OTHER);
 }
 
 static void plan(struct periodic *job, uint64_t ms, uint64_t repeat_ms)

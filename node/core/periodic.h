@@ -20,6 +20,7 @@ struct periodic {
     uv_timer_t timer; /* The owner may use it for other waits while no tick is planned. */
     /* Private. */
     enum periodic_state state;
+    const char *name;
     unsigned n_work;
     void (*tick)(struct periodic *job);
     void (*release)(struct periodic *job);
@@ -27,9 +28,11 @@ struct periodic {
     void *closed_data;
 };
 
-/* No tick is planned yet. release (may be NULL) may free the owner. */
-void periodic_init(struct periodic *job, uv_loop_t *loop, void (*tick)(struct periodic *job),
-                   void (*release)(struct periodic *job));
+/* No tick is planned yet. release (may be NULL) may free the owner. In reports of long turns
+ * (base/turn.h), the job has the name of the source file that calls this. */
+#define periodic_init(job, loop, tick, release) periodic_init_in(__FILE__, job, loop, tick, release)
+void periodic_init_in(const char *file, struct periodic *job, uv_loop_t *loop,
+                      void (*tick)(struct periodic *job), void (*release)(struct periodic *job));
 
 /* --- planning ticks; once it is closing, these do nothing --- */
 

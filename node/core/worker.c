@@ -3,6 +3,9 @@
 #include "base/assert.h"
 #include "base/list.h"
 #include "base/mailbox.h"
+#include "base/turn.h"
+
+#include <stdio.h>
 
 void worker_init(struct worker *worker, unsigned number)
 {
@@ -19,8 +22,10 @@ void worker_init(struct worker *worker, unsigned number)
 static void worker_run(void *data)
 {
     struct worker *worker = data;
+    char name[24];
 
-    CHECK(uv_run(&worker->loop, UV_RUN_DEFAULT) == 0);
+    (void)snprintf(name, sizeof name, "worker-%u", worker->number);
+    turn_run_loop(&worker->loop, name);
 }
 
 void worker_start(struct worker *worker)

@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/reason_code.h"
+#include "base/turn_cause.h"
 #include "node/core/route.h"
 #include "node/http/cors.h"
 #include "node/http/dry_run.h"
@@ -93,6 +94,26 @@ static void answer_options(struct exchange *exchange, const char *allow)
     exchange_answer(exchange, 204, NULL, BYTES_NONE);
 }
 
+static const char *method_name(enum http_method method)
+{
+    static const char *const names[] = {"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"};
+
+    for (unsigned i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if ((unsigned)method == 1u << i) {
+            return names[i];
+        }
+    }
+    return NULL;
+}
+
+/* Counts the loop's time for the route, also whenever the request continues after a wait. */
+static void name_cause(struct exchange *exchange)
+{
+    (void)turn_set_cause(
+        TURN_CAUSE(method_name(exchange->message.method), exchange->match.route->pattern));
+    exchange->request = log_origin();
+}
+
 void exchange_dispatch(struct exchange *exchange)
 {
     struct reason why;
@@ -103,6 +124,9 @@ void exchange_dispatch(struct exchange *exchange)
     (void)log_origin_read(exchange_header(exchange, "X-Request-Id"), &exchange->request);
     network_note_client(exchange);
     log_origin_set(&exchange->request);
+    if (error == OK) {
+        name_cause(exchange);
+    }
     if (!origin_check(exchange)) {
         return;
     }

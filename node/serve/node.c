@@ -7,6 +7,7 @@
 #include "base/log_writer.h"
 #include "base/mailbox.h"
 #include "base/memory.h"
+#include "base/turn.h"
 #include "node/access/directory/directories.h"
 #include "node/access/directory/library.h"
 #include "node/content/repair.h"
@@ -323,7 +324,7 @@ int node_run(const struct config *config, const struct config_reader *reader)
     reload_open(node);
     renewal_start(&node->renewal, node);
     bootstrap_start(node->bootstrap, serve, node);
-    CHECK(uv_run(&node->loop, UV_RUN_DEFAULT) == 0);
+    turn_run_loop(&node->loop, "control");
     greeting_end();
     CHECK(uv_loop_close(&node->loop) == 0);
     stop_guard_close(node->stop_guard);

@@ -1,6 +1,8 @@
 #include "node/api/service/service.h"
 
 #include "base/bytes.h"
+#include "base/turn.h"
+#include "base/turn_record.h"
 #include "node/core/traffic/traffic.h"
 #include "node/core/worker.h"
 #include "store/catalog/catalog_read.h"
@@ -11,6 +13,43 @@
 
 #define QUOTAS "caisson_quotas"
 #define FULL   "caisson_quotas_nearly_full"
+
+#define LONGEST "caisson_loop_longest_turn_seconds"
+#define TURNS   "caisson_loop_turn_seconds"
+
+static void print_longest(const char *loop, const struct turn_record *record, struct buffer *out)
+{
+    struct turn_share turn = turn_record_longest(record, uv_hrtime());
+    char cause[TURN_TEXT_MAX];
+
+    turn_cause_format(turn.cause, cause);
+    buffer_print(out, LONGEST "{loop=\"%s\",cause=\"%s\"} %.6f\n", loop, cause,
+                 (double)turn.ns / 1e9);
+}
+
+static void print_histogram(const char *loop, const struct turn_record *record, struct buffer *out)
+{
+    uint64_t n = 0;
+
+    for (size_t i = 0; i < TURN_BUCKETS; i++) {
+        n += record->buckets[i];
+        buffer_print(out, TURNS "_bucket{loop=\"%s\",le=\"%g\"} %" PRIu64 "\n", loop,
+                     turn_buckets_ms[i] / 1e3, n);
+    }
+    buffer_print(out, TURNS "_bucket{loop=\"%s\",le=\"+Inf\"} %" PRIu64 "\n", loop, record->count);
+    buffer_print(out, TURNS "_sum{loop=\"%s\"} %.6f\n", loop, (double)record->sum_ns / 1e9);
+    buffer_print(out, TURNS "_count{loop=\"%s\"} %" PRIu64 "\n", loop, record->count);
+}
+
+static void loop_metrics(struct buffer *out)
+{
+    buffer_append_string(out, "# HELP " LONGEST " Longest turn of the event loop in the last one "
+                              "to two minutes, and its main cause.\n# TYPE " LONGEST " gauge\n");
+    turn_each_loop(print_longest, out);
+    buffer_append_string(out, "# HELP " TURNS " Time that the event loop worked between two polls."
+                              "\n# TYPE " TURNS " histogram\n");
+    turn_each_loop(print_histogram, out);
+}
 
 static bool is_nearly_used(uint64_t used, uint64_t most)
 {
@@ -25,6 +64,7 @@ void service_metrics(struct worker *worker, struct buffer *out)
     struct catalog_txn txn;
 
     traffic_print(worker->traffic, out);
+    loop_metrics(out);
     catalog_read(worker->catalog, &txn);
     QUOTA_FOR_EACH (glob, quota, &txn) {
         n++;

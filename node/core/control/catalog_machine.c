@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/turn_cause.h"
 #include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/machine/catalog.h"
@@ -48,7 +49,11 @@ static void state_hash(void *data, char text[65])
 
 static void *snapshot_open(void *data, uint64_t *index)
 {
-    return catalog_view_open(data, index);
+    struct turn_cause before = turn_set_cause(TURN_CAUSE(NULL, "snapshot"));
+    void *view = catalog_view_open(data, index);
+
+    (void)turn_set_cause(before);
+    return view;
 }
 
 static enum error snapshot_write(void *view, enum error (*sink)(void *, struct bytes),
@@ -66,7 +71,11 @@ static enum error restore(void *data, uint64_t index,
                           enum error (*source)(void *, void *, size_t, size_t *), void *source_data,
                           struct reason *why)
 {
-    return catalog_restore(data, index, source, source_data, why);
+    struct turn_cause before = turn_set_cause(TURN_CAUSE(NULL, "snapshot restore"));
+    enum error error = catalog_restore(data, index, source, source_data, why);
+
+    (void)turn_set_cause(before);
+    return error;
 }
 
 struct machine catalog_machine(struct catalog *catalog)

@@ -113,6 +113,16 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} takes {{ $value | humanizeDuration }} to write its Raft log"
           action: The disk is slow or busy. Move data_dir to a faster disk, or move other workloads off this disk.
+      - alert: CaissonLoopStalls
+        expr: >-
+          increase(caisson_loop_turn_seconds_count[15m])
+          - ignoring (le) increase(caisson_loop_turn_seconds_bucket{le="0.5"}[15m]) > 5
+          or max without (cause) (caisson_loop_longest_turn_seconds) > 60
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The event loop {{ $labels.loop }} of {{ $labels.instance }} stalls, so requests have to wait"
+          action: Search the node's log for "event loop stalled", which names the cause.
       - alert: CaissonDamagedCopies
         expr: increase(caisson_quarantined_blobs_total[1h]) > 0
         labels: {severity: warning}

@@ -25,6 +25,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/pack.h"
+#include "base/turn_cause.h"
 #include "store/catalog/access/auth_context.h"
 #include "store/catalog/audit/changes/changes.h"
 #include "store/catalog/cached/evictions.h"
@@ -459,6 +460,7 @@ static void apply_command(struct catalog_txn *txn, const struct catalog_entry *e
 
         (void)log_origin_read(envelope.request, &request);
         log_origin_set(&request);
+        (void)turn_set_cause(TURN_CAUSE(NULL, row_of(txn, envelope.kind)->name));
         run_row(txn, &envelope, entry, &outcome);
         log_origin_set(&log_origin_none);
         result_write(&outcome, entry->index, result);
@@ -486,14 +488,18 @@ static void store_state(struct catalog_txn *txn)
 
 void catalog_publish(struct catalog *catalog)
 {
+    struct turn_cause before;
+
     if (catalog->applying.mdb == NULL) {
         return;
     }
+    before = turn_set_cause(TURN_CAUSE(NULL, "metadata commit"));
     store_state(&catalog->applying);
     table_file_commit(&catalog->applying, catalog->state.index);
     (void)catalog_has_room(catalog);
     __atomic_store_n(&catalog->applied_index, catalog->state.index, __ATOMIC_RELEASE);
     changes_publish(catalog);
+    (void)turn_set_cause(before);
 }
 
 void catalog_apply(struct catalog *catalog, const struct catalog_entry *entry,
@@ -531,6 +537,7 @@ static json_t *try_and_abort(struct catalog *catalog, const struct envelope *env
     json_t *difference;
 
     table_file_begin(catalog->current, true, &txn);
+    (void)turn_set_cause(TURN_CAUSE("dry run", row_of(&txn, envelope->kind)->name));
     context = try_row(&txn, envelope, &entry, outcome);
     difference = outcome->error == OK ? difference_of_command(&context, envelope->kind) : NULL;
     if (difference != NULL) {
@@ -541,6 +548,7 @@ static json_t *try_and_abort(struct catalog *catalog, const struct envelope *env
     quota_forget(catalog);
     changes_drop_pending(&catalog->changes);
     catalog->state = state;
+    (void)turn_set_cause(TURN_OTHER);
     return difference;
 }
 
