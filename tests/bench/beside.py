@@ -17,7 +17,6 @@ import time
 import caisson
 import distribution
 import docker_push
-import network
 import peers
 import rivals
 
@@ -51,8 +50,8 @@ def two_copies(directory, data):
 class Times:
     """What one contender needed: seconds and CPU seconds, one of each a turn."""
 
-    def __init__(self):
-        self.seconds, self.cpu = [], []
+    def __init__(self, seconds=(), cpu=()):
+        self.seconds, self.cpu = list(seconds), list(cpu)
 
     def text(self):
         """The median in ms, and the spread."""
@@ -184,33 +183,6 @@ def send_bare(net, data):
         return took
 
 
-def rows_links(options, table):
-    """A push where each machine has a link of its own."""
-    work = "push of 100 MB on links of 1 Gbit/s"
-    lacks = network.lacks()
-    if lacks:
-        table.missing(work, lacks)
-        return
-    with contextlib.ExitStack() as stack:
-        net = stack.enter_context(contextlib.closing(network.Network(5)))  # Three nodes, the client, the peer.
-        for node in net.all():
-            net.link(node, LINK)
-        peer = enter(stack, table, work, lambda: peers.registry(options.beside or "zot", net))
-        ours = stack.enter_context(peers.nodes(network=net))
-
-        def push(server, blob):
-            with net.entered(4):
-                return push_all(server, [blob])
-        contenders = {"Caisson": (lambda blob: push(ours, blob), ours)}
-        if peer:
-            contenders[peer.name] = (lambda blob: push(peer, blob), peer)
-        contenders["the link alone"] = (lambda blob: send_bare(net, blob[0]), None)
-        found = by_turns(options, contenders, lambda: docker_push.fresh(100 * MB))
-        table.row(work, found, "the link alone", 0.83, 100)
-        if peer:
-            table.row(work, found, peer.name, None, 100)
-
-
 # --- pulls ----------------------------------------------------------------------------------------
 
 @contextlib.contextmanager
@@ -319,17 +291,16 @@ def rows_tags(options, table):
                         lambda server: request(server, clients, count), 1, count * len(manifests.known) / MB)
 
 
-ROWS = {"links": rows_links, "push": rows_push, "pull": rows_pull, "ranges": rows_ranges, "tags": rows_tags}
+ROWS = {"push": rows_push, "pull": rows_pull, "ranges": rows_ranges, "tags": rows_tags}
 
 
 def bench_row(name, options, say):
     say(f"Caisson and the peer take turns: medians of {options.turns} turns, and their spread; {options.busy()}. "
         "The ratio compares speeds: above 1, Caisson is faster; in bold, it misses its aim. Clients talk to a "
         "follower. zot keeps one copy and syncs nothing; Caisson answers when two disks have the bytes. "
-        '"The disk alone" is a program that writes, '
-        'hashes and syncs two copies; "the link alone" sends the bytes over one TCP connection. Pushes go as those of '
-        f"docker do: a POST, one PATCH in chunks and a PUT. Ranges have {PIECE >> 20} MiB and a connection each, as "
-        "with containerd 2. On links, each machine has a network namespace that is limited to 1 Gbit/s each way.")
+        '"The disk alone" is a program that writes, hashes and syncs two copies. Pushes go as those of docker do: a '
+        f"POST, one PATCH in chunks and a PUT. Ranges have {PIECE >> 20} MiB and a connection each, as with "
+        "containerd 2.")
     say()
     table = Table(say, HEAD)
     ROWS[name](options, table)

@@ -15,6 +15,20 @@ import rivals
 TAG = "crane"
 
 
+def write_layout(layout, blobs, manifest):
+    """Replaces the content of the OCI layout in this directory. blobs: pairs of data and digest."""
+    digest = caisson.digest_of(manifest)
+    folder = layout / "blobs" / "sha256"
+    folder.mkdir(parents=True, exist_ok=True)
+    for path in folder.iterdir():
+        path.unlink()
+    for data, name in [*blobs, (manifest, digest)]:
+        (folder / name.removeprefix("sha256:")).write_bytes(data)
+    (layout / "oci-layout").write_text(json.dumps({"imageLayoutVersion": "1.0.0"}))
+    (layout / "index.json").write_text(json.dumps({"schemaVersion": 2, "manifests": [
+        {"mediaType": caisson.MANIFEST, "digest": digest, "size": len(manifest)}]}))
+
+
 class Crane:
     """Keeps its files in the directory. With a certificate, it trusts that, and logs in."""
 
@@ -29,17 +43,7 @@ class Crane:
 
     def prepare(self, layers):
         """Makes the image that push() sends from now on."""
-        blobs, manifest = distribution.image_of(layers)
-        digest = caisson.digest_of(manifest)
-        folder = self.layout / "blobs" / "sha256"
-        folder.mkdir(parents=True, exist_ok=True)
-        for path in folder.iterdir():
-            path.unlink()
-        for data, name in [*blobs, (manifest, digest)]:
-            (folder / name.removeprefix("sha256:")).write_bytes(data)
-        (self.layout / "oci-layout").write_text(json.dumps({"imageLayoutVersion": "1.0.0"}))
-        (self.layout / "index.json").write_text(json.dumps({"schemaVersion": 2, "manifests": [
-            {"mediaType": caisson.MANIFEST, "digest": digest, "size": len(manifest)}]}))
+        write_layout(self.layout, *distribution.image_of(layers))
 
     def as_files(self):
         """Links the image into the folder www, where a server of files can answer a pull."""

@@ -23,6 +23,8 @@ import zot
 ZOT = ("zotregistry.dev/zot/v2", "v2.1.23")
 ZOT_GO = {"GOTOOLCHAIN": "go1.27.3", "GOEXPERIMENT": "jsonv2", "GOFLAGS": "-mod=mod"}
 FILING_SECONDS = 0.65  # Nodes write the files of small content later, with shorter pauses than this.
+TRUST_SECONDS = 1.1  # A node trusts its check of a chunk for less time than this (OPEN_BLOB_TRUST_MS).
+USUAL_LOG = "log_segment_size: 64MiB"  # The default, which tests lower.
 ZOT_LOGIN = ("bench", "bench")
 ZOT_HASH = "$2b$05$XiymMrb2tR2br4uELylfOOTIMu2ISlJDD1A3lXVXOmptjxOHSIGOe"  # At the cost that `htpasswd -B` takes.
 
@@ -123,7 +125,7 @@ class Server:
 def nodes(binary=None, network=None, name="Caisson", count=3, at_leader=False, tls=None):
     """Nodes that are open to all; clients talk to a follower. binary: another build, beside the usual one. With tls, a
     certificate and its key, clients need TLS and a login."""
-    extra = "log_segment_size: 64MiB" + ("" if tls else "\nopen: true")  # The default, which tests lower.
+    extra = USUAL_LOG + ("" if tls else "\nopen: true")
     cluster = harness.Nodes(count, binary=binary, extra=extra, network=network, base_port=6000 if binary else 5000)
     try:
         secure = _secure_follower(cluster, tls) if tls else None
@@ -141,13 +143,18 @@ def nodes(binary=None, network=None, name="Caisson", count=3, at_leader=False, t
         cluster.close()
 
 
+def launch_with_tls(cluster, node, tls):
+    """Starts a stopped node. The harness can no longer send requests to it."""
+    with open(cluster.dir / f"node-{node}.yaml", "a", encoding="utf-8") as file:
+        file.write(f"tls:\n  certificate: {tls[0]}\n  key: {tls[1]}\n")
+    cluster.launch(node)
+
+
 def _secure_follower(cluster, tls):
     """The number of one that now speaks TLS to clients. The others do not, because the harness cannot."""
     node = 2 if cluster.leader() == 3 else 3
     cluster.stop(node)
-    with open(cluster.dir / f"node-{node}.yaml", "a", encoding="utf-8") as file:
-        file.write(f"tls:\n  certificate: {tls[0]}\n  key: {tls[1]}\n")
-    cluster.launch(node)
+    launch_with_tls(cluster, node, tls)
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(
         context=ssl.create_default_context(cafile=tls[0])))
     caisson.wait_until(lambda: opener.open(f"https://{cluster.address(node, 0)}/readyz", timeout=3).close() is None,

@@ -6,7 +6,7 @@ import math
 WIDTH = 860
 INK, GRID = "#767f8b", "#767f8b55"
 COLOURS = ("#2f81f7", "#d9620f", "#1f9d55", "#b062d9")
-MET, MISSED = COLOURS[:2]
+BETTER, WORSE = COLOURS[:2]
 
 
 def text(x, y, words, anchor="start", colour=INK):
@@ -31,32 +31,27 @@ def svg(height, parts):
 
 
 def ratios(rows):
-    """rows: (label, (low, median, high), aim or None). The scale is logarithmic: half is as far from 1 as double."""
+    """rows: (label, (low, median, high)). The scale is logarithmic: half is as far from 1 as double."""
     if not rows:
         return svg(0, [])
-    left, right, top, step = 400, WIDTH - 30, 50, 22
+    left, right, top, step = 540, WIDTH - 30, 50, 22
     bottom = top + step * len(rows)
-    powers = [math.log2(value) for _, spread, aim in rows for value in (*spread, aim or 1)]
+    powers = [math.log2(value) for _, spread in rows for value in spread]
     least, most = min(-1, math.floor(min(powers))), max(1, math.ceil(max(powers)))
 
     def x_of(ratio):
         return left + (right - left) * (math.log2(ratio) - least) / (most - least)
-    parts = [text(left - 15, 15, "work · beside", "end"),
-             dot(left, 15, MET), text(left + 10, 15, "aim met"), dot(left + 90, 15, MISSED, False),
-             text(left + 100, 15, "aim missed"), dot(left + 200, 15, INK), text(left + 210, 15, "no aim"),
-             path([(left + 285, 7), (left + 285, 23)], INK, 3), text(left + 293, 15, "the aim"),
-             text((left + right) / 2, bottom + 30, "ratio of speeds: above 1, Caisson is faster", "middle")]
+    parts = [text(left - 15, 15, "benchmark · compared with", "end"),
+             text((left + right) / 2, bottom + 30, "ratio: above 1, Caisson is better", "middle")]
     for power in range(least, most + 1):
         x = x_of(2 ** power)
         parts += [path([(x, top - 15), (x, bottom)], GRID if power else INK),
                   text(x, bottom + 10, f"{2 ** power:.3g}", "middle")]
-    for number, (label, (low, middle, high), aim) in enumerate(rows):
+    for number, (label, (low, middle, high)) in enumerate(rows):
         y = top + step * number
-        colour = INK if not aim else MET if middle >= aim else MISSED
+        colour = BETTER if middle >= 1 else WORSE
         parts += [text(left - 15, y, label, "end"), path([(x_of(low), y), (x_of(high), y)], colour, 2),
-                  dot(x_of(middle), y, colour, colour != MISSED)]
-        if aim:
-            parts.append(path([(x_of(aim), y - 8), (x_of(aim), y + 8)], INK, 3))
+                  dot(x_of(middle), y, colour, colour == BETTER)]
     return svg(bottom + 45, parts)
 
 

@@ -1,6 +1,7 @@
-"""The questions of docs/reference/benchmarks.md, one for each of its tables. Each gets the options, a report.Answer for
+"""The questions of the benchmark pages (see report.py), one for each table. Each gets the options, a report.Answer for
 its rows, and enter(), which keeps a context open until the question has ended."""
 import concurrent.futures
+import contextlib
 import itertools
 import json
 import os
@@ -17,13 +18,16 @@ import crane_push
 import distribution
 import docker_push
 import etcd
+import network
 import peers
+import release
 import report
 import rivals
 import sick_disks
 import sink
+import stages
 
-SECONDS, TURNS = 0.8, 7  # Unless given.
+SECONDS, TURNS = 0.5, 5  # Unless given.
 EARLIER = "511c00c"  # The aims of `earlier` are relative to it.
 OURS = "Caisson"  # The contender that --profile watches.
 MB = beside.MB
@@ -91,19 +95,39 @@ def ask_crane(options, answer, enter):
                      next_image)
     work = "push of 100 MB in five layers"
     answer.compared(f"{work} to one node", found, one.name, plain.name, 1.1, limits=[one_copy.name, discards.name])
-    answer.compared(work, found, OURS, syncing.name, 0.8, limits=[two_copies.name, discards.name], is_headline=True)
+    answer.compared(work, found, OURS, syncing.name, 0.8, limits=[two_copies.name, discards.name])
     answer.compared(work, found, OURS, plain.name, limits=[two_copies.name])
 
     crane.as_files()
     files = enter(peers.files(at))
     found = turns_of(options, [three, syncing, files], crane.pull, expire_checks)
-    answer.compared("pull of 100 MB in five layers", found, OURS, syncing.name, 1.1, limits=[files.name],
-                    is_headline=True)
+    answer.compared("pull of 100 MB in five layers", found, OURS, syncing.name, 1.1, limits=[files.name])
 
     found = turns_of(options, [three, syncing, two_copies, discards], crane.push,
                      lambda: crane.prepare([*layers, docker_push.fresh(scaled(options, 2_500_000))]))
     answer.compared("push of a new top layer of 2.5 MB", found, OURS, syncing.name, 1,
-                    limits=[two_copies.name, discards.name], is_headline=True)
+                    limits=[two_copies.name, discards.name])
+
+
+def ask_links(options, answer, enter):
+    if lacks := network.lacks():
+        raise rivals.Missing(lacks)
+    net = enter(contextlib.closing(network.Network(5)))  # Three nodes, the client and the peer.
+    for machine in net.all():
+        net.link(machine, beside.LINK)
+    peer = enter(peers.registry(options.beside or "zot", net, syncs=True))
+    servers, blobs, link = [enter(peers.nodes(network=net)), peer], [], "the link alone"
+
+    def push(server):
+        with net.entered(4):
+            return beside.push_all(server, blobs)
+
+    def next_blob():
+        blobs[:] = [docker_push.fresh(scaled(options, 100 * MB))]
+    found = turns_of(options, servers, push, next_blob, {link: lambda: beside.send_bare(net, blobs[0][0])})
+    work = "push of 100 MB on links of 1 Gbit/s"
+    answer.compared(work, found, OURS, peer.name, limits=[link])
+    answer.compared(work, found, OURS, link, 0.83)
 
 
 def ask_tls(options, answer, enter):
@@ -121,8 +145,8 @@ def ask_tls(options, answer, enter):
 # --- large reads ----------------------------------------------------------------------------------
 
 def expire_checks():
-    """A node trusts the check of a chunk for a second (OPEN_BLOB_TRUST_MS); a round must not live on the last one's."""
-    time.sleep(1.1)
+    """A round must not profit from the checks of the previous round."""
+    time.sleep(peers.TRUST_SECONDS)
 
 
 def read_once(path):
@@ -186,14 +210,13 @@ def sync_logs(at, count):
             os.close(file)
 
 
-def row_of_requests(options, answer, at, servers, work, clients, request, aim, is_headline=False):
+def row_of_requests(options, answer, at, servers, work, clients, request, aim):
     """One client waits for syncs, and many for the CPU."""
     by_hand = {"the syncs alone": lambda count: sync_logs(at, count)} if clients == 1 else {}
     found, count = turns_of_requests(options, servers, clients, request, by_hand)
-    found["all cores busy"] = beside.Times()
-    found["all cores busy"].seconds = [cpu / os.cpu_count() for cpu in found[OURS].cpu]
+    found["all cores busy"] = beside.Times(cpu / os.cpu_count() for cpu in found[OURS].cpu)
     answer.compared(f"{work}, {clients_text(clients)}", found, OURS, servers[1].name, aim, count,
-                    list(by_hand) or ["all cores busy"], is_headline)
+                    list(by_hand) or ["all cores busy"])
 
 
 def ask_earlier(options, answer, enter):
@@ -216,27 +239,29 @@ def ask_etcd(options, answer, enter):
     write = {ours: seconds_of(beside.Manifests([ours]).tag), peer: etcd.write}
     for clients, aim in {1: 1, 16: 1.2, 64: 1.2}.items():
         row_of_requests(options, answer, at, [ours, peer], "tag writes", clients,
-                        lambda server, *more: write[server](server, *more), aim, clients == 16)
+                        lambda server, *more: write[server](server, *more), aim)
 
 
 # --- memory and failover --------------------------------------------------------------------------
 
-def ask_memory(options, answer, _enter):
-    def resident_after(seconds, *servers):
-        time.sleep(seconds)
-        return [max(map(peers.resident_mib, server.pids)) for server in servers]
+def ask_memory(options, answer, enter):
+    def resident(pair):
+        return [max(map(peers.resident_mib, server.pids)) for server in pair]
 
-    new, used = [], []
+    pairs, new = [], []
     blobs = [docker_push.fresh(60_000) for _ in range(900)]
-    for _ in range(min(options.turns, 5)):
-        with peers.registry("zot") as peer, peers.nodes() as nodes:
-            new.append(resident_after(2, nodes, peer))
-            for server in (peer, nodes):
-                beside.push_all(server, blobs)
-            used.append(resident_after(8, nodes, peer))
-    for work, rounds in (("memory of an idle node", new), ("the same after 900 blobs of 60 kB", used)):
+    for _ in range(min(options.turns, 3)):
+        peer = enter(peers.registry("zot"))
+        pairs.append((enter(peers.nodes()), peer))
+        time.sleep(2)
+        new.append(resident(pairs[-1]))
+    with concurrent.futures.ThreadPoolExecutor(len(pairs)) as pool:  # Memory does not need an idle machine.
+        for servers in reversed(list(zip(*pairs))):
+            list(pool.map(lambda server: beside.push_all(server, blobs), servers))
+    time.sleep(8)
+    for work, rounds in (("memory of an idle node", new), ("the same after 900 blobs of 60 kB", map(resident, pairs))):
         ours, theirs = zip(*rounds)
-        answer.memory(work, ours, peer.name, theirs, against.IDLE_MIB, rounds is new)
+        answer.memory(work, ours, peer.name, theirs, against.IDLE_MIB)
 
 
 def ask_failover(options, answer, _enter):
@@ -245,8 +270,7 @@ def ask_failover(options, answer, _enter):
     assert done.returncode == 0, done.stdout[-3000:] + done.stderr[-1000:]
     for fault, label in (("kill", "killed"), ("pause", "paused")):
         gaps = json.loads(re.search(rf"{fault} of the leader.*all (\[.*?\])", done.stdout)[1])
-        answer.alone(f"the next write after the leader is {label}", report.figure(gaps, "ms"),
-                     is_headline=fault == "kill")
+        answer.alone(f"the next write after the leader is {label}", report.figure(gaps, "ms"))
 
     def text(seconds):
         return f"over {sick_disks.PATIENCE} s" if None in seconds else report.figure(seconds, "s")
@@ -260,7 +284,7 @@ def ask_failover(options, answer, _enter):
                  text([sick_disks.etcd_hangs() for _ in rounds]))
     answer.alone("until that node's `/readyz` fails", text(unready), aim(unready, 10))
     answer.alone("until `status` at another node names it", text(named), aim(named, 10))
-    seconds = 3 if options.quick else max(60, options.seconds)
+    seconds = 3 if options.quick else max(20, options.seconds)
     elections, alarms, looks = sick_disks.load_on_slow_disks(seconds)
     answer.alone(f"{seconds:.0f} s of full load, with syncs of 50 ms on all nodes",
                  f"{elections} elections, {alarms} false alarms in {looks} looks",
@@ -335,6 +359,8 @@ def ask_many_tags(options, answer, enter):
         is_plotted=False)
 
 
-ALL = {"crane": ask_crane, "tls": ask_tls, "get": ask_get, "earlier": ask_earlier, "etcd": ask_etcd,
-       "memory": ask_memory, "failover": ask_failover, "many-nodes": ask_many_nodes, "many-tags": ask_many_tags}
-PROFILED = ("crane", "tls", "get", "earlier", "etcd")
+# In the order of the page, so that an interrupted run has measured what matters most.
+ALL = {"release": release.ask_release, "links": ask_links, "failover": ask_failover,
+       "crane": ask_crane, "tls": ask_tls, "get": ask_get, "etcd": ask_etcd, "memory": ask_memory,
+       "many-nodes": ask_many_nodes, "many-tags": ask_many_tags, "stages": stages.ask_stages, "earlier": ask_earlier}
+PROFILED = ("release", "links", "crane", "tls", "get", "earlier", "etcd")

@@ -1,9 +1,8 @@
-"""From rounds to the tables of docs/reference/benchmarks.md. The prose of the page is written by hand; each table is
-replaced, and is the first one after the command that measures it."""
+"""From rounds to the tables of the two benchmark pages and the README. Their prose is written by hand. Each table is
+the first one after the command that measures it, and is replaced once that question has a whole answer."""
 import json
 import math
 import re
-import shutil
 import statistics
 
 import against
@@ -12,9 +11,20 @@ import caisson
 import plots
 import questions
 
-PAGE = "docs/reference/benchmarks.md"
-COMPARED = ["work", "Caisson", "beside", "its figure", "ratio", "aim", "CPU ratio", "limits"]
-HEADLINE = ["benchmark", "Caisson", "compared with", "its result", "ratio"]  # The README has only the first columns.
+PAGE, TARGETS_PAGE = "docs/reference/benchmarks.md", "docs/internals/benchmark-targets.md"
+INTERNAL = ("earlier",)  # The tables of these questions are on TARGETS_PAGE.
+RUN_MARK = "`scripts/bench --write`"  # Before the facts on PAGE, and before the aims on TARGETS_PAGE.
+COMPARED = ["benchmark", "Caisson", "compared with", "its result", "ratio"]
+DETAILS = ["aim", "CPU ratio", "limits"]  # Printed with each row, but written only to TARGETS_PAGE.
+TARGETS = ["question", "benchmark", "compared with", "result", *DETAILS]
+OLDER = "tables from earlier runs"
+NOT_MEASURED = "not measured"
+# The README repeats the rows of PAGE that have these names.
+HEADLINES = ("a release of 20 services", "a release of 20 services, with syncs of 2 ms",
+             "push of 100 MB on links of 1 Gbit/s", "the next write after the leader is killed",
+             "the next write after the leader is paused", "push of 100 MB in five layers",
+             "pull of 100 MB in five layers", "push of a new top layer of 2.5 MB", "tag writes, 16 clients",
+             "memory of an idle node")
 RATE = "a second"
 
 
@@ -59,27 +69,26 @@ class Answer:
         self.head = head
         self.rows.append({"cells": cells, **more})
 
-    def compared(self, work, found, ours, theirs, aim=None, count=None, limits=(), is_headline=False):
+    def compared(self, work, found, ours, theirs, aim=None, count=None, limits=()):
         """found: beside.by_turns()'s; ours, theirs and limits are names in it. count: the requests of a round."""
         def ratios(name, what="seconds"):
             return beside.ratios(getattr(found[name], what), getattr(found[theirs], what))
         speeds, (their_values, unit) = ratios(ours), shown(found[theirs], count)
-        self._add(COMPARED, [
+        self._add(COMPARED + DETAILS, [
             work, figure(*shown(found[ours], count)), theirs, figure([statistics.median(their_values)], unit),
-            ratio_text(speeds), verdict(aim, statistics.median(speeds) >= aim) if aim else "none",
-            f"{statistics.median(ratios(ours, 'cpu')):.2f}",
+            ratio_text(speeds), verdict(aim, statistics.median(speeds) >= aim) if aim else "",
+            f"{statistics.median(ratios(ours, 'cpu')):.2f}" if any(found[theirs].cpu) else "",
             ", ".join(f"{name} {statistics.median(ratios(name)):.2f}" for name in limits)],
-            ratio=against.spread(speeds), aim=aim, is_headline=is_headline,
             rounds={name: vars(found[name]) for name in (ours, theirs, *limits)})
 
-    def memory(self, work, ours, peer, theirs, most, is_headline):
-        self._add(COMPARED[:6], [work, figure(ours, "MiB"), peer, figure([statistics.median(theirs)], "MiB"),
-                                 ratio_text(beside.ratios(ours, theirs)),
-                                 verdict(f"under {most} MiB", max(ours) < most)], is_headline=is_headline)
+    def memory(self, work, ours, peer, theirs, most):
+        self._add(COMPARED + DETAILS, [work, figure(ours, "MiB"), peer, figure([statistics.median(theirs)], "MiB"),
+                                       ratio_text(beside.ratios(ours, theirs)),
+                                       verdict(f"under {most} MiB", max(ours) < most), "", ""])
 
-    def alone(self, work, ours, aim="", peer="", theirs="", is_headline=False):
+    def alone(self, work, ours, aim="", peer="", theirs=""):
         """A row without a ratio; all cells are texts."""
-        self._add(COMPARED[:6], [work, ours, peer, theirs, "", aim], is_headline=is_headline)
+        self._add(COMPARED + DETAILS, [work, ours, peer, theirs, "", aim, "", ""])
 
     def grown(self, work, found, count=None):
         """found: beside.by_turns()'s, from the smallest to the largest."""
@@ -89,66 +98,100 @@ class Answer:
         """values: {size: one for each round}. More is better only for rates."""
         first = next(iter(values.values()))
         ratios = [beside.ratios(first, one) if unit == RATE else beside.ratios(one, first) for one in values.values()]
-        self._add(["work", *values, "ratio, last to first"],
+        self._add(["benchmark", *values, "ratio, last to first"],
                   [work, *(figure(one, unit) for one in values.values()), ratio_text(ratios[-1])],
                   curve=[statistics.median(one) for one in ratios] if is_plotted else None)
 
 
-def replace_table(text, mark, new):
-    found = re.compile(r"(^\|.*\n)+", re.MULTILINE).search(text, text.index(mark))
-    return text[:found.start()] + new + text[found.end():]
+def find_table(text, mark):
+    return re.compile(r"(^\|.*\n)+", re.MULTILINE).search(text, text.index(mark))
+
+
+def read_table(text, mark):
+    """Returns its rows, each as a dictionary by the names of the columns."""
+    head, _, *rows = ([cell.strip() for cell in row[1:-1].split("|")] for row in find_table(text, mark)[0].splitlines())
+    return [dict(zip(head, cells)) for cells in rows]
+
+
+def replace_table(text, mark, head, rows):
+    """rows: as from read_table(). Leaves out the columns that are empty."""
+    found, head = find_table(text, mark), [name for name in head if any(row.get(name) for row in rows)]
+    return text[:found.start()] + table(head, [[row.get(name, "") for name in head] for row in rows]) + \
+        text[found.end():]
+
+
+def mark_of(name):
+    return f"`scripts/bench {name}`"
+
+
+def page_of(name):
+    return TARGETS_PAGE if name in INTERNAL else PAGE
+
+
+def commits_of_tables(files):
+    """Returns the commit at which each question was measured, according to the pages."""
+    facts = {row["this run"]: row["value"] for row in read_table(files[PAGE], RUN_MARK)}
+    commits = {name: facts["commit"].partition(",")[0] for name in questions.ALL
+               if read_table(files[page_of(name)], mark_of(name))[0]["benchmark"] != NOT_MEASURED}
+    return commits | dict(re.findall(r"`(\S+)` \((\w+)\)", facts.get(OLDER, "")))
+
+
+def ratios_plot(rows):
+    found = [(row, re.fullmatch(r"([\d.]+)(?: \(([\d.]+) to ([\d.]+)\))?", row.get("ratio", ""))) for row in rows]
+    return plots.ratios([(f"{row['benchmark']} · {row['compared with'].replace('`', '')}",
+                          [max(0.01, float(ratio[group] or ratio[1])) for group in (2, 1, 3)])
+                         for row, ratio in found if ratio])
 
 
 class Report:
-    """results: a directory for the answers of one commit; root: where the page, its plots and the README go."""
+    """results: a directory for the answers of one build; root: where the pages, their plots and the README go."""
 
     def __init__(self, results, root):
         self.results, self.root = results, root
+        self.files = {name: (caisson.ROOT / name).read_text() for name in (PAGE, TARGETS_PAGE, "README.md")}
+        self.commits = commits_of_tables(self.files)  # Fails before any measurement if a question has no table.
 
-    def begin(self, facts, is_anew):
-        if is_anew:
-            shutil.rmtree(self.results, ignore_errors=True)
+    def begin(self, facts):
         self.results.mkdir(parents=True, exist_ok=True)
-        if not (self.results / "facts.json").exists():
-            self._save("facts", {"head": ["this run", ""], "rows": [{"cells": fact} for fact in facts.items()],
-                                 "is_whole": True})
+        self.facts = facts
 
     def add(self, name, answer):
-        self._save(name, {"head": answer.head, "rows": answer.rows, "is_whole": answer.is_whole})
-        self.write()
+        """An answer that is not whole is kept in a file of its own, and changes no page."""
+        (self.results / f"{name}{'' if answer.is_whole else '.failed'}.json").write_text(
+            json.dumps({"head": answer.head, "rows": answer.rows}))
+        if answer.is_whole:
+            self.write()
 
-    def _save(self, name, answer):
-        (self.results / f"{name}.json").write_text(json.dumps(answer))
+    def _answers(self):
+        paths = {name: self.results / f"{name}.json" for name in questions.ALL}
+        return {name: json.loads(path.read_text()) for name, path in paths.items() if path.exists()}
 
-    def _load(self, name):
-        path = self.results / f"{name}.json"
-        return json.loads(path.read_text()) if path.exists() else {"head": None, "rows": [], "is_whole": False}
-
-    @staticmethod
-    def _table(head, rows, is_whole):
-        head, rows = head or COMPARED[:2], rows if is_whole else [*rows, ["not measured"]]
-        return table(head, [(cells + [""] * len(head))[:len(head)] for cells in rows])
+    def _facts(self, answers):
+        older = ", ".join(f"`{name}` ({commit})" for name, commit in self.commits.items() if name not in answers)
+        return [{"this run": what, "value": text} for what, text in {**self.facts, OLDER: older}.items() if text]
 
     def write(self):
-        """All tables and plots, so that nothing of another commit stays."""
-        answers = {name: self._load(name) for name in ("facts", *questions.ALL)}
-        page = (caisson.ROOT / PAGE).read_text()
+        """A question without an answer keeps its table, and the facts name the commit of that table."""
+        files, answers = dict(self.files), self._answers()
+        targets = [row for row in read_table(files[TARGETS_PAGE], RUN_MARK) if row["question"] not in answers]
         for name, answer in answers.items():
-            page = replace_table(page, "`scripts/bench --write`" if name == "facts" else f"`scripts/bench {name}`",
-                                 self._table(answer["head"], [row["cells"] for row in answer["rows"]],
-                                             answer["is_whole"]))
-        rows = [row for answer in answers.values() for row in answer["rows"]]
-        headlines = [row["cells"] for row in rows if row.get("is_headline")]
-        files = {
-            PAGE: page,
-            "README.md": replace_table((caisson.ROOT / "README.md").read_text(), "\n## Figures\n",
-                                       self._table(HEADLINE, headlines, bool(headlines))),
-            "docs/reference/benchmarks-ratios.svg": plots.ratios([
-                (f"{row['cells'][0]} · {row['cells'][2].replace('`', '')}", row["ratio"], row["aim"])
-                for row in rows if "ratio" in row]),
-            "docs/reference/benchmarks-growth.svg": plots.growth([
+            rows = [dict(zip(answer["head"], row["cells"])) for row in answer["rows"]]
+            files[page_of(name)] = replace_table(files[page_of(name)], mark_of(name),
+                                                 [column for column in answer["head"] if column not in DETAILS], rows)
+            targets += [{**row, "question": name, "result": row.get("ratio") or row.get("Caisson", "")}
+                        for row in rows if any(row.get(column) for column in DETAILS)]
+        order = list(questions.ALL)
+        files[TARGETS_PAGE] = replace_table(files[TARGETS_PAGE], RUN_MARK, TARGETS,
+                                            sorted(targets, key=lambda row: order.index(row["question"])))
+        files[PAGE] = replace_table(files[PAGE], RUN_MARK, ["this run", "value"], self._facts(answers))
+        public = [row for name in order if name not in INTERNAL for row in read_table(files[PAGE], mark_of(name))]
+        files["README.md"] = replace_table(files["README.md"], "\n## Figures\n", COMPARED, [
+            row for name in HEADLINES for row in public if row["benchmark"] == name and "Caisson" in row])
+        files["docs/reference/benchmarks-ratios.svg"] = ratios_plot(public)
+        if "many-tags" in answers and "many-nodes" in answers:
+            files["docs/reference/benchmarks-growth.svg"] = plots.growth([
                 (answer["head"][1:-1], {row["cells"][0]: row["curve"] for row in answer["rows"] if row["curve"]})
-                for answer in (answers["many-tags"], answers["many-nodes"]) if answer["rows"]])}
+                for answer in (answers["many-tags"], answers["many-nodes"])])
         for name, text in files.items():
             (self.root / name).parent.mkdir(parents=True, exist_ok=True)
             (self.root / name).write_text(text)

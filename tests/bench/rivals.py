@@ -42,13 +42,14 @@ def free_port():
     return caisson.free_base_port(1) + 1
 
 
-def certificate(directory):
-    """(certificate, key) of localhost, signed by itself."""
+def certificate(directory, addresses=("127.0.0.1",)):
+    """(certificate, key) for these IP addresses, signed by itself."""
+    names = ",".join(f"IP:{address}" for address in addresses)
     pair = directory / "tls.crt", directory / "tls.key"
     if not pair[0].exists():
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
                         "ec_paramgen_curve:P-256", "-nodes", "-days", "2", "-subj",
-                        "/CN=localhost", "-addext", "subjectAltName=IP:127.0.0.1", "-out",
+                        "/CN=localhost", "-addext", f"subjectAltName={names}", "-out",
                         str(pair[0]), "-keyout", str(pair[1])], check=True, capture_output=True)
     return pair
 

@@ -1,5 +1,5 @@
-"""The section `stages` of scripts/bench, which is also part of `page`: the difference between two large stages, the
-list of critical images, and the report of many promotions."""
+"""The question `stages` of scripts/bench: the difference between two large stages, the list of critical images, and the
+report of many promotions."""
 import base64
 import concurrent.futures
 import contextlib
@@ -13,8 +13,8 @@ import time
 
 import caisson
 import command
+import report
 from accounts import new_user
-from distribution import table
 from pipelines import PROMOTIONS, put_pipeline
 from scan_worker import Finding, ScanWorker
 from scans import longest_wait
@@ -48,15 +48,17 @@ def in_parallel(work, items):
 class Shop:
     """A pipeline whose services all have the old version in prod, and the new one in test."""
 
-    def __init__(self, cluster):
+    def __init__(self, cluster, services, releases):
+        self.services, self.releases = services, releases
         self.cluster, self.worker = cluster, ScanWorker(cluster)
         self.approver = new_user(cluster, "ann", ["pull", "approve"], "**")
         self.set_gates()
-        in_parallel(lambda service: self.build(service, OLD), range(SERVICES))
-        for start in range(0, SERVICES, IMAGES_AT_ONCE):
-            items = [{"repo": f"test/s{i}", "tag": OLD} for i in range(SERVICES)[start:start + IMAGES_AT_ONCE]]
+        in_parallel(lambda service: self.build(service, OLD), range(self.services))
+        for start in range(0, self.services, IMAGES_AT_ONCE):
+            items = [{"repo": f"test/s{i}", "tag": OLD}
+                     for i in range(self.services)[start:start + IMAGES_AT_ONCE]]
             assert self.promote(items, wait=60)["state"] == "committed"
-        in_parallel(lambda service: self.build(service, NEW), range(SERVICES))
+        in_parallel(lambda service: self.build(service, NEW), range(self.services))
         self.set_gates(
             {"id": "scan", "type": "vulnerabilities", "max": {"critical": 0}, "ignore": [
                 {"cve": one, "reason": "not reachable", "until": "2100-01-01T00:00:00Z"} for one in ACCEPTED]},
@@ -82,13 +84,14 @@ class Shop:
         return self.post(PROMOTIONS, {"pipeline": "shop", "to": "prod", "items": items, "wait": wait})
 
     def release(self, number):
-        asked = self.promote([{"repo": f"test/s{number % SERVICES}", "tag": NEW, "tags": [f"release-{number}"]}])
+        asked = self.promote([{"repo": f"test/s{number % self.services}", "tag": NEW,
+                               "tags": [f"release-{number}"]}])
         self.post(f"{PROMOTIONS}/{asked['id']}/approvals", {"decision": "approve", "plan_hash": asked["plan_hash"]},
                   self.approver)
 
     def release_all(self):
-        wanted = self.revision() + RELEASES
-        in_parallel(self.release, range(RELEASES))
+        wanted = self.revision() + self.releases
+        in_parallel(self.release, range(self.releases))
         caisson.wait_until(lambda: self.revision() == wanted, 60, "all promotions")
 
     def revision(self):
@@ -113,24 +116,23 @@ class Shop:
     def diff_ms(self):
         ms, rows = self.timed("changes?from=test", "services")
         assert [[row["vulnerabilities"][key]["total"] for key in ("added", "fixed")]
-                for row in rows] == [[REPLACED, REPLACED]] * SERVICES, rows[:1]
+                for row in rows] == [[REPLACED, REPLACED]] * self.services, rows[:1]
         return ms
 
     def critical_ms(self):
         ms, rows = self.timed("images?severity=critical", "images")
         assert [(len(row["findings"]), row["verdict"], row["unknown"])
-                for row in rows] == [(SEVERITIES["critical"], "fail", None)] * SERVICES, rows[:1]
+                for row in rows] == [(SEVERITIES["critical"], "fail", None)] * self.services, rows[:1]
         return ms
 
 
-def line(name, values, aim=None, digits=0):
-    median = statistics.median(values)
-    return [name, f"{median:,.{digits}f} ({min(values):,.{digits}f} to {max(values):,.{digits}f})",
-            "" if aim is None else f"{aim}: {'met' if median < aim else '**missed**'}"]
+def add_row(answer, work, values, unit, most=None):
+    answer.alone(work, report.figure(values, unit),
+                 report.verdict(f"under {most} {unit}", statistics.median(values) < most) if most else "")
 
 
-def lists(options, shop):
-    lines, waits = [], []
+def rows_of_lists(options, answer, shop):
+    waits = []
     for name, measure in (("the diff", shop.diff_ms), ("the critical images", shop.critical_ms)):
         first, later = [], []
         for _ in range(options.turns):
@@ -139,9 +141,9 @@ def lists(options, shop):
             later += [measure() for _ in range(3)]
         shop.restart()
         waits.append(longest_wait(shop.cluster, measure))
-        lines += [line(f"ms of {name}, first request after a start", first, 300),
-                  line(f"ms of {name}, later requests", later, 300)]
-    return lines + [["ms of the slowest other request during a first request", f"{max(waits):.0f}", ""]]
+        add_row(answer, f"{name}, first request", first, "ms", 300)
+        add_row(answer, f"{name}, later requests", later, "ms", 300)
+    add_row(answer, "the slowest other request during a first request", [max(waits)], "ms")
 
 
 def resident_mib(pid):
@@ -167,27 +169,21 @@ def export(shop, path):
     return seconds, peak / 2**20, *(max(column) - column[0] for column in zip(*samples))
 
 
-def report(options, shop):
+def rows_of_report(options, answer, shop):
     path = shop.cluster.dir / "report.json"
     seconds, peak, anonymous, resident = zip(*(export(shop, path) for _ in range(min(options.turns, 3))))
     page = json.loads(path.read_text())[-1]
     last = json.loads(base64.b64decode(page["payload"]))["predicate"]["releases"][-1]
     assert last["approvals"] and last["checks"] and last["scans"][0]["exceptions"], last
-    return [line(f"seconds of the report ({path.stat().st_size / 1e6:.0f} MB of JSON, and HTML)", seconds, 10, 1),
-            line("peak MiB of the command", peak, 64), line("growth of the node's anonymous MiB", anonymous, 64),
-            line("the same with the pages of the metadata file", resident)]
+    add_row(answer, f"the report, {path.stat().st_size / 1e6:.0f} MB of JSON and its HTML", seconds, "s", 10)
+    add_row(answer, "peak memory of the command", peak, "MiB", 64)
+    add_row(answer, "growth of the node's anonymous memory", anonymous, "MiB", 64)
+    add_row(answer, "the same with the pages of the metadata file, which the kernel can reclaim", resident, "MiB")
 
 
-def bench_stages(options, say):
-    with contextlib.closing(caisson.Cluster(nodes=1, extra="workers: 1")) as cluster:
-        shop = Shop(cluster)
-        say("## Large stages")
-        say()
-        say(f"One node with one event loop. {SERVICES} services differ between two stages, and each image has its own "
-            f"{FOUND} findings. Medians and ranges; {options.busy()}.")
-        say()
-        table(say, ["work", "measured", "aim"], lists(options, shop))
-        shop.release_all()
-        say(f"{RELEASES:,} more promotions, each with a scan, a check and an approval.")
-        say()
-        table(say, ["work", "measured", "aim"], report(options, shop))
+def ask_stages(options, answer, enter):
+    cluster = enter(contextlib.closing(caisson.Cluster(nodes=1, extra="workers: 1")))
+    shop = Shop(cluster, *((5, 20) if options.quick else (SERVICES, RELEASES)))
+    rows_of_lists(options, answer, shop)
+    shop.release_all()
+    rows_of_report(options, answer, shop)
