@@ -26,7 +26,8 @@ FILING_SECONDS = 0.65  # Nodes write the files of small content later, with shor
 TRUST_SECONDS = 1.1  # A node trusts its check of a chunk for less time than this (OPEN_BLOB_TRUST_MS).
 USUAL_LOG = "log_segment_size: 64MiB"  # The default, which tests lower.
 ZOT_LOGIN = ("bench", "bench")
-ZOT_HASH = "$2b$05$XiymMrb2tR2br4uELylfOOTIMu2ISlJDD1A3lXVXOmptjxOHSIGOe"  # At the cost that `htpasswd -B` takes.
+# zot hashes the password for each request, so this is the cheapest hash that it accepts: `htpasswd -2 -r 1000`.
+ZOT_HASH = "$5$rounds=1000$caissonbench$MR9Uy3QR.IkK7qR19xOXCXjcp1zvw1CDGmiOviA.537"
 
 
 def get_zot():

@@ -26,7 +26,8 @@ import signer
 from release_site import CLIENTS, PIPELINE, STAGES
 
 SERVICES, PULLERS = 20, 50
-BASE_BYTES, TOP_BYTES = 3_500_000, 2_500_000  # The base layer is about as large as Alpine's.
+# Deployed machines usually have the base layers, but crane has no such cache. A small base keeps their share low.
+BASE_BYTES, TOP_BYTES = 1_000_000, 2_500_000
 SLOW_SYNC_US = 2000
 AIM = 2
 EXIT_BLOCKED = 2
@@ -42,7 +43,7 @@ class Artifact:
 
     def __init__(self, layout, tag, blobs, manifest):
         self.layout, self.tag, self.digest = layout, tag, caisson.digest_of(manifest)
-        self.sizes = {digest: len(data) for data, digest in blobs}
+        self.blob_digests = [digest for _, digest in blobs]
         crane_push.write_layout(layout, blobs, manifest)
 
 
@@ -117,15 +118,15 @@ class Release:
             image = self.services[number % self.n_services][0]
             files = (self.directory / "pulled" / str(number) / "blobs" / "sha256").iterdir()
             found = {caisson.digest_of(path.read_bytes()) for path in files}
-            assert found == {image.digest, *image.sizes}, f"client {number} has pulled {found}"
+            assert found == {image.digest, *image.blob_digests}, f"client {number} has pulled {found}"
         shutil.rmtree(self.directory / "pulled")
 
     def check_stages(self, registry):
         """Both later stages have each image and its signature under their tags."""
-        for stage, (number, artifacts) in itertools.product(STAGES[1:], enumerate(self.services)):
-            for one in artifacts:
-                path = f"/v2/{stage}/s{number}/manifests/{one.tag}"
-                assert caisson.digest_of(registry.call(path)[1]) == one.digest, f"{registry.name}: {path} differs"
+        wanted = {f"/v2/{stage}/s{number}/manifests/{one.tag}": one.digest for stage in STAGES[1:]
+                  for number, artifacts in enumerate(self.services) for one in artifacts}
+        for (path, digest), manifest in zip(wanted.items(), registry.read(*wanted), strict=True):
+            assert caisson.digest_of(manifest) == digest, f"{registry.name}: {path} is not {digest}"
 
     def check_with_cosign(self, registry):
         (self.directory / "cosign.pub").write_text(self.key.pem)
@@ -161,8 +162,12 @@ def measure(options, release, registries, sync_us):
 
     def one_round(registry):
         syncs, phases = registry.delayed_syncs(), costs[registry.name]
-        for name, phase in ((PUSH, release.push), (PROMOTE, release.promote), (PULL, release.pull)):
-            phases[name].append(cost_of(registry, phase))
+        is_warm_up = not phases
+        phases[PUSH].append(cost_of(registry, release.push))
+        phases[PROMOTE].append(cost_of(registry, release.promote))
+        if is_warm_up:  # It creates the repositories. Pulls leave nothing that a later round would use.
+            return
+        phases[PULL].append(cost_of(registry, release.pull))
         assert not sync_us or registry.delayed_syncs() > syncs, f"no sync of {registry.name} was delayed"
         release.check_pulls()
         release.check_stages(registry)
@@ -175,7 +180,8 @@ def measure(options, release, registries, sync_us):
     for registry in registries:
         release.check_with_cosign(registry)
     release.check_gate(registries[0])
-    return {name: {phase: rounds[1:] for phase, rounds in phases.items()} for name, phases in costs.items()}
+    return {name: {phase: rounds[-options.turns:] for phase, rounds in phases.items()}
+            for name, phases in costs.items()}
 
 
 def add_row(answer, work, ours, peer, theirs, link_seconds, aim=None):

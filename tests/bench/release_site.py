@@ -68,17 +68,18 @@ class Registry(peers.Server):
     def delayed_syncs(self):
         return self.count_file.stat().st_size if self.count_file.exists() else 0
 
-    def call(self, path, method="GET", login=None, host=None):
-        """Returns the headers and the body of a response with the status 200."""
+    def read(self, *paths, login=None, host=None):
+        """Returns the body of each GET. Raises OSError unless all have the status 200."""
+        headers, bodies = {"Authorization": f"Basic {self.basic(login or self.login)}", "Accept": caisson.MANIFEST}, []
         with contextlib.closing(http.client.HTTPSConnection(host or self.hosts[0], timeout=30,
                                                             context=self.site.trust)) as connection:
-            connection.request(method, path, None, {"Authorization": f"Basic {self.basic(login or self.login)}",
-                                                    "Accept": caisson.MANIFEST})
-            response = connection.getresponse()
-            content = response.read()
-        if response.status != 200:
-            raise OSError(f"{self.name}: {method} {path}: {response.status} {content[:300]}")
-        return response.headers, content
+            for path in paths:
+                connection.request("GET", path, headers=headers)
+                response = connection.getresponse()
+                bodies.append(response.read())
+                if response.status != 200:
+                    raise OSError(f"{self.name}: {path}: {response.status} {bodies[-1][:300]}")
+        return bodies
 
     def run(self, machine, *words, code=0):
         """Runs a client on that machine, and returns its output. It has no proxy settings, and it does not spend
@@ -124,7 +125,7 @@ def nodes(site, name, public_key, sync_us):
     with contextlib.closing(harness.Nodes(len(NODES), extra=peers.USUAL_LOG, network=site)) as cluster:
         login = create_pipeline(cluster, public_key)
         for node in NODES:
-            cluster.stop(node)
+            cluster.kill(node)  # A clean stop would wait for the other nodes.
         with site.slow_syncs(sync_us, count_file):
             for node in NODES:
                 peers.launch_with_tls(cluster, node, site.tls)
@@ -132,11 +133,11 @@ def nodes(site, name, public_key, sync_us):
         registry = Registry(site, name, list(hosts.values()), [cluster.pid(node) for node in NODES], login, count_file)
 
         def is_settled():
-            status = json.loads(registry.call("/api/v1/cluster", login=cluster.admin)[1])
+            status = json.loads(registry.read("/api/v1/cluster", login=cluster.admin)[0])
             leaders = [hosts[member["name"]] for member in status["members"] if member["id"] == status["leader"]]
             registry.hosts.sort(key=lambda host: host in leaders)
             return leaders and status["under_replicated"] == 0 and all(
-                registry.call("/readyz", host=host) for host in registry.hosts)
+                registry.read("/readyz", host=host) for host in registry.hosts)
         registry.settled = lambda: caisson.wait_until(is_settled, 60, "three ready nodes with all copies")
         registry.settled()
         yield registry
