@@ -37,9 +37,9 @@
 
 /* The life of a verification:
  *
- *   open the keys --> find blobs --> load --> verify --> evidence.record --> callback
- *                         ^                                     |
- *                         +------------- next task -------------+
+ *   open the keys --> find blobs --> load --> verify --> propose --> all applied --> callback
+ *                         ^                                 |
+ *                         +----------- next task -----------+
  *
  * Keys are opened and evidence is verified in libuv's pool. A task whose evidence is gone is
  * skipped; one that cannot be loaded, verified or recorded is logged, and left for a later run.
@@ -57,6 +57,14 @@
 #define LAYERS_MAX       EVIDENCE_SIGNATURES_MAX
 #define LAYERS_BYTES_MAX ((uint64_t)64 * 1024 * 1024)
 #define FIXED_BLOBS      2 /* The evidence's manifest, and the subject. */
+#define PROPOSING_MAX    16
+
+/* The proposal of a task's result; it frees itself. */
+struct record {
+    struct control_propose propose;
+    struct verify *verify;
+    const struct evidence_task *task;
+};
 
 struct verify_blob {
     struct digest digest;
@@ -85,17 +93,15 @@ static const struct evidence_task *task_of(const struct verify *verify)
     return &verify->wanted.tasks[verify->next];
 }
 
-static void task_over(struct verify *verify, bool is_recorded)
+static void task_over(struct verify *verify)
 {
-    verify->n_recorded += is_recorded;
     verify->next++;
     release_blobs(verify);
     next_task(verify);
 }
 
-static void task_failed(struct verify *verify, const char *text)
+static void log_failure(const struct evidence_task *task, const char *text)
 {
-    const struct evidence_task *task = task_of(verify);
     char digest[DIGEST_TEXT_MAX];
 
     if (task->question != NULL) {
@@ -107,7 +113,12 @@ static void task_failed(struct verify *verify, const char *text)
         LOG_WARN("evidence %s in %s was not verified, and will be retried later: %s", digest,
                  task->repository, text);
     }
-    task_over(verify, false);
+}
+
+static void task_failed(struct verify *verify, const char *text)
+{
+    log_failure(task_of(verify), text);
+    task_over(verify);
 }
 
 /* --- proposing -------------------------------------------------------------------------------- */
@@ -115,18 +126,36 @@ static void task_failed(struct verify *verify, const char *text)
 static void proposed_cb(struct control_propose *request, enum error error,
                         const struct command_result *result)
 {
-    struct verify *verify = request->data;
+    struct record *record = container_of(request, struct record, propose);
+    struct verify *verify = record->verify;
 
     if (error == OK && result->error == OK) {
-        task_over(verify, true);
+        verify->n_recorded++;
     } else if (error == OK && result->error == ERROR_CONFLICT) {
         /* The keys or a scan result have changed, so further records may be refused, too. The
          * caller searches again. */
         verify->is_canceled = true;
-        task_over(verify, false);
     } else {
-        task_failed(verify, error == OK ? result->why.text : error_text(error));
+        log_failure(record->task, error == OK ? result->why.text : error_text(error));
     }
+    free(record);
+    verify->n_proposing--;
+    if (verify->is_idle) {
+        next_task(verify);
+    }
+}
+
+/* Takes the command, and ends the task. */
+static void propose_result(struct verify *verify, const struct buffer *command)
+{
+    struct record *record = memory_zero(sizeof *record);
+
+    record->verify = verify;
+    record->task = task_of(verify);
+    record->propose.bytes = *command;
+    verify->n_proposing++;
+    control_propose(verify->worker, &record->propose, proposed_cb);
+    task_over(verify);
 }
 
 static unsigned level_of(struct catalog *catalog)
@@ -149,13 +178,14 @@ static void propose(struct verify *verify)
                                     .evidence = task->evidence,
                                     .found = &verify->found,
                                     .level = level_of(verify->worker->catalog)};
+    struct buffer command;
     struct command_id id;
 
     command_id_make(&id);
-    buffer_init(&verify->propose.bytes, COMMAND_SIZE_MAX);
-    command_evidence_record(&verify->propose.bytes, &id, BYTES_LITERAL("caisson"), &record);
+    buffer_init(&command, COMMAND_SIZE_MAX);
+    command_evidence_record(&command, &id, BYTES_LITERAL("caisson"), &record);
     evidence_facts_release(&verify->found);
-    control_propose(verify->worker, &verify->propose, proposed_cb);
+    propose_result(verify, &command);
 }
 
 /* --- verifying -------------------------------------------------------------------------------- */
@@ -350,6 +380,7 @@ static void excerpt_made_cb(struct pool_work *work)
     const struct evidence_task *task = task_of(verify);
     struct scanner_record scanner;
     struct catalog_txn txn;
+    struct buffer command;
     struct command_id id;
 
     catalog_read(verify->worker->catalog, &txn);
@@ -358,16 +389,16 @@ static void excerpt_made_cb(struct pool_work *work)
     }
     if (verify->status == OK) {
         command_id_make(&id);
-        buffer_init(&verify->propose.bytes, COMMAND_SIZE_MAX);
-        command_scan_excerpt(&verify->propose.bytes, &id, BYTES_LITERAL("caisson"), &scanner,
-                             &task->subject, &task->evidence,
+        buffer_init(&command, COMMAND_SIZE_MAX);
+        command_scan_excerpt(&command, &id, BYTES_LITERAL("caisson"), &scanner, &task->subject,
+                             &task->evidence,
                              &(struct scan_excerpt){.question = task->question_digest,
                                                     .answer = buffer_view(&verify->excerpt)});
     }
     catalog_read_end(&txn);
     buffer_release(&verify->excerpt);
     if (verify->status == OK) {
-        control_propose(verify->worker, &verify->propose, proposed_cb);
+        propose_result(verify, &command);
     } else {
         task_failed(verify, error_text(verify->status));
     }
@@ -392,7 +423,9 @@ static void findings_loaded_cb(struct manifest_load *load, enum error error, str
 
 static void next_task(struct verify *verify)
 {
-    while (!verify->is_canceled && verify->next < verify->wanted.n) {
+    verify->is_idle = false;
+    while (!verify->is_canceled && verify->next < verify->wanted.n &&
+           verify->n_proposing < PROPOSING_MAX) {
         if (task_of(verify)->question != NULL) {
             verify->load.data = verify;
             scan_blob_load(verify->worker, &verify->load, &task_of(verify)->evidence,
@@ -405,6 +438,10 @@ static void next_task(struct verify *verify)
         }
         release_blobs(verify);
         verify->next++;
+    }
+    if (verify->n_proposing > 0) {
+        verify->is_idle = true;
+        return;
     }
     trust_free(verify->trust);
     verify->trust = NULL;
@@ -449,9 +486,8 @@ void verify_start(struct worker *worker, struct verify *verify, struct evidence_
     verify->worker = worker;
     verify->wanted = *wanted;
     *wanted = (struct evidence_wanted){0};
-    verify->next = verify->n_recorded = 0;
-    verify->is_canceled = false;
-    verify->propose.data = verify;
+    verify->next = verify->n_recorded = verify->n_proposing = 0;
+    verify->is_canceled = verify->is_idle = false;
     verify->cb = cb;
     pool_start(&worker->loop, &verify->work, open_work, opened_cb);
 }

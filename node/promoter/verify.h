@@ -12,6 +12,7 @@
  *
  *   load the manifest, its layers, the subject --> verify in libuv's pool --> evidence.record
  *
+ * The next piece does not wait for the record, so that several records share a sync of the log.
  * Any node may do this, even two at once: their records are equal. Evidence that cannot be read,
  * because no holder answers, is left for later; all other evidence is recorded, trusted or not, and
  * not verified again. Excerpts of scan results (promotion/gates/scan_judge.h) take the same way. */
@@ -42,7 +43,8 @@ struct verify {
     bool is_cut; /* Some of the evidence's layers were not loaded. */
     enum error status;
     struct reason why;
-    struct control_propose propose;
+    size_t n_proposing; /* Records that are proposed, but not yet applied. */
+    bool is_idle;       /* No task is under way, so the end of a proposal continues. */
     bool is_canceled;
     verify_cb cb;
 };

@@ -63,8 +63,9 @@ def test_the_figures_of_the_readme_are_those_of_the_benchmarks():
 def test_the_benchmarks_have_a_table_for_each_question():
     """`scripts/bench --write` finds the place of a table by the command that stands before it."""
     source = (caisson.ROOT / "tests/bench/questions.py").read_text()
-    page = (caisson.ROOT / "docs/reference/benchmarks.md").read_text()
-    names = ["--write", *re.findall(r'"([a-z-]+)": ask_', source)]
-    before = re.split(r"(?:^\|.*\n)+", page, flags=re.M)[:len(names)]
-    assert [[name for name in names if f"`scripts/bench {name}`" in text] for text in before] == [
-        [name] for name in names]
+    names = re.findall(r'"([a-z-]+)": (?:\w+\.)?ask_', source)
+    marks = []
+    for page in ("reference/benchmarks.md", "internals/benchmark-targets.md"):
+        before = re.split(r"(?:^\|.*\n)+", (caisson.ROOT / "docs" / page).read_text(), flags=re.M)[:-1]
+        marks += [[name for name in ("--write", *names) if f"`scripts/bench {name}`" in text] for text in before]
+    assert names and sorted(filter(None, marks)) == sorted([name] for name in ("--write", "--write", *names))
