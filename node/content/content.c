@@ -2,6 +2,7 @@
 
 #include "base/list.h"
 #include "node/content/forget.h"
+#include "node/content/last_manifest.h"
 #include "node/content/manifest_load.h"
 #include "node/content/open_blobs.h"
 
@@ -9,6 +10,7 @@ void content_open(struct content *content, uv_loop_t *loop, unsigned open_max)
 {
     list_init(&content->held.waiting);
     content->manifests = manifest_cache_open();
+    content->last_manifest = last_manifest_open();
     content->forgets = forgets_open(loop);
     if (open_max > 0) {
         content->open_blobs = open_blobs_open(loop, open_max);
@@ -21,5 +23,6 @@ void content_close(struct content *content)
         open_blobs_close(content->open_blobs);
     }
     manifest_cache_close(content->manifests);
+    last_manifest_close(content->last_manifest);
     forgets_close(content->forgets);
 }

@@ -1,6 +1,7 @@
 #ifndef NODE_CONTENT_CONTENT_H
 #define NODE_CONTENT_CONTENT_H
 
+#include "base/digest.h"
 #include "base/list.h"
 #include "node/content/slow_members.h"
 
@@ -12,6 +13,7 @@
 struct blob_store;
 struct cold;
 struct forgets;
+struct last_manifest;
 struct manifest_cache;
 struct open_blobs;
 struct repair;
@@ -21,6 +23,8 @@ struct uploads;
 struct held_queue {
     struct list waiting;
     unsigned jobs; /* Running in the pool. */
+    /* What the newest job checks last; algorithm 0: a job has ended since it began. */
+    struct digest newest;
 };
 
 struct content {
@@ -34,6 +38,7 @@ struct content {
     struct open_blobs *open_blobs;    /* node/content/open_blobs.h; NULL: readers share nothing. */
     struct manifest_cache *manifests; /* node/content/manifest_load.h */
     struct forgets *forgets;          /* node/content/forget.h */
+    struct last_manifest *last_manifest; /* node/content/last_manifest.h */
     struct held_queue held;
     struct slow_members slow; /* Used by node/content/relay.c. */
     size_t late_bytes;        /* Memory for copies that are still being sent after the answer. */

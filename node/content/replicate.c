@@ -64,7 +64,8 @@ static void copies_of(struct worker *worker, struct replicate *request, struct b
 
 /* A check takes microseconds, and so does waking a thread for it, but a busy worker has hundreds.
  * So run a few jobs at a time, each with many of the waiting checks: more than one job, in case the
- * disk is slow. */
+ * disk is slow. Pushes of the same content that follow each other in a job share one check. It
+ * begins after all of them have arrived, so it finds whatever a check of their own would find. */
 #define HELD_JOBS       4u
 #define HELD_CHECKS_MAX 64u /* Per job. */
 
@@ -91,14 +92,20 @@ struct held_check {
 static void held_work(struct pool_work *work)
 {
     struct held_job *job = container_of(work, struct held_job, work);
+    const struct held_check *verified = NULL;
 
     LIST_FOR_EACH (link, &job->checks) {
         struct held_check *check = container_of(link, struct held_check, link);
 
-        log_origin_set(&check->origin);
-        check->status = check->request->n_holders == 0
-                            ? OK
-                            : blob_verify(check->worker->content->blobs, &check->digest, NULL);
+        if (check->request->n_holders == 0) {
+            check->status = OK;
+        } else if (verified != NULL && digest_equal(&verified->digest, &check->digest)) {
+            check->status = verified->status;
+        } else {
+            log_origin_set(&check->origin);
+            check->status = blob_verify(check->worker->content->blobs, &check->digest, NULL);
+            verified = check;
+        }
     }
 }
 
@@ -130,6 +137,7 @@ static void held_work_cb(struct pool_work *work)
     struct worker *worker = job->worker;
 
     worker->content->held.jobs--;
+    worker->content->held.newest = (struct digest){0};
     held_start(worker);
     LIST_FOR_EACH (link, &job->checks) {
         list_remove(link);
@@ -154,6 +162,7 @@ static void held_start(struct worker *worker)
 
         list_remove(link);
         list_append(&job->checks, link);
+        held->newest = container_of(link, struct held_check, link)->digest;
     }
     held->jobs++;
     pool_start(&worker->loop, &job->work, held_work, held_work_cb);
@@ -208,5 +217,8 @@ void replicate_start(struct worker *worker, struct replicate *request, struct by
     CHECK(buffer_status(&check->content) == OK && buffer_status(&check->repository) == OK);
     check->origin = log_origin();
     list_append(&worker->content->held.waiting, &check->link);
-    held_start(worker);
+    /* While this content is being checked, further pushes of it collect for the next job. */
+    if (!digest_equal(&worker->content->held.newest, digest)) {
+        held_start(worker);
+    }
 }

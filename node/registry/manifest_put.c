@@ -7,6 +7,8 @@
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "node/content/content.h"
+#include "node/content/last_manifest.h"
 #include "node/content/manifest_parse.h"
 #include "node/content/replicate.h"
 #include "node/content/small_content.h"
@@ -451,7 +453,9 @@ static bool parse_body(struct push *push)
 {
     struct bytes type = exchange_header(push->exchange, "Content-Type");
     struct reason why;
-    enum error error = manifest_parse(push->content, type, &push->manifest, &why);
+    enum error error = last_manifest_parse(exchange_worker(push->exchange)->content->last_manifest,
+                                           &push->digest, push->content, type, &push->manifest,
+                                           &why);
 
     if (error != OK) {
         push_fail(push, error, &why);
