@@ -137,7 +137,11 @@ void buffer_reserve(struct buffer *buffer, size_t n)
 
 void buffer_append(struct buffer *buffer, struct bytes bytes)
 {
-    if (!buffer_grow(buffer, bytes.size)) {
+    /* Most appends are a few bytes that fit, and need no call. */
+    bool fits = !buffer->overrun && bytes.size < buffer->capacity - buffer->size &&
+                bytes.size <= buffer->limit - buffer->size;
+
+    if (!fits && !buffer_grow(buffer, bytes.size)) {
         return;
     }
     if (bytes.size > 0) {

@@ -102,12 +102,16 @@ struct value_head {
     size_t size;
 };
 
+/* Every read of the catalog decodes many values. Inlined, a head stays in registers, and each
+ * caller keeps only the branches for the kind that it wants. */
+#define HEAD_INLINE static inline __attribute__((always_inline))
+
 void unpack_start(struct unpacker *in, struct bytes bytes)
 {
     *in = (struct unpacker){.rest = bytes, .error = OK};
 }
 
-static bool head_fixed(uint8_t c, struct value_head *head)
+HEAD_INLINE bool head_fixed(uint8_t c, struct value_head *head)
 {
     head->size = 1;
     if (c <= 0x7f) {
@@ -133,7 +137,7 @@ static bool head_fixed(uint8_t c, struct value_head *head)
 
 /* Heads whose number follows in width big-endian bytes. Our formats have no floats, negative
  * numbers, maps or extensions: these are refused. */
-static bool head_wide(uint8_t c, struct bytes rest, struct value_head *head)
+HEAD_INLINE bool head_wide(uint8_t c, struct bytes rest, struct value_head *head)
 {
     static const struct {
         uint8_t width; /* 0: no such head. */
@@ -156,7 +160,7 @@ static bool head_wide(uint8_t c, struct bytes rest, struct value_head *head)
     return true;
 }
 
-static bool head_fits(const struct value_head *head, size_t left)
+HEAD_INLINE bool head_fits(const struct value_head *head, size_t left)
 {
     switch (head->kind) {
     case VALUE_STRING:
@@ -168,7 +172,7 @@ static bool head_fits(const struct value_head *head, size_t left)
     }
 }
 
-static bool peek_head(struct unpacker *in, struct value_head *head)
+HEAD_INLINE bool peek_head(struct unpacker *in, struct value_head *head)
 {
     uint8_t c;
 
@@ -195,7 +199,7 @@ static void advance(struct unpacker *in, size_t n)
     in->rest.size -= n;
 }
 
-static bool take_head(struct unpacker *in, enum value_kind kind, struct value_head *head)
+HEAD_INLINE bool take_head(struct unpacker *in, enum value_kind kind, struct value_head *head)
 {
     if (!peek_head(in, head)) {
         return false;

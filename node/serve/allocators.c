@@ -27,6 +27,9 @@ void allocators_install(void)
 {
     (void)mallopt(M_MMAP_THRESHOLD, MAPPED_MIN);
     (void)mallopt(M_TRIM_THRESHOLD, 2 * MAPPED_MIN); /* As glibc would set it. */
+    /* Fast bins hold small blocks that the next large allocation merges again. Every request
+     * allocates both kinds, so they only cost time. */
+    (void)mallopt(M_MXFAST, 0);
     json_set_alloc_funcs(memory_alloc, free);
     CHECK(uv_replace_allocator(memory_alloc, memory_resize, zeroed, free) == 0);
     heap_install();

@@ -14,6 +14,7 @@
 #include "node/core/peers/peers.h"
 #include "raft/consensus.h"
 #include "store/blobs/read.h"
+#include "store/blobs/scan.h"
 #include "store/catalog/access/joining.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/settings.h"
@@ -379,6 +380,43 @@ static void test_manifest__goes_ahead_to_the_log_when_others_suffice(void **stat
     wait_for_copies(content, 3);
 }
 
+static void keep_three_run(struct task *task)
+{
+    struct keep *keeps = container_of(task, struct keep, task);
+
+    for (size_t i = 0; i < 3; i++) {
+        keep_run(&keeps[i].task);
+    }
+}
+
+/* The second and the third push wait for the same job. */
+static void test_manifest__only_pushes_of_the_same_content_share_a_check(void **state)
+{
+    struct bytes good = BYTES_LITERAL("stays good"), bad = BYTES_LITERAL("gets damaged");
+    struct test_node *node = &cluster.nodes[0];
+    struct keep keeps[3] = {{.content = good}, {.content = good}, {.content = bad}};
+
+    (void)state;
+    keep_content(0, good);
+    keep_content(0, bad);
+    wait_for_holders(good, 3);
+    wait_for_holders(bad, 3);
+    damage_copy(0, bad);
+    for (size_t i = 0; i < 3; i++) {
+        keeps[i].worker = &node->worker;
+        digest_of(DIGEST_SHA256, keeps[i].content, &keeps[i].digest);
+        assert_int_equal(uv_sem_init(&keeps[i].done, 0), 0);
+    }
+    keeps[0].task.run = keep_three_run;
+    mailbox_post(&node->worker.mailbox, &keeps[0].task);
+    for (size_t i = 0; i < 3; i++) {
+        uv_sem_wait(&keeps[i].done);
+        uv_sem_destroy(&keeps[i].done);
+        assert_int_equal(keeps[i].status, OK);
+    }
+    assert_int_equal(blob_verify(node->content.blobs, &keeps[2].digest, NULL), OK);
+}
+
 /* --- owners and the log ----------------------------------------------------------------------- */
 
 static void test_down__owner_gone_is_an_unknown_upload(void **state)
@@ -497,6 +535,7 @@ int main(void)
         TEST(test_push__known_content_goes_to_nobody_else),
         TEST(test_manifest__copies_for_a_slow_node_are_bounded),
         TEST(test_manifest__goes_ahead_to_the_log_when_others_suffice),
+        TEST(test_manifest__only_pushes_of_the_same_content_share_a_check),
         TEST(test_down__owner_gone_is_an_unknown_upload),
         TEST(test_down__no_quorum_is_503_and_keeps_the_session),
         TEST(test_repair__goes_on_while_pushes_keep_a_node_busy),

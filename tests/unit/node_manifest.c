@@ -1,6 +1,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "node/content/last_manifest.h"
 #include "node/content/manifest_parse.h"
 #include "store/catalog/content/manifests.h"
 #include "tests/lib/test.h"
@@ -322,6 +323,40 @@ static void test_manifest__large_annotations(void **state)
     }
 }
 
+static enum error parse_with(struct last_manifest *last, const char *body, const char *type,
+                             struct manifest *out)
+{
+    struct digest digest;
+
+    digest_of(DIGEST_SHA256, bytes_of_string(body), &digest);
+    return last_manifest_parse(last, &digest, bytes_of_string(body), bytes_of_string(type), out,
+                               NULL);
+}
+
+static void test_manifest__the_last_one_is_reused_for_the_same_content_and_type(void **state)
+{
+    const char *body = "{\"schemaVersion\":2,\"annotations\":{\"a\":\"b\"}," CONFIG "," LAYERS "}";
+    struct last_manifest *last = last_manifest_open();
+    struct manifest manifest;
+
+    (void)state;
+    for (int i = 0; i < 4; i++) {
+        const char *type = i < 2 ? OCI : V2;
+
+        assert_int_equal(parse_with(last, body, type, &manifest), OK);
+        assert_string_equal(manifest.media_type, type);
+        assert_string_equal(buffer_string(&manifest.annotations), "{\"a\":\"b\"}");
+        assert_int_equal(manifest.n_references, 3);
+        assert_int_equal(manifest.references[2].kind, REFERENCE_CONFIG);
+        manifest_release(&manifest);
+        assert_int_equal(parse_with(last, body, INDEX, &manifest), ERROR_MANIFEST_INVALID);
+    }
+    assert_int_equal(parse_with(last, "{\"schemaVersion\":2," CONFIG "}", V2, &manifest), OK);
+    assert_int_equal(manifest.n_references, 1);
+    manifest_release(&manifest);
+    last_manifest_close(last);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -333,6 +368,7 @@ int main(void)
         cmocka_unit_test(test_manifest__any_config_runs_with_image_layers),
         cmocka_unit_test(test_manifest__platforms_of_an_index),
         cmocka_unit_test(test_manifest__large_annotations),
+        cmocka_unit_test(test_manifest__the_last_one_is_reused_for_the_same_content_and_type),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
