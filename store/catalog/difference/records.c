@@ -1,5 +1,6 @@
 #include "store/catalog/difference/records.h"
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/digest.h"
@@ -11,7 +12,6 @@
 #include "store/catalog/access/robots.h"
 #include "store/catalog/access/trust.h"
 #include "store/catalog/audit/changes/records.h"
-#include "store/catalog/catalog_state.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/pins.h"
 #include "store/catalog/difference/part.h"
@@ -23,6 +23,7 @@
 /* A changed record on its way to a part. */
 struct reading {
     const struct command_context *context;
+    const json_t *originals;
     struct bytes key;
     struct bytes value; /* The new one, or the old one if the record is gone. */
     struct bytes old;   /* Only if the part has a "before". */
@@ -59,13 +60,40 @@ static void make_item(struct part *part, const char *list, json_t *(*item_of)(co
     part->is_detail = true;
 }
 
+/* The tables that is_or_was_in() is asked about. */
+static bool tells_kind(enum table table)
+{
+    return table == TABLE_TRUST || table == TABLE_ROBOTS || table == TABLE_CACHES;
+}
+
+json_t *record_originals(const struct undo *undo)
+{
+    json_t *originals = json_object();
+    struct undo_change change;
+
+    /* The oldest change of a key comes last. */
+    for (size_t end = undo->changes.size; undo_change_at(undo, end, &change); end = change.start) {
+        if (!tells_kind(change.table)) {
+            continue;
+        }
+        if (json_object_get(originals, table_name(change.table)) == NULL) {
+            json_object_set_new(originals, table_name(change.table), json_object());
+        }
+        json_object_setn_new_nocheck(json_object_get(originals, table_name(change.table)),
+                                     (const char *)change.key.data, change.key.size,
+                                     json_boolean(change.existed));
+    }
+    return originals;
+}
+
 static bool is_or_was_in(const struct reading *reading, enum table table)
 {
-    struct catalog_txn *txn = reading->context->txn;
     struct bytes value;
 
-    return table_get(txn, table, reading->key, &value) == OK ||
-           undo_get_original(&txn->catalog->undo, txn, table, reading->key, &value);
+    PRE(tells_kind(table));
+    return table_get(reading->context->txn, table, reading->key, &value) == OK ||
+           json_is_true(json_object_getn(json_object_get(reading->originals, table_name(table)),
+                                         (const char *)reading->key.data, reading->key.size));
 }
 
 /* --- what single tables need ------------------------------------------------------------------ */
@@ -405,8 +433,8 @@ static const struct noun {
     [TABLE_PINS] = {"lease", .is_in_repository = true, .show = show_lease},
 };
 
-bool record_part(const struct command_context *context, const struct undo_change *change,
-                 struct part *part)
+bool record_part(const struct command_context *context, const json_t *originals,
+                 const struct undo_change *change, struct part *part)
 {
     const struct noun *noun = &nouns[change->table];
     show_record show = noun->show != NULL ? noun->show : audited_tables[change->table].show;
@@ -431,8 +459,8 @@ bool record_part(const struct command_context *context, const struct undo_change
     part_set_kind(part, noun->kind);
     part->is_in_repository = noun->is_in_repository;
     if (noun->refine != NULL) {
-        noun->refine(&(struct reading){context, change->key, exists ? value : change->old,
-                                       change->old, part});
+        noun->refine(&(struct reading){context, originals, change->key,
+                                       exists ? value : change->old, change->old, part});
     }
     return true;
 }

@@ -3,6 +3,7 @@
 
 #include "store/catalog/table.h"
 
+#include <jansson.h>
 #include <stdbool.h>
 
 /* Parts of a difference from the tables of store/. They begin with what the audit trail shows of a
@@ -10,12 +11,15 @@
 
 struct command_context;
 struct part;
+struct undo;
 struct undo_change;
 
 bool record_is_shown(enum table table);
+/* What record_part() needs to know about the state before the command. The caller owns it. */
+json_t *record_originals(const struct undo *undo);
 /* change: the command's first of a record in such a table. part: after part_init(). False: there is
  * nothing to show. */
-bool record_part(const struct command_context *context, const struct undo_change *change,
-                 struct part *part);
+bool record_part(const struct command_context *context, const json_t *originals,
+                 const struct undo_change *change, struct part *part);
 
 #endif
