@@ -7,6 +7,7 @@
 #include "node/http/response.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
+#include "store/catalog/matching.h"
 #include "store/catalog/name.h"
 
 #include <stdio.h>
@@ -28,8 +29,7 @@ void pattern_counter_init(struct pattern_counter *counter, const struct exchange
 /* False: the limit of work was reached. */
 static bool count(struct pattern_counter *counter, struct bytes glob, size_t most, size_t *n)
 {
-    ptrdiff_t star = bytes_find(glob, '*');
-    struct bytes prefix = star < 0 ? glob : bytes_slice(glob, 0, (size_t)star), name;
+    struct bytes prefix = repository_glob_prefix(glob), name;
 
     *n = 0;
     REPOSITORY_FOR_EACH_UNDER (name, counter->txn, prefix) {
@@ -40,7 +40,8 @@ static bool count(struct pattern_counter *counter, struct bytes glob, size_t mos
             counter->work += counter->sees_all ? 0 : WORK_OF_RIGHTS;
             *n += counter->sees_all || access_view_may(&counter->access, ACTION_PULL, name);
         }
-        if (*n == most || star < 0) { /* Without a star, only the first name can be equal. */
+        /* Without a star, only the first name can be equal. */
+        if (*n == most || prefix.size == glob.size) {
             break;
         }
     }

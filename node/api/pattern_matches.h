@@ -8,8 +8,8 @@
 #include <stddef.h>
 
 /* Counts the repositories that patterns match now, among those that the caller may pull from. Only
- * names with a pattern's fixed prefix are read. This runs on a worker's loop, so the work for one
- * request is limited; patterns beyond the limit are reported as not counted. */
+ * names with a pattern's fixed prefix are read. This may run on a worker's loop, so the work for
+ * one request is limited; patterns beyond the limit are reported as not counted. */
 
 #define PATTERN_HEADER "X-Pattern"
 

@@ -4,7 +4,10 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/text/field_name.h"
+#include "store/catalog/matching.h"
 #include "store/catalog/name.h"
+
+#include <string.h>
 
 /* Check the rest of a pattern as a repository name, with a stand-in for the wildcard. */
 static bool rest_is_a_name(const struct repository_pattern *pattern)
@@ -123,10 +126,14 @@ bool repository_pattern_overlap(const struct repository_pattern *a,
                                 const struct repository_pattern *b)
 {
     static const size_t side = NAME_MAX_SIZE + 1;
-    bool reached[(NAME_MAX_SIZE + 1) * (NAME_MAX_SIZE + 1)] = {false};
+    bool reached[(NAME_MAX_SIZE + 1) * (NAME_MAX_SIZE + 1)];
     size_t columns = b->text.size + 1, i, j;
 
     PRE(a->text.size < side && b->text.size < side);
+    if (!repository_globs_may_meet(a->text, b->text)) {
+        return false;
+    }
+    memset(reached, 0, (a->text.size + 1) * columns * sizeof *reached);
     reached[0] = true;
     for (i = 0; i <= a->text.size; i++) {
         for (j = 0; j <= b->text.size; j++) {

@@ -13,6 +13,7 @@
 
 /* The inside of a catalog, for the files of store/ that share it. */
 
+struct bundle_memory;
 struct command_row;
 struct table_file;
 
@@ -70,6 +71,8 @@ struct catalog {
     struct repository_change *usage_changes;
     struct quota_breach *breaches; /* In the order of the command's changes. */
     struct buffer scratch;         /* Copies of keys and values on their way into LMDB. */
+    bool is_in_bundle;
+    struct bundle_memory *bundle_memory; /* A list: store/catalog/bundle_memory.h. */
 };
 
 /* Take and drop a reference to the current file; any thread. Dropping the last one closes

@@ -6,7 +6,9 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/pack.h"
+#include "store/catalog/keys.h"
 #include "store/catalog/level.h"
+#include "store/catalog/matching.h"
 #include "store/catalog/name.h"
 #include "store/catalog/table.h"
 
@@ -41,6 +43,27 @@ bool stage_rule_next(struct table_cursor *cursor, struct stage_rule *out)
     return true;
 }
 
+struct table_cursor stage_rule_cursor(struct catalog_txn *txn, struct bytes pipeline)
+{
+    struct table_key prefix = key_of_names(pipeline, BYTES_NONE); /* Ends in the NUL. */
+
+    return table_cursor_under(txn, TABLE_RULES, table_key_view(&prefix));
+}
+
+/* Every write asks for its rule, so the other rules are skipped without decoding all fields. */
+bool stage_rule_next_near(struct table_cursor *cursor, struct bytes glob, struct stage_rule *out)
+{
+    while (table_cursor_next(cursor)) {
+        struct unpacker in = unpack_items(cursor->value);
+
+        if (repository_globs_may_meet(unpack_string(&in, SIZE_MAX), glob)) {
+            stage_rule_unpack(cursor->key, cursor->value, out);
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool are_apart(struct catalog_txn *txn)
 {
     return number_get(txn, TABLE_META, APART_KEY) != 0;
@@ -53,7 +76,7 @@ bool stage_overrules(struct catalog_txn *txn, struct bytes repository)
     if (are_apart(txn) || (txn->is_write && catalog_level(txn) < LEVEL_GUARANTEES)) {
         return false;
     }
-    STAGE_RULE_FOR_EACH (rule, txn) {
+    STAGE_RULE_FOR_EACH_NEAR (rule, txn, repository) {
         if (rule.mode == WRITE_PROMOTION_ONLY && repository_glob_match(rule.pattern, repository)) {
             return true;
         }

@@ -28,6 +28,16 @@ struct stage_rule {
     RECORD_FOR_EACH (rule, table_cursor_under(txn, TABLE_RULES, BYTES_NONE), stage_rule_next)
 bool stage_rule_next(struct table_cursor *cursor, struct stage_rule *out);
 
+/* Those of one pipeline. */
+#define STAGE_RULE_FOR_EACH_OF(rule, txn, pipeline)                                                \
+    RECORD_FOR_EACH (rule, stage_rule_cursor(txn, pipeline), stage_rule_next)
+struct table_cursor stage_rule_cursor(struct catalog_txn *txn, struct bytes pipeline);
+/* Those whose pattern may overlap a glob (repository_globs_may_meet()), or match a name. */
+#define STAGE_RULE_FOR_EACH_NEAR(rule, txn, glob)                                                  \
+    RECORD_FOR_EACH_WHERE (rule, table_cursor_under(txn, TABLE_RULES, BYTES_NONE),                 \
+                           stage_rule_next_near, glob)
+bool stage_rule_next_near(struct table_cursor *cursor, struct bytes glob, struct stage_rule *out);
+
 /* For lookups that have found a virtual repository, an alias or a remote for the name: must it give
  * way to a promotion-only stage? Such overlaps date from before LEVEL_GUARANTEES; in apply the
  * answer is false below that level. One lookup in a cluster that has none. */

@@ -8,10 +8,10 @@
 #include "node/api/operation.h"
 #include "node/api/pattern.h"
 #include "store/catalog/cached/cache_commands.h"
-#include "store/catalog/catalog_read.h"
 #include "store/catalog/content/caches.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/rules.h"
+#include "store/catalog/matching.h"
 #include "store/catalog/name.h"
 #include "store/catalog/table.h"
 
@@ -61,22 +61,21 @@ json_t *caches_export(struct catalog_txn *txn)
 static void find_warning(struct catalog_txn *txn, struct bytes glob, struct reason *warning)
 {
     struct bytes repository, first = BYTES_NONE;
+    struct write_rules rules;
     struct write_rule rule;
     size_t n = 0;
 
     if (catalog_has_cache(txn, glob)) {
         return;
     }
-    REPOSITORY_FOR_EACH (repository, txn, BYTES_NONE) {
-        if (!repository_glob_match(glob, repository) || catalog_is_cache(txn, repository)) {
-            continue;
-        }
-        catalog_write_rule(txn, repository, &rule);
-        /* Other repositories cannot become caches. */
-        if (rule.mode == WRITE_OPEN && rule.pipeline.size == 0 && n++ == 0) {
+    rules = write_rules_of(txn, glob);
+    REPOSITORY_FOR_EACH_MATCH (repository, txn, glob) {
+        write_rules_find(&rules, repository, &rule);
+        if (write_rule_allows_cache(&rule) && !cache_pattern_matches(txn, repository) && n++ == 0) {
             first = repository;
         }
     }
+    write_rules_release(&rules);
     if (n > 0) {
         (void)fail(
             warning, ERROR_INVALID,

@@ -16,8 +16,8 @@
 #include "store/catalog/content/pins.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/level.h"
+#include "store/catalog/matching.h"
 #include "store/catalog/mirrors/mirrored_tags.h"
-#include "store/catalog/name.h"
 #include "store/catalog/remotes/remotes.h"
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
@@ -142,17 +142,16 @@ static struct usage staying_usage(struct catalog_txn *txn, struct bytes reposito
 struct usage freeable_usage(struct catalog_txn *txn, struct bytes glob,
                             const struct arrival *arrival, uint64_t now_ms)
 {
-    ptrdiff_t star = bytes_find(glob, '*');
-    struct bytes prefix = star < 0 ? glob : bytes_slice(glob, 0, (size_t)star), repository;
+    struct bytes repository;
     struct usage sum = {0};
 
     if (!evictable_may_match(txn, glob)) {
         return sum;
     }
-    REPOSITORY_FOR_EACH_UNDER (repository, txn, prefix) {
+    REPOSITORY_FOR_EACH_MATCH (repository, txn, glob) {
         struct usage all, staying;
 
-        if (!repository_glob_match(glob, repository) || !repository_is_evictable(txn, repository)) {
+        if (!repository_is_evictable(txn, repository)) {
             continue;
         }
         catalog_usage(txn, repository, &all);

@@ -7,7 +7,7 @@
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/quota.h"
-#include "store/catalog/name.h"
+#include "store/catalog/matching.h"
 
 #define QUOTA_NAMES_MAX 1000u
 #define UNNAMED_MIN     ((uint64_t)1 << 30)
@@ -43,16 +43,14 @@ static enum error check_unnamed(struct catalog_txn *txn, uint64_t size, struct b
 static enum error check_quotas(struct catalog_txn *txn, const struct addition *addition,
                                struct reason *why)
 {
-    struct quota quota;
-    struct bytes glob;
-
-    QUOTA_FOR_EACH (glob, quota, txn) {
-        uint64_t bytes = quota.used.bytes - quota.used.unnamed + addition->size;
+    GLOB_ROW_FOR_EACH (row, txn, TABLE_QUOTAS, addition->arrival.repository, BYTES_NONE) {
+        struct bytes glob = row.key;
+        struct quota quota;
         enum error error;
+        uint64_t bytes;
 
-        if (!repository_glob_match(glob, addition->arrival.repository)) {
-            continue;
-        }
+        quota_unpack(row.value, &quota);
+        bytes = quota.used.bytes - quota.used.unnamed + addition->size;
         if (bytes > quota.max_bytes) {
             bytes -= freeable_usage(txn, glob, &addition->arrival, addition->now_ms).bytes;
         }

@@ -9,6 +9,7 @@
 #include "store/catalog/access/leavers.h"
 #include "store/catalog/apply.h"
 #include "store/catalog/audit/changes/changes.h"
+#include "store/catalog/bundle_memory.h"
 #include "store/catalog/catalog_state.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/read_only.h"
@@ -244,7 +245,9 @@ void apply_settings_bundle(const struct command_context *context, struct unpacke
         return;
     }
     pack_array(&outcome->body, n);
+    bundle_memory_begin(context->txn);
     apply_all(context, body, n, outcome);
+    bundle_memory_end(context->txn);
     if (outcome->error == OK) {
         (void)body_check(body, outcome);
     }

@@ -7,17 +7,18 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
-#include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/pulls.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/rules.h"
-#include "store/catalog/keys.h"
 #include "store/catalog/level.h"
+#include "store/catalog/matching.h"
 #include "store/catalog/name.h"
+#include "store/catalog/stage_rules.h"
 #include "store/catalog/table.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* --- reading ---------------------------------------------------------------------------------- */
@@ -39,12 +40,10 @@ bool catalog_has_cache(struct catalog_txn *txn, struct bytes glob)
            table_get(txn, TABLE_CACHES, glob, &value) == OK;
 }
 
-static bool has_pattern(struct catalog_txn *txn, struct bytes repository)
+bool cache_pattern_matches(struct catalog_txn *txn, struct bytes repository)
 {
-    TABLE_FOR_EACH (row, txn, TABLE_CACHES) {
-        if (repository_glob_match(row.key, repository)) {
-            return true;
-        }
+    GLOB_ROW_FOR_EACH (row, txn, TABLE_CACHES, repository, BYTES_NONE) {
+        return true;
     }
     return false;
 }
@@ -54,11 +53,11 @@ bool catalog_is_cache(struct catalog_txn *txn, struct bytes repository)
     struct write_rule rule;
 
     if (repository.size == 0 || table_count(txn, TABLE_CACHES) == 0 ||
-        !has_pattern(txn, repository)) {
+        !cache_pattern_matches(txn, repository)) {
         return false;
     }
     catalog_write_rule(txn, repository, &rule);
-    return rule.mode == WRITE_OPEN && rule.pipeline.size == 0;
+    return write_rule_allows_cache(&rule);
 }
 
 bool cache_check_quota(struct catalog_txn *txn, struct bytes glob, uint64_t max_bytes,
@@ -122,54 +121,107 @@ static void enqueue(struct catalog_txn *txn, const struct buffer *list)
 
 bool caches_enqueue(struct catalog_txn *txn, struct bytes glob)
 {
+    struct write_rules rules = write_rules_of(txn, glob);
     struct bytes repository;
     struct buffer list;
+    bool has_room = true;
 
     buffer_init(&list, LIST_SIZE);
-    REPOSITORY_FOR_EACH (repository, txn, BYTES_NONE) {
-        if (repository_glob_match(glob, repository) && catalog_is_cache(txn, repository) &&
-            !list_manifests(txn, repository, &list)) {
-            buffer_release(&list);
-            return false;
+    REPOSITORY_FOR_EACH_MATCH (repository, txn, glob) {
+        struct write_rule rule;
+
+        write_rules_find(&rules, repository, &rule);
+        if (write_rule_allows_cache(&rule) && !list_manifests(txn, repository, &list)) {
+            has_room = false;
+            break;
         }
     }
-    enqueue(txn, &list);
+    write_rules_release(&rules);
+    if (has_room) {
+        enqueue(txn, &list);
+    }
     buffer_release(&list);
-    return true;
+    return has_room;
 }
 
 /* --- repositories that a pipeline releases ---------------------------------------------------- */
 
-void caches_note_held(struct catalog_txn *txn, struct buffer *held)
+/* The list of leaving repositories is an array of these, each padded with NULs. */
+struct padded_name {
+    char text[NAME_MAX_SIZE + 1];
+};
+
+static bool matches_any(const struct bytes *patterns, size_t n, struct bytes repository)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (repository_glob_match(patterns[i], repository)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_among(const struct bytes *patterns, size_t n, struct bytes pattern)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (bytes_equal(patterns[i], pattern)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void caches_note_leaving(struct catalog_txn *txn, struct bytes pipeline,
+                         const struct bytes *patterns, size_t n, struct buffer *leaving)
 {
     struct bytes repository;
+    struct stage_rule rule;
 
-    buffer_init(held, (size_t)1 << 40); /* Names, each with a NUL. */
+    buffer_init(leaving, (size_t)1 << 40);
     if (table_count(txn, TABLE_CACHES) == 0) {
         return;
     }
-    REPOSITORY_FOR_EACH (repository, txn, BYTES_NONE) {
-        if (has_pattern(txn, repository) && !catalog_is_cache(txn, repository)) {
-            buffer_append(held, repository);
-            buffer_append_byte(held, '\0');
+    STAGE_RULE_FOR_EACH_OF (rule, txn, pipeline) {
+        if (is_among(patterns, n, rule.pattern)) {
+            continue;
+        }
+        REPOSITORY_FOR_EACH_MATCH (repository, txn, rule.pattern) {
+            if (!matches_any(patterns, n, repository) && cache_pattern_matches(txn, repository)) {
+                struct padded_name name = {""};
+
+                CHECK(repository.size < sizeof name.text);
+                memcpy(name.text, repository.data, repository.size);
+                buffer_append(leaving, bytes_of(&name, sizeof name));
+            }
         }
     }
 }
 
-void caches_take_freed(struct catalog_txn *txn, struct buffer *held)
+static int compare_names(const void *a, const void *b)
 {
-    struct bytes rest = buffer_view(held);
+    return memcmp(a, b, sizeof(struct padded_name));
+}
+
+/* The order of the names decides which images are beyond CACHE_BEGIN_MAX. */
+void caches_take_freed(struct catalog_txn *txn, struct buffer *leaving)
+{
+    struct padded_name *names = (struct padded_name *)(void *)leaving->data;
+    size_t n = leaving->size / sizeof *names;
     struct buffer list;
 
+    if (n > 1) {
+        qsort(names, n, sizeof *names, compare_names);
+    }
     buffer_init(&list, LIST_SIZE);
-    while (rest.size > 0) {
-        struct bytes repository = key_take_name(&rest);
+    for (size_t i = 0; i < n; i++) {
+        struct bytes repository = bytes_of_string(names[i].text);
 
-        if (catalog_is_cache(txn, repository) && !list_manifests(txn, repository, &list)) {
+        if ((i == 0 || compare_names(&names[i - 1], &names[i]) != 0) &&
+            catalog_is_cache(txn, repository) && !list_manifests(txn, repository, &list)) {
             break;
         }
     }
     enqueue(txn, &list);
     buffer_release(&list);
-    buffer_release(held);
+    buffer_release(leaving);
 }

@@ -23,6 +23,8 @@ struct outcome;
 
 /* Is the repository a cache? Cheap while there are none. */
 bool catalog_is_cache(struct catalog_txn *txn, struct bytes repository);
+/* Does the pattern of any cache match the repository? It may still belong to a pipeline. */
+bool cache_pattern_matches(struct catalog_txn *txn, struct bytes repository);
 /* Is there a cache with exactly this pattern? */
 bool catalog_has_cache(struct catalog_txn *txn, struct bytes glob);
 
@@ -38,11 +40,12 @@ bool cache_next(struct table_cursor *cursor, struct bytes *glob, uint64_t *since
 bool caches_enqueue(struct catalog_txn *txn, struct bytes glob);
 /* For a change of a pipeline's patterns. Repositories that the pipeline releases may become caches:
  * then their images enter the order of evictions, up to CACHE_BEGIN_MAX; others enter it with the
- * next push or pull. Before the change, caches_note_held() stores in *held the repositories that
- * match a cache but belong to pipelines. After it, caches_take_freed() handles the released ones,
- * and releases *held. */
-void caches_note_held(struct catalog_txn *txn, struct buffer *held);
-void caches_take_freed(struct catalog_txn *txn, struct buffer *held);
+ * next push or pull. Before the change, caches_note_leaving() stores in *leaving the repositories
+ * that match a cache and an old pattern of the pipeline, but none of its n new patterns. After it,
+ * caches_take_freed() handles those that are caches now, and releases *leaving. */
+void caches_note_leaving(struct catalog_txn *txn, struct bytes pipeline,
+                         const struct bytes *patterns, size_t n, struct buffer *leaving);
+void caches_take_freed(struct catalog_txn *txn, struct buffer *leaving);
 
 /* May the pattern's quota get this size (QUOTA_NONE: none)? False: a cache needs one, and the
  * outcome has failed. */

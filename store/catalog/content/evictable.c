@@ -4,7 +4,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/caches.h"
 #include "store/catalog/content/quota.h"
-#include "store/catalog/name.h"
+#include "store/catalog/matching.h"
 #include "store/catalog/remotes/remotes.h"
 #include "store/catalog/table.h"
 
@@ -56,8 +56,8 @@ struct usage evictable_usage(struct catalog_txn *txn, struct bytes glob)
     if (!evictable_may_match(txn, glob)) {
         return sum;
     }
-    REPOSITORY_FOR_EACH (repository, txn, BYTES_NONE) {
-        if (repository_glob_match(glob, repository) && repository_is_evictable(txn, repository)) {
+    REPOSITORY_FOR_EACH_MATCH (repository, txn, glob) {
+        if (repository_is_evictable(txn, repository)) {
             catalog_usage(txn, repository, &usage);
             sum.bytes += usage.bytes - usage.unnamed;
             sum.tags += usage.tags;

@@ -3,8 +3,8 @@
  *   TABLE_QUOTAS  pattern -> [max bytes, max tags, bytes, tags, unnamed]
  * unnamed: the bytes of blobs that no manifest names, counted by their leases
  * (store/catalog/content/leases.c). It is absent for 0, as always before QUOTA_NAMED_LEVEL. Each
- * quota is stored with its total usage, so that a push costs one step per quota however many
- * repositories there are; only setting a quota walks them. From QUOTA_NAMED_LEVEL on, struct
+ * quota is stored with its total usage, so that a push costs one step per matching quota however
+ * many repositories there are; only setting a quota walks them. From QUOTA_NAMED_LEVEL on, struct
  * catalog sums the changes of a command for each repository (control thread only), and the tables
  * change once, at the command's end: a manifest may name 10,000 blobs. It also lists the quotas
  * that the command exceeds. */
@@ -23,6 +23,7 @@
 #include "store/catalog/content/caches.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"
+#include "store/catalog/matching.h"
 #include "store/catalog/name.h"
 #include "store/catalog/table.h"
 
@@ -157,12 +158,10 @@ static void usage_store(struct catalog_txn *txn, struct bytes repository, const 
 static bool quota_find(struct catalog_txn *txn, struct bytes repository, struct table_key *glob,
                        struct quota *out)
 {
-    ROW_FOR_EACH (row, table_cursor_after(txn, TABLE_QUOTAS, table_key_view(glob), 0)) {
-        if (repository_glob_match(row.key, repository)) {
-            *glob = key_of_name(row.key);
-            quota_unpack(row.value, out);
-            return true;
-        }
+    GLOB_ROW_FOR_EACH (row, txn, TABLE_QUOTAS, repository, table_key_view(glob)) {
+        *glob = key_of_name(row.key);
+        quota_unpack(row.value, out);
+        return true;
     }
     return false;
 }
@@ -368,6 +367,8 @@ void quota_check(const struct command_context *context, quota_evict evict, struc
 
 void catalog_usage_of(struct catalog_txn *txn, struct bytes glob, struct usage *out)
 {
+    struct bytes repository;
+    struct match_walk walk;
     struct quota quota;
 
     if (catalog_quota(txn, glob, &quota) == OK) {
@@ -375,15 +376,15 @@ void catalog_usage_of(struct catalog_txn *txn, struct bytes glob, struct usage *
         return;
     }
     *out = (struct usage){0};
-    TABLE_FOR_EACH (row, txn, TABLE_USAGE) {
-        if (repository_glob_match(glob, row.key)) {
-            struct usage usage = usage_read(row.value);
+    walk = match_walk_start(txn, TABLE_USAGE, glob);
+    while (match_walk_next(&walk, &repository)) {
+        struct usage usage = usage_read(walk.value);
 
-            out->bytes += usage.bytes;
-            out->tags += usage.tags;
-            out->unnamed += usage.unnamed;
-        }
+        out->bytes += usage.bytes;
+        out->tags += usage.tags;
+        out->unnamed += usage.unnamed;
     }
+    match_walk_close(&walk);
 }
 
 /* --- quota.put: [pattern, max bytes, max tags], quota.delete: [pattern] ----------------------- */

@@ -38,8 +38,8 @@ struct quota {
 };
 
 void catalog_usage(struct catalog_txn *txn, struct bytes repository, struct usage *out);
-/* The usage of the repositories that match a pattern. Walks all repositories unless the pattern has
- * a quota. */
+/* The usage of the repositories that match a pattern. Reads each of them, unless the pattern has a
+ * quota. */
 void catalog_usage_of(struct catalog_txn *txn, struct bytes glob, struct usage *out);
 /* The quota with exactly this pattern. ERROR_NOT_FOUND. */
 enum error catalog_quota(struct catalog_txn *txn, struct bytes glob, struct quota *out) MUST_USE;

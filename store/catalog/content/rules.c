@@ -6,41 +6,89 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/memory.h"
 #include "base/pack.h"
-#include "store/catalog/catalog_read.h"
 #include "store/catalog/content/caches.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/repository_record.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/matching.h"
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/remotes.h"
 #include "store/catalog/stage_rules.h"
 #include "store/catalog/table.h"
 
-void catalog_write_rule(struct catalog_txn *txn, struct bytes repository, struct write_rule *out)
+#include <stdlib.h>
+
+/* Take the next rule into account. Returns true if no later rule can change the result. */
+static bool consider(const struct stage_rule *rule, struct bytes repository, struct write_rule *out)
+{
+    if ((rule->mode == WRITE_OPEN && out->pipeline.size > 0) ||
+        !repository_glob_match(rule->pattern, repository)) {
+        return false;
+    }
+    *out =
+        (struct write_rule){.mode = rule->mode, .pipeline = rule->pipeline, .stage = rule->stage};
+    return rule->mode != WRITE_OPEN;
+}
+
+static void consider_remote(struct catalog_txn *txn, struct bytes repository,
+                            struct write_rule *out)
 {
     struct remote_record remote;
-    struct stage_rule rule;
-    bool is_matched = false;
 
-    *out = (struct write_rule){.mode = WRITE_OPEN};
-    STAGE_RULE_FOR_EACH (rule, txn) {
-        if (!repository_glob_match(rule.pattern, repository) ||
-            (rule.mode == WRITE_OPEN && is_matched)) {
-            continue;
-        }
-        is_matched = true;
-        *out =
-            (struct write_rule){.mode = rule.mode, .pipeline = rule.pipeline, .stage = rule.stage};
-        if (rule.mode != WRITE_OPEN) {
-            break;
-        }
-    }
     if (remote_of_repository(txn, repository, &remote)) {
         out->mode = WRITE_REMOTE;
         out->remote = remote.name;
     }
+}
+
+void catalog_write_rule(struct catalog_txn *txn, struct bytes repository, struct write_rule *out)
+{
+    struct stage_rule rule;
+
+    *out = (struct write_rule){.mode = WRITE_OPEN};
+    STAGE_RULE_FOR_EACH_NEAR (rule, txn, repository) {
+        if (consider(&rule, repository, out)) {
+            break;
+        }
+    }
+    consider_remote(txn, repository, out);
+}
+
+struct write_rules write_rules_of(struct catalog_txn *txn, struct bytes glob)
+{
+    struct write_rules list = {.txn = txn};
+    struct stage_rule rule;
+
+    list.rules = memory_alloc((table_count(txn, TABLE_RULES) + 1) * sizeof *list.rules);
+    STAGE_RULE_FOR_EACH_NEAR (rule, txn, glob) {
+        list.rules[list.n++] = rule;
+    }
+    return list;
+}
+
+void write_rules_find(const struct write_rules *rules, struct bytes repository,
+                      struct write_rule *out)
+{
+    *out = (struct write_rule){.mode = WRITE_OPEN};
+    for (size_t i = 0; i < rules->n; i++) {
+        if (consider(&rules->rules[i], repository, out)) {
+            break;
+        }
+    }
+    consider_remote(rules->txn, repository, out);
+}
+
+void write_rules_release(struct write_rules *rules)
+{
+    free(rules->rules);
+}
+
+bool write_rule_allows_cache(const struct write_rule *rule)
+{
+    return rule->mode == WRITE_OPEN && rule->pipeline.size == 0;
 }
 
 bool write_rule_is_of_receipts(const struct write_rule *rule, struct bytes repository,
@@ -83,9 +131,8 @@ static bool is_in_force(struct catalog_txn *txn, const struct stage_rule *rule)
 {
     struct stage_rule each;
 
-    STAGE_RULE_FOR_EACH (each, txn) {
-        if (bytes_equal(each.pipeline, rule->pipeline) && bytes_equal(each.stage, rule->stage) &&
-            bytes_equal(each.pattern, rule->pattern)) {
+    STAGE_RULE_FOR_EACH_OF (each, txn, rule->pipeline) {
+        if (bytes_equal(each.stage, rule->stage) && bytes_equal(each.pattern, rule->pattern)) {
             return true;
         }
     }
@@ -95,8 +142,7 @@ static bool is_in_force(struct catalog_txn *txn, const struct stage_rule *rule)
 /* Call this while the old rules are in force: existing repositories enter the stage now. */
 static void note_arrivals(struct catalog_txn *txn, const struct stage_rule *rule)
 {
-    ptrdiff_t star = bytes_find(rule->pattern, '*');
-    struct bytes prefix = star < 0 ? rule->pattern : bytes_slice(rule->pattern, 0, (size_t)star);
+    struct write_rules rules;
     struct bytes repository;
     struct buffer names; /* Each with a NUL after it. */
 
@@ -104,19 +150,18 @@ static void note_arrivals(struct catalog_txn *txn, const struct stage_rule *rule
         return;
     }
     buffer_init(&names, (size_t)1 << 40);
-    REPOSITORY_FOR_EACH_UNDER (repository, txn, prefix) {
+    rules = write_rules_of(txn, rule->pattern);
+    REPOSITORY_FOR_EACH_MATCH (repository, txn, rule->pattern) {
         struct write_rule before;
 
-        if (!repository_glob_match(rule->pattern, repository)) {
-            continue;
-        }
-        catalog_write_rule(txn, repository, &before);
+        write_rules_find(&rules, repository, &before);
         if (!bytes_equal(before.pipeline, rule->pipeline) ||
             !bytes_equal(before.stage, rule->stage)) {
             buffer_append(&names, repository);
             buffer_append_byte(&names, '\0');
         }
     }
+    write_rules_release(&rules);
     for (struct bytes rest = buffer_view(&names); rest.size > 0;) {
         repository_enter(txn, key_take_name(&rest), command_time(txn));
     }
@@ -126,14 +171,14 @@ static void note_arrivals(struct catalog_txn *txn, const struct stage_rule *rule
 void catalog_set_rules(struct catalog_txn *txn, struct bytes pipeline, const struct bytes *patterns,
                        const struct bytes *stages, const enum write_mode *modes, size_t n)
 {
-    struct buffer value, held;
+    struct buffer value, leaving;
     size_t i;
 
     PRE(pipeline.size > 0);
     for (i = 0; i < n; i++) {
         note_arrivals(txn, &(struct stage_rule){pipeline, stages[i], patterns[i], modes[i]});
     }
-    caches_note_held(txn, &held);
+    caches_note_leaving(txn, pipeline, patterns, n, &leaving);
     rules_clear(txn, pipeline);
     for (i = 0; i < n; i++) {
         struct table_key key = key_of_name(pipeline);
@@ -148,7 +193,7 @@ void catalog_set_rules(struct catalog_txn *txn, struct bytes pipeline, const str
         table_put(txn, TABLE_RULES, table_key_view(&key), buffer_view(&value));
         buffer_release(&value);
     }
-    caches_take_freed(txn, &held);
+    caches_take_freed(txn, &leaving);
     if (table_count(txn, TABLE_CACHES) > 0) {
         copies_recount(txn); /* A stage is never a cache, even if its name matches one's pattern. */
     }

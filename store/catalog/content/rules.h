@@ -18,6 +18,24 @@ struct write_rule {
 };
 
 void catalog_write_rule(struct catalog_txn *txn, struct bytes repository, struct write_rule *out);
+
+/* The rules that can apply to the repositories of a glob, for a loop that asks about many of them.
+ * They are borrowed from the transaction. Release the list with write_rules_release(). */
+struct write_rules {
+    /* Private. */
+    struct catalog_txn *txn;
+    struct stage_rule *rules;
+    size_t n;
+};
+
+struct write_rules write_rules_of(struct catalog_txn *txn, struct bytes glob);
+/* Like catalog_write_rule(), for a repository that matches the glob. */
+void write_rules_find(const struct write_rules *rules, struct bytes repository,
+                      struct write_rule *out);
+void write_rules_release(struct write_rules *rules);
+
+/* Only a repository outside all pipelines and remotes can be a cache. */
+bool write_rule_allows_cache(const struct write_rule *rule);
 /* Does the repository hold the receipts of a stage? Then the sentence tells why nobody can write to
  * it. */
 bool write_rule_is_of_receipts(const struct write_rule *rule, struct bytes repository,
