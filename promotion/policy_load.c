@@ -11,6 +11,8 @@
 #include "promotion/policy/policy.h"
 #include "promotion/policy/repository_map.h"
 #include "store/catalog/level.h"
+#include "store/catalog/matching.h"
+#include "store/catalog/stage_rules.h"
 
 enum error policy_load(struct catalog_txn *txn, struct bytes name, struct pipeline **out,
                        struct reason *why)
@@ -133,27 +135,51 @@ static enum error check_scan_gates(struct catalog_txn *txn, const struct pipelin
     return error;
 }
 
+/* The write rules have the patterns and the receipts of all stages, so most other pipelines need
+ * not be parsed. */
+static bool may_conflict(const struct pipeline *pipeline, const struct stage_rule *rule)
+{
+    for (size_t i = 0; i < pipeline->n_stages; i++) {
+        const struct stage *stage = &pipeline->stages[i];
+
+        if (repository_globs_may_meet(stage->repos.text, rule->pattern) ||
+            (stage->receipts.size > 0 &&
+             repository_globs_may_meet(stage->receipts, rule->pattern))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum error check_other(struct catalog_txn *txn, const struct pipeline *pipeline,
+                              struct bytes name, struct reason *why)
+{
+    struct pipeline *other = NULL;
+    enum error error = policy_load(txn, name, &other, why);
+
+    error = error != OK ? error : check_apart(pipeline, other, why);
+    error = error != OK ? error : check_receipts(pipeline, other, why);
+    error = error != OK ? error : check_receipts(other, pipeline, why);
+    pipeline_release(other);
+    return error;
+}
+
 enum error policy_check(struct catalog_txn *txn, const struct pipeline *pipeline,
                         struct reason *why)
 {
     enum error error = check_levels(txn, pipeline, why);
-    struct policy_record policy;
-    struct pipeline *other;
+    struct bytes checked = BYTES_NONE;
+    struct stage_rule rule;
 
     error = error != OK ? error : check_scan_gates(txn, pipeline, why);
-    POLICY_FOR_EACH (policy, txn) {
+    STAGE_RULE_FOR_EACH (rule, txn) {
         if (error != OK) {
             break;
         }
-        if (bytes_equal_string(policy.name, pipeline->name)) {
-            continue;
-        }
-        error = pipeline_parse(policy.document, policy.name, &other, why);
-        if (error == OK) {
-            error = check_apart(pipeline, other, why);
-            error = error != OK ? error : check_receipts(pipeline, other, why);
-            error = error != OK ? error : check_receipts(other, pipeline, why);
-            pipeline_release(other);
+        if (may_conflict(pipeline, &rule) && !bytes_equal(rule.pipeline, checked) &&
+            !bytes_equal_string(rule.pipeline, pipeline->name)) {
+            checked = rule.pipeline;
+            error = check_other(txn, pipeline, checked, why);
         }
     }
     return error;

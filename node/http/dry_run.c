@@ -57,7 +57,6 @@ static bool is_visible(const struct exchange *exchange, struct catalog_txn *txn,
     struct bytes repository = json_member_bytes(change, "repository");
 
     return json_is_true(json_object_get(change, "is_own")) ||
-           exchange_may_in(exchange, txn, ACTION_ADMIN | ACTION_AUDIT, BYTES_NONE) ||
            (repository.size > 0 && exchange_may_in(exchange, txn, ACTION_PULL, repository));
 }
 
@@ -79,13 +78,15 @@ void dry_run_answer(struct exchange *exchange, const json_t *difference, bool mo
 {
     json_t *changes = json_array(), *change, *warnings, *answer;
     struct catalog_txn txn;
+    bool sees_all;
     size_t i;
 
     more = more || json_is_true(json_object_get(difference, "more"));
     catalog_read(exchange->worker->catalog, &txn);
+    sees_all = exchange_may_in(exchange, &txn, ACTION_ADMIN | ACTION_AUDIT, BYTES_NONE);
     json_array_foreach(json_object_get(difference, "changes"), i, change)
     {
-        if (!is_visible(exchange, &txn, change)) {
+        if (!sees_all && !is_visible(exchange, &txn, change)) {
             more = true;
             continue;
         }

@@ -17,10 +17,15 @@
 #include "node/api/scans/exceptions.h"
 #include "node/api/yaml_write.h"
 #include "node/core/log_time.h"
+#include "node/core/worker.h"
+#include "node/http/background.h"
 #include "node/http/dry_run.h"
+#include "node/http/exchange.h"
 #include "promotion/policy/policy_change.h"
+#include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/config/bundle.h"
+#include "store/catalog/table.h"
 
 #include <stdlib.h>
 
@@ -87,11 +92,17 @@ static enum error config_show(struct api_call *call)
  *     `--> one bundle with all commands --> the rest of long removals --^
  *
  * Removing a remote or a virtual repository may take several commands, of which the bundle only has
- * the first. */
+ * the first. The request and the current settings may both be large, so the plan is made on a
+ * background thread. */
 struct applying {
     struct config_plan plan;
-    size_t next;   /* The step whose removal is being completed. */
-    bool is_noted; /* The bundle's results are in the plan. */
+    bool is_planned; /* The plan and the fields up to `answer` are set. */
+    enum error plan_error;
+    struct reason plan_why;
+    bool has_revision; /* The request asks to apply the plan, not only to show it. */
+    json_t *answer;    /* As far as it is known before the changes are applied. */
+    size_t next;       /* The step whose removal is being completed. */
+    bool is_noted;     /* The bundle's results are in the plan. */
     /* A bucket at a new place is claimed first, and then the plan is made again. */
     const struct config_step *to_claim;
     bool is_claimed;
@@ -104,6 +115,7 @@ static void applying_release(void *state)
     struct applying *applying = state;
 
     config_plan_release(&applying->plan);
+    json_decref(applying->answer);
 }
 
 /* Note the changes that only wait for a vote. Send further commands only for removals that are
@@ -167,7 +179,7 @@ static void claimed_cb(void *data, enum error error, const struct reason *why)
     applying->is_claimed = true;
     applying->claim_error = error;
     applying->claim_why = *why;
-    config_plan_release(&applying->plan);
+    applying->is_planned = false;
     api_resume(call);
 }
 
@@ -206,29 +218,125 @@ static enum error check_bucket(struct api_call *call)
     return OK;
 }
 
-static enum error make_plan(struct api_call *call, struct config_plan *plan)
+static void note_exceptions(const struct api_call *call, const json_t *settings,
+                            const struct config_plan *plan, json_t *notes)
 {
-    const json_t *revision;
-    enum error error = call->body != NULL
-                           ? OK
-                           : json_parse_foreign(call->text, CONFIG_SIZE_MAX, CONFIG_VALUES_MAX,
-                                                &call->body, call->why);
+    json_t *gated = NULL;
 
-    error = error != OK ? error : check_body(call->body, call->why);
-    if (error == OK) {
-        error = config_plan_make(call->txn, json_object_get(call->body, "settings"),
-                                 json_is_true(json_object_get(call->body, "prune")), call->actor,
-                                 plan, call->why);
-        call->detail = json_incref(plan->refused);
+    for (size_t i = 0; i < plan->n; i++) {
+        const struct config_step *step = &plan->steps[i];
+
+        if (step->kind->put != exception_put || step->after == NULL) {
+            continue;
+        }
+        if (gated == NULL) {
+            gated = exception_gated_patterns(call->txn, settings);
+        }
+        exception_note_reach(gated, json_member_bytes(step->after, "repositories"), notes);
+        exception_note_id(step->after, json_member_bytes(step->after, "name"), notes);
+        exception_note_expiry(step->after, agreed_time_ms(call->worker), notes);
     }
-    revision = json_object_get(call->body, "revision");
-    if (error != OK || revision == NULL) {
+    json_decref(gated);
+}
+
+static json_t *answer_of(const struct api_call *call, const json_t *settings,
+                         const struct config_plan *plan)
+{
+    bool as_documents = bytes_equal_string(api_query(call, "as"), "documents");
+    json_t *answer = json_pack("{s:I, s:o}", "revision", (json_int_t)plan->seen, "changes",
+                               config_plan_json(plan, as_documents));
+
+    if (json_object_size(plan->patterns) > 0) {
+        json_t *notes = pattern_notes(call->exchange, call->txn, plan->patterns);
+
+        note_exceptions(call, settings, plan, notes);
+        json_object_set_new(answer, "patterns", notes);
+    }
+    return answer;
+}
+
+static enum error make_plan(const struct api_call *call, const json_t *body)
+{
+    struct applying *applying = call->state;
+    const json_t *settings = json_object_get(body, "settings");
+    const json_t *revision = json_object_get(body, "revision");
+    struct reason *why = &applying->plan_why;
+    enum error error = check_body(body, why);
+
+    if (error == OK) {
+        error = config_plan_make(call->txn, settings, json_is_true(json_object_get(body, "prune")),
+                                 call->actor, &applying->plan, why);
+    }
+    if (error != OK) {
         return error;
     }
-    if ((uint64_t)json_integer_value(revision) != plan->seen) {
+    applying->has_revision = revision != NULL;
+    if (revision != NULL && (uint64_t)json_integer_value(revision) != applying->plan.seen) {
         return fail(
-            call->why, ERROR_CONFLICT,
+            why, ERROR_CONFLICT,
             "someone else changed the settings in the meantime: review the differences again");
+    }
+    if (!exchange_is_dry_run(call->exchange)) {
+        applying->answer = answer_of(call, settings, &applying->plan);
+    }
+    return OK;
+}
+
+static void plan_run(struct exchange *exchange)
+{
+    struct api_call *call = api_call_of(exchange);
+    struct applying *applying = call->state;
+    struct catalog_txn txn;
+    json_t *body = NULL;
+
+    applying_release(applying); /* The plan from before a claim. */
+    applying->answer = NULL;
+    applying->plan_error = json_parse_foreign(call->text, CONFIG_SIZE_MAX, CONFIG_VALUES_MAX, &body,
+                                              &applying->plan_why);
+    if (applying->plan_error == OK) {
+        catalog_read(call->worker->catalog, &txn);
+        call->txn = &txn;
+        applying->plan_error = make_plan(call, body);
+        call->txn = NULL;
+        catalog_read_end(&txn);
+        json_decref(body);
+    }
+    applying->is_planned = true;
+}
+
+static void plan_done(struct exchange *exchange)
+{
+    exchange_hold(exchange);
+    api_resume(api_call_of(exchange));
+}
+
+/* The job holds the exchange itself, and plan_done() is not called if the client has left. So the
+ * driver's hold for the wait is given up until then. */
+static void plan_start(struct api_call *call)
+{
+    struct exchange *exchange = call->exchange;
+
+    exchange_in_background(exchange, plan_run, plan_done);
+    exchange_release(exchange);
+}
+
+static enum error propose_plan(struct api_call *call)
+{
+    const struct applying *applying = call->state;
+    const struct config_plan *plan = &applying->plan;
+    enum error error;
+
+    if (!applying->is_planned) {
+        call->wait = plan_start;
+        return OK;
+    }
+    if (applying->plan_error != OK) {
+        *call->why = applying->plan_why;
+        call->detail = json_incref(plan->refused);
+        return applying->plan_error;
+    }
+    if (!applying->has_revision) {
+        return OK;
     }
     error = check_bucket(call);
     return error == OK && call->wait == NULL && plan->n > 0 ? write_bundle(call, plan) : error;
@@ -241,7 +349,7 @@ static enum error config_apply(struct api_call *call)
 
     call->has_more = true;
     if (call->result == NULL) {
-        return make_plan(call, plan);
+        return propose_plan(call);
     }
     if (!applying->is_noted) {
         note_results(plan, call->result->body);
@@ -311,54 +419,33 @@ static json_t *config_tried(struct api_call *call, const struct command_result *
     return waits;
 }
 
-static void note_exceptions(const struct api_call *call, const struct config_plan *plan,
-                            json_t *notes)
-{
-    json_t *gated = NULL;
-
-    for (size_t i = 0; i < plan->n; i++) {
-        const struct config_step *step = &plan->steps[i];
-
-        if (step->kind->put != exception_put || step->after == NULL) {
-            continue;
-        }
-        if (gated == NULL) {
-            gated = exception_gated_patterns(call->txn, json_object_get(call->body, "settings"));
-        }
-        exception_note_reach(gated, json_member_bytes(step->after, "repositories"), notes);
-        exception_note_id(step->after, json_member_bytes(step->after, "name"), notes);
-        exception_note_expiry(step->after, agreed_time_ms(call->worker), notes);
-    }
-    json_decref(gated);
-}
-
 static enum error config_show_plan(struct api_call *call)
 {
     const struct applying *applying = call->state;
-    const struct config_plan *plan = &applying->plan;
-    bool as_documents = bytes_equal_string(api_query(call, "as"), "documents");
+    const json_t *changes = json_object_get(applying->answer, "changes");
 
-    for (size_t i = 0; i < plan->n; i++) {
-        call->status = plan->steps[i].waits != NULL ? 202 : call->status;
+    for (size_t i = 0; i < applying->plan.n; i++) {
+        if (applying->plan.steps[i].waits != NULL) {
+            json_object_set(json_array_get(changes, i), "waits", applying->plan.steps[i].waits);
+            call->status = 202;
+        }
     }
-    call->answer = json_pack("{s:I, s:o}", "revision",
-                             (json_int_t)(call->result != NULL ? call->result->index : plan->seen),
-                             "changes", config_plan_json(plan, as_documents));
-    if (json_object_size(plan->patterns) > 0) {
-        json_object_set_new(call->answer, "patterns",
-                            pattern_notes(call->exchange, call->txn, plan->patterns));
-        note_exceptions(call, plan, json_object_get(call->answer, "patterns"));
+    if (call->result != NULL) {
+        json_object_set_new(applying->answer, "revision",
+                            json_integer((json_int_t)call->result->index));
     }
+    call->answer = json_incref(applying->answer);
     return OK;
 }
 
 const struct route routes_config[] = {
-    API_ROUTE(HTTP_GET_, "/api/v1/config", ACCESS_ADMIN, .view = config_show),
+    API_ROUTE(HTTP_GET_, "/api/v1/config", ACCESS_ADMIN, .view = config_show, .is_long = true),
     API_ROUTE(HTTP_POST_, "/api/v1/config", ACCESS_ADMIN, .body = API_BODY_TEXT,
               .body_max = CONFIG_SIZE_MAX, .state_size = sizeof(struct applying),
               .state_release = applying_release, .reads_first = true, .change = config_apply,
               .refused = config_refused, .tried = config_tried, .waits_for_all = true,
               .view = config_show_plan),
-    API_ROUTE(HTTP_GET_, "/api/v1/unmatched-patterns", ACCESS_ADMIN, .view = unmatched_list),
+    API_ROUTE(HTTP_GET_, "/api/v1/unmatched-patterns", ACCESS_ADMIN, .view = unmatched_list,
+              .is_long = true),
     {0},
 };

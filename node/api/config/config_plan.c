@@ -427,9 +427,6 @@ json_t *config_plan_json(const struct config_plan *plan, bool as_documents)
                             after != NULL ? difference(step->kind, after, before) : json_null());
         json_decref(before);
         json_decref(after);
-        if (step->waits != NULL) {
-            json_object_set(object, "waits", step->waits);
-        }
         json_array_append_new(list, object);
     }
     return list;

@@ -43,7 +43,7 @@ enum error config_plan_make(struct catalog_txn *txn, const json_t *wanted, bool 
                             struct bytes actor, struct config_plan *out,
                             struct reason *why) MUST_USE;
 void config_plan_release(struct config_plan *plan);
-/* [{"kind", "name", "action", "before", "after", and maybe "waits"}]. before and after contain only
+/* [{"kind", "name", "action", "before", "after"}], one for each step. before and after contain only
  * members that differ, and no secrets. as_documents: spelled as in files, and without defaults. */
 json_t *config_plan_json(const struct config_plan *plan, bool as_documents);
 /* "the group web", for sentences. */

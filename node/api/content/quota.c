@@ -185,7 +185,8 @@ enum error quota_delete(struct api_call *call)
 }
 
 const struct route routes_quotas[] = {
-    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/quotas", ACCESS_LOGIN, .view = quota_list),
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/quotas", ACCESS_LOGIN, .view = quota_list,
+              .is_long = true),
     API_ROUTE(HTTP_PUT_, "/api/v1/quotas", ACCESS_ADMIN, .body = API_BODY_JSON,
               .patterns = "quotas", .stored = quotas_export, .change = quota_put),
     API_ROUTE(HTTP_DELETE_, "/api/v1/quotas", ACCESS_ADMIN, .change = quota_delete),
