@@ -13,6 +13,7 @@ import time
 import against
 import beside
 import caisson
+import company
 import crane_push
 import distribution
 import docker_push
@@ -336,5 +337,6 @@ def ask_many_tags(options, answer, enter):
 
 
 ALL = {"crane": ask_crane, "tls": ask_tls, "get": ask_get, "earlier": ask_earlier, "etcd": ask_etcd,
-       "memory": ask_memory, "failover": ask_failover, "many-nodes": ask_many_nodes, "many-tags": ask_many_tags}
+       "memory": ask_memory, "failover": ask_failover, "many-nodes": ask_many_nodes, "many-tags": ask_many_tags,
+       "company": lambda *arguments: company.ask_company(*arguments)}
 PROFILED = ("crane", "tls", "get", "earlier", "etcd")
