@@ -6347,7 +6347,7 @@ components:
       required: [pipeline, from, to, has_hidden, services]
       properties:
         is_next_stage: {type: boolean, description: Only for two stages. True if images are promoted directly between them}
-        has_hidden: {type: boolean, description: The caller may not see some images. For two stages, it is false with ?repository=, and with a pattern that stays within the caller's permissions}
+        has_hidden: {type: boolean, description: "The caller may not see some images. For two stages, it is false with ?repository=, and with a pattern that stays within the caller's permissions"}
         services: {type: array, items: {$ref: '#/components/schemas/ServiceChange'}}
         coverage: {type: object, properties: {same: {type: integer, description: The services with the same image in both stages}}}
         last: {$ref: '#/components/schemas/NextPage'}

@@ -14,6 +14,7 @@ import time
 import against
 import beside
 import caisson
+import company
 import crane_push
 import distribution
 import docker_push
@@ -361,6 +362,7 @@ def ask_many_tags(options, answer, enter):
 
 # In the order of the page, so that an interrupted run has measured what matters most.
 ALL = {"release": release.ask_release, "links": ask_links, "failover": ask_failover,
+       "company": company.ask_company,
        "crane": ask_crane, "tls": ask_tls, "get": ask_get, "etcd": ask_etcd, "memory": ask_memory,
        "many-nodes": ask_many_nodes, "many-tags": ask_many_tags, "stages": stages.ask_stages, "earlier": ask_earlier}
 PROFILED = ("release", "links", "crane", "tls", "get", "earlier", "etcd")
