@@ -6,15 +6,18 @@
 #include "base/log.h"
 #include "base/mailbox.h"
 
+#include <stdatomic.h>
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 /* A few threads of low priority for work that must not delay pulls and pushes, such as long reads
  * of the catalog, previews, and parsing documents for the web UI. Pulls and pushes use libuv's pool
  * instead (base/pool.h), so they never wait in this queue.
  *
- * Jobs start in the order of their arrival, but a client without a running job goes first. No
- * client can occupy all threads, and all anonymous visitors together count as one client. */
+ * The jobs of one client start in the order of their arrival. Clients take turns, and a client
+ * without a running job goes first. No client can occupy all threads, and all anonymous visitors
+ * together count as one client. */
 
 #define BACKGROUND_THREADS 3
 /* The limits for one client, and for all visitors together. */
@@ -31,15 +34,19 @@
 /* A job is embedded in its owner, which keeps it until done() is called. */
 struct background_job {
     uint64_t client;
+    bool is_required; /* It is never refused, because something else limits such jobs. */
     /* Runs on a background thread. It must not wait for a loop or for another job. */
     void (*run)(struct background_job *job);
     /* Runs afterwards on the loop of the mailbox, and may free the job. */
     void (*done)(struct background_job *job);
+    atomic_bool is_canceled; /* Set by background_cancel(). A long run() may then stop early. */
     /* Private. */
     struct list link;
     struct task task;
     struct mailbox *home;
     struct log_origin request;
+    size_t size;
+    uint64_t key;
 };
 
 /* Queues the job. The mailbox must stay open until done() has been called. Returns false, and calls
@@ -48,5 +55,22 @@ bool background_start(struct mailbox *home, struct background_job *job) MUST_USE
 /* Call this on the job's loop if its result is no longer needed. If the job has not started yet, it
  * gives up its place, and done() is called later without run(). */
 void background_cancel(struct background_job *job);
+
+/* --- memory ----------------------------------------------------------------------------------- */
+
+/* Work that loads a document first claims the memory for it, so that it holds little while it
+ * waits. Claims have a queue of their own with the same rules and limits, in which a granted claim
+ * counts like a running job. A claim that exceeds the budget is granted when no other uses it. */
+
+#define BACKGROUND_MEMORY      ((size_t)48 * 1024 * 1024)
+#define BACKGROUND_SMALL_CLAIM ((size_t)2 * 1024 * 1024) /* Such claims are not in the budget. */
+
+/* Queues a claim of size bytes. claim->done() is called when it is granted, and claim->run is not
+ * used. Claims with the same key are granted one after the other, so that each can use what the
+ * one before has cached; the key 0 is exempt. Returns false like background_start(). */
+bool background_claim(struct mailbox *home, struct background_job *claim, size_t size,
+                      uint64_t key) MUST_USE;
+/* Ends a claim that was granted. */
+void background_release(struct background_job *claim);
 
 #endif

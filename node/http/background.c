@@ -23,7 +23,7 @@ struct exchange_job {
     bool has_other_name; /* The route's name has changed its meaning, so `run` was not called. */
 };
 
-static uint64_t client_of(const struct exchange *exchange)
+uint64_t exchange_background_client(const struct exchange *exchange)
 {
     uint64_t hash;
 
@@ -83,11 +83,14 @@ static void start(struct exchange *exchange, void (*wrapper)(struct background_j
         return;
     }
     self = memory_alloc(sizeof *self);
-    *self = (struct exchange_job){
-        .job = {.client = client_of(exchange), .run = wrapper, .done = done_cb},
-        .exchange = exchange,
-        .run = run,
-        .done = done};
+    *self = (struct exchange_job){/* A 429 after a change would say that nothing has happened. */
+                                  .job = {.client = exchange_background_client(exchange),
+                                          .is_required = exchange->has_proposed,
+                                          .run = wrapper,
+                                          .done = done_cb},
+                                  .exchange = exchange,
+                                  .run = run,
+                                  .done = done};
     exchange->background = &self->job;
     if (background_start(&exchange->worker->mailbox, &self->job)) {
         exchange_hold(exchange);
@@ -95,9 +98,19 @@ static void start(struct exchange *exchange, void (*wrapper)(struct background_j
     }
     exchange->background = NULL;
     free(self);
+    exchange_fail_busy(exchange);
+}
+
+void exchange_fail_busy(struct exchange *exchange)
+{
     exchange_set_header(exchange, "Retry-After", "1");
     exchange_fail_as(exchange, 429, "TOOMANYREQUESTS", NULL,
                      "too many long requests are waiting at this node; try again in a second");
+}
+
+const atomic_bool *exchange_background_canceled(const struct exchange *exchange)
+{
+    return &exchange->background->is_canceled;
 }
 
 void exchange_in_background(struct exchange *exchange, void (*run)(struct exchange *exchange),

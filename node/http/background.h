@@ -1,6 +1,9 @@
 #ifndef NODE_HTTP_BACKGROUND_H
 #define NODE_HTTP_BACKGROUND_H
 
+#include <stdatomic.h>
+#include <stdint.h>
+
 /* Runs the long part of a request on a background thread (base/background.h), so that it delays no
  * pull or push. An exchange has at most one such job at a time.
  *
@@ -21,5 +24,12 @@ void exchange_in_background(struct exchange *exchange, void (*run)(struct exchan
  * starts over instead. */
 void exchange_view_in_background(struct exchange *exchange, void (*run)(struct exchange *exchange),
                                  void (*done)(struct exchange *exchange));
+/* For `run`: a flag that is set when the client has left, so that long work can stop early. */
+const atomic_bool *exchange_background_canceled(const struct exchange *exchange);
+
+/* For handlers that use base/background.h in another way: the number that identifies the caller
+ * there, and the response to a full queue. */
+uint64_t exchange_background_client(const struct exchange *exchange);
+void exchange_fail_busy(struct exchange *exchange);
 
 #endif

@@ -1,0 +1,153 @@
+#include "node/content/background_read.h"
+
+#include "base/assert.h"
+#include "base/mailbox.h"
+#include "node/content/content.h"
+#include "node/core/worker.h"
+#include "store/blobs/read.h"
+#include "store/catalog/catalog_read.h"
+#include "store/catalog/content/holders.h"
+#include "store/catalog/table.h"
+
+#include <malloc.h>
+#include <string.h>
+
+/* After a read that needed more memory than this, free memory goes back to the system. The
+ * allocator would otherwise keep it separately for each thread. */
+#define TRIMMED_MIN ((size_t)16 * 1024 * 1024)
+
+static void finish(struct background_read *read, enum error error)
+{
+    buffer_release(&read->content);
+    background_release(&read->claim);
+    read->done(read, error);
+}
+
+static void read_run(struct background_job *job)
+{
+    struct background_read *read = container_of(job, struct background_read, job);
+    size_t size;
+
+    if (!read->has_content) {
+        read->has_content = blob_load(read->worker->content->blobs, &read->digest, read->limit,
+                                      &read->content, NULL) == OK;
+    }
+    size = read->content.size;
+    if (read->has_content) {
+        read->run(read, &read->content);
+    }
+    buffer_release(&read->content);
+    if (size * read->growth > TRIMMED_MIN) {
+        (void)malloc_trim(0);
+    }
+}
+
+static void start_job(struct background_read *read);
+
+static void loaded_cb(struct manifest_load *load, enum error error, struct bytes content)
+{
+    struct background_read *read = container_of(load, struct background_read, load);
+
+    /* The cache of manifests does not apply the limit. */
+    if (error != OK || content.size > read->limit) {
+        finish(read, error != OK ? error : ERROR_TOO_LARGE);
+        return;
+    }
+    buffer_init(&read->content, read->limit);
+    buffer_append(&read->content, content);
+    read->has_content = true;
+    start_job(read);
+}
+
+static void job_done(struct background_job *job)
+{
+    struct background_read *read = container_of(job, struct background_read, job);
+
+    if (read->has_content) {
+        finish(read, OK);
+    } else {
+        pullable_load_start(read->worker, &read->load, &(struct pullable){.digest = read->digest},
+                            read->limit, loaded_cb);
+    }
+}
+
+static void start_job(struct background_read *read)
+{
+    bool is_taken;
+
+    read->job = (struct background_job){
+        .client = read->client, .is_required = true, .run = read_run, .done = job_done};
+    is_taken = background_start(&read->worker->mailbox, &read->job);
+    CHECK(is_taken);
+}
+
+static void granted_cb(struct background_job *claim)
+{
+    struct background_read *read = container_of(claim, struct background_read, claim);
+
+    if (read->is_needed == NULL || read->is_needed(read)) {
+        start_job(read);
+    } else {
+        finish(read, ERROR_CANCELED);
+    }
+}
+
+static void refused_cb(struct task *task)
+{
+    struct background_read *read = container_of(task, struct background_read, refusal);
+
+    buffer_release(&read->content);
+    read->done(read, read->error);
+}
+
+static void refuse(struct background_read *read, enum error error)
+{
+    read->error = error;
+    read->refusal.run = refused_cb;
+    mailbox_post(&read->worker->mailbox, &read->refusal);
+}
+
+static void claim_memory(struct background_read *read, size_t size)
+{
+    uint64_t key;
+
+    PRE(read->growth > 0 && read->run != NULL && read->done != NULL);
+    memcpy(&key, read->digest.raw, sizeof key);
+    read->claim = (struct background_job){
+        .client = read->client, .is_required = read->is_required, .done = granted_cb};
+    if (!background_claim(&read->worker->mailbox, &read->claim, size * read->growth, key)) {
+        refuse(read, ERROR_BUSY);
+    }
+}
+
+void background_read_start(struct worker *worker, struct background_read *read,
+                           const struct digest *digest, size_t limit)
+{
+    struct catalog_txn txn;
+    struct blob_record blob;
+    uint64_t size;
+
+    read->worker = worker;
+    read->digest = *digest;
+    read->limit = limit;
+    read->content = (struct buffer){0};
+    read->has_content = false;
+    catalog_read(worker->catalog, &txn);
+    size = catalog_blob(&txn, digest, &blob) == OK ? blob.size : limit;
+    catalog_read_end(&txn);
+    if (size > limit) {
+        refuse(read, ERROR_TOO_LARGE);
+    } else {
+        claim_memory(read, (size_t)size);
+    }
+}
+
+void background_read_text(struct worker *worker, struct background_read *read, struct buffer *text)
+{
+    read->worker = worker;
+    read->content = *text;
+    read->has_content = true;
+    *text = (struct buffer){0};
+    digest_of(DIGEST_SHA256, buffer_view(&read->content), &read->digest);
+    claim_memory(read, read->content.size);
+}

@@ -1,0 +1,54 @@
+#ifndef NODE_CONTENT_BACKGROUND_READ_H
+#define NODE_CONTENT_BACKGROUND_READ_H
+
+#include "base/background.h"
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "node/content/manifest_load.h"
+
+/* Loads and parses a document for a view, without delaying pulls and pushes:
+ *
+ *   wait for memory --> read it from this disk and call run(), on a background thread --> done()
+ *                            | it is not there                  ^
+ *                            `--> load it as manifest_load.h does
+ *
+ * The content is checked against its digest. As for pullable_load_start(), the caller must have
+ * checked that it may be read. */
+
+struct worker;
+
+struct background_read {
+    /* Set by the owner, which keeps the read until done() is called. */
+    void *data;
+    uint64_t client; /* See base/background.h. */
+    bool is_required;
+    size_t growth; /* run() needs up to this many times the content's size in memory. */
+    /* Called on the loop when the wait for memory is over. May be NULL. Reads of the same digest
+     * take turns, so this can look for a result that an earlier read has cached. */
+    bool (*is_needed)(struct background_read *read);
+    /* Runs on a background thread. It may change the content, or take it and leave zeros. */
+    void (*run)(struct background_read *read, struct buffer *content);
+    /* Called on the loop, always in a later turn. It may free the read or start it again. Unless
+     * the error is OK, run() was not called. ERROR_CANCELED: it was not needed. ERROR_BUSY: too
+     * many reads are waiting. ERROR_TOO_LARGE, or an error of pullable_load_start(). */
+    void (*done)(struct background_read *read, enum error error);
+    /* Private. */
+    struct worker *worker;
+    struct digest digest;
+    size_t limit;
+    struct buffer content;
+    bool has_content;
+    enum error error;
+    struct background_job claim, job;
+    struct task refusal;
+    struct manifest_load load;
+};
+
+/* Reads a blob or a manifest of at most limit bytes. No transaction may be open. */
+void background_read_start(struct worker *worker, struct background_read *read,
+                           const struct digest *digest, size_t limit);
+/* The same for a short text that is in memory already. The read takes over the buffer. */
+void background_read_text(struct worker *worker, struct background_read *read, struct buffer *text);
+
+#endif
