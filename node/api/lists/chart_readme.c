@@ -3,9 +3,8 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/tar_block.h"
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -13,16 +12,6 @@
 #include <zlib.h>
 
 #define GZIP_WINDOW_BITS (16 + MAX_WBITS)
-#define BLOCK            512u
-
-/* POSIX, "ustar Interchange Format". Extended headers are skipped like files, because the path and
- * the size of a README fit into this one. */
-struct header {
-    char name[100], mode[8], owner[8], group[8], size[12], time[12], sum[8], type, link[100];
-    char magic[6], version[2], names_and_device[80], prefix[155], padding[12];
-};
-
-_Static_assert(sizeof(struct header) == BLOCK, "a header is one block");
 
 static enum error damaged(struct reason *why)
 {
@@ -48,7 +37,7 @@ static enum error unpack(z_stream *stream, void *out, size_t size, struct reason
 static enum error unpack_content(z_stream *stream, uint64_t size, struct buffer *out,
                                  struct reason *why)
 {
-    uint8_t piece[32 * BLOCK];
+    uint8_t piece[32 * TAR_BLOCK];
     enum error error = OK;
 
     while (size > 0 && error == OK) {
@@ -63,55 +52,45 @@ static enum error unpack_content(z_stream *stream, uint64_t size, struct buffer 
     return error;
 }
 
-static bool read_size(const struct header *header, uint64_t *out)
-{
-    char text[sizeof header->size + 1] = {0}, *end;
-
-    memcpy(text, header->size, sizeof header->size);
-    *out = strtoull(text, &end, 8);
-    return end != text && (*end == '\0' || *end == ' ') && strchr(text, '-') == NULL;
-}
-
 /* These are the names that `helm show readme` accepts, directly in the chart's folder. */
-static bool is_readme(const struct header *header, bool *is_plain)
+static bool is_readme(const uint8_t *header, bool *is_plain)
 {
-    bool has_prefix = memcmp(header->magic, "ustar", 6) == 0 && header->prefix[0] != '\0';
-    char path[sizeof header->prefix + sizeof header->name + 2];
+    uint8_t type = tar_block_type(header);
+    char path[TAR_BLOCK_PATH_MAX + 1];
     const char *slash;
 
-    snprintf(path, sizeof path, "%.155s%s%.100s", has_prefix ? header->prefix : "",
-             has_prefix ? "/" : "", header->name);
+    tar_block_path(header, path);
     slash = strchr(path, '/');
-    if (slash == NULL || (header->type != '0' && header->type != '\0')) {
+    if (slash == NULL || (type != '0' && type != '\0')) {
         return false;
     }
     *is_plain = strcasecmp(slash, "/readme.txt") == 0 || strcasecmp(slash, "/readme") == 0;
     return *is_plain || strcasecmp(slash, "/readme.md") == 0;
 }
 
+/* Extended headers are skipped like files, because the path and the size of a README fit into an
+ * ordinary one. */
 static enum error find_readme(z_stream *stream, size_t max, struct buffer *out, bool *is_plain,
                               struct reason *why)
 {
-    static const struct header end_mark;
-
     for (;;) {
-        struct header header;
+        uint8_t header[TAR_BLOCK];
         uint64_t size;
-        enum error error = unpack(stream, &header, sizeof header, why);
+        enum error error = unpack(stream, header, sizeof header, why);
 
         if (error != OK) {
             return error;
         }
-        if (memcmp(&header, &end_mark, sizeof header) == 0) {
+        if (tar_block_is_end(header)) {
             return ERROR_NOT_FOUND;
         }
-        if (!read_size(&header, &size)) {
+        if (!tar_block_size(header, &size)) {
             return damaged(why);
         }
-        if (is_readme(&header, is_plain)) {
+        if (is_readme(header, is_plain)) {
             return unpack_content(stream, size < max ? size : max, out, why);
         }
-        error = unpack_content(stream, (size + BLOCK - 1) / BLOCK * BLOCK, NULL, why);
+        error = unpack_content(stream, (size + TAR_BLOCK - 1) / TAR_BLOCK * TAR_BLOCK, NULL, why);
         if (error != OK) {
             return error;
         }

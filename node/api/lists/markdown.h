@@ -14,7 +14,8 @@
 
 /* An object with "text", "tree" and "is_cut", as in the schema Readme of docs/openapi.yaml; the
  * caller owns it. Any bytes will do; what is beyond the limits is cut off. is_plain: the text is
- * not Markdown. Some texts take long, so call it off the event loop. */
+ * not Markdown. md4c takes seconds for some texts, so a node parses Markdown only through
+ * markdown_process.h. */
 json_t *markdown_json(struct bytes text, bool is_plain);
 
 #endif

@@ -6,14 +6,14 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/memory.h"
-#include "base/plain_text.h"
-#include "base/pool.h"
 #include "node/api/lists/chart_readme.h"
 #include "node/api/lists/markdown.h"
 #include "node/api/lists/page.h"
+#include "node/api/lists/readme_cache.h"
 #include "node/api/lists/tagged.h"
-#include "node/content/manifest_load.h"
+#include "node/content/background_read.h"
 #include "node/core/worker.h"
+#include "node/http/background.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/fresh.h"
 #include "node/http/handler/pull_rule.h"
@@ -32,27 +32,33 @@
  * push without it does not hide it; otherwise the newest image's description. If the newest image
  * is a Helm chart without such an attachment, the README that is packed in it comes first. */
 
-#define FILE_MAX     ((size_t)1024 * 1024)
 #define IMAGES_MAX   100u  /* The newest tags, whose images are asked. */
 #define EXAMINED_MAX 5000u /* Tags and referrers. */
+
+/* Decoding may remove bytes, so a description keeps a few more than can be shown. */
+#define DESCRIPTION_MAX (MARKDOWN_TEXT_MAX + 1024)
+#define GROWTH          2u /* The parser has its own limit, and the cached result is small. */
 
 /* From worst to best. */
 enum format { FORMAT_NONE, FORMAT_PLAIN, FORMAT_MARKDOWN };
 
 struct request {
     struct exchange *exchange;
-    json_t *source;       /* NULL: nothing was found. */
-    struct pullable file; /* Of an attachment. */
-    enum format format;   /* Of the file; FORMAT_NONE: there is none. */
-    struct buffer text;
+    json_t *source;                   /* NULL: nothing was found. */
+    struct pullable file;             /* Of an attachment. */
+    enum format format;               /* Of the file; FORMAT_NONE: there is none. */
+    struct buffer text;               /* The description. */
+    struct reason attachment_problem; /* Why a README was passed over; empty if none was. */
     /* The archive of the newest chart is tried before the file and the text above. */
     json_t *chart_source; /* NULL: there is no archive to try. */
     struct pullable chart;
-    struct buffer archive;
     struct reason chart_problem; /* Why its README could not be read; empty if there is none. */
-    json_t *document;
-    struct manifest_load load;
-    struct pool_work work;
+    /* The content that is being read. */
+    struct digest digest;
+    enum readme_kind kind;
+    struct background_read read;
+    bool is_cached;
+    struct readme readme;
 };
 
 static void request_free(void *data)
@@ -62,7 +68,7 @@ static void request_free(void *data)
     json_decref(request->source);
     json_decref(request->chart_source);
     buffer_release(&request->text);
-    buffer_release(&request->archive);
+    buffer_release(&request->readme.json);
     free(request);
 }
 
@@ -103,8 +109,7 @@ static bool find_file(const struct search *search, const struct digest *attachme
     }
     REFERENCE_FOR_EACH (reference, &found.manifest) {
         if (reference.kind == REFERENCE_LAYER) {
-            return may_pull(search, PULLABLE_BLOB, &reference.digest, out) &&
-                   out->blob.size <= FILE_MAX;
+            return may_pull(search, PULLABLE_BLOB, &reference.digest, out);
         }
     }
     return false;
@@ -124,29 +129,49 @@ static void set_source(struct request *request, struct bytes tag, const struct d
     request->source = source_json(tag, image, attachment);
 }
 
+struct rank {
+    enum format format;
+    uint64_t since_ms;
+};
+
+static bool is_better(struct rank a, struct rank b)
+{
+    return a.format != b.format ? a.format > b.format : a.since_ms > b.since_ms;
+}
+
 /* Of several, take the newest of the best format. */
 static void find_attached(struct search *search, struct bytes tag, const struct digest *image)
 {
     struct request *request = search->request;
+    struct rank best = {FORMAT_NONE, 0}, too_large = best;
     struct manifest_record manifest;
     struct digest digest;
-    uint64_t since_ms = 0;
 
     REFERRER_FOR_EACH (digest, manifest, search->txn, search->repository, image) {
-        enum format format = format_of(manifest.artifact_type);
-        bool is_better = format != request->format ? format > request->format
-                                                   : manifest.since_ms > since_ms;
+        struct rank rank = {format_of(manifest.artifact_type), manifest.since_ms};
         struct pullable file;
 
         if (++search->n_examined > EXAMINED_MAX) {
-            return;
+            break;
         }
-        if (format != FORMAT_NONE && is_better && find_file(search, &digest, &file)) {
+        if (rank.format == FORMAT_NONE || !is_better(rank, best) ||
+            !find_file(search, &digest, &file)) {
+            continue;
+        }
+        if (file.blob.size > README_FILE_MAX) {
+            too_large = is_better(rank, too_large) ? rank : too_large;
+        } else {
+            best = rank;
             request->file = file;
-            request->format = format;
-            since_ms = manifest.since_ms;
+            request->format = rank.format;
             set_source(request, tag, image, &digest);
         }
+    }
+    if (is_better(too_large, best) && request->attachment_problem.text[0] == '\0') {
+        (void)fail(&request->attachment_problem, ERROR_TOO_LARGE,
+                   "the README that is attached to " BYTES_FMT
+                   " is larger than the limit of %zu MiB",
+                   BYTES_ARG(tag), README_FILE_MAX >> 20);
     }
 }
 
@@ -155,7 +180,8 @@ static void find_description(struct search *search, struct bytes tag, const stru
     json_t *description = image_description(search->txn, search->repository, image, SIZE_MAX);
 
     if (description != NULL) {
-        buffer_append(&search->request->text, json_bytes(description));
+        buffer_append(&search->request->text,
+                      bytes_slice(json_bytes(description), 0, DESCRIPTION_MAX));
         set_source(search->request, tag, image, NULL);
         json_decref(description);
     }
@@ -230,97 +256,116 @@ static void find(struct search *search)
 
 /* --- reading it ------------------------------------------------------------------------------- */
 
-static void parse_work(struct pool_work *work)
+static void write_problem(struct buffer *out, const char *key, const struct reason *problem)
 {
-    struct request *request = container_of(work, struct request, work);
-
-    plain_text_decode(&request->text);
-    request->document = markdown_json(buffer_view(&request->text), request->format == FORMAT_PLAIN);
-}
-
-static void parsed_cb(struct pool_work *work)
-{
-    struct request *request = container_of(work, struct request, work);
-    struct exchange *exchange = request->exchange;
-
-    json_object_set(request->document, "source", request->source);
-    if (request->chart_problem.text[0] != '\0') {
-        json_object_set_new(request->document, "chart_problem",
-                            json_of_text(bytes_of_string(request->chart_problem.text)));
+    if (problem->text[0] != '\0') {
+        buffer_print(out, "\"%s\":", key);
+        json_escape(out, bytes_of_string(problem->text));
+        buffer_append_byte(out, ',');
     }
-    exchange_answer_json(exchange, 200, request->document);
-    exchange_release(exchange);
 }
 
-static void parse(struct request *request)
+/* Responds with the members of the JSON object `document`, and with those of this request. */
+static void respond(const struct request *request, const json_t *source, struct bytes document)
 {
-    pool_start(&exchange_worker(request->exchange)->loop, &request->work, parse_work, parsed_cb);
+    struct buffer body;
+
+    buffer_init(&body, README_CACHE_BYTES);
+    buffer_append_byte(&body, '{');
+    write_problem(&body, "attachment_problem", &request->attachment_problem);
+    write_problem(&body, "chart_problem", &request->chart_problem);
+    buffer_append_string(&body, "\"source\":");
+    json_write(&body, source);
+    buffer_append_byte(&body, ',');
+    buffer_append(&body, bytes_slice(document, 1, document.size));
+    exchange_answer_json_text(request->exchange, 200, &body);
+    buffer_release(&body);
+    exchange_release(request->exchange);
 }
 
-static void loaded_cb(struct manifest_load *load, enum error error, struct bytes content)
-{
-    struct request *request = load->data;
-    struct exchange *exchange = request->exchange;
+static void read_found(struct request *request);
 
-    if (error != OK) {
-        exchange_fail(exchange, error, NULL);
-        exchange_release(exchange);
+static void use_readme(struct request *request)
+{
+    struct bytes document = buffer_view(&request->readme.json);
+
+    if (request->kind != README_CHART) {
+        respond(request, request->source, document);
+    } else if (document.size > 0) {
+        respond(request, request->chart_source, document);
+    } else {
+        request->chart_problem = request->readme.chart_problem;
+        buffer_release(&request->readme.json);
+        read_found(request);
+    }
+}
+
+/* Another request may have read the same content while this one waited. */
+static bool is_needed(struct background_read *read)
+{
+    struct request *request = read->data;
+
+    request->is_cached = readme_cache_find(&request->digest, request->kind, &request->readme);
+    return !request->is_cached && !exchange_is_gone(request->exchange);
+}
+
+static void read_run(struct background_read *read, struct buffer *content)
+{
+    struct request *request = read->data;
+
+    readme_make(&request->digest, request->kind, buffer_view(content), &request->readme);
+}
+
+static void read_done(struct background_read *read, enum error error)
+{
+    struct request *request = read->data;
+
+    if (error == OK || request->is_cached) {
+        use_readme(request);
         return;
     }
-    buffer_clear(&request->text);
-    buffer_append(&request->text, content);
-    parse(request);
+    if (error == ERROR_BUSY) {
+        exchange_fail_busy(request->exchange);
+    } else if (error != ERROR_CANCELED) {
+        exchange_fail(request->exchange, error, NULL);
+    }
+    exchange_release(request->exchange);
+}
+
+/* Reads the blob, or the description if blob is NULL. */
+static void read_content(struct request *request, enum readme_kind kind,
+                         const struct pullable *blob)
+{
+    struct worker *worker = exchange_worker(request->exchange);
+
+    request->kind = kind;
+    request->is_cached = false;
+    if (blob != NULL) {
+        request->digest = blob->digest;
+    } else {
+        digest_of(DIGEST_SHA256, buffer_view(&request->text), &request->digest);
+    }
+    if (readme_cache_find(&request->digest, kind, &request->readme)) {
+        use_readme(request);
+    } else if (blob != NULL) {
+        background_read_start(worker, &request->read, &blob->digest,
+                              kind == README_CHART ? CHART_ARCHIVE_MAX : README_FILE_MAX);
+    } else {
+        background_read_text(worker, &request->read, &request->text);
+    }
 }
 
 static void read_found(struct request *request)
 {
     if (request->format != FORMAT_NONE) {
-        pullable_load_start(exchange_worker(request->exchange), &request->load, &request->file,
-                            FILE_MAX, loaded_cb);
+        read_content(request, request->format == FORMAT_PLAIN ? README_PLAIN : README_MARKDOWN,
+                     &request->file);
+    } else if (request->text.size > 0) {
+        read_content(request, README_MARKDOWN, NULL);
     } else {
-        parse(request);
+        respond(request, request->source,
+                BYTES_LITERAL("{\"is_cut\":false,\"text\":\"\",\"tree\":[]}"));
     }
-}
-
-/* Sets the document only if the archive has a README. */
-static void unpack_work(struct pool_work *work)
-{
-    struct request *request = container_of(work, struct request, work);
-    struct buffer text;
-    bool is_plain = false;
-
-    buffer_init(&text, 2 * FILE_MAX);
-    if (chart_readme_read(buffer_view(&request->archive), FILE_MAX, &text, &is_plain,
-                          &request->chart_problem) == OK) {
-        plain_text_decode(&text);
-        request->document = markdown_json(buffer_view(&text), is_plain);
-    }
-    buffer_release(&text);
-}
-
-static void unpacked_cb(struct pool_work *work)
-{
-    struct request *request = container_of(work, struct request, work);
-
-    if (request->document == NULL) {
-        read_found(request);
-        return;
-    }
-    json_decref(request->source);
-    request->source = json_incref(request->chart_source);
-    parsed_cb(work);
-}
-
-static void chart_loaded_cb(struct manifest_load *load, enum error error, struct bytes content)
-{
-    struct request *request = load->data;
-
-    if (error != OK) {
-        loaded_cb(load, error, content);
-        return;
-    }
-    buffer_append(&request->archive, content);
-    pool_start(&exchange_worker(request->exchange)->loop, &request->work, unpack_work, unpacked_cb);
 }
 
 static void answer(struct exchange *exchange)
@@ -332,9 +377,13 @@ static void answer(struct exchange *exchange)
     enum error error;
 
     request->exchange = exchange;
-    request->load.data = request;
-    buffer_init(&request->text, 2 * FILE_MAX); /* UTF-16 may grow as UTF-8. */
-    buffer_init(&request->archive, CHART_ARCHIVE_MAX + 1);
+    request->read = (struct background_read){.data = request,
+                                             .client = exchange_background_client(exchange),
+                                             .growth = GROWTH,
+                                             .is_needed = is_needed,
+                                             .run = read_run,
+                                             .done = read_done};
+    buffer_init(&request->text, DESCRIPTION_MAX);
     exchange_set_data(exchange, request, request_free);
     catalog_read(worker->catalog, &txn);
     error = catalog_repository_exists(&txn, search.repository);
@@ -349,8 +398,7 @@ static void answer(struct exchange *exchange)
     }
     exchange_hold(exchange);
     if (request->chart_source != NULL) {
-        pullable_load_start(worker, &request->load, &request->chart, CHART_ARCHIVE_MAX,
-                            chart_loaded_cb);
+        read_content(request, README_CHART, &request->chart);
     } else {
         read_found(request);
     }
