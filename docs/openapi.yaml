@@ -4327,7 +4327,7 @@ paths:
     get:
       summary: Get the packages of an SBOM, or the build and inputs of a provenance
       description: >-
-        Reads SPDX 2 and CycloneDX in JSON, and SLSA provenance 0.2 and 1, up to 60 MiB. 503 while the node reads too many others
+        Reads SPDX 2 and CycloneDX in JSON, and SLSA provenance 0.2 and 1, up to 60 MiB. 429 if too many requests are waiting for the node to read documents
       operationId: getAttachment
       tags: [Images]
       x-caisson-right: pull
@@ -6603,6 +6603,8 @@ components:
             digest: {type: string}
             attachment: {type: string, nullable: true, description: 'Its digest; null: the text is an annotation'}
             is_packed: {type: boolean, description: 'Present if the text is the README inside a Helm chart, and not an annotation. It is used if the newest image is a chart that has no attached README'}
+        attachment_problem: {type: string, description: 'Present if an attached README was passed over because it is larger than 1 MiB'}
+        markdown_problem: {type: string, description: 'Present if the Markdown could not be parsed within 1 s of CPU time and 16 MiB of memory, with the reason. The tree then has the text in one pre element'}
         chart_problem: {type: string, description: 'Present if the README inside the newest chart could not be read, with the reason. The archive may have at most 4 MiB, and only its first 32 MiB are unpacked'}
         text: {type: string}
         tree:

@@ -17,14 +17,11 @@
 #define TIME     136, 12
 #define SUM      148, 8
 #define TYPE     156
-#define LINK     157, 100
-#define PREFIX   345, 155
 #define SUM_AT   148u
 #define SUM_SIZE 8u
 
 /* Size of the pax records or the long name before an entry. */
 #define EXTENSION_MAX (64u * 1024)
-#define SIZE_MOST     ((uint64_t)1 << 60)
 #define OCTAL_MOST    077777777777u
 
 struct reader {
@@ -38,54 +35,6 @@ struct reader {
 };
 
 /* --- headers ---------------------------------------------------------------------------------- */
-
-static struct bytes field(const uint8_t *block, size_t offset, size_t size)
-{
-    return bytes_of(block + offset, strnlen((const char *)block + offset, size));
-}
-
-/* Octal digits between spaces, or GNU's form for large numbers: 0x80, then big-endian. */
-static bool read_number(const uint8_t *block, size_t offset, size_t size, uint64_t *out)
-{
-    const uint8_t *at = block + offset, *end = at + size;
-
-    *out = 0;
-    if (*at == 0x80) {
-        for (at++; at < end && *out < SIZE_MOST; at++) {
-            *out = *out << 8 | *at;
-        }
-        return at == end && *out < SIZE_MOST;
-    }
-    while (at < end && *at == ' ') {
-        at++;
-    }
-    for (; at < end && *at >= '0' && *at <= '7'; at++) {
-        *out = *out << 3 | (uint64_t)(*at - '0');
-    }
-    return at == end || *at == ' ' || *at == '\0';
-}
-
-/* Check the header's sum: all bytes, with spaces in place of the sum. Old programs add signed
- * bytes. */
-static bool sum_is_right(const uint8_t *block)
-{
-    uint64_t stated;
-    int64_t plain = 0, with_sign = 0;
-
-    for (size_t i = 0; i < TAR_BLOCK; i++) {
-        uint8_t byte = i >= SUM_AT && i < SUM_AT + SUM_SIZE ? ' ' : block[i];
-
-        plain += byte;
-        with_sign += (int8_t)byte;
-    }
-    return read_number(block, SUM, &stated) &&
-           ((int64_t)stated == plain || (int64_t)stated == with_sign);
-}
-
-static bool is_zero(const uint8_t *block)
-{
-    return block[0] == 0 && memcmp(block, block + 1, TAR_BLOCK - 1) == 0;
-}
 
 static enum error not_tar(struct reason *why)
 {
@@ -216,32 +165,14 @@ static bool leads_out(const char *path)
     }
 }
 
-/* The path in the header itself. Only POSIX headers, in which "ustar" ends with a NUL, have a
- * prefix. */
-static enum error header_path(struct reader *in, struct reason *why)
-{
-    struct bytes name = field(in->block, NAME), prefix = field(in->block, PREFIX);
-
-    if (in->has_path) {
-        return OK;
-    }
-    if (prefix.size > 0 && memcmp(in->block + 257, "ustar", 6) == 0) {
-        snprintf(in->path, sizeof in->path, BYTES_FMT "/" BYTES_FMT, BYTES_ARG(prefix),
-                 BYTES_ARG(name));
-        return OK;
-    }
-    return take_path(in, name, why);
-}
-
 static enum error read_entry(struct reader *in, struct tar_entry *entry, tar_visit visit,
                              void *data, struct reason *why)
 {
     const char *path = in->path;
     char link[101];
-    enum error error = header_path(in, why);
 
-    if (error != OK) {
-        return error;
+    if (!in->has_path) {
+        tar_block_path(in->block, in->path);
     }
     while (path[0] == '.' && path[1] == '/') {
         path += 2 + strspn(path + 2, "/");
@@ -249,10 +180,10 @@ static enum error read_entry(struct reader *in, struct tar_entry *entry, tar_vis
     if (leads_out(path)) {
         return fail(why, ERROR_INVALID, "the path \"%.200s\" points outside the archive", path);
     }
-    snprintf(link, sizeof link, BYTES_FMT, BYTES_ARG(field(in->block, LINK)));
+    snprintf(link, sizeof link, BYTES_FMT, BYTES_ARG(tar_block_link(in->block)));
     entry->link = strlen(link) < 100 ? link : "";
     entry->path = path;
-    entry->kind = kind_of(in->block[TYPE], path);
+    entry->kind = kind_of(tar_block_type(in->block), path);
     entry->offset = in->at + TAR_BLOCK;
     return visit(data, entry, why);
 }
@@ -261,11 +192,11 @@ static enum error read_entry(struct reader *in, struct tar_entry *entry, tar_vis
 static enum error read_header(struct reader *in, struct tar_entry *entry, tar_visit visit,
                               void *data, struct reason *why)
 {
-    uint8_t type = in->block[TYPE];
+    uint8_t type = tar_block_type(in->block);
     bool is_extension = type == 'x' || type == 'g' || type == 'L' || type == 'K';
     enum error error;
 
-    if (!sum_is_right(in->block) || !read_number(in->block, SIZE, &entry->size)) {
+    if (!tar_block_sum_is_right(in->block) || !tar_block_size(in->block, &entry->size)) {
         return in->at == 0
                    ? not_tar(why)
                    : fail(why, ERROR_CORRUPT, "the header at byte %" PRIu64 " is damaged", in->at);
@@ -297,7 +228,8 @@ enum error tar_check_start(int descriptor, struct reason *why)
     size_t n = 0;
     enum error error = durable_read_at(descriptor, block, sizeof block, 0, &n, why);
 
-    return error == OK && (n < sizeof block || !sum_is_right(block)) ? not_tar(why) : error;
+    return error == OK && (n < sizeof block || !tar_block_sum_is_right(block)) ? not_tar(why)
+                                                                               : error;
 }
 
 enum error tar_read(int descriptor, tar_visit visit, void *data, struct reason *why)
@@ -322,7 +254,7 @@ enum error tar_read(int descriptor, tar_visit visit, void *data, struct reason *
                                      " without an end-of-archive marker",
                                      in.end);
         }
-        if (error == OK && is_zero(in.block)) {
+        if (error == OK && tar_block_is_end(in.block)) {
             return OK;
         }
         if (error == OK) {

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/tar_block.h"
 
 #include <stdint.h>
 
@@ -10,7 +11,6 @@
  * Supports the formats of GNU tar, bsdtar, Go's archive/tar and Python: ustar, pax, and GNU's long
  * names and large sizes. Nothing is unpacked, so a path cannot cause harm. */
 
-#define TAR_BLOCK    512u
 #define TAR_PATH_MAX 1000u
 
 enum tar_kind { TAR_FILE, TAR_DIRECTORY, TAR_LINK, TAR_OTHER };

@@ -4,20 +4,17 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "base/memory.h"
-#include "base/pool.h"
 #include "node/api/yaml_json.h"
 #include "node/core/route.h"
-#include "node/core/worker.h"
+#include "node/http/background.h"
 #include "node/http/exchange.h"
 #include "node/http/response.h"
 
 #include <stdatomic.h>
-#include <stdlib.h>
 #include <uv.h>
 
 /* GET /api/v1/openapi.json. Converting the YAML takes about 60 ms, which is too long for an event
- * loop, and most nodes are never asked. So the first request converts it on the thread pool. */
+ * loop, and most nodes are never asked. So the first request converts it in the background. */
 
 #define TEXT_MAX ((size_t)4 * 1024 * 1024)
 
@@ -26,11 +23,6 @@ static struct {
     atomic_bool is_ready;
     struct buffer text; /* Constant once it is ready, and kept until the process ends. */
 } converted = {.once = UV_ONCE_INIT};
-
-struct request {
-    struct pool_work work;
-    struct exchange *exchange;
-};
 
 json_t *openapi_document(void)
 {
@@ -59,33 +51,19 @@ static void answer(struct exchange *exchange)
     exchange_answer(exchange, 200, "application/json", buffer_view(&converted.text));
 }
 
-static void convert_work(struct pool_work *work)
+static void convert_once(struct exchange *exchange)
 {
-    (void)work;
+    (void)exchange;
     uv_once(&converted.once, convert);
-}
-
-static void converted_cb(struct pool_work *work)
-{
-    struct request *request = container_of(work, struct request, work);
-
-    answer(request->exchange);
-    exchange_release(request->exchange);
-    free(request);
 }
 
 static void get_openapi(struct exchange *exchange)
 {
-    struct request *request;
-
     if (atomic_load(&converted.is_ready)) {
         answer(exchange);
-        return;
+    } else {
+        exchange_in_background(exchange, convert_once, answer);
     }
-    request = memory_zero(sizeof *request);
-    request->exchange = exchange;
-    exchange_hold(exchange);
-    pool_start(&exchange_worker(exchange)->loop, &request->work, convert_work, converted_cb);
 }
 
 const struct route routes_openapi[] = {

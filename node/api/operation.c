@@ -4,7 +4,6 @@
 #include "base/digest.h"
 #include "base/json.h"
 #include "base/memory.h"
-#include "base/pool.h"
 #include "base/text/document.h"
 #include "node/api/pattern_matches.h"
 #include "node/api/setting_patterns.h"
@@ -33,14 +32,13 @@
 /* Each round lets one change through, so this many at the same moment all count. */
 #define TRIES_MAX 32u
 
-/* The exchange's data. The exchange is held while a proposal, work in the pool or the wait for all
+/* The exchange's data. The exchange is held while a proposal, background work or the wait for all
  * members is under way. Do not touch the run after start(): if the route's name has come to mean
  * another repository, the request starts over with a new one (node/http/view.h). */
 struct run {
     const struct api_operation *operation;
     struct api_call call;
     struct control_propose propose;
-    struct pool_work work;
     struct command_id id;
     struct command_result result;
     struct buffer result_body;
@@ -424,19 +422,11 @@ static void proposed_cb(struct control_propose *request, enum error error,
     exchange_release(exchange);
 }
 
-static void work_run(struct pool_work *work)
+static void work_run(struct exchange *exchange)
 {
-    struct run *run = container_of(work, struct run, work);
+    struct run *run = exchange_data(exchange);
 
     run->call.work(run->call.state);
-}
-
-static void work_done_cb(struct pool_work *work)
-{
-    struct exchange *exchange = container_of(work, struct run, work)->call.exchange;
-
-    change(exchange);
-    exchange_release(exchange);
 }
 
 /* Must this node apply the next command before the run goes on? */
@@ -472,8 +462,7 @@ static void change(struct exchange *exchange)
     } else if (run->call.work != NULL) {
         CHECK(command->size == 0);
         buffer_release(command);
-        exchange_hold(exchange);
-        pool_start(&run->call.worker->loop, &run->work, work_run, work_done_cb);
+        exchange_in_background(exchange, work_run, change);
     } else if (run->call.wait != NULL) {
         CHECK(command->size == 0);
         buffer_release(command);

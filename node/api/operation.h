@@ -84,7 +84,7 @@ struct api_call {
     bool has_more;               /* Once this command is applied, call the step again. */
     /* Like has_more, but the driver first catches up, as for the first call. */
     bool starts_again;
-    /* A step may set this instead of writing a command. The driver runs it in the thread pool,
+    /* A step may set this instead of writing a command. The driver runs it in the background,
      * and then calls the step again. */
     void (*work)(void *state);
     /* A step may set this instead of writing a command. It starts an asynchronous operation on

@@ -1,12 +1,12 @@
 #include "node/serve/cli_files.h"
 
 #include "base/assert.h"
+#include "base/background.h"
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "base/pool.h"
 #include "node/content/blob_range.h"
 #include "node/core/config.h"
 #include "node/core/route.h"
@@ -26,9 +26,9 @@
 #include <time.h>
 #include <unistd.h>
 
-/* Each request waits for a look at the file in the pool, so that an upgrade of the package shows at
- * once. Anybody may ask, so the requests of a worker share one look, and its downloads one
- * descriptor: they can fill neither the pool nor the table of open files. */
+/* Each request waits for a look at the file on a background thread, so that an upgrade of the
+ * package shows at once. Anybody may ask, so the requests of a worker share one look, and its
+ * downloads one descriptor: they can fill neither the queue nor the table of open files. */
 
 #define WAITING_MAX 1024 /* Requests for one look, which takes long only if the disk hangs. */
 #define PIECE_SIZE  (64u * 1024)
@@ -45,11 +45,11 @@ struct cli_open {
 };
 
 struct cli_look {
-    struct pool_work work;
+    struct background_job job;
     struct cli_file *file;
     const char *architecture;
     char path[CONFIG_TEXT_MAX + 32];
-    /* The pool's, until it is done. */
+    /* The background thread's, until it is done. */
     struct cli_checksum checksum;
     int fd;
     enum error error;
@@ -66,7 +66,7 @@ static bool is_unchanged(const struct stat *a, const struct stat *b)
            a->st_ctim.tv_sec == b->st_ctim.tv_sec && a->st_ctim.tv_nsec == b->st_ctim.tv_nsec;
 }
 
-/* --- in the pool ------------------------------------------------------------------------------ */
+/* --- in the background ------------------------------------------------------------------------ */
 
 static enum error hash_file(struct cli_look *look, const struct stat *status)
 {
@@ -136,9 +136,9 @@ static enum error open_file(struct cli_look *look)
     return hash_file(look, &status);
 }
 
-static void look_run(struct pool_work *work)
+static void look_run(struct background_job *job)
 {
-    struct cli_look *look = container_of(work, struct cli_look, work);
+    struct cli_look *look = container_of(job, struct cli_look, job);
 
     look->error = open_file(look);
     if (look->error != OK && look->fd >= 0) {
@@ -225,9 +225,9 @@ static void refuse(struct exchange *exchange, const struct cli_look *look)
     }
 }
 
-static void look_done(struct pool_work *work)
+static void look_done(struct background_job *job)
 {
-    struct cli_look *look = container_of(work, struct cli_look, work);
+    struct cli_look *look = container_of(job, struct cli_look, job);
     struct cli_open *shared = look->error == OK ? open_share(look) : NULL;
 
     look->file->look = NULL;
@@ -257,6 +257,7 @@ static struct cli_look *look_at(struct worker *worker, size_t architecture)
 {
     struct cli_file *file = &worker->node->cli_files[worker->number][architecture];
     struct cli_look *look = file->look;
+    bool is_taken;
 
     if (look == NULL) {
         look = file->look = memory_zero(sizeof *look);
@@ -265,7 +266,10 @@ static struct cli_look *look_at(struct worker *worker, size_t architecture)
         look->checksum = file->checksum;
         snprintf(look->path, sizeof look->path, "%s/caisson-linux-%s",
                  worker->node->config->cli_dir, look->architecture);
-        pool_start(&worker->loop, &look->work, look_run, look_done);
+        look->job =
+            (struct background_job){.client = BACKGROUND_NODE, .run = look_run, .done = look_done};
+        is_taken = background_start(&worker->mailbox, &look->job);
+        CHECK(is_taken);
     }
     return look;
 }

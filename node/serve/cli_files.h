@@ -27,7 +27,7 @@ struct cli_file {
     /* Private. */
     struct cli_checksum checksum;
     enum error error;      /* Of the last look, so that strangers cannot fill the log with it. */
-    struct cli_look *look; /* NULL: the pool is not looking at the file. */
+    struct cli_look *look; /* NULL: no job is looking at the file. */
     struct cli_open *open; /* NULL: its newest version is not being sent. */
 };
 

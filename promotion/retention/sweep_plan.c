@@ -258,10 +258,67 @@ static bool visit_removals(struct rule_run *run, bool is_resumed)
 
 /* --- all repositories ------------------------------------------------------------------------- */
 
-static bool next_repository(struct catalog_txn *txn, struct sweep_plan *plan)
+/* The fixed beginnings of the repository patterns of the rules that a walk applies. Comparing a
+ * name with them costs far less than reading all rules for it. Borrowed from the rules. */
+struct beginnings {
+    struct bytes items[(RETENTION_RULES_MAX + 1) * KEEP_PATTERNS_MAX];
+    size_t n;
+};
+
+static void beginnings_add(struct beginnings *beginnings, const struct retention_rule *rule,
+                           struct bytes only)
+{
+    struct bytes glob;
+
+    if (rule->keeps_all || (only.size > 0 && !bytes_equal(only, rule->name))) {
+        return;
+    }
+    NAME_FOR_EACH (glob, rule->repositories) {
+        ptrdiff_t star = bytes_find(glob, '*');
+
+        CHECK(beginnings->n < sizeof beginnings->items / sizeof *beginnings->items);
+        beginnings->items[beginnings->n++] = star < 0 ? glob : bytes_slice(glob, 0, (size_t)star);
+    }
+}
+
+/* The caller frees the result. */
+static struct beginnings *beginnings_read(struct catalog_txn *txn, struct bytes only,
+                                          const struct retention_rule *draft)
+{
+    struct beginnings *beginnings = memory_alloc(sizeof *beginnings);
+    struct retention_rule rule;
+
+    beginnings->n = 0;
+    RETENTION_RULE_FOR_EACH (rule, txn) {
+        beginnings_add(beginnings, &rule, only);
+    }
+    if (draft != NULL) {
+        beginnings_add(beginnings, draft, only);
+    }
+    return beginnings;
+}
+
+/* Returns the first repository after last that has one of the beginnings, or an empty name. */
+static struct bytes find_concerned(struct catalog_txn *txn, struct bytes last,
+                                   const struct beginnings *beginnings)
+{
+    struct bytes name;
+
+    REPOSITORY_FOR_EACH (name, txn, last) {
+        for (size_t i = 0; i < beginnings->n; i++) {
+            if (bytes_starts_with(name, beginnings->items[i])) {
+                return name;
+            }
+        }
+    }
+    return BYTES_NONE;
+}
+
+static bool next_repository(struct catalog_txn *txn, struct sweep_plan *plan,
+                            const struct beginnings *beginnings)
 {
     struct bytes name =
-        catalog_next_repository(txn, bytes_of(plan->repository, plan->repository_size), BYTES_NONE);
+        find_concerned(txn, bytes_of(plan->repository, plan->repository_size), beginnings);
 
     plan->is_inside = name.size > 0;
     if (plan->is_inside) {
@@ -277,14 +334,18 @@ static bool next_repository(struct catalog_txn *txn, struct sweep_plan *plan)
 bool sweep_plan_next(struct catalog_txn *txn, uint64_t now_ms, struct bytes only,
                      struct sweep_plan *plan, plan_visit visit, void *data)
 {
+    struct beginnings *beginnings;
     struct retention_scope *scope;
-    bool is_found = false;
+    bool is_found = false, is_paused = false;
+    size_t n_judged = 0;
 
     if (plan->draft == NULL && table_count(txn, TABLE_RETENTION_RULES) == 0) {
         return false;
     }
     scope = memory_zero(sizeof *scope);
-    while (!is_found && !is_over(plan) && (plan->is_inside || next_repository(txn, plan))) {
+    beginnings = beginnings_read(txn, only, plan->draft);
+    while (!is_found && !is_paused && !is_over(plan) &&
+           (plan->is_inside || next_repository(txn, plan, beginnings))) {
         struct bytes repository = bytes_of(plan->repository, plan->repository_size);
 
         keep_scope_read(txn, repository, plan->draft, scope);
@@ -304,9 +365,11 @@ bool sweep_plan_next(struct catalog_txn *txn, uint64_t now_ms, struct bytes only
             plan->is_resumed = false;
         }
         plan->is_inside = is_found;
+        is_paused = ++n_judged == plan->repositories_max;
     }
+    free(beginnings);
     free(scope);
-    return is_found;
+    return is_found || is_paused;
 }
 
 void sweep_plan_resume(struct sweep_plan *plan)

@@ -35,6 +35,9 @@ struct sweep_plan {
     const struct retention_rule *draft; /* As for keep_scope_read(). */
     /* Called after each tag that its rule cannot rank (keep_cannot_rank()), with visit's data. */
     void (*unranked_cb)(void *data, struct bytes tag, bool goes);
+    /* If this is not 0, sweep_plan_next() also returns true after judging this many repositories
+     * without a removal, so that its caller can begin a new transaction. */
+    size_t repositories_max;
     /* The place of the walk, also during a visit. */
     uint8_t repository[NAME_MAX_SIZE];
     size_t repository_size;

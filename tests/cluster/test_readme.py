@@ -1,5 +1,6 @@
 """A repository's README and the history of a tag, in the API."""
 import uuid
+from concurrent.futures import ThreadPoolExecutor
 
 import caisson
 from artifacts import push_artifact
@@ -31,6 +32,26 @@ def test_an_attached_readme_comes_before_the_description_and_outlasts_pushes(clu
         "source": {"tag": "1", "digest": image["digest"], "attachment": attached["digest"]}, "text": "# Café",
         "tree": [{"element": "heading", "level": 1, "children": ["Café"]}], "is_cut": False}
     assert cluster.call(1, f"{API}/{name}/readme", auth=None).status == 401
+
+
+def test_a_readme_beyond_the_limits_says_why(cluster):
+    name = f"readme/{uuid.uuid4().hex}"
+    image = push_artifact(cluster, name, b"1", caisson.CONFIG, "1", annotations={DESCRIPTION: "The shop"})
+    push_artifact(cluster, name, b"a" * (2**20 + 1), artifactType="text/markdown", subject=image)
+    found = get(cluster, f"{name}/readme")
+    assert found["text"] == "The shop"
+    assert found["attachment_problem"] == "the README that is attached to 1 is larger than the limit of 1 MiB"
+
+    nested = "[" * 32000 + "]" * 32000 + "\n\n[a]: /b\n"
+    push_artifact(cluster, name, nested.encode(), artifactType="text/markdown", subject=image)
+    with ThreadPoolExecutor(8) as pool:
+        first, *others = pool.map(lambda _: get(cluster, f"{name}/readme"), range(8))
+    assert first["text"] == nested and "attachment_problem" not in first and others == [first] * 7
+    # md4c 0.4.8 exceeds the limit on CPU time, and later versions parse the text at once.
+    if first["tree"] == [{"element": "pre", "children": [nested]}]:
+        assert "more than 1 s of CPU time" in first["markdown_problem"]
+    else:
+        assert first["tree"] == [{"element": "p", "children": [nested[:64000]]}] and "markdown_problem" not in first
 
 
 def test_the_history_of_a_deleted_tag_comes_in_pages(cluster):

@@ -6,38 +6,33 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/memory.h"
-#include "base/pool.h"
 #include "node/api/image_digest.h"
 #include "node/api/lists/attached.h"
 #include "node/api/lists/page.h"
-#include "node/content/manifest_load.h"
+#include "node/content/background_read.h"
 #include "node/core/log_time.h"
 #include "node/core/worker.h"
+#include "node/http/background.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/fresh.h"
+#include "node/http/handler/pull_rule.h"
 #include "node/http/response.h"
-#include "node/scans/blob_load.h"
 #include "promotion/evidence/evidence.h"
 #include "promotion/evidence/reading.h"
+#include "promotion/evidence/scan_blobs.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/scans/scans.h"
 
-#include <stdatomic.h>
 #include <stdlib.h>
 
 /* GET /repositories/{name}/images/{digest}/attachments, and .../{attachment}: load the attached
- * manifests one by one, then read layers in libuv's pool: the wanted one, or for the list those
- * whose kind nothing else tells. */
+ * manifests one by one, then layers: the wanted one, or for the list those whose kind nothing else
+ * tells. All of them are read and parsed on background threads. */
 
 #define ITEMS_PAGE_MAX 10000 /* Each page reads the whole document, so exports take large ones. */
 
-/* Pushes need the pool too, and parsing takes several times a document's size. A node reads at most
- * READING_MAX bytes at once, in which each document counts for at least READING_LEAST. */
-#define READING_MAX   ((size_t)80 * 1024 * 1024)
-#define READING_LEAST ((size_t)2 * 1024 * 1024)
-
-static atomic_size_t reading_bytes;
+#define GROWTH 4u /* Parsing takes several times the size of a document. */
 
 struct request {
     struct exchange *exchange;
@@ -46,14 +41,12 @@ struct request {
     struct attached attached;
     size_t next_manifest, next_entry;
     size_t left; /* Bytes that it may still read. */
-    struct manifest_load load;
+    struct background_read read;
     /* The layer that is being read. */
-    json_t *entry, *reading;
-    size_t reserved;
+    json_t *entry;
     struct digest subject;
-    struct buffer content;
     struct reason problem;
-    struct pool_work work;
+    struct buffer answer; /* The wanted entry, as JSON. */
 };
 
 static void request_free(void *data)
@@ -61,6 +54,7 @@ static void request_free(void *data)
     struct request *request = data;
 
     attached_release(&request->attached);
+    buffer_release(&request->answer);
     free(request);
 }
 
@@ -84,6 +78,44 @@ static void finish(struct request *request, json_t *document)
 {
     exchange_answer_json(request->exchange, 200, document);
     exchange_release(request->exchange);
+}
+
+/* --- reading ---------------------------------------------------------------------------------- */
+
+static bool is_needed(struct background_read *read)
+{
+    return !exchange_is_gone(((struct request *)read->data)->exchange);
+}
+
+/* Ends the request if a read was refused, or if the client has left. */
+static bool ends_with(struct request *request, enum error error)
+{
+    if (error != ERROR_BUSY && error != ERROR_CANCELED) {
+        return false;
+    }
+    if (error == ERROR_BUSY) {
+        exchange_fail_busy(request->exchange);
+    }
+    exchange_release(request->exchange);
+    return true;
+}
+
+/* Starts request->read for content of the repository. Returns the errors of pullable_find(). */
+static enum error read_pullable(struct request *request, enum pullable_kind kind,
+                                const struct digest *digest, size_t limit)
+{
+    struct worker *worker = exchange_worker(request->exchange);
+    struct pullable content;
+    struct catalog_txn txn;
+    enum error error;
+
+    catalog_read(worker->catalog, &txn);
+    error = pullable_find(worker, &txn, request->repository, kind, digest, &content, NULL);
+    catalog_read_end(&txn);
+    if (error == OK) {
+        background_read_start(worker, &request->read, digest, limit);
+    }
+    return error;
 }
 
 /* --- a page of items -------------------------------------------------------------------------- */
@@ -128,94 +160,74 @@ static void keep_page(const struct request *request, json_t *reading)
 
 static void read_next(struct request *request);
 
-/* In libuv's pool. */
-static void read_work(struct pool_work *work)
+/* Completes the entry. Without a reading, problem says why. */
+static void describe(struct request *request, json_t *reading_taken)
 {
-    struct request *request = container_of(work, struct request, work);
+    json_t *entry = request->entry;
 
-    if (json_object_get(request->entry, "scanner") != NULL) {
-        request->reading = reading_of_installed(buffer_view(&request->content));
-        keep_page(request, request->reading);
-    } else if (reading_make(buffer_view(&request->content), &request->subject, &request->reading,
-                            &request->problem) == OK) {
-        keep_page(request, request->reading);
-    }
-    buffer_release(&request->content);
-}
-
-/* Without a reading, problem says why. */
-static void end_layer(struct request *request)
-{
-    json_t *entry = request->entry, *reading = request->reading;
-
-    atomic_fetch_sub(&reading_bytes, request->reserved);
-    request->reserved = 0;
-    request->reading = NULL;
-    if (reading == NULL) {
+    if (reading_taken == NULL) {
         json_object_set_new(entry, "problem", json_of_text(bytes_of_string(request->problem.text)));
         if (json_member_string(entry, "kind") == NULL) {
             json_object_set_new(entry, "kind", json_string("other"));
         }
-    } else if (request->wanted.size > 0) {
-        json_object_update(entry, reading);
     } else {
-        json_object_set(entry, "kind", json_object_get(reading, "kind"));
-        json_object_set(entry, "type", json_object_get(reading, "type"));
+        json_object_set(entry, "kind", json_object_get(reading_taken, "kind"));
+        json_object_set(entry, "type", json_object_get(reading_taken, "type"));
     }
-    json_decref(reading);
     if (request->wanted.size > 0) {
-        finish(request, json_incref(entry));
+        json_t *whole = json_copy(entry);
+
+        if (reading_taken != NULL) {
+            keep_page(request, reading_taken);
+            json_object_update(whole, reading_taken);
+        }
+        response_write_json(whole, &request->answer);
+    }
+    json_decref(reading_taken);
+}
+
+static void layer_run(struct background_read *read, struct buffer *content)
+{
+    struct request *request = read->data;
+    json_t *reading = NULL;
+
+    if (json_object_get(request->entry, "scanner") != NULL) {
+        describe(request, reading_of_installed(buffer_view(content)));
+    } else if (reading_make(buffer_view(content), &request->subject, &reading, &request->problem) ==
+               OK) {
+        describe(request, reading);
+    } else {
+        describe(request, NULL);
+    }
+}
+
+static void end_layer(struct request *request)
+{
+    if (request->wanted.size > 0) {
+        exchange_answer_json_text(request->exchange, 200, &request->answer);
+        exchange_release(request->exchange);
     } else {
         read_next(request);
     }
 }
 
-static void read_cb(struct pool_work *work)
+static void layer_done(struct background_read *read, enum error error)
 {
-    end_layer(container_of(work, struct request, work));
-}
+    struct request *request = read->data;
 
-static void layer_cb(struct manifest_load *load, enum error error, struct bytes content)
-{
-    struct request *request = load->data;
-
-    if (error != OK) {
-        (void)fail(&request->problem, error, "%s",
-                   error == ERROR_DENIED
-                       ? "a quarantine blocks it"
-                       : "no node can currently provide it with its declared size");
-        end_layer(request);
+    if (ends_with(request, error)) {
         return;
     }
-    buffer_init(&request->content, EVIDENCE_BLOB_MAX);
-    buffer_append(&request->content, content);
-    pool_start(&exchange_worker(request->exchange)->loop, &request->work, read_work, read_cb);
-}
-
-/* False: the request was answered. */
-static bool reserve(struct request *request, size_t size)
-{
-    size_t cost = size > READING_LEAST ? size : READING_LEAST;
-
-    if (atomic_fetch_add(&reading_bytes, cost) + cost > READING_MAX) {
-        atomic_fetch_sub(&reading_bytes, cost);
-        give_up(request, ERROR_UNAVAILABLE, "the node is reading other attachments; try again");
-        return false;
-    }
-    request->reserved = cost;
-    return true;
-}
-
-static void names_cb(struct manifest_load *load, enum error error, struct bytes content)
-{
-    struct request *request = load->data;
-
     if (error != OK) {
-        (void)fail(&request->problem, error, "no node can provide the scanner's list now");
-        end_layer(request);
-    } else if (reserve(request, content.size)) {
-        layer_cb(load, OK, content);
+        (void)fail(&request->problem, error, "%s",
+                   json_object_get(request->entry, "scanner") != NULL
+                       ? "no node can provide the scanner's list now"
+                   : error == ERROR_DENIED
+                       ? "a quarantine blocks it"
+                       : "no node can currently provide it with its declared size");
+        describe(request, NULL);
     }
+    end_layer(request);
 }
 
 /* The packages that a scanner of the registry saw. */
@@ -238,9 +250,9 @@ static void read_scanned(struct request *request, json_t *entry)
     if (!is_there) {
         give_up(request, ERROR_NOT_FOUND, "the scanner's result no longer exists");
     } else if (row.result.names.algorithm != 0) {
-        scan_blob_load(worker, &request->load, &row.result.names, names_cb);
+        background_read_start(worker, &request->read, &row.result.names, SCAN_BLOB_MAX);
     } else {
-        names_cb(&request->load, OK, buffer_view(&names));
+        background_read_text(worker, &request->read, &names);
     }
     buffer_release(&names);
 }
@@ -249,20 +261,27 @@ static void read_layer(struct request *request, json_t *entry)
 {
     struct digest digest = digest_member(entry, "id");
     int64_t claimed = json_member_int(entry, "bytes", 0);
+    enum error error;
 
     request->entry = entry;
     request->subject = digest_member(entry, "subject");
-    if (claimed <= 0 || claimed > (int64_t)request->left) {
-        (void)fail(&request->problem, ERROR_TOO_LARGE, "it is %s",
-                   claimed <= 0 ? "empty" : "too large to read here");
-        end_layer(request);
+    if (claimed > 0 && claimed <= (int64_t)request->left) {
+        request->left -= (size_t)claimed;
+        error = read_pullable(request, PULLABLE_BLOB, &digest, (size_t)claimed);
+        if (error != OK) {
+            layer_done(&request->read, error);
+        }
         return;
     }
-    if (reserve(request, (size_t)claimed)) {
-        request->left -= (size_t)claimed;
-        blob_load_start(exchange_worker(request->exchange), &request->load, request->repository,
-                        &digest, (size_t)claimed, layer_cb);
+    if (claimed <= 0) {
+        (void)fail(&request->problem, ERROR_INVALID, "it is empty");
+    } else {
+        (void)fail(&request->problem, ERROR_TOO_LARGE,
+                   "it is too large: one request reads at most %zu MiB of attachments",
+                   EVIDENCE_BLOB_MAX >> 20);
     }
+    describe(request, NULL);
+    end_layer(request);
 }
 
 static void read_next(struct request *request)
@@ -294,21 +313,26 @@ static void read_next(struct request *request)
 
 static void load_next(struct request *request);
 
-static void manifest_cb(struct manifest_load *load, enum error error, struct bytes content)
+static void manifest_run(struct background_read *read, struct buffer *content)
 {
-    struct request *request = load->data;
+    struct request *request = read->data;
     struct attached *attached = &request->attached;
-    const json_t *manifest = json_array_get(attached->manifests, request->next_manifest++);
 
-    if (error == OK && content.size <= request->left) {
-        request->left -= content.size;
-        attached_add_layers(attached, manifest, content);
-    } else {
-        attached->is_cut = true;
-        if (error == OK) { /* Loading the others could take hundreds of megabytes, for nothing. */
-            request->next_manifest = json_array_size(attached->manifests);
-        }
+    request->left -= content->size;
+    attached_add_layers(attached, json_array_get(attached->manifests, request->next_manifest),
+                        buffer_view(content));
+}
+
+static void manifest_done(struct background_read *read, enum error error)
+{
+    struct request *request = read->data;
+
+    if (ends_with(request, error)) {
+        return;
     }
+    request->attached.is_cut = request->attached.is_cut || error != OK;
+    request->next_manifest = error == ERROR_TOO_LARGE ? json_array_size(request->attached.manifests)
+                                                      : request->next_manifest + 1;
     load_next(request);
 }
 
@@ -316,15 +340,21 @@ static void load_next(struct request *request)
 {
     const json_t *manifest = json_array_get(request->attached.manifests, request->next_manifest);
     struct digest digest;
+    enum error error;
 
     if (manifest == NULL || exchange_is_gone(request->exchange)) {
         request->left = EVIDENCE_BLOB_MAX;
+        request->read.run = layer_run;
+        request->read.done = layer_done;
         read_next(request);
         return;
     }
     digest = digest_member(manifest, "manifest");
-    manifest_load_start(exchange_worker(request->exchange), &request->load, request->repository,
-                        &digest, manifest_cb);
+    error = request->left > 0 ? read_pullable(request, PULLABLE_MANIFEST, &digest, request->left)
+                              : ERROR_TOO_LARGE;
+    if (error != OK) {
+        manifest_done(&request->read, error);
+    }
 }
 
 /* --- the request ------------------------------------------------------------------------------ */
@@ -386,8 +416,13 @@ static void answer(struct exchange *exchange)
     request->exchange = exchange;
     request->repository = exchange_parameter(exchange, "name");
     request->wanted = exchange_parameter(exchange, "attachment");
-    request->left = MANIFEST_SIZE_MAX; /* Manifests are parsed on the loop. */
-    request->load.data = request;
+    request->left = MANIFEST_SIZE_MAX;
+    request->read = (struct background_read){.data = request,
+                                             .client = exchange_background_client(exchange),
+                                             .growth = GROWTH,
+                                             .is_needed = is_needed,
+                                             .run = manifest_run,
+                                             .done = manifest_done};
     exchange_set_data(exchange, request, request_free);
     error = read_query(request, &why);
     if (error == OK) {

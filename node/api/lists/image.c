@@ -219,6 +219,7 @@ static void load_next(struct request *request)
     if (query_is(exchange, "vulnerabilities", "list") ||
         query_is(exchange, "vulnerabilities", "counts")) {
         request->reader = scan_reader_open(exchange_worker(exchange));
+        scan_reader_serve(request->reader, exchange);
         add_vulnerabilities(request);
     } else {
         answer_document(request);

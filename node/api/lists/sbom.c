@@ -5,8 +5,9 @@
 #include "base/error.h"
 #include "node/api/image_digest.h"
 #include "node/api/operation.h"
+#include "node/http/background.h"
 #include "node/http/exchange.h"
-#include "node/scans/blob_load.h"
+#include "promotion/evidence/scan_blobs.h"
 #include "promotion/record/image_walk.h"
 #include "store/catalog/scans/scans.h"
 
@@ -102,17 +103,27 @@ static enum error find_list(struct api_call *call, const struct digest *image, s
     return error;
 }
 
-static void loaded_cb(struct manifest_load *load, enum error error, struct bytes content)
+static bool is_needed(struct background_read *read)
 {
-    struct api_call *call = load->data;
+    return !exchange_is_gone(((struct api_call *)read->data)->exchange);
+}
+
+static void take_list(struct background_read *read, struct buffer *content)
+{
+    struct api_call *call = read->data;
+
+    call->content_type = "application/gzip";
+    call->content = *content;
+    *content = (struct buffer){0};
+}
+
+static void loaded_cb(struct background_read *read, enum error error)
+{
+    struct api_call *call = read->data;
     struct sbom_state *state = call->state;
 
+    (void)error; /* Without content, the view tells the client to try again. */
     state->is_loaded = true;
-    if (error == OK) {
-        call->content_type = "application/gzip";
-        buffer_init(&call->content, content.size);
-        buffer_append(&call->content, content);
-    }
     api_resume_view(call);
 }
 
@@ -121,8 +132,14 @@ static void load_list(struct api_call *call)
 {
     struct sbom_state *state = call->state;
 
-    state->load.data = call;
-    scan_blob_load(call->worker, &state->load, &state->list, loaded_cb);
+    state->read = (struct background_read){.data = call,
+                                           .client = exchange_background_client(call->exchange),
+                                           .is_required = true,
+                                           .growth = 2, /* The response has a copy. */
+                                           .is_needed = is_needed,
+                                           .run = take_list,
+                                           .done = loaded_cb};
+    background_read_start(call->worker, &state->read, &state->list, SCAN_BLOB_MAX);
 }
 
 enum error sbom_get(struct api_call *call)

@@ -3,7 +3,7 @@
 
 #include "base/digest.h"
 #include "base/error.h"
-#include "node/content/manifest_load.h"
+#include "node/content/background_read.h"
 
 #include <stdbool.h>
 
@@ -16,7 +16,7 @@ struct api_call;
 /* The state of the operation. */
 struct sbom_state {
     struct digest list;
-    struct manifest_load load;
+    struct background_read read;
     bool is_loaded;
 };
 

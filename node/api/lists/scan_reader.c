@@ -5,16 +5,14 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "base/list.h"
 #include "base/mailbox.h"
 #include "base/memory.h"
-#include "base/pool.h"
 #include "node/api/lists/scan_index.h"
 #include "node/api/lists/scan_parse.h"
 #include "node/api/operation.h"
-#include "node/content/manifest_load.h"
+#include "node/content/background_read.h"
 #include "node/core/worker.h"
-#include "node/scans/blob_load.h"
+#include "node/http/background.h"
 #include "promotion/evidence/scan_blobs.h"
 #include "promotion/evidence/severity.h"
 #include "promotion/record/image_walk.h"
@@ -27,6 +25,7 @@
 /* Parsed findings take several times the size of their blob. All requests of a node together keep
  * those of this many bytes. */
 #define KEPT_MAX (2 * SCAN_BLOB_MAX)
+#define GROWTH   8u /* The memory for parsing a blob, as a multiple of its size. */
 /* Each blob of a member that hangs takes a timeout. After this time, a request loads no more. */
 #define PATIENCE_MS 20000u
 #define KEY_MAX     (DIGEST_TEXT_MAX + 2 * SCAN_QUERY_MAX + 16)
@@ -35,7 +34,7 @@
 #define AHEAD_MAX      ((size_t)1024 * 1024)
 #define AHEAD_FINDINGS 1000u /* A result with more is not expected to be that small. */
 #define AHEAD_MS       50u   /* After this time, the others are left out: a member may hang. */
-#define AHEAD_LANES    2u    /* Concurrent reads. Pushes and pulls need the pool too. */
+#define AHEAD_LANES    2u    /* Concurrent reads. */
 
 enum part { PART_ALL, PART_MATCHES, PART_INSTALLED };
 
@@ -46,9 +45,10 @@ struct question {
 };
 
 struct lane {
-    struct manifest_load load;
+    struct background_read read;
     struct task pause;
     const char *key; /* In expected. */
+    json_t *text;
 };
 
 struct read_ahead {
@@ -73,19 +73,14 @@ struct scan_reader {
     json_t *asked; /* Their digests, as keys. */
     struct read_ahead ahead;
     /* The question that is being answered. */
-    struct manifest_load load;
-    struct buffer content;
+    struct background_read read;
     json_t *answer;
-    struct pool_work work;
-    struct list link; /* In parsing. */
     struct task pause;
     void (*cb)(void *data);
     void *data;
 };
 
 static atomic_size_t kept_bytes;
-/* Pushes and pulls need the pool too, so each loop has one blob parsed at a time: the first. */
-static _Thread_local struct list parsing;
 
 /* --- questions -------------------------------------------------------------------------------- */
 
@@ -231,16 +226,16 @@ bool scan_reader_has_all(const struct scan_reader *reader)
 
 static void load_next(struct scan_reader *reader);
 
-/* In libuv's pool. */
-static void parse_work(struct pool_work *work)
+static void parse_run(struct background_read *read, struct buffer *content)
 {
-    struct scan_reader *reader = container_of(work, struct scan_reader, work);
+    struct scan_reader *reader = read->data;
     const struct question *question = &reader->questions[reader->next];
-    struct bytes text = buffer_view(&reader->content);
+    struct bytes text = buffer_view(content);
 
-    scan_index_add(&question->blob, text);
-    reader->answer = answer_from(text, question);
-    buffer_release(&reader->content);
+    if (question->part != PART_ALL || reserve(reader, text.size)) {
+        scan_index_add(&question->blob, text);
+        reader->answer = answer_from(text, question);
+    }
 }
 
 static void keep_answer(struct scan_reader *reader)
@@ -254,18 +249,11 @@ static void keep_answer(struct scan_reader *reader)
     reader->answer = NULL;
 }
 
-static void parsed_cb(struct pool_work *work)
+static void parsed_cb(struct background_read *read, enum error error)
 {
-    struct scan_reader *reader = container_of(work, struct scan_reader, work);
-
-    list_remove(&reader->link);
-    if (!list_is_empty(&parsing)) {
-        struct scan_reader *next = container_of(parsing.next, struct scan_reader, link);
-
-        pool_start(&next->worker->loop, &next->work, parse_work, parsed_cb);
-    }
-    keep_answer(reader);
-    load_next(reader);
+    (void)error; /* The answer is then NULL. */
+    keep_answer(read->data);
+    load_next(read->data);
 }
 
 static void paused_cb(struct task *task)
@@ -280,35 +268,14 @@ static void take_pause(struct scan_reader *reader)
     mailbox_post(&reader->worker->mailbox, &reader->pause);
 }
 
-static void loaded_cb(struct manifest_load *load, enum error error, struct bytes content)
-{
-    struct scan_reader *reader = load->data;
-
-    if (error != OK ||
-        (reader->questions[reader->next].part == PART_ALL && !reserve(reader, content.size))) {
-        keep_answer(reader);
-        take_pause(reader);
-        return;
-    }
-    buffer_init(&reader->content, SCAN_BLOB_MAX);
-    buffer_append(&reader->content, content);
-    if (parsing.next == NULL) {
-        list_init(&parsing);
-    }
-    if (list_is_empty(&parsing)) {
-        pool_start(&reader->worker->loop, &reader->work, parse_work, parsed_cb);
-    }
-    list_append(&parsing, &reader->link);
-}
-
 static void load_next(struct scan_reader *reader)
 {
     while (reader->next < reader->n_questions && clock_monotonic_ms() > reader->deadline_ms) {
         keep_answer(reader);
     }
     if (reader->next < reader->n_questions) {
-        scan_blob_load(reader->worker, &reader->load, &reader->questions[reader->next].blob,
-                       loaded_cb);
+        background_read_start(reader->worker, &reader->read, &reader->questions[reader->next].blob,
+                              SCAN_BLOB_MAX);
         return;
     }
     reader->next = reader->n_questions = 0;
@@ -369,24 +336,31 @@ static void lane_cb(struct task *task)
     read_next(container_of(task, struct lane, pause));
 }
 
-/* A failure is not noted: the blob is loaded again if somebody asks for it. */
-static void read_cb(struct manifest_load *load, enum error error, struct bytes content)
+static void take_text(struct background_read *read, struct buffer *content)
 {
-    struct lane *lane = container_of(load, struct lane, load);
-    struct scan_reader *reader = load->data;
+    container_of(read, struct lane, read)->text =
+        json_stringn_nocheck(buffer_string(content), content->size);
+}
 
-    if (error == OK && content.size <= AHEAD_BLOB_MAX &&
-        reader->ahead.size + content.size <= AHEAD_MAX) {
-        reader->ahead.size += content.size;
-        json_object_set_new(reader->ahead.texts, lane->key,
-                            json_stringn_nocheck((const char *)content.data, content.size));
+/* A failure is not noted: the blob is loaded again if somebody asks for it. */
+static void read_cb(struct background_read *read, enum error error)
+{
+    struct lane *lane = container_of(read, struct lane, read);
+    struct scan_reader *reader = read->data;
+    size_t size = json_string_length(lane->text);
+
+    if (error == OK && reader->ahead.size + size <= AHEAD_MAX) {
+        reader->ahead.size += size;
+        json_object_set(reader->ahead.texts, lane->key, lane->text);
     }
-    mailbox_post(&reader->worker->mailbox, &lane->pause);
+    json_decref(lane->text);
+    lane->text = NULL;
+    read_next(lane);
 }
 
 static void read_next(struct lane *lane)
 {
-    struct scan_reader *reader = lane->load.data;
+    struct scan_reader *reader = lane->read.data;
     struct read_ahead *ahead = &reader->ahead;
     struct digest blob;
 
@@ -394,7 +368,7 @@ static void read_next(struct lane *lane)
         lane->key = json_object_iter_key(ahead->next);
         ahead->next = json_object_iter_next(ahead->expected, ahead->next);
         CHECK(digest_parse(bytes_of_string(lane->key), &blob) == OK);
-        scan_blob_load(reader->worker, &lane->load, &blob, read_cb);
+        background_read_start(reader->worker, &lane->read, &blob, AHEAD_BLOB_MAX);
     } else if (--ahead->n_busy == 0) {
         json_object_clear(ahead->expected);
         load_next(reader);
@@ -415,7 +389,12 @@ void scan_reader_load(struct scan_reader *reader, void (*cb)(void *data), void *
     ahead->deadline_ms = clock_monotonic_ms() + AHEAD_MS;
     ahead->n_busy = AHEAD_LANES;
     for (size_t i = 0; i < AHEAD_LANES; i++) {
-        ahead->lanes[i] = (struct lane){.load.data = reader, .pause.run = lane_cb};
+        ahead->lanes[i] = (struct lane){.read = {.data = reader,
+                                                 .client = reader->read.client,
+                                                 .growth = 2,
+                                                 .run = take_text,
+                                                 .done = read_cb},
+                                        .pause.run = lane_cb};
         mailbox_post(&reader->worker->mailbox, &ahead->lanes[i].pause);
     }
 }
@@ -433,8 +412,19 @@ struct scan_reader *scan_reader_open(struct worker *worker)
     reader->asked = json_object();
     reader->ahead.expected = json_object();
     reader->ahead.texts = json_object();
-    reader->load.data = reader;
+    /* A refused read would look like a result that no node can provide. */
+    reader->read = (struct background_read){.data = reader,
+                                            .client = BACKGROUND_NODE,
+                                            .is_required = true,
+                                            .growth = GROWTH,
+                                            .run = parse_run,
+                                            .done = parsed_cb};
     return reader;
+}
+
+void scan_reader_serve(struct scan_reader *reader, const struct exchange *exchange)
+{
+    reader->read.client = exchange_background_client(exchange);
 }
 
 void scan_reader_forget(struct scan_reader *reader)
@@ -471,7 +461,10 @@ static void resume_cb(void *call)
 
 void scan_reader_wait(struct api_call *call)
 {
-    scan_reader_load(*(struct scan_reader **)call->state, resume_cb, call);
+    struct scan_reader *reader = *(struct scan_reader **)call->state;
+
+    scan_reader_serve(reader, call->exchange);
+    scan_reader_load(reader, resume_cb, call);
 }
 
 void scan_reader_release(void *state)

@@ -13,7 +13,7 @@
  *
  *   the view asks, and the reader notes what it lacks --> scan_reader_lacks()? --no--> answer
  *        ^                                                        | yes
- *        `-- scan_reader_load(): load each blob, parse it in the pool
+ *        `-- scan_reader_load(): load and parse each blob on a background thread
  *
  * An answer of NULL means "not loaded yet" while scan_reader_lacks(), and otherwise "could not be
  * read". All on the loop of the request. */
@@ -21,11 +21,15 @@
 struct api_call;
 struct catalog_txn;
 struct digest;
+struct exchange;
 struct kept_result;
 struct scan_reader;
 struct worker;
 
 struct scan_reader *scan_reader_open(struct worker *worker);
+/* Makes later loads count against the share of the request's caller (base/background.h), instead of
+ * the node's own. scan_reader_wait() does this itself. */
+void scan_reader_serve(struct scan_reader *reader, const struct exchange *exchange);
 /* Not during a load. NULL is allowed. */
 void scan_reader_close(struct scan_reader *reader);
 

@@ -218,6 +218,7 @@ static void begin_step(struct api_call *call, struct step *step)
         struct bytes named = api_query(call, "repository");
 
         changes->reader = scan_reader_open(call->worker);
+        scan_reader_serve(changes->reader, call->exchange);
         changes->deadline_ms = clock_monotonic_ms() + PATIENCE_MS;
         changes->only = named.size > 0 ? exchange_repository(call->exchange, named) : named;
     }

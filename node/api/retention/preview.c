@@ -2,13 +2,11 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
 #include "base/memory.h"
-#include "node/content/upkeep/retainer.h"
-#include "node/content/upkeep/upkeep.h"
-#include "node/core/worker.h"
 #include "promotion/retention/sweep_plan.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/content.h"
@@ -24,6 +22,8 @@
 /* Digests to count in one repository, since they are in memory together. */
 #define COUNTED_MAX  1000000u
 #define EXAMPLES_MAX 10u /* Of unranked tags that stay, and again of those that go. */
+/* While a transaction is open, every write makes the file of the catalog grow. */
+#define READ_MS 20u
 
 /* --- size ------------------------------------------------------------------------------------- */
 
@@ -240,25 +240,35 @@ static void unranked_cb(void *data, struct bytes tag, bool goes)
     }
 }
 
-static void search_run(struct pool_work *work)
+void preview_run(struct catalog *catalog, struct preview *preview, const atomic_bool *is_canceled)
 {
-    struct preview *preview = container_of(work, struct preview, work);
     const struct list_position *after = &preview->after;
     struct search *search = memory_zero(sizeof *search);
     struct catalog_txn txn;
+    uint64_t begun_ms = clock_monotonic_ms();
     bool has_more = true;
 
+    preview->rows = json_array();
+    preview->examples = json_array();
+    preview->is_counted = is_first_page(preview);
     search->preview = preview;
+    search->plan.is_over = is_canceled;
+    search->plan.repositories_max = 50;
     search->txn = &txn;
     search->plan.draft = preview->draft;
     search->plan.unranked_cb = unranked_cb;
     if (!is_first_page(preview)) {
         sweep_plan_seek(&search->plan, after->repository, after->number, after->name);
     }
-    catalog_read(preview->worker->catalog, &txn);
+    catalog_read(catalog, &txn);
     while (has_more && (is_first_page(preview) || !search->is_full)) {
         has_more =
             sweep_plan_next(&txn, preview->now_ms, preview->only, &search->plan, tag_visit, search);
+        if (clock_monotonic_ms() - begun_ms >= READ_MS) {
+            catalog_read_end(&txn);
+            catalog_read(catalog, &txn);
+            begun_ms = clock_monotonic_ms();
+        }
     }
     count_bytes(search);
     catalog_read_end(&txn);
@@ -271,21 +281,9 @@ static void search_run(struct pool_work *work)
     free(search);
 }
 
-static void search_done(struct pool_work *work)
+void preview_release(struct preview *preview)
 {
-    struct preview *preview = container_of(work, struct preview, work);
-
-    preview->cb(preview);
-}
-
-void preview_start(struct worker *worker, struct preview *preview,
-                   void (*cb)(struct preview *preview))
-{
-    preview->rows = json_array();
-    preview->examples = json_array();
-    preview->is_counted = is_first_page(preview);
-    preview->worker = worker;
-    preview->now_ms = retainer_time(worker->upkeep->retainer);
-    preview->cb = cb;
-    pool_start(&worker->loop, &preview->work, search_run, search_done);
+    json_decref(preview->rows);
+    json_decref(preview->last);
+    json_decref(preview->examples);
 }

@@ -5,7 +5,6 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "base/pool.h"
 #include "node/api/list_page.h"
 #include "node/api/operation.h"
 #include "node/api/read.h"
@@ -15,6 +14,7 @@
 #include "node/content/upkeep/retainer.h"
 #include "node/content/upkeep/upkeep.h"
 #include "node/core/worker.h"
+#include "node/http/background.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/at_leader.h"
 #include "node/http/remote_name.h"
@@ -155,6 +155,7 @@ enum error retention_rule_delete(struct api_call *call)
 struct previewing {
     struct preview preview;
     struct rule_body draft;
+    struct buffer answer; /* As JSON. */
 };
 
 static void previewing_release(void *state)
@@ -162,15 +163,39 @@ static void previewing_release(void *state)
     struct previewing *previewing = state;
 
     rule_body_release(&previewing->draft);
+    buffer_release(&previewing->answer);
 }
 
-static void search(struct api_call *call, void (*cb)(struct preview *preview))
+static struct preview *preview_of(struct exchange *exchange)
 {
-    struct previewing *previewing = call->state;
+    return &((struct previewing *)api_call_of(exchange)->state)->preview;
+}
 
-    previewing->preview.data = call;
-    exchange_hold(call->exchange);
-    preview_start(call->worker, &previewing->preview, cb);
+static void search(struct exchange *exchange)
+{
+    preview_run(exchange_worker(exchange)->catalog, preview_of(exchange),
+                exchange_background_canceled(exchange));
+}
+
+static void search_end(struct exchange *exchange, json_t *answer_taken)
+{
+    struct previewing *previewing = api_call_of(exchange)->state;
+
+    response_write_json(answer_taken, &previewing->answer);
+    preview_release(&previewing->preview);
+}
+
+static void search_done(struct exchange *exchange)
+{
+    struct previewing *previewing = api_call_of(exchange)->state;
+
+    exchange_answer_json_text(exchange, 200, &previewing->answer);
+}
+
+static void search_start(struct api_call *call, void (*run)(struct exchange *exchange))
+{
+    preview_of(call->exchange)->now_ms = retainer_time(call->worker->upkeep->retainer);
+    exchange_in_background(call->exchange, run, search_done);
 }
 
 static json_t *unranked_json(const struct preview *preview)
@@ -179,52 +204,45 @@ static json_t *unranked_json(const struct preview *preview)
                      (json_int_t)preview->unranked_removed, "examples", preview->examples);
 }
 
-static void search_end(struct preview *preview, json_t *answer_taken)
+static void count_run(struct exchange *exchange)
 {
-    const struct api_call *call = preview->data;
+    const struct preview *preview = preview_of(exchange);
+    json_t *rule = api_call_of(exchange)->answer;
 
-    json_decref(preview->rows);
-    json_decref(preview->last);
-    json_decref(preview->examples);
-    exchange_answer_json(call->exchange, 200, answer_taken);
-    exchange_release(call->exchange);
-}
-
-static void counted_cb(struct preview *preview)
-{
-    const struct api_call *call = preview->data;
-
-    json_object_set_new(call->answer, "removes", json_integer((json_int_t)preview->tags));
-    json_object_set_new(call->answer, "unranked", unranked_json(preview));
-    search_end(preview, json_incref(call->answer));
+    search(exchange);
+    json_object_set_new(rule, "removes", json_integer((json_int_t)preview->tags));
+    json_object_set_new(rule, "unranked", unranked_json(preview));
+    search_end(exchange, json_incref(rule));
 }
 
 static void count_removals(struct api_call *call)
 {
-    struct previewing *previewing = call->state;
-
-    previewing->preview.only = call->name;
-    search(call, counted_cb);
+    preview_of(call->exchange)->only = call->name;
+    search_start(call, count_run);
 }
 
-static void found_cb(struct preview *preview)
+static void list_run(struct exchange *exchange)
 {
-    /* A caller that sends no n may not know of pages. */
-    bool has_all_rows = json_is_null(preview->last) || api_query(preview->data, "n").size > 0;
-    json_t *page = json_pack(
-        "{s:O, s:O, s:I, s:I, s:b, s:o}", "remove", preview->rows, "last", preview->last, "tags",
-        (json_int_t)preview->tags, "bytes", (json_int_t)preview->bytes, "is_complete",
-        preview->is_counted && has_all_rows, "unranked", unranked_json(preview));
+    const struct preview *preview = preview_of(exchange);
+    bool has_all_rows;
+    json_t *page;
 
+    search(exchange);
+    /* A caller that sends no n may not know of pages. */
+    has_all_rows = json_is_null(preview->last) || api_query(api_call_of(exchange), "n").size > 0;
+    page = json_pack("{s:O, s:O, s:I, s:I, s:b, s:o}", "remove", preview->rows, "last",
+                     preview->last, "tags", (json_int_t)preview->tags, "bytes",
+                     (json_int_t)preview->bytes, "is_complete", preview->is_counted && has_all_rows,
+                     "unranked", unranked_json(preview));
     if (preview->draft != NULL) {
         json_object_set_new(page, "removes", json_integer((json_int_t)preview->tags_of_draft));
     }
-    search_end(preview, page);
+    search_end(exchange, page);
 }
 
 static void list_removals(struct api_call *call)
 {
-    search(call, found_cb);
+    search_start(call, list_run);
 }
 
 static enum error preview_read(struct api_call *call)
@@ -299,8 +317,6 @@ static void get_runs(struct exchange *exchange)
 /* --- explanation ------------------------------------------------------------------------------ */
 
 struct explanation {
-    struct exchange *exchange;
-    struct pool_work work;
     struct bytes repository, tag;
     uint64_t now_ms;
     struct sweep_reason answer;
@@ -341,12 +357,12 @@ static void explain_removal(struct catalog_txn *txn, struct explanation *explana
     }
 }
 
-static void explain_run(struct pool_work *work)
+static void explain_run(struct exchange *exchange)
 {
-    struct explanation *explanation = container_of(work, struct explanation, work);
+    struct explanation *explanation = api_call_of(exchange)->state;
     struct catalog_txn txn;
 
-    catalog_read(exchange_worker(explanation->exchange)->catalog, &txn);
+    catalog_read(exchange_worker(exchange)->catalog, &txn);
     explanation->error = sweep_explain(&txn, explanation->repository, explanation->tag,
                                        explanation->now_ms, &explanation->answer);
     if (explanation->error != OK) {
@@ -355,11 +371,10 @@ static void explain_run(struct pool_work *work)
     catalog_read_end(&txn);
 }
 
-static void explain_done(struct pool_work *work)
+static void explain_done(struct exchange *exchange)
 {
-    struct explanation *explanation = container_of(work, struct explanation, work);
+    struct explanation *explanation = api_call_of(exchange)->state;
     const struct sweep_reason *answer = &explanation->answer;
-    struct exchange *exchange = explanation->exchange;
     struct retainer *retainer = exchange_worker(exchange)->upkeep->retainer;
 
     if (explanation->error != OK) {
@@ -375,7 +390,6 @@ static void explain_done(struct pool_work *work)
                       json_of_time(answer->end_ms), "waits_until",
                       json_of_time(retainer_waits_until(retainer))));
     }
-    exchange_release(exchange);
 }
 
 static enum error explain_read(struct api_call *call)
@@ -395,10 +409,8 @@ static void explain_start(struct api_call *call)
 {
     struct explanation *explanation = call->state;
 
-    explanation->exchange = call->exchange;
     explanation->now_ms = retainer_time(call->worker->upkeep->retainer);
-    exchange_hold(call->exchange);
-    pool_start(&call->worker->loop, &explanation->work, explain_run, explain_done);
+    exchange_in_background(call->exchange, explain_run, explain_done);
 }
 
 const struct route routes_retention[] = {
@@ -407,11 +419,13 @@ const struct route routes_retention[] = {
     API_ROUTE(HTTP_PUT_, "/api/v1/retention/{retention}", ACCESS_ADMIN, .body = API_BODY_JSON,
               .patterns = "retention", .stored = retention_rules_export,
               .change = retention_rule_put, .view = rule_show, .then = count_removals,
-              .reads_first = true, .state_size = sizeof(struct previewing)),
+              .reads_first = true, .state_size = sizeof(struct previewing),
+              .state_release = previewing_release),
     API_ROUTE(HTTP_DELETE_, "/api/v1/retention/{retention}", ACCESS_ADMIN,
               .change = retention_rule_delete),
     API_ROUTE(HTTP_GET_, "/api/v1/retention-preview", ACCESS_ADMIN, .view = without_read,
-              .then = list_removals, .state_size = sizeof(struct previewing)),
+              .then = list_removals, .state_size = sizeof(struct previewing),
+              .state_release = previewing_release),
     API_ROUTE(HTTP_POST_, "/api/v1/retention-preview", ACCESS_ADMIN, .body = API_BODY_JSON,
               .view = draft_read, .then = list_removals, .state_size = sizeof(struct previewing),
               .state_release = previewing_release),

@@ -220,7 +220,7 @@ static void list_get(struct exchange *exchange)
 struct signed_state {
     struct sender sender;
     struct bytes envelope; /* The exchange keeps it; data NULL: it was not read yet. */
-    /* Results of the work in the pool. */
+    /* Results of the work on other threads. */
     enum error error;
     struct reason why;
     struct scan_reduced result;
@@ -250,7 +250,7 @@ static void signed_release(void *data)
     buffer_release(&state->news);
 }
 
-/* In the pool. A worker whose fingerprint is of more than the row keeps hands in its result again,
+/* Off the loop. A worker whose fingerprint is of more than the row keeps hands in its result again,
  * which is what makes the row whole after an upgrade. */
 static void result_prepare(struct signed_state *state)
 {
@@ -263,7 +263,7 @@ static void result_prepare(struct signed_state *state)
     }
 }
 
-/* In the pool: a report may have megabytes. */
+/* Off the loop: a report may have megabytes. */
 static void signed_read(void *data)
 {
     struct signed_state *state = data;
@@ -310,7 +310,7 @@ static enum error check_database(struct api_call *call, uint64_t built_ms)
                : OK;
 }
 
-/* Have the statement read in the pool, then let write make the command. */
+/* Have the statement read in the background, then let write make the command. */
 static enum error signed_change(struct api_call *call, api_step write)
 {
     struct signed_state *state = call->state;

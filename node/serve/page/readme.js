@@ -19,8 +19,11 @@ const README_ELEMENTS = new Set(['p', 'blockquote', 'ul', 'ol', 'li', 'hr', 'br'
 export function readmePart(name, found, mayPush, newest = 'TAG') {
     const attach = copyable(
         `oras attach --artifact-type text/markdown ${location.host}/${name}:${newest} README.md${PLAIN_HTTP}`);
-    const problem = found?.chart_problem &&
-        h('p', {class: 'wait'}, `The README inside the newest chart could not be read: ${found.chart_problem}.`);
+    const problem = [
+        found?.attachment_problem && `A README cannot be shown: ${found.attachment_problem}.`,
+        found?.chart_problem && `The README inside the newest chart could not be read: ${found.chart_problem}.`,
+        found?.markdown_problem && `This README is shown as plain text: ${found.markdown_problem}.`
+    ].map((text) => text && h('p', {class: 'wait'}, text));
 
     if (!found?.source) {
         return empty('No README to show', problem,
