@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/digest.h"
+#include "base/failpoint.h"
 #include "base/json.h"
 #include "base/memory.h"
 #include "base/pool.h"
@@ -79,7 +80,9 @@ static struct run *run_create(struct exchange *exchange, const struct api_operat
     struct run *run = memory_zero(sizeof *run);
 
     PRE(operation->change != NULL || operation->view != NULL || operation->then != NULL);
-    PRE(!operation->is_long || (operation->view != NULL && operation->change == NULL));
+    /* A long view can be refused with 429 or start over, so its request must be safe to repeat. */
+    PRE(!operation->is_long ||
+        (operation->view != NULL && (exchange_method(exchange) & (HTTP_GET_ | HTTP_HEAD_)) != 0));
     run->operation = operation;
     run->call = (struct api_call){.exchange = exchange,
                                   .worker = exchange_worker(exchange),
@@ -253,10 +256,15 @@ static void long_view_run(struct exchange *exchange)
     struct run *run = exchange_data(exchange);
     struct api_call *call = &run->call;
 
+    while (FAILPOINT_FAILS("api.long_view")) { /* Tests keep a view running this way. */
+        uv_sleep(20);
+    }
     run->view_error = call_step(run, run->operation->view);
     /* Writing and freeing a large answer takes about as long as building it. */
-    if (run->view_error == OK && call->answer != NULL && call->wait == NULL &&
-        run->operation->then == NULL) {
+    if (run->view_error != OK || call->wait != NULL) {
+        json_decref(call->answer);
+        call->answer = NULL;
+    } else if (call->answer != NULL && run->operation->then == NULL) {
         response_write_json(call->answer, &run->answer_text);
         call->answer = NULL;
         run->has_answer_text = true;
@@ -274,13 +282,18 @@ static void long_view_done(struct exchange *exchange)
     }
 }
 
+static void long_view_start(struct exchange *exchange)
+{
+    exchange_view_in_background(exchange, long_view_run, long_view_done);
+}
+
 static void answer(struct exchange *exchange)
 {
     struct run *run = exchange_data(exchange);
 
     run->call.wait = NULL;
     if (run->operation->is_long) {
-        exchange_view_in_background(exchange, long_view_run, long_view_done);
+        exchange_open_view(exchange, long_view_start); /* None is open after a command. */
     } else if (run->operation->view == NULL || take_step(run, run->operation->view)) {
         finish_view(run);
     }

@@ -151,8 +151,9 @@ struct api_operation {
 
     api_step view;    /* Sets the answer. */
     bool views_votes; /* Run the view even if the command only waits for a vote. */
-    /* Set this if the time of the view grows with the registry. The view then runs on a
-     * background thread, and must follow the rules in node/http/background.h. */
+    /* Set this for a GET route if the time of its view grows with the registry. The view then
+     * runs on a background thread, and must follow the rules in node/http/background.h. Its `wait`
+     * and state_release run on the loop, so the state should not keep a finished answer. */
     bool is_long;
     bool is_local; /* The route reads this node's own state, which needs no quorum. */
     /* A handler that takes over after the steps and sends the response, for a route that has
