@@ -311,7 +311,8 @@ enum error group_delete(struct api_call *call)
 }
 
 const struct route routes_groups[] = {
-    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/groups", ACCESS_ADMIN, .view = groups_view),
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/groups", ACCESS_ADMIN, .view = groups_view,
+              .is_long = true),
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/groups/{group}", ACCESS_ADMIN, .view = group_view),
     API_ROUTE(HTTP_PUT_, "/api/v1/groups/{group}", ACCESS_ADMIN, .body = API_BODY_JSON,
               .patterns = "groups", .stored = groups_export, .change = group_put, .retries = true,

@@ -250,7 +250,8 @@ static enum error key_delete(struct api_call *call)
 }
 
 const struct route routes_keys[] = {
-    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/access/keys", ACCESS_LOGIN, .view = keys_view),
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/access/keys", ACCESS_LOGIN, .view = keys_view,
+              .is_long = true),
     ROUTE_WITH(HTTP_POST_, "/api/v1/access/keys", ACCESS_LOGIN, api_run, &key_creation),
     API_ROUTE(HTTP_DELETE_, "/api/v1/access/keys/{key}", ACCESS_LOGIN, .change = key_delete,
               .reads_first = true, .waits_for_all = true),

@@ -219,7 +219,8 @@ enum error robot_delete(struct api_call *call)
 }
 
 const struct route routes_robots[] = {
-    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/robots", ACCESS_ADMIN, .view = robots_view),
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/robots", ACCESS_ADMIN, .view = robots_view,
+              .is_long = true),
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/robots/{robot}", ACCESS_ADMIN, .view = robot_view),
     API_ROUTE(HTTP_PUT_, "/api/v1/robots/{robot}", ACCESS_ADMIN, .check = subject_check_name,
               .body = API_BODY_JSON, .state_size = sizeof(struct new_key), .patterns = "robots",

@@ -319,7 +319,7 @@ enum error everybody_put(struct api_call *call)
 const struct route routes_subjects[] = {
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/access/own", ACCESS_LOGIN, .view = own_view),
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/access/shortfalls", ACCESS_ADMIN,
-              .view = shortfalls_view),
+              .view = shortfalls_view, .is_long = true),
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/access/subjects/{subject}", ACCESS_ADMIN,
               .view = subject_view),
     API_ROUTE(HTTP_POST_, "/api/v1/access/subjects/{subject}", ACCESS_ADMIN, .body = API_BODY_JSON,

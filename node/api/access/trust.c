@@ -318,7 +318,8 @@ static void post_trial(struct exchange *exchange)
 }
 
 const struct route routes_trust[] = {
-    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/trust", ACCESS_ADMIN, .view = trust_view),
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/trust", ACCESS_ADMIN, .view = trust_view,
+              .is_long = true),
     ROUTE(HTTP_POST_, "/api/v1/trust", ACCESS_ADMIN, post_trial),
     API_ROUTE(HTTP_PUT_, "/api/v1/trust/{rule}", ACCESS_ADMIN, .body = API_BODY_JSON,
               .patterns = "trust", .stored = trust_rules_export, .change = trust_put,

@@ -418,7 +418,8 @@ enum error user_delete(struct api_call *call)
 }
 
 const struct route routes_users[] = {
-    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/users", ACCESS_ADMIN, .view = users_view),
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/users", ACCESS_ADMIN, .view = users_view,
+              .is_long = true),
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/users/{user}", ACCESS_ADMIN, .view = user_view),
     API_ROUTE(HTTP_PUT_, "/api/v1/users/{user}", ACCESS_ADMIN, .body = API_BODY_JSON,
               .state_size = sizeof(struct hashing), .patterns = "users", .stored = users_export,

@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/text/duration.h"
+#include "node/api/at_leader.h"
 #include "node/api/operation.h"
 #include "node/content/upkeep/collector.h"
 #include "node/content/upkeep/sweep.h"
@@ -79,11 +80,10 @@ static json_t *gc_json(struct worker *worker)
                      (json_int_t)files.unknown, "is_behind", (int)files.is_behind, "due", due);
 }
 
-static void get_gc(struct exchange *exchange)
+static enum error gc_get(struct api_call *call)
 {
-    if (!goes_to_leader(exchange)) {
-        exchange_answer_json(exchange, 200, gc_json(exchange_worker(exchange)));
-    }
+    call->answer = gc_json(call->worker);
+    return OK;
 }
 
 static void post_gc(struct exchange *exchange)
@@ -101,10 +101,12 @@ static enum error preview_get(struct api_call *call)
 }
 
 const struct route routes_gc[] = {
-    ROUTE(HTTP_GET_, "/api/v1/gc", ACCESS_ADMIN, get_gc),
+    LEADER_ROUTE(HTTP_GET_, "/api/v1/gc", ACCESS_ADMIN, .view = gc_get, .is_local = true,
+                 .is_long = true),
     ROUTE(HTTP_POST_, "/api/v1/gc", ACCESS_ADMIN, post_gc),
-    API_ROUTE(HTTP_GET_, "/api/v1/gc/preview", ACCESS_ADMIN, .view = preview_get),
-    API_ROUTE(HTTP_GET_, "/api/v1/gc/why/{digest}", ACCESS_ADMIN, .view = gc_why_get),
+    API_ROUTE(HTTP_GET_, "/api/v1/gc/preview", ACCESS_ADMIN, .view = preview_get, .is_long = true),
+    API_ROUTE(HTTP_GET_, "/api/v1/gc/why/{digest}", ACCESS_ADMIN, .view = gc_why_get,
+              .is_long = true),
     API_ROUTE(HTTP_PUT_, "/api/v1/gc/settings", ACCESS_ADMIN, .body = API_BODY_JSON,
               .patterns = "untagged", .stored = gc_untagged_export, .change = gc_settings_put),
     API_ROUTE(HTTP_DELETE_, "/api/v1/gc/settings", ACCESS_ADMIN, .change = gc_untagged_delete),

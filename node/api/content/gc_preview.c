@@ -18,7 +18,7 @@
 
 #include <jansson.h>
 
-/* Leases and manifests to examine: this thread also serves other requests. */
+/* The most leases and manifests that one request examines. */
 #define EXAMINED_MAX 10000u
 
 struct preview {

@@ -7,6 +7,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "node/api/list_page.h"
 #include "node/api/operation.h"
 #include "node/core/log_time.h"
 #include "node/core/worker.h"
@@ -29,15 +30,26 @@
 #define NAMES_MAX        20u      /* Manifests and tags listed for each repository. */
 #define SEARCHED_MAX     1000000u /* Manifests and references searched for the digest. */
 
+/* A base layer is in most repositories. After this many bytes of the answer, only one name is
+ * listed for each repository, and after that many, no more repositories are listed. */
+#define DETAILED_SIZE_MAX ((size_t)1024 * 1024)
+#define LISTED_SIZE_MAX   ((size_t)6 * 1024 * 1024)
+
 struct why {
     struct catalog_txn *txn;
     struct digest digest;
     uint64_t now_ms;
     struct bytes repository;
     json_t *repositories, *names; /* names: of the current repository. */
+    size_t size;                  /* Of the repositories as JSON, in bytes. */
     struct naming naming;
-    bool is_kept;
+    bool is_kept, is_cut;
 };
+
+static bool has_enough_names(const struct why *why)
+{
+    return json_array_size(why->names) >= (why->size < DETAILED_SIZE_MAX ? NAMES_MAX : 1);
+}
 
 /* --- as a blob: the manifests that name it ---------------------------------------------------- */
 
@@ -49,7 +61,7 @@ static void why_naming(struct why *why)
 
     NAMING_FOR_EACH (digest, manifest, why->txn, why->repository, &why->naming) {
         json_array_append_new(why->names, json_of_digest(&digest));
-        if (json_array_size(why->names) == NAMES_MAX) {
+        if (has_enough_names(why)) {
             return;
         }
     }
@@ -60,11 +72,16 @@ static void why_add(struct why *why, const char *as, const char *kept_by, uint64
     bool is_over = until_ms != 0 && until_ms <= why->now_ms;
 
     why->is_kept = why->is_kept || (kept_by != NULL && !is_over);
-    json_array_append_new(why->repositories,
-                          json_pack("{s:o, s:s, s:s?, s:o, s:o}", "repository",
-                                    json_of_text(why->repository), "as", as, "kept_by",
-                                    is_over ? NULL : kept_by, "until", json_of_time(until_ms),
-                                    "names", why->names));
+    if (why->size < LISTED_SIZE_MAX) {
+        why->size += list_add_item(why->repositories,
+                                   json_pack("{s:o, s:s, s:s?, s:o, s:O}", "repository",
+                                             json_of_text(why->repository), "as", as, "kept_by",
+                                             is_over ? NULL : kept_by, "until",
+                                             json_of_time(until_ms), "names", why->names));
+    } else {
+        why->is_cut = true;
+    }
+    json_decref(why->names);
     why->names = NULL;
 }
 
@@ -87,7 +104,7 @@ static void why_tags(struct why *why)
 
     TAG_OF_FOR_EACH (tag, why->txn, why->repository, &why->digest) {
         json_array_append_new(why->names, json_of_text(tag));
-        if (json_array_size(why->names) == NAMES_MAX) {
+        if (has_enough_names(why)) {
             return;
         }
     }
@@ -99,7 +116,7 @@ static void why_pins(struct why *why)
 
     PIN_FOR_EACH (pin, why->txn, why->repository, &why->digest, why->now_ms) {
         json_array_append_new(why->names, json_of_text(pin.holder));
-        if (json_array_size(why->names) == NAMES_MAX) {
+        if (has_enough_names(why)) {
             return;
         }
     }
@@ -190,7 +207,7 @@ static json_t *why_json(struct why *why)
     /* Only scans use content that no repository has. */
     is_package_list = n == 0 && catalog_uses(why->txn, &why->digest) > 0;
     why->is_kept = why->is_kept || is_package_list || until_ms > why->now_ms;
-    is_complete = n < REPOSITORIES_MAX && why->naming.left > 0;
+    is_complete = n < REPOSITORIES_MAX && why->naming.left > 0 && !why->is_cut;
     if (is_package_list) {
         scans = why_scans(why, &is_complete);
         receipts = kept_scans_search(

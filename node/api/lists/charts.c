@@ -3,9 +3,11 @@
 #include "base/bytes.h"
 #include "base/controls.h"
 #include "base/error.h"
+#include "base/hash.h"
 #include "base/json.h"
 #include "base/text/version.h"
 #include "node/access/decision.h"
+#include "node/api/lists/versions.h"
 #include "node/api/operation.h"
 #include "node/http/challenge.h"
 #include "node/http/exchange.h"
@@ -29,6 +31,7 @@
 #include "store/catalog/virtuals/virtuals.h"
 
 #include <jansson.h>
+#include <stdatomic.h>
 #include <stdio.h>
 
 /* The index is written as JSON, which is also YAML. All details of a chart come from the
@@ -39,6 +42,12 @@
 #define CHARTS_MAX   20000u
 #define INDEX_MAX    ((size_t)8 * 1024 * 1024)
 #define ANNOTATION   "org.opencontainers.image."
+
+/* The catalog has no index of charts, and most repositories have none. This cache has a hash of the
+ * name and the stamp of such repositories, so that the next index skips those that are unchanged.
+ */
+#define CHARTLESS_SLOTS 65536u
+static _Atomic uint64_t chartless[CHARTLESS_SLOTS];
 
 struct listing {
     struct exchange *exchange;
@@ -51,6 +60,7 @@ struct listing {
     json_t *of_remotes;        /* Only in a virtual repository: path -> [version, ...] */
     json_t *reserved;          /* Likewise: the names of local charts, listed or not, as keys. */
     json_t *unsure;            /* Likewise: [name, ...] with charts whose member is undecided. */
+    bool may_ask; /* If a name is unsure, the index is built after asking the remotes. */
     /* The current repository. */
     struct bytes repository;
     struct bytes named;  /* Its name in the index, which may be in a virtual repository. */
@@ -208,6 +218,34 @@ static bool add_tag(struct listing *listing, struct bytes name, bool is_offered)
     return true;
 }
 
+static bool may_have_charts(struct catalog_txn *txn, struct bytes repository)
+{
+    struct tags_stamp stamp = {0};
+    bool has_stamp = tags_stamp_read(txn, repository, &stamp);
+    uint64_t name = hash_bytes(0, repository);
+    uint64_t state = hash_bytes(name, bytes_of(&stamp, sizeof stamp));
+    struct manifest_record manifest;
+    struct digest digest;
+
+    if (has_stamp && atomic_load(&chartless[name % CHARTLESS_SLOTS]) == state) {
+        return false;
+    }
+    MANIFEST_FOR_EACH (digest, manifest, txn, repository) {
+        if (bytes_equal_string(manifest.artifact_type, ARTIFACT_CHART)) {
+            return true;
+        }
+    }
+    if (has_stamp) {
+        atomic_store(&chartless[name % CHARTLESS_SLOTS], state);
+    }
+    return false;
+}
+
+static bool waits_for_remotes(const struct listing *listing)
+{
+    return listing->may_ask && json_array_size(listing->unsure) > 0;
+}
+
 /* Add the charts that the caller can pull from the repository, under the name `named`. is_unsure:
  * a remote may own that name, so it is only noted. */
 static void add_repository(struct listing *listing, struct bytes named, struct bytes repository,
@@ -221,7 +259,8 @@ static void add_repository(struct listing *listing, struct bytes named, struct b
     struct newest_place place;
     struct reason why;
 
-    if (listing->n == CHARTS_MAX || (!may_pull && listing->virtual_name.size == 0)) {
+    if (listing->n == CHARTS_MAX || (!may_pull && listing->virtual_name.size == 0) ||
+        (waits_for_remotes(listing) && !is_unsure) || !may_have_charts(listing->txn, repository)) {
         return;
     }
     if (remote_of_repository(listing->txn, repository, NULL) &&
@@ -322,8 +361,9 @@ static json_t *entries_of(const struct listing *listing)
     return entries;
 }
 
-/* folder empty: all repositories. Appends the names that only the remotes can settle to unsure. */
-static json_t *index_json(struct api_call *call, struct bytes folder, json_t *unsure)
+/* folder empty: all repositories. Appends the names that only the remotes can settle to unsure. If
+ * there are any and may_ask is set, this only collects them, and returns NULL. */
+static json_t *index_json(struct api_call *call, struct bytes folder, bool may_ask, json_t *unsure)
 {
     struct listing listing = {.exchange = call->exchange,
                               .txn = call->txn,
@@ -331,7 +371,8 @@ static json_t *index_json(struct api_call *call, struct bytes folder, json_t *un
                               .found = json_object(),
                               .of_remotes = json_object(),
                               .reserved = json_object(),
-                              .unsure = unsure};
+                              .unsure = unsure,
+                              .may_ask = may_ask};
     struct bytes name;
     json_t *entries;
 
@@ -347,10 +388,13 @@ static json_t *index_json(struct api_call *call, struct bytes folder, json_t *un
             break;
         }
     }
-    entries = entries_of(&listing);
+    entries = waits_for_remotes(&listing) ? NULL : entries_of(&listing);
     json_decref(listing.found);
     json_decref(listing.of_remotes);
     json_decref(listing.reserved);
+    if (entries == NULL) {
+        return NULL;
+    }
     return json_pack("{s:s, s:o, s:o}", "apiVersion", "v1", "generated",
                      json_of_time(catalog_log_time(call->txn)), "entries", entries);
 }
@@ -400,10 +444,10 @@ static void ask_remotes(struct api_call *call)
 enum error charts_get(struct api_call *call)
 {
     json_t **asked = call->state, *unsure = json_array();
-    json_t *index = index_json(call, folder_of(call), unsure);
+    json_t *index = index_json(call, folder_of(call), *asked == NULL, unsure);
     enum error error = OK;
 
-    if (*asked == NULL && json_array_size(unsure) > 0) {
+    if (index == NULL) {
         *asked = json_incref(unsure);
         call->wait = ask_remotes;
     } else {

@@ -28,9 +28,9 @@
 #include "promotion/scans/image_scan.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/content/pins.h"
 #include "store/catalog/content/rules.h"
 #include "store/catalog/content/wanted_copies.h"
+#include "store/catalog/name.h"
 #include "store/catalog/repositories/digests.h"
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/scans/scans.h"
@@ -40,14 +40,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define STEP_NS   2000000u /* A step begins no further image after this time. */
-#define ANSWER_MS 5000u    /* Nor does an answer. */
+#define ANSWER_MS 5000u /* An answer begins no further image after this time. */
 /* The work on the releases that mend one image, as in promotion/scans/image_scan.h. */
 #define MENDING_COST_MAX ((size_t)16 * 1024 * 1024)
 #define REPOSITORIES_MAX 200u /* Of one image. */
 /* Of one image, in all its repositories together. They are listed in one step and on one page. */
-#define FINDINGS_MAX   10000u
-#define HOLDERS_LISTED 50u
+#define FINDINGS_MAX 10000u
 
 /* One step of a search. */
 struct listing {
@@ -68,21 +66,6 @@ struct listing {
 };
 
 /* --- where an image is ------------------------------------------------------------------------ */
-
-static void add_holders(const struct listing *listing, struct bytes repository,
-                        const struct digest *digest, json_t *holders)
-{
-    struct pin pin;
-
-    PIN_FOR_EACH (pin, listing->txn, repository, digest, listing->now_ms) {
-        if (!pin_is_reserved(pin.holder)) {
-            json_array_append_new(holders, json_of_text(pin.holder));
-        }
-        if (json_array_size(holders) >= HOLDERS_LISTED) {
-            return;
-        }
-    }
-}
 
 static json_t *text_or_null(struct bytes text)
 {
@@ -112,9 +95,9 @@ static json_t *place_of(struct listing *listing, struct bytes repository, const 
 
     tags = image_tags_json(listing->txn, repository, &listing->subject, root,
                            &listing->search->indexes_left);
-    add_holders(listing, repository, &listing->subject, holders);
+    image_holders_add(listing->txn, repository, &listing->subject, listing->now_ms, holders);
     if (!digest_equal(root, &listing->subject)) {
-        add_holders(listing, repository, root, holders);
+        image_holders_add(listing->txn, repository, root, listing->now_ms, holders);
     }
     catalog_write_rule(listing->txn, repository, &rule);
     rank =
@@ -448,27 +431,42 @@ static bool search_image(struct listing *listing)
     return true;
 }
 
-/* False: the search needs another step. */
-static bool search_images(struct listing *listing)
+/* Returns false if the step ends at this image. */
+static bool search_next(struct listing *listing, const struct digest *digest)
 {
     struct findings_search *search = listing->search;
-    uint64_t end_ns = clock_monotonic_ns() + STEP_NS;
+
+    listing->subject = *digest;
+    if (json_array_size(search->list) >= search->query.n || !search_image(listing)) {
+        return false;
+    }
+    search->query.after = *digest;
+    return clock_monotonic_ms() <= search->deadline_ms;
+}
+
+/* Returns false if images remain. Both walks go by digest. */
+static bool search_images(struct listing *listing)
+{
+    const struct findings_query *query = &listing->search->query;
+    const struct digest after = query->after;
+    struct manifest_record manifest;
     struct digest digest;
 
-    MANIFEST_DIGEST_FOR_EACH_AFTER (digest, listing->txn, &search->query.after) {
-        if (json_array_size(search->list) >= search->query.n) {
-            return true;
+    if (query->repository.size == 0) {
+        MANIFEST_DIGEST_FOR_EACH_AFTER (digest, listing->txn, &after) {
+            if (!search_next(listing, &digest)) {
+                return false;
+            }
         }
-        listing->subject = digest;
-        if (!search_image(listing)) {
-            return false;
-        }
-        search->query.after = digest;
-        if (clock_monotonic_ns() > end_ns || clock_monotonic_ms() > search->deadline_ms) {
-            return clock_monotonic_ms() > search->deadline_ms;
+    } else if (repository_name_is_valid(query->repository) &&
+               access_view_may(&listing->access, ACTION_PULL, query->repository)) {
+        MANIFEST_FOR_EACH_FROM(digest, manifest, listing->txn, query->repository, &after)
+        {
+            if (!digest_equal(&digest, &after) && !search_next(listing, &digest)) {
+                return false;
+            }
         }
     }
-    search->query.after = (struct digest){0};
     return true;
 }
 
@@ -521,7 +519,10 @@ bool findings_step(struct api_call *call)
         search->indexes_left = search->parents_left = INDEXES_EXAMINED_MAX;
     }
     exchange_view_access(call->exchange, call->txn, &listing.access);
-    is_ready = search_images(&listing);
+    if (search_images(&listing)) {
+        search->query.after = (struct digest){0};
+    }
+    is_ready = !scan_reader_lacks(search->reader);
     json_decref(listing.matches);
     json_decref(listing.known);
     json_decref(listing.seen);
@@ -586,9 +587,10 @@ enum error findings_get(struct api_call *call)
     enum error error = search->reader == NULL ? read_query(call, &search->query) : OK;
 
     if (error == OK && findings_step(call)) {
-        call->answer = json_pack("{s:O, s:o, s:o}", "findings", search->list, "last",
+        call->answer = json_pack("{s:o, s:o, s:o}", "findings", search->list, "last",
                                  json_of_digest(&search->query.after), "coverage",
                                  findings_coverage_json(search));
+        search->list = NULL;
     }
     return error;
 }

@@ -10,8 +10,8 @@
 #include <stdint.h>
 
 /* Finds images with a vulnerability or a package, in the results of the registry's scanners and in
- * verified reports, and counts the images about which it can say little or nothing. A search reads
- * the catalog in short steps, between which the loop serves others and blobs are loaded. */
+ * verified reports, and counts the images about which it can say little or nothing. A search runs
+ * in a long view (node/api/operation.h), and takes another step whenever it has to load blobs. */
 
 struct api_call;
 struct scan_reader;
@@ -44,9 +44,9 @@ struct findings_search {
     unsigned indexes_left, parents_left; /* Two budgets of INDEXES_EXAMINED_MAX. */
 };
 
-/* In a view, with the search as its state and the query set: take the next step. False: the view
- * must return OK, and will be called again. True: the list is ready, the most urgent first. It ends
- * early after query.n findings, or a few seconds. */
+/* In a long view, with the search as its state and the query set: take the next step. False: the
+ * view must return OK, and will be called again. True: the list is ready, the most urgent first. It
+ * ends early after query.n findings, or a few seconds. */
 bool findings_step(struct api_call *call) MUST_USE;
 /* The schema SearchCoverage of docs/openapi.yaml, for the images that the search has passed. The
  * caller owns it. */

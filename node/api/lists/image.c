@@ -15,6 +15,7 @@
 #include "node/content/manifest_load.h"
 #include "node/core/log_time.h"
 #include "node/core/worker.h"
+#include "node/http/background.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/fresh.h"
 #include "node/http/handler/pull_rule.h"
@@ -40,6 +41,7 @@ struct request {
     struct manifest_load load;
     struct digest digest;       /* Of the first image. */
     struct scan_reader *reader; /* NULL: its vulnerabilities were not asked for. */
+    struct buffer text;         /* The answer with vulnerabilities. */
 };
 
 static void request_free(void *data)
@@ -50,6 +52,7 @@ static void request_free(void *data)
         image_view_release(&request->images[i]);
     }
     scan_reader_close(request->reader);
+    buffer_release(&request->text);
     free(request);
 }
 
@@ -149,22 +152,22 @@ static enum error add_before(struct request *request, struct catalog_txn *txn,
 
 /* --- the answer ------------------------------------------------------------------------------- */
 
-static void answer_document(struct request *request)
+static json_t *take_document(struct request *request)
 {
-    json_t *document = json_incref(request->images[0].document);
+    json_t *document = request->images[0].document;
 
     if (request->n == 2) {
         json_object_set_new(document, "differences",
                             image_differences(request->images[1].document, document));
     }
-    exchange_answer_json(request->exchange, 200, document);
-    exchange_release(request->exchange);
+    request->images[0].document = NULL;
+    return document;
 }
 
-static void add_vulnerabilities(void *data)
+/* This runs in the background, because an image can have tens of thousands of findings. */
+static void add_vulnerabilities(struct exchange *exchange)
 {
-    struct request *request = data;
-    struct exchange *exchange = request->exchange;
+    struct request *request = exchange_data(exchange);
     struct catalog_txn txn;
     struct image_scan scan = {.txn = &txn,
                               .repository = exchange_parameter(exchange, "name"),
@@ -180,11 +183,32 @@ static void add_vulnerabilities(void *data)
                         image_scan_json(&scan, &request->digest));
     pipeline_release(pipeline);
     catalog_read_end(&txn);
-    if (scan_reader_lacks(request->reader)) {
-        scan_reader_load(request->reader, add_vulnerabilities, request);
-    } else {
-        answer_document(request);
+    if (!scan_reader_lacks(request->reader)) {
+        response_write_json(take_document(request), &request->text);
     }
+}
+
+static void start_vulnerabilities(void *data);
+
+static void vulnerabilities_done(struct exchange *exchange)
+{
+    struct request *request = exchange_data(exchange);
+
+    if (scan_reader_lacks(request->reader)) {
+        exchange_hold(exchange);
+        scan_reader_load(request->reader, start_vulnerabilities, request);
+    } else {
+        exchange_answer_json_text(exchange, 200, &request->text);
+    }
+}
+
+/* Releases the exchange, which was held while blobs were loaded. */
+static void start_vulnerabilities(void *data)
+{
+    struct exchange *exchange = ((struct request *)data)->exchange;
+
+    exchange_in_background(exchange, add_vulnerabilities, vulnerabilities_done);
+    exchange_release(exchange);
 }
 
 /* --- configs ---------------------------------------------------------------------------------- */
@@ -219,9 +243,10 @@ static void load_next(struct request *request)
     if (query_is(exchange, "vulnerabilities", "list") ||
         query_is(exchange, "vulnerabilities", "counts")) {
         request->reader = scan_reader_open(exchange_worker(exchange));
-        add_vulnerabilities(request);
+        start_vulnerabilities(request);
     } else {
-        answer_document(request);
+        exchange_answer_json(exchange, 200, take_document(request));
+        exchange_release(exchange);
     }
 }
 

@@ -32,7 +32,7 @@
  * every repository; the details are read only for one page. */
 
 #define DESCRIPTION_MAX 200u /* Bytes. */
-/* Annotations are parsed on the loop, so the entries of a page share this many bytes evenly. */
+/* The entries of a page share this many bytes of annotations evenly. */
 #define ANNOTATIONS_READ_MAX ((size_t)2 * 1024 * 1024)
 
 /* By enum repository_column. */

@@ -314,12 +314,15 @@ static void split_name(struct search *search)
     }
 }
 
-/* findings: its list is NULL unless the text is the id of a vulnerability. */
-static json_t *search_all(struct search *search, const struct findings_search *findings)
+/* Takes over the list of the findings, which is NULL unless the text is the id of a vulnerability.
+ */
+static json_t *search_all(struct search *search, struct findings_search *findings)
 {
-    bool is_id = findings->list != NULL, is_cut;
+    json_t *found = findings->list;
+    bool is_id = found != NULL, is_cut;
     struct bytes digits;
 
+    findings->list = NULL;
     search_names(search);
     if (digits_read(search->digest, &digits)) {
         search_images(search, digits);
@@ -328,8 +331,8 @@ static json_t *search_all(struct search *search, const struct findings_search *f
              search->tags.is_cut || search->images.is_cut;
     return json_pack("{s:o, s:o, s:o, s:o, s:b, s:o*}", "repositories", search->repositories.list,
                      "tags", search->tags.list, "images", search->images.list, "vulnerabilities",
-                     is_id ? json_incref(findings->list) : json_array(), "is_cut", (int)is_cut,
-                     "coverage", is_id ? findings_coverage_json(findings) : NULL);
+                     is_id ? found : json_array(), "is_cut", (int)is_cut, "coverage",
+                     is_id ? findings_coverage_json(findings) : NULL);
 }
 
 enum error search_get(struct api_call *call)

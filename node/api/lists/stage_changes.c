@@ -34,10 +34,9 @@
 
 #include <stdio.h>
 
-#define STEP_NS        2000000u /* A step begins no further service after this time. */
-#define PATIENCE_MS    10000u   /* After this time, a request compares no more scans. */
-#define ROWS_AHEAD     32u      /* For which findings are loaded together. */
-#define LATER_TAGS_MAX 1000u    /* To skip in the search for the image before a promotion. */
+#define PATIENCE_MS    10000u /* After this time, a request compares no more scans. */
+#define ROWS_AHEAD     32u    /* For which findings are loaded together. */
+#define LATER_TAGS_MAX 1000u  /* To skip in the search for the image before a promotion. */
 
 /* One step of a request. */
 struct step {
@@ -46,7 +45,7 @@ struct step {
     struct access_view access;
     struct pipeline *pipeline;
     const struct stage *from, *to; /* NULL for a promotion. */
-    uint64_t n, end_ns;
+    uint64_t n;
 };
 
 /* --- rows ------------------------------------------------------------------------------------- */
@@ -141,15 +140,12 @@ static struct change_pair pair_of(const struct step *step, const json_t *row)
 static void read_ahead(const struct step *step)
 {
     struct stage_changes *changes = step->changes;
-    uint64_t end_ns = clock_monotonic_ns() + STEP_NS;
     size_t i = changes->n_described + 1;
 
     if (i <= changes->n_expected) {
         return;
     }
-    for (; i < json_array_size(changes->rows) && i < changes->n_described + ROWS_AHEAD &&
-           clock_monotonic_ns() <= end_ns;
-         i++) {
+    for (; i < json_array_size(changes->rows) && i < changes->n_described + ROWS_AHEAD; i++) {
         const struct change_pair pair = pair_of(step, json_array_get(changes->rows, i));
 
         change_expect(&pair, changes->reader);
@@ -194,14 +190,14 @@ static void describe_rows(const struct step *step)
 {
     struct stage_changes *changes = step->changes;
 
-    while (changes->is_listed && changes->n_described < json_array_size(changes->rows) &&
-           clock_monotonic_ns() <= step->end_ns &&
+    while (changes->n_described < json_array_size(changes->rows) &&
            describe_row(step, json_array_get(changes->rows, changes->n_described))) {
         changes->n_described++;
         scan_reader_forget(changes->reader);
     }
-    if (changes->is_listed && changes->n_described == json_array_size(changes->rows)) {
-        step->call->answer = json_incref(changes->answer);
+    if (changes->n_described == json_array_size(changes->rows)) {
+        step->call->answer = changes->answer;
+        changes->answer = changes->rows = NULL;
     } else {
         step->call->wait = wait_for_blobs;
     }
@@ -212,7 +208,6 @@ static void begin_step(struct api_call *call, struct step *step)
     struct stage_changes *changes = call->state;
 
     *step = (struct step){.call = call, .changes = changes};
-    step->end_ns = clock_monotonic_ns() + STEP_NS;
     exchange_view_access(call->exchange, call->txn, &step->access);
     if (changes->reader == NULL) {
         struct bytes named = api_query(call, "repository");
@@ -226,7 +221,6 @@ static void begin_step(struct api_call *call, struct step *step)
 /* document: the members of the answer that describe the request. */
 static void begin_answer(struct stage_changes *changes, json_t *document_taken)
 {
-    json_decref(changes->answer);
     changes->answer = document_taken;
     changes->rows = json_array();
     json_object_set_new(changes->answer, "services", changes->rows);
@@ -405,8 +399,8 @@ static bool is_page_full(const struct step *step)
     return json_array_size(step->changes->rows) >= step->n;
 }
 
-/* Continue with the repositories of the source or the target. False: the time or the page ended. */
-static bool walk_stage(const struct step *step, uint64_t end_ns)
+/* Continue with the repositories of the source or the target. False: the page is full. */
+static bool walk_stage(const struct step *step)
 {
     struct stage_changes *changes = step->changes;
     const struct repository_pattern *repos = changes->is_in_target ? &step->to->repos
@@ -428,18 +422,12 @@ static bool walk_stage(const struct step *step, uint64_t end_ns)
         if (repository_pattern_match(repos, name, &capture)) {
             compare_repository(step, name);
         }
-        if (is_page_full(step) || clock_monotonic_ns() > end_ns) {
+        if (is_page_full(step)) {
             snprintf(changes->after, sizeof changes->after, BYTES_FMT, BYTES_ARG(name));
             return false;
         }
     }
     return true;
-}
-
-static uint64_t source_revision(const struct step *step)
-{
-    return promotion_stage_revision(step->call->txn, bytes_of_string(step->pipeline->name),
-                                    bytes_of_string(step->from->name));
 }
 
 /* A page continues after a repository of either stage. */
@@ -455,35 +443,27 @@ static enum error begin_walk(const struct step *step)
         return page_invalid(step->call);
     }
     snprintf(changes->after, sizeof changes->after, BYTES_FMT, BYTES_ARG(last));
-    changes->revision = source_revision(step);
-    changes->n_same = 0;
     begin_answer(changes, json_pack("{s:s, s:s, s:s, s:b, s:b}", "pipeline", step->pipeline->name,
                                     "from", step->from->name, "to", step->to->name, "is_next_stage",
                                     (int)(step->to->from == step->from), "has_hidden", 0));
     return OK;
 }
 
+/* This takes one step, so the list never has half of a release set. */
 static enum error list_services(const struct step *step)
 {
     struct stage_changes *changes = step->changes;
-    /* The list must never have half of a release set. If one arrived between two steps, the walk
-     * starts again, and then takes only one step. */
-    bool starts_again = changes->answer != NULL && changes->revision != source_revision(step);
-    uint64_t end_ns = starts_again ? UINT64_MAX : step->end_ns;
-    enum error error = changes->answer == NULL || starts_again ? begin_walk(step) : OK;
+    enum error error = begin_walk(step);
     bool is_at_end;
 
     if (error != OK) {
         return error;
     }
-    is_at_end = walk_stage(step, end_ns);
+    is_at_end = walk_stage(step);
     if (is_at_end && !changes->is_in_target) {
         changes->is_in_target = true;
         changes->after[0] = '\0';
-        is_at_end = walk_stage(step, end_ns);
-    }
-    if (!is_at_end && !is_page_full(step)) {
-        return OK;
+        is_at_end = walk_stage(step);
     }
     json_object_set_new(changes->answer, "last",
                         is_at_end ? json_null() : json_string(changes->after));

@@ -12,7 +12,8 @@
 
 /* What a release changes, with one row for each service (the schema ServiceChange of
  * docs/openapi.yaml). A request first lists the pairs of images, from two stages or from a
- * promotion, and then describes one pair after the other, in short steps. */
+ * promotion, and then describes one pair after the other. It runs in a long view
+ * (node/api/operation.h), and takes another step whenever it has to load blobs. */
 
 struct access_view;
 struct api_call;
@@ -41,7 +42,6 @@ struct stage_changes {
     struct bytes only; /* The repository that ?repository= stands for. */
     char after[NAME_MAX_SIZE + 1];
     bool is_in_target;
-    uint64_t revision; /* Of the source stage, when the walk began. */
     size_t n_same;
     struct package_lists packages;
     struct manifest_load load;

@@ -27,7 +27,7 @@
  * if no package has it anymore. Each id is counted once, with its worst severity. */
 
 #define LISTED_MAX    1000u  /* Of the added ones, and of the fixed ones. */
-#define COUNTED_MAX   20000u /* Findings of both images that count_ids() takes. */
+#define COUNTED_MAX   20000u /* Findings of both images that compare_blobs() takes. */
 #define BLOBS_MAX     16u    /* The same for the results of one image. */
 #define KEY_TEXT_MAX  ((size_t)1024 * 1024)
 #define NOT_CONFIRMED "the new image was not scanned by the same scanner with a database as recent"
@@ -216,81 +216,90 @@ static bool is_listed_in_full(const json_t *document)
 
 /* --- two images ------------------------------------------------------------------------------- */
 
-#define FINDING_KEY_MAX (2 * (SCAN_QUERY_MAX + 1))
+/* A vulnerability in one package. The first one of each id also sums up all of its packages. */
+struct id {
+    struct map_link link;
+    struct bytes text, package;
+    size_t old; /* Its severity in the old image; SEVERITIES: it is not there. */
+    struct id *first;
+    size_t worst_old, worst_added;
+    bool remains, lacks_exception, is_listed;
+};
 
-static const char *key_of(const json_t *finding, char key[FINDING_KEY_MAX])
+/* Collects the findings of the old image, and then those of the new one. It borrows their texts. */
+struct ids {
+    struct map map;
+    struct id *all;
+    size_t n, capacity;
+};
+
+static void ids_init(struct ids *ids, size_t n_findings)
 {
-    const char *package = json_member_string(finding, "package");
+    size_t n_buckets = 1;
 
-    snprintf(key, FINDING_KEY_MAX, "%s %s", json_member_string(finding, "vulnerability"),
-             package != NULL ? package : "");
-    return key;
+    while (n_buckets < n_findings) {
+        n_buckets *= 2;
+    }
+    *ids = (struct ids){.all = memory_alloc((n_findings + 1) * sizeof *ids->all),
+                        .capacity = n_findings};
+    map_init(&ids->map, n_buckets);
 }
 
-/* The worst added finding of each vulnerability. Both images list their worst findings first. */
-static json_t *added_in(const json_t *image, const json_t *old, struct tally *tally)
+static void ids_release(struct ids *ids)
 {
-    json_t *known = json_object(), *is_excepted = json_object(), *added = json_array(), *finding;
-    char key[FINDING_KEY_MAX];
-    size_t i;
-
-    json_array_foreach(json_object_get(old, "list"), i, finding)
-    {
-        if (json_object_get(known, key_of(finding, key)) == NULL) {
-            json_object_set(known, key, finding);
-        }
+    for (size_t i = 0; i < ids->n; i++) {
+        map_remove(&ids->all[i].link);
     }
-    json_array_foreach(json_object_get(image, "list"), i, finding)
-    {
-        const char *id = json_member_string(finding, "vulnerability");
-        const json_t *before = json_object_get(known, key_of(finding, key));
-        size_t severity = severity_of(json_member_string(finding, "severity"));
-        bool has_exception = json_is_object(json_object_get(finding, "exception"));
-
-        if (before != NULL && severity_of(json_member_string(before, "severity")) <= severity) {
-            continue;
-        }
-        if (json_object_get(is_excepted, id) == NULL) {
-            json_object_set_new(is_excepted, id, json_boolean(has_exception));
-            tally->excepted += has_exception;
-            tally->added[severity]++;
-            if (json_array_size(added) < LISTED_MAX) {
-                json_array_append(added, finding);
-            }
-        } else if (!has_exception && json_is_true(json_object_get(is_excepted, id))) {
-            json_object_set_new(is_excepted, id, json_false());
-            tally->excepted--;
-        }
-    }
-    json_decref(known);
-    json_decref(is_excepted);
-    return added;
+    free(ids->all);
+    map_release(&ids->map);
 }
 
-/* The first finding, which is the worst, of each vulnerability that only the first image has. */
-static json_t *only_in(const json_t *image, const json_t *other, uint32_t counts[SEVERITIES])
+static struct id *find_id(struct ids *ids, struct bytes text, struct bytes package)
 {
-    json_t *seen = json_object(), *only = json_array(), *finding;
-    size_t i;
+    uint64_t hash = map_hash(&ids->map, text, BYTES_NONE);
+    struct id *id = &ids->all[ids->n], *first = id;
 
-    json_array_foreach(json_object_get(other, "list"), i, finding)
-    {
-        json_object_set_new(seen, json_member_string(finding, "vulnerability"), json_true());
-    }
-    json_array_foreach(json_object_get(image, "list"), i, finding)
-    {
-        const char *id = json_member_string(finding, "vulnerability");
+    MAP_FOR_EACH (link, &ids->map, hash) {
+        struct id *known = container_of(link, struct id, link);
 
-        if (json_object_get(seen, id) == NULL) {
-            json_object_set_new(seen, id, json_true());
-            counts[severity_of(json_member_string(finding, "severity"))]++;
-            if (json_array_size(only) < LISTED_MAX) {
-                json_array_append(only, finding);
+        if (bytes_equal(known->text, text)) {
+            if (bytes_equal(known->package, package)) {
+                return known;
             }
+            first = known->first;
         }
     }
-    json_decref(seen);
-    return only;
+    CHECK(ids->n++ < ids->capacity);
+    *id = (struct id){.text = text,
+                      .package = package,
+                      .old = SEVERITIES,
+                      .first = first,
+                      .worst_old = SEVERITIES,
+                      .worst_added = SEVERITIES};
+    map_add(&ids->map, &id->link, hash);
+    return id;
+}
+
+static size_t worse_of(size_t a, size_t b)
+{
+    return a < b ? a : b;
+}
+
+static void note_old(struct id *id, size_t severity)
+{
+    id->old = worse_of(id->old, severity);
+    id->first->worst_old = worse_of(id->first->worst_old, severity);
+}
+
+/* Returns true if the new image adds this finding. */
+static bool note_new(struct id *id, size_t severity)
+{
+    id->first->remains = true;
+    if (severity >= id->old) {
+        return false;
+    }
+    id->first->worst_added = worse_of(id->first->worst_added, severity);
+    return true;
 }
 
 /* A vulnerability that the new image's list lacks is only fixed if everybody who scanned the old
@@ -315,137 +324,12 @@ static bool is_confirmed(const struct change_pair *pair, const json_t *old_repor
     return true;
 }
 
-/* False: the findings could not be read in full. lists: the added and the fixed ones, which the
- * caller releases. */
-static bool compare(const struct change_pair *pair, struct tally *tally, json_t *lists[2])
+static void sum_ids(const struct change_pair *pair, const struct ids *ids,
+                    const json_t *old_reports, struct tally *tally)
 {
-    struct image_scan old = scan_of(pair, &pair->before), new = scan_of(pair, &pair->after);
-    json_t *before =
-        pair->before.digest.algorithm != 0 ? image_scan_json(&old, &pair->before.digest) : NULL;
-    json_t *after = image_scan_json(&new, &pair->after.digest);
-    bool is_read = (before == NULL || is_listed_in_full(before)) && is_listed_in_full(after);
+    const struct id *gone = NULL; /* The worst of the fixed ones. */
+    char *name;
 
-    if (is_read) {
-        lists[0] = added_in(after, before, tally);
-        lists[1] = only_in(before, after, tally->fixed);
-        tally->is_fixed_known =
-            is_confirmed(pair, json_object_get(before, "reports"),
-                         json_member_string(json_array_get(lists[1], 0), "vulnerability"));
-    }
-    json_decref(before);
-    json_decref(after);
-    return is_read;
-}
-
-/* --- only the numbers ------------------------------------------------------------------------- */
-
-/* compare() makes an object of each finding, which takes too long for hundreds of services. The
- * numbers only require the ids in the blobs. */
-struct id {
-    struct map_link link;
-    struct bytes text, package;
-    size_t worst[2]; /* Its severity in the old and the new image; SEVERITIES: it is not there. */
-    const json_t *report; /* One that has it in the new image. */
-    /* There is one for each package. The first one of an id sums up all of them. */
-    struct id *first;
-    size_t worst_old, worst_added;
-    bool remains, lacks_exception;
-};
-
-struct ids {
-    struct map map;
-    struct id *all;
-    size_t n;
-};
-
-/* The entry is a text such as "CVE-2026-1111 openssl" or "CVE-2026-1111 openssl@3.0.1". */
-static struct id *find_id(struct ids *ids, const char *entry)
-{
-    struct bytes text = bytes_of(entry, strcspn(entry, " "));
-    const char *name = entry + text.size + (entry[text.size] == ' '), *at = strrchr(name, '@');
-    struct bytes package =
-        bytes_of(name, at != NULL && at != name ? (size_t)(at - name) : strlen(name));
-    uint64_t hash = map_hash(&ids->map, text, BYTES_NONE);
-    struct id *id = &ids->all[ids->n], *first = id;
-
-    MAP_FOR_EACH (link, &ids->map, hash) {
-        struct id *known = container_of(link, struct id, link);
-
-        if (bytes_equal(known->text, text)) {
-            if (bytes_equal(known->package, package)) {
-                return known;
-            }
-            first = known->first;
-        }
-    }
-    ids->n++;
-    *id = (struct id){.text = text,
-                      .package = package,
-                      .worst = {SEVERITIES, SEVERITIES},
-                      .first = first,
-                      .worst_old = SEVERITIES,
-                      .worst_added = SEVERITIES};
-    map_add(&ids->map, &id->link, hash);
-    return id;
-}
-
-static size_t worse_of(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
-
-static void add_ids(struct ids *ids, const json_t *findings, size_t side)
-{
-    const json_t *lists = json_object_get(findings, "vulnerabilities");
-
-    for (size_t i = 0; i < 2 * (size_t)SEVERITIES; i++) {
-        const json_t *entries = json_object_get(json_object_get(lists, severity_names[i / 2]),
-                                                i % 2 == 0 ? "unfixable" : "fixable");
-
-        for (size_t k = 0; k < json_array_size(entries); k++) {
-            const char *entry = json_string_value(json_array_get(entries, k));
-
-            if (entry != NULL) {
-                struct id *id = find_id(ids, entry);
-
-                id->worst[side] = worse_of(id->worst[side], i / 2);
-                id->report = findings;
-            }
-        }
-    }
-}
-
-static bool has_exception(const json_t *exceptions, const struct id *id)
-{
-    char name[SCAN_QUERY_MAX + 1], package[SCAN_QUERY_MAX + 1];
-    json_t *names;
-    bool is_covered;
-
-    snprintf(name, sizeof name, BYTES_FMT, BYTES_ARG(id->text));
-    snprintf(package, sizeof package, BYTES_FMT, BYTES_ARG(id->package));
-    names = scan_exceptions_match(exceptions, id->report, name, package);
-    is_covered = names != NULL;
-    json_decref(names);
-    return is_covered;
-}
-
-/* Returns the worst of the fixed ones; NULL: there are none. */
-static const struct id *sum_ids(const struct change_pair *pair, const struct ids *ids,
-                                struct tally *tally)
-{
-    json_t *exceptions = scan_exceptions_for(pair->txn, pair->before.repository, pair->now_ms);
-    const struct id *gone = NULL;
-
-    for (struct id *id = ids->all; id < ids->all + ids->n; id++) {
-        struct id *first = id->first;
-
-        first->worst_old = worse_of(first->worst_old, id->worst[0]);
-        first->remains |= id->worst[1] != SEVERITIES;
-        if (id->worst[1] < id->worst[0]) {
-            first->worst_added = worse_of(first->worst_added, id->worst[1]);
-            first->lacks_exception |= exceptions == NULL || !has_exception(exceptions, id);
-        }
-    }
     for (const struct id *id = ids->all; id < ids->all + ids->n; id++) {
         if (id->worst_added != SEVERITIES) {
             tally->added[id->worst_added]++;
@@ -455,8 +339,131 @@ static const struct id *sum_ids(const struct change_pair *pair, const struct ids
             gone = gone == NULL || id->worst_old < gone->worst_old ? id : gone;
         }
     }
-    json_decref(exceptions);
-    return gone;
+    name = gone != NULL ? bytes_to_string(gone->text) : NULL;
+    tally->is_fixed_known = is_confirmed(pair, old_reports, name);
+    free(name);
+}
+
+/* --- from the lists of findings --------------------------------------------------------------- */
+
+static struct id *id_of_finding(struct ids *ids, const json_t *finding)
+{
+    return find_id(ids, json_member_bytes(finding, "vulnerability"),
+                   json_member_bytes(finding, "package"));
+}
+
+/* Images list their worst findings first, so this lists the worst one of each vulnerability. */
+static void list_once(json_t *list, const struct id *id, json_t *finding)
+{
+    if (!id->first->is_listed && json_array_size(list) < LISTED_MAX) {
+        json_array_append(list, finding);
+    }
+    id->first->is_listed = true;
+}
+
+static void add_lists(struct ids *ids, const json_t *old, const json_t *new, json_t *lists[2])
+{
+    json_t *finding;
+    size_t i;
+
+    json_array_foreach(old, i, finding)
+    {
+        note_old(id_of_finding(ids, finding), severity_of(json_member_string(finding, "severity")));
+    }
+    lists[0] = json_array();
+    json_array_foreach(new, i, finding)
+    {
+        struct id *id = id_of_finding(ids, finding);
+
+        if (note_new(id, severity_of(json_member_string(finding, "severity")))) {
+            id->first->lacks_exception |= !json_is_object(json_object_get(finding, "exception"));
+            list_once(lists[0], id, finding);
+        }
+    }
+    lists[1] = json_array();
+    json_array_foreach(old, i, finding)
+    {
+        const struct id *id = id_of_finding(ids, finding);
+
+        if (!id->first->remains) {
+            list_once(lists[1], id, finding);
+        }
+    }
+}
+
+/* False: the findings could not be read in full. lists: the added and the fixed ones, which the
+ * caller releases. */
+static bool compare_lists(const struct change_pair *pair, struct tally *tally, json_t *lists[2])
+{
+    struct image_scan old = scan_of(pair, &pair->before), new = scan_of(pair, &pair->after);
+    json_t *before =
+        pair->before.digest.algorithm != 0 ? image_scan_json(&old, &pair->before.digest) : NULL;
+    json_t *after = image_scan_json(&new, &pair->after.digest);
+    const json_t *old_list = json_object_get(before, "list"),
+                 *new_list = json_object_get(after, "list");
+    bool is_read = (before == NULL || is_listed_in_full(before)) && is_listed_in_full(after);
+    struct ids ids;
+
+    if (is_read) {
+        ids_init(&ids, json_array_size(old_list) + json_array_size(new_list));
+        add_lists(&ids, old_list, new_list, lists);
+        sum_ids(pair, &ids, json_object_get(before, "reports"), tally);
+        ids_release(&ids);
+    }
+    json_decref(before);
+    json_decref(after);
+    return is_read;
+}
+
+/* --- from the blobs --------------------------------------------------------------------------- */
+
+/* A list has an object for each finding, which takes too long for hundreds of services. The numbers
+ * only require the entries in the blobs. */
+
+/* The entry is a text such as "CVE-2026-1111 openssl" or "CVE-2026-1111 openssl@3.0.1". */
+static struct id *id_of_entry(struct ids *ids, const char *entry)
+{
+    struct bytes text = bytes_of(entry, strcspn(entry, " "));
+    const char *name = entry + text.size + (entry[text.size] == ' '), *at = strrchr(name, '@');
+
+    return find_id(ids, text,
+                   bytes_of(name, at != NULL && at != name ? (size_t)(at - name) : strlen(name)));
+}
+
+static bool has_exception(const json_t *exceptions, const json_t *report, const struct id *id)
+{
+    char name[SCAN_QUERY_MAX + 1], package[SCAN_QUERY_MAX + 1];
+    json_t *names;
+    bool is_covered;
+
+    snprintf(name, sizeof name, BYTES_FMT, BYTES_ARG(id->text));
+    snprintf(package, sizeof package, BYTES_FMT, BYTES_ARG(id->package));
+    names = scan_exceptions_match(exceptions, report, name, package);
+    is_covered = names != NULL;
+    json_decref(names);
+    return is_covered;
+}
+
+static void add_blob(struct ids *ids, const json_t *report, bool is_new, const json_t *exceptions)
+{
+    const json_t *lists = json_object_get(report, "vulnerabilities");
+
+    for (size_t i = 0; i < 2 * (size_t)SEVERITIES; i++) {
+        const json_t *entries = json_object_get(json_object_get(lists, severity_names[i / 2]),
+                                                i % 2 == 0 ? "unfixable" : "fixable");
+
+        for (size_t k = 0; k < json_array_size(entries); k++) {
+            const char *entry = json_string_value(json_array_get(entries, k));
+            struct id *id = entry != NULL ? id_of_entry(ids, entry) : NULL;
+
+            if (id != NULL && !is_new) {
+                note_old(id, i / 2);
+            } else if (id != NULL && note_new(id, i / 2)) {
+                id->first->lacks_exception |= exceptions == NULL ||
+                                              !has_exception(exceptions, report, id);
+            }
+        }
+    }
 }
 
 /* The number of findings in all blobs. SIZE_MAX: one is not available, or only counts some. */
@@ -479,38 +486,28 @@ static size_t read_blobs(const struct change_pair *pair, const struct inputs *in
     return is_whole ? n : SIZE_MAX;
 }
 
-/* The same tally as from compare(). False: that has to decide. */
-static bool count_ids(const struct change_pair *pair, const struct inputs *inputs,
-                      const json_t *old_reports, struct tally *tally)
+/* False: the blobs are not enough, and compare_lists() has to decide. */
+static bool compare_blobs(const struct change_pair *pair, const struct inputs *inputs,
+                          const json_t *old_reports, struct tally *tally)
 {
     const json_t *findings[2][BLOBS_MAX] = {{NULL}};
-    size_t n = inputs->has_more ? SIZE_MAX : read_blobs(pair, inputs, findings), n_buckets = 1;
-    const struct id *gone;
-    struct ids ids = {.n = 0};
-    char *name;
+    size_t n = inputs->has_more ? SIZE_MAX : read_blobs(pair, inputs, findings);
+    json_t *exceptions;
+    struct ids ids;
 
     if (n > COUNTED_MAX) {
         return false;
     }
-    while (n_buckets < n) {
-        n_buckets *= 2;
-    }
-    map_init(&ids.map, n_buckets);
-    ids.all = memory_alloc((n + 1) * sizeof *ids.all);
+    exceptions = scan_exceptions_for(pair->txn, pair->before.repository, pair->now_ms);
+    ids_init(&ids, n);
     for (size_t side = 0; side < 2; side++) {
         for (size_t i = 0; i < inputs->n_blobs[side]; i++) {
-            add_ids(&ids, findings[side][i], side);
+            add_blob(&ids, findings[side][i], side == 1, exceptions);
         }
     }
-    gone = sum_ids(pair, &ids, tally);
-    for (struct id *id = ids.all; id < ids.all + ids.n; id++) {
-        map_remove(&id->link);
-    }
-    name = gone != NULL ? bytes_to_string(gone->text) : NULL;
-    tally->is_fixed_known = is_confirmed(pair, old_reports, name);
-    free(name);
-    free(ids.all);
-    map_release(&ids.map);
+    sum_ids(pair, &ids, old_reports, tally);
+    ids_release(&ids);
+    json_decref(exceptions);
     return true;
 }
 
@@ -545,8 +542,8 @@ static enum error find_tally(const struct change_pair *pair, const struct scan_r
     has_key = error == OK && !pair->has_details && !has_attached(old_reports) &&
               !has_attached(new_reports) && find_inputs(pair, &inputs);
     if (error == OK && !(has_key && find_cached(&inputs.key, tally))) {
-        if (!(has_key && count_ids(pair, &inputs, old_reports, tally)) &&
-            (scan_reader_lacks(reader) || !compare(pair, tally, lists))) {
+        if (!(has_key && compare_blobs(pair, &inputs, old_reports, tally)) &&
+            (scan_reader_lacks(reader) || !compare_lists(pair, tally, lists))) {
             error = fail(why, ERROR_UNAVAILABLE, "the findings could not be read in full");
         }
         /* A blob that could not be read also leaves the fixes unconfirmed, but only for now. */

@@ -27,7 +27,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define STEP_NS 2000000u /* A step begins no further image after this time. */
+#define STEP_NS 2000000u /* On a loop, a step begins no further image after this time. */
 /* Lookups in the search for the channels of one repository. */
 #define LOOKUPS_MAX 2000u
 #define AHEAD_MAX   32u    /* Repositories. */
@@ -363,7 +363,8 @@ enum stage_progress stage_walk_step(struct stage_walk *walk, const struct stage_
     struct walking walking = {.walk = walk,
                               .step = step,
                               .now_ms = agreed_time_ms(step->worker),
-                              .end_ns = clock_monotonic_ns() + STEP_NS};
+                              .end_ns = walk->is_in_background ? UINT64_MAX
+                                                               : clock_monotonic_ns() + STEP_NS};
     enum stage_progress progress = STAGE_DONE;
     char last[sizeof walk->repository];
 

@@ -19,7 +19,6 @@
 #include "promotion/gates/gate_kind.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/regate.h"
-#include "store/catalog/content/pins.h"
 #include "store/catalog/untagged_lifetime.h"
 
 #include <stdio.h>
@@ -27,27 +26,10 @@
 
 /* GET /environments/{stage}/images: the current images of a stage, with their state. */
 
-#define ANSWER_MS      5000u /* A page ends with the first image after this time. */
-#define PAGE_SIZE_MAX  ((size_t)2 * 1024 * 1024) /* Or with the one that exceeds these bytes. */
-#define HOLDERS_LISTED 50u
+#define ANSWER_MS     5000u /* A page ends with the first image after this time. */
+#define PAGE_SIZE_MAX ((size_t)2 * 1024 * 1024) /* Or with the one that exceeds these bytes. */
 
 /* --- one image -------------------------------------------------------------------------------- */
-
-static json_t *holders_json(const struct regate *image)
-{
-    json_t *holders = json_array();
-    struct pin pin;
-
-    PIN_FOR_EACH (pin, image->txn, image->repository, image->digest, image->now_ms) {
-        if (!pin_is_reserved(pin.holder)) {
-            json_array_append_new(holders, json_of_text(pin.holder));
-        }
-        if (json_array_size(holders) == HOLDERS_LISTED) {
-            break;
-        }
-    }
-    return holders;
-}
 
 static json_t *counts_json(const struct image_state *state)
 {
@@ -67,16 +49,16 @@ static json_t *image_json(const struct stage_listing *listing, const struct rega
                                            [REGATE_UNKNOWN] = "unknown",
                                            [REGATE_FAIL] = "fail"};
     const struct tags_view in = {image->txn, listing->access, image->repository};
-    json_t *tags = json_array();
+    json_t *tags = json_array(), *holders = json_array();
 
     (void)own_tags_add(image->txn, image->repository, image->digest, tags);
+    image_holders_add(image->txn, image->repository, image->digest, image->now_ms, holders);
     return json_pack("{s:o, s:o, s:o, s:o, s:o, s:b, s:o, s:s?, s:s, s:O, s:O*, s:b}", "repository",
                      json_of_text(image->repository), "digest", json_of_digest(image->digest),
                      "version", image_version_json(&in, image->digest), "tags", tags, "runs_in",
-                     holders_json(image), "is_image", (int)state->is_image, "counts",
-                     counts_json(state), "unknown", state->unknown, "verdict",
-                     verdicts[state->verdict], "gates", state->gates, "findings", state->findings,
-                     "is_cut", (int)state->is_cut);
+                     holders, "is_image", (int)state->is_image, "counts", counts_json(state),
+                     "unknown", state->unknown, "verdict", verdicts[state->verdict], "gates",
+                     state->gates, "findings", state->findings, "is_cut", (int)state->is_cut);
 }
 
 static bool is_scan_gate(const struct gate *gate)
@@ -182,7 +164,7 @@ static enum error read_query(struct api_call *call, struct stage_listing *listin
         snprintf(walk->repository, sizeof walk->repository, BYTES_FMT, BYTES_ARG(after.repository));
     }
     walk->visit = list_image;
-    walk->counts_others = true;
+    walk->counts_others = walk->is_in_background = true;
     listing->n = page.n;
     listing->deadline_ms = clock_monotonic_ms() + ANSWER_MS;
     listing->images = json_array();
@@ -235,10 +217,11 @@ static void take_step(struct api_call *call, const struct pipeline *pipeline,
         call->wait = scan_reader_wait;
         return;
     }
-    call->answer = json_pack("{s:s, s:s, s:o, s:O, s:o, s:o}", "pipeline", pipeline->name, "stage",
+    call->answer = json_pack("{s:s, s:s, s:o, s:o, s:o, s:o}", "pipeline", pipeline->name, "stage",
                              stage->name, "evidence_gates", regate_ids_json(stage), "images",
                              listing->images, "totals", totals_json(listing), "last",
                              progress == STAGE_DONE ? json_null() : position_json(&listing->walk));
+    listing->images = NULL;
 }
 
 enum error stage_images_get(struct api_call *call)

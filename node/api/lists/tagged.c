@@ -14,6 +14,7 @@
 #include "store/catalog/content/artifact_kind.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/newest.h"
+#include "store/catalog/content/pins.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/wanted_copies.h"
 
@@ -21,6 +22,7 @@
 #define ATTACHED_MAX 1000u  /* Newer tags to skip, all of attachments. */
 #define NAMING_MAX   10000u /* Manifests and references, to find one index. */
 #define TAGS_MAX     50u
+#define LEASES_MAX   50u
 #define USERS_MAX    200u /* Repositories that have the image. */
 
 /* --- the newest ------------------------------------------------------------------------------- */
@@ -119,6 +121,21 @@ json_t *image_tags_json(struct catalog_txn *txn, struct bytes repository,
     }
     *left -= most - naming.left;
     return list;
+}
+
+void image_holders_add(struct catalog_txn *txn, struct bytes repository,
+                       const struct digest *digest, uint64_t now_ms, json_t *list)
+{
+    struct pin pin;
+
+    PIN_FOR_EACH (pin, txn, repository, digest, now_ms) {
+        if (json_array_size(list) >= LEASES_MAX) {
+            break;
+        }
+        if (!pin_is_reserved(pin.holder)) {
+            json_array_append_new(list, json_of_text(pin.holder));
+        }
+    }
 }
 
 /* --- what an image is ------------------------------------------------------------------------- */

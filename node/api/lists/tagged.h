@@ -31,6 +31,9 @@ json_t *image_description(struct catalog_txn *txn, struct bytes repository,
 /* Append the first 50 tags of exactly this manifest to an empty list. False: it has none. */
 bool own_tags_add(struct catalog_txn *txn, struct bytes repository, const struct digest *digest,
                   json_t *list);
+/* Appends the holders of the manifest's leases, until the list has 50 entries. */
+void image_holders_add(struct catalog_txn *txn, struct bytes repository,
+                       const struct digest *digest, uint64_t now_ms, json_t *list);
 /* Manifests and references that one answer may read to find indexes. */
 #define INDEXES_EXAMINED_MAX 100000u
 /* The tags of a manifest. If an image of one platform has no tag of its own, a limited search looks

@@ -17,7 +17,7 @@
 
 #include <inttypes.h>
 
-/* Counting reads each blob's record, and this thread also serves other requests: an answer ends
+/* Counting reads each blob's record, so an answer ends
  * after this many records, even within a repository. Its "last" then contains the counts so far:
  *
  *   dev/web                                          continue after this one

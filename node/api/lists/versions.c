@@ -27,15 +27,9 @@
 #define KEPT_LISTS 8u
 #define KEPT_BYTES ((size_t)32 * 1024 * 1024)
 
-/* Each command has a different time. If the newest tag, the last dating and the number of tags are
- * unchanged, no tag was added, and therefore none was removed. */
-struct stamp {
-    uint64_t newest_ms, dated_ms, n_tags;
-};
-
 struct versions {
     char repository[NAME_MAX_SIZE + 1];
-    struct stamp stamp;
+    struct tags_stamp stamp;
     bool is_too_long;    /* The list is empty for that reason. */
     size_t n_users;      /* The cache counts as one. */
     struct buffer names; /* Each name follows a byte with its size. */
@@ -229,12 +223,11 @@ static void keep(struct versions *versions)
 }
 
 /* Call with the lock held. NULL: there is no list with this stamp. */
-static struct versions *find(struct bytes repository, const struct stamp *stamp)
+static struct versions *find(struct bytes repository, const struct tags_stamp *stamp)
 {
     for (size_t i = 0; i < KEPT_LISTS; i++) {
         if (kept[i] != NULL && bytes_equal_string(repository, kept[i]->repository) &&
-            kept[i]->stamp.newest_ms == stamp->newest_ms &&
-            kept[i]->stamp.dated_ms == stamp->dated_ms && kept[i]->stamp.n_tags == stamp->n_tags) {
+            memcmp(&kept[i]->stamp, stamp, sizeof *stamp) == 0) {
             kept[i]->n_users++;
             return kept[i];
         }
@@ -244,26 +237,37 @@ static struct versions *find(struct bytes repository, const struct stamp *stamp)
 
 /* --- the interface ---------------------------------------------------------------------------- */
 
-static struct versions *open_all(struct catalog_txn *txn, struct bytes repository)
+bool tags_stamp_read(struct catalog_txn *txn, struct bytes repository, struct tags_stamp *out)
 {
     static const struct newest_place start = {0, {NULL, 0}};
-    struct versions *versions;
-    struct stamp stamp = {0};
     struct repository_record record;
     struct newest_place newest;
     struct usage usage;
 
     if (catalog_level(txn) < LEVEL_OPERATIONS || catalog_order_is_due(txn) ||
-        repository.size > NAME_MAX_SIZE) {
-        return read_all(txn, repository); /* The newest tag cannot be looked up. */
+        catalog_repository(txn, repository, &record) != OK) {
+        return false; /* The newest tag cannot be looked up. */
     }
+    catalog_usage(txn, repository, &usage);
+    *out = (struct tags_stamp){.dated_ms = record.dated_ms,
+                               .n_tags = usage.tags,
+                               .created_ms = record.created_ms,
+                               .bytes = usage.bytes - usage.unnamed};
     NEWEST_TAG_FOR_EACH (newest, txn, repository, &start) {
-        stamp.newest_ms = newest.since_ms;
+        out->newest_ms = newest.since_ms;
         break;
     }
-    stamp.dated_ms = catalog_repository(txn, repository, &record) == OK ? record.dated_ms : 0;
-    catalog_usage(txn, repository, &usage);
-    stamp.n_tags = usage.tags;
+    return true;
+}
+
+static struct versions *open_all(struct catalog_txn *txn, struct bytes repository)
+{
+    struct versions *versions;
+    struct tags_stamp stamp;
+
+    if (repository.size > NAME_MAX_SIZE || !tags_stamp_read(txn, repository, &stamp)) {
+        return read_all(txn, repository);
+    }
     pthread_mutex_lock(&lock);
     versions = find(repository, &stamp);
     pthread_mutex_unlock(&lock);

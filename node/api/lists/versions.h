@@ -13,6 +13,17 @@
 struct catalog_txn;
 struct versions;
 
+/* Tells a cache whether the tags of a repository have changed. Each command has a different time.
+ * If the newest tag, the last dating and the number of tags are unchanged, no tag was added or
+ * moved, and therefore none was removed. The other two fields differ if a rename has given the name
+ * to another repository whose tags the same command wrote. */
+struct tags_stamp {
+    uint64_t newest_ms, dated_ms, n_tags, created_ms, bytes;
+};
+
+/* Returns false if the repository has no stamp, so that nothing about it may be cached. */
+bool tags_stamp_read(struct catalog_txn *txn, struct bytes repository, struct tags_stamp *out);
+
 /* The repository's tags in this view. NULL: there are too many to cache, see versions_select().
  * Thread-safe, like all functions here. */
 struct versions *versions_open(struct catalog_txn *txn, struct bytes repository);

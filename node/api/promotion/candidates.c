@@ -299,7 +299,8 @@ static enum error candidate_post(struct api_call *call)
 }
 
 const struct route routes_candidates[] = {
-    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/candidates", ACCESS_LOGIN, .view = candidates_list),
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/candidates", ACCESS_LOGIN, .view = candidates_list,
+              .is_long = true),
     API_ROUTE(HTTP_POST_, "/api/v1/candidates", ACCESS_LOGIN, .body = API_BODY_JSON,
               .reads_first = true, .change = candidate_post, .status = 201),
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/candidates/{candidate}", ACCESS_LOGIN,

@@ -142,7 +142,7 @@ static json_t *tag_json(const struct tags_view *in, const struct tag_interval *i
     return tag;
 }
 
-/* The cost (struct image_scan) after which a page looks up no more scans, to keep the loop free. */
+/* The cost (struct image_scan) after which a page looks up no more scans. */
 #define SCAN_COST_MAX ((size_t)8 * 1024 * 1024)
 
 /* Without blobs, reports are not merged, so a count is the highest one of any report. */

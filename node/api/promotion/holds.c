@@ -253,12 +253,13 @@ static enum error holds_list(struct api_call *call)
 }
 
 const struct route routes_holds[] = {
-    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/holds", ACCESS_LOGIN, .view = holds_list),
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/holds", ACCESS_LOGIN, .view = holds_list,
+              .is_long = true),
     API_ROUTE(HTTP_POST_, "/api/v1/holds", ACCESS_ADMIN, .body = API_BODY_JSON, .reads_first = true,
               .patterns = "holds", .change = freeze_post, .status = 201),
     API_ROUTE(HTTP_DELETE_, "/api/v1/holds/{id}", ACCESS_ADMIN, .change = hold_delete),
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/holds/{id}/promotions", ACCESS_ADMIN,
-              .view = hold_promotions_list),
+              .view = hold_promotions_list, .is_long = true),
     API_ROUTE(HTTP_POST_, "/api/v1/quarantines", ACCESS_ADMIN, .body = API_BODY_JSON,
               .reads_first = true, .change = quarantine_post, .status = 201),
     {0},

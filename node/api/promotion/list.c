@@ -67,6 +67,8 @@ static bool is_wanted(const struct listing *listing, const struct promotion *pro
             bytes_equal(listing->requester, promotion->requester)) &&
            (listing->repository.size == 0 || is_about(promotion, listing->repository) ||
             is_about(promotion, listing->resolved)) &&
+           (!listing->waits_for_me ||
+            login_lets_approve(listing->exchange, listing->txn, promotion)) &&
            promotion_is_visible(listing->exchange, listing->txn, promotion);
 }
 

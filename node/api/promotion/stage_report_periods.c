@@ -18,7 +18,7 @@
 
 /* Every page and every cursor has the list, so it is short. */
 #define PERIODS_MAX 8u
-/* These limit the time on the event loop. */
+/* These limit the time of one request. */
 #define PARSED_MAX       ((size_t)4 << 20) /* Bytes of pipeline documents. */
 #define RECORDS_MAX      50000u            /* Revisions and audit records. */
 #define REPOSITORIES_MAX 20000u

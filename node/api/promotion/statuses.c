@@ -138,6 +138,7 @@ static enum error statuses_list(struct api_call *call)
 const struct route routes_statuses[] = {
     API_ROUTE(HTTP_POST_, "/api/v1/statuses", ACCESS_LOGIN, .body = API_BODY_JSON,
               .reads_first = true, .change = status_post, .status = 201),
-    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/statuses", ACCESS_LOGIN, .view = statuses_list),
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/statuses", ACCESS_LOGIN, .view = statuses_list,
+              .is_long = true),
     {0},
 };

@@ -23,9 +23,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A token or a key may allow less than its owner's rights. */
-static bool login_lets_approve(const struct exchange *exchange, struct catalog_txn *txn,
-                               const struct promotion *promotion)
+bool login_lets_approve(const struct exchange *exchange, struct catalog_txn *txn,
+                        const struct promotion *promotion)
 {
     for (size_t i = 0; i < promotion->n_items; i++) {
         if (!exchange_may_in(exchange, txn, ACTION_APPROVE, promotion->items[i].target)) {

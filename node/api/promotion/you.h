@@ -22,6 +22,10 @@ struct promotion_you {
     struct reason why_not; /* The reason why the caller may not approve; "" if the caller may. */
 };
 
+/* Returns true if the caller has the approve permission on every target. A token or a key may allow
+ * less than its owner's permissions. This needs no evaluation. */
+bool login_lets_approve(const struct exchange *exchange, struct catalog_txn *txn,
+                        const struct promotion *promotion);
 /* promotion: after evaluate_stored(). stage: the target stage; NULL: it no longer exists. */
 void promotion_you_find(struct exchange *exchange, struct catalog_txn *txn,
                         const struct stage *stage, const struct promotion *promotion,
