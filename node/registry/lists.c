@@ -4,9 +4,11 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "base/memory.h"
 #include "node/access/access.h"
 #include "node/access/decision.h"
 #include "node/core/worker.h"
+#include "node/http/background.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/fresh.h"
 #include "node/http/remote_name.h"
@@ -21,6 +23,7 @@
 #include "store/catalog/virtuals/virtuals.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* tags/list and _catalog: n names after "last" in bytewise order, with a Link to the next page if
@@ -30,22 +33,22 @@
 #define PAGE_NAMES_MAX 10000u
 #define PAGE_BYTES_MAX (3584u * 1024)
 
+/* Pulls use short lists, so these are read on the loop. If a page has to examine more names than
+ * this, it is read again in the background. */
+#define LOOP_NAMES_MAX 1000u
+
 struct page {
     struct exchange *exchange;
     struct buffer body;
     uint64_t n_wanted, n;
-    struct bytes last; /* The last name added; borrowed from the transaction. */
+    char last[VIRTUAL_NAME_MAX + NAME_MAX_SIZE + 2]; /* The last name added. */
     bool has_more;
+    /* For a list from the catalog. */
+    enum error (*fill)(struct page *page, struct catalog_txn *txn);
+    size_t left;    /* The names that it may still examine. */
+    uint64_t index; /* Of the state that it has read. */
+    enum error error;
 };
-
-static void page_add(struct page *page, struct bytes name)
-{
-    if (page->n++ > 0) {
-        buffer_append_byte(&page->body, ',');
-    }
-    json_escape(&page->body, name);
-    page->last = name;
-}
 
 /* Add the name if the page has room for it. */
 static bool page_offer(struct page *page, struct bytes name)
@@ -54,7 +57,13 @@ static bool page_offer(struct page *page, struct bytes name)
         page->has_more = page->n_wanted > 0;
         return false;
     }
-    page_add(page, name);
+    if (page->n++ > 0) {
+        buffer_append_byte(&page->body, ',');
+    }
+    json_escape(&page->body, name);
+    PRE(name.size < sizeof page->last);
+    memcpy(page->last, name.data, name.size);
+    page->last[name.size] = '\0';
     return true;
 }
 
@@ -88,49 +97,109 @@ static void page_answer(struct page *page)
     if (page->has_more) {
         exchange_append_ns(exchange, &ns);
         exchange_set_header(
-            exchange, "Link", "<" BYTES_FMT "?last=" BYTES_FMT "&n=%llu%s>; rel=\"next\"",
-            BYTES_ARG(exchange_path(exchange)), BYTES_ARG(page->last),
+            exchange, "Link", "<" BYTES_FMT "?last=%s&n=%llu%s>; rel=\"next\"",
+            BYTES_ARG(exchange_path(exchange)), page->last,
             (unsigned long long)(page->n_wanted < PAGE_NAMES_MAX ? page->n_wanted : PAGE_NAMES_MAX),
             buffer_string(&ns));
     }
     buffer_release(&ns);
+    buffer_append_string(&page->body, "]}");
     CHECK(buffer_status(&page->body) == OK);
     exchange_answer(exchange, 200, "application/json", buffer_view(&page->body));
     buffer_release(&page->body);
 }
 
-static void tags_list(struct exchange *exchange)
-{
-    struct bytes name = exchange_parameter(exchange, "name");
-    struct catalog_txn txn;
-    struct page page;
-    struct bytes last;
-    enum error error;
+/* --- pages from the catalog ------------------------------------------------------------------- */
 
-    if (!page_open(&page, exchange)) {
+static struct bytes page_after(const struct page *page)
+{
+    struct bytes last;
+
+    (void)exchange_query(page->exchange, "last", 0, &last);
+    return last;
+}
+
+static void page_fill(struct page *page, size_t n_examined_max)
+{
+    struct catalog_txn txn;
+
+    buffer_clear(&page->body);
+    page->n = 0;
+    page->left = n_examined_max;
+    catalog_read(exchange_worker(page->exchange)->catalog, &txn);
+    page->error = page->fill(page, &txn);
+    page->index = catalog_txn_index(&txn);
+    catalog_read_end(&txn);
+}
+
+static void long_page_run(struct exchange *exchange)
+{
+    page_fill(exchange_data(exchange), SIZE_MAX);
+}
+
+static void page_finish(struct exchange *exchange)
+{
+    struct page *page = exchange_data(exchange);
+
+    if (page->error != OK) {
+        exchange_fail(exchange, page->error, NULL);
+    } else {
+        exchange_set_index(exchange, page->index);
+        page_answer(page);
+    }
+}
+
+static void page_free(void *data)
+{
+    struct page *page = data;
+
+    buffer_release(&page->body);
+    free(page);
+}
+
+/* Call this in a view. n_on_loop is the number of names that fill() may examine on the loop. */
+static void page_start(struct exchange *exchange,
+                       enum error (*fill)(struct page *page, struct catalog_txn *txn),
+                       size_t n_on_loop)
+{
+    struct page *page = memory_zero(sizeof *page);
+
+    exchange_set_data(exchange, page, page_free);
+    if (!page_open(page, exchange)) {
         return;
     }
-    (void)exchange_query(exchange, "last", 0, &last);
-    buffer_print(&page.body, "{\"name\":\"" BYTES_FMT "\",\"tags\":[",
-                 BYTES_ARG(exchange_named(exchange)));
-    catalog_read(exchange_worker(exchange)->catalog, &txn);
-    error = catalog_repository_exists(&txn, name);
-    if (error == OK) {
-        struct bytes tag;
-
-        TAG_FOR_EACH (tag, &txn, name, last) {
-            if (!page_offer(&page, tag)) {
-                break;
-            }
-        }
-        catalog_set_index(exchange, &txn);
-        buffer_append_string(&page.body, "]}");
-        page_answer(&page);
-    } else {
-        buffer_release(&page.body);
-        exchange_fail(exchange, error, NULL);
+    page->fill = fill;
+    if (n_on_loop > 0) {
+        page_fill(page, n_on_loop);
     }
-    catalog_read_end(&txn);
+    if (page->left == 0) {
+        exchange_view_in_background(exchange, long_page_run, page_finish);
+    } else {
+        page_finish(exchange);
+    }
+}
+
+static enum error fill_tags(struct page *page, struct catalog_txn *txn)
+{
+    struct bytes name = exchange_parameter(page->exchange, "name"), tag;
+    enum error error = catalog_repository_exists(txn, name);
+
+    if (error != OK) {
+        return error;
+    }
+    buffer_print(&page->body, "{\"name\":\"" BYTES_FMT "\",\"tags\":[",
+                 BYTES_ARG(exchange_named(page->exchange)));
+    TAG_FOR_EACH (tag, txn, name, page_after(page)) {
+        if (!page_offer(page, tag) || --page->left == 0) {
+            break;
+        }
+    }
+    return OK;
+}
+
+static void tags_list(struct exchange *exchange)
+{
+    page_start(exchange, fill_tags, LOOP_NAMES_MAX);
 }
 
 /* The tags of a remote repository: the upstream's and the cached ones. */
@@ -155,89 +224,74 @@ static void cached_tags_list(struct exchange *exchange, const json_t *names)
             break;
         }
     }
-    buffer_append_string(&page.body, "]}");
     page_answer(&page);
+}
+
+static enum error fill_repositories(struct page *page, struct catalog_txn *txn)
+{
+    struct access_view access;
+    struct bytes name;
+
+    buffer_append_string(&page->body, "{\"repositories\":[");
+    exchange_view_access(page->exchange, txn, &access);
+    REPOSITORY_FOR_EACH (name, txn, page_after(page)) {
+        if ((access_view_may(&access, ACTION_PULL, name) && !page_offer(page, name)) ||
+            --page->left == 0) {
+            break;
+        }
+    }
+    return OK;
 }
 
 static void catalog_list(struct exchange *exchange)
 {
-    struct access_view access;
-    struct catalog_txn txn;
-    struct page page;
-    struct bytes last, name;
-
-    if (!page_open(&page, exchange)) {
-        return;
-    }
-    (void)exchange_query(exchange, "last", 0, &last);
-    buffer_append_string(&page.body, "{\"repositories\":[");
-    catalog_read(exchange_worker(exchange)->catalog, &txn);
-    exchange_view_access(exchange, &txn, &access);
-    REPOSITORY_FOR_EACH (name, &txn, last) {
-        if (access_view_may(&access, ACTION_PULL, name) && !page_offer(&page, name)) {
-            break;
-        }
-    }
-    catalog_set_index(exchange, &txn);
-    buffer_append_string(&page.body, "]}");
-    page_answer(&page);
-    catalog_read_end(&txn);
+    page_start(exchange, fill_repositories, LOOP_NAMES_MAX);
 }
 
 /* --- virtual repositories --------------------------------------------------------------------- */
 
 struct virtual_page {
-    struct page page;
+    struct page *page;
     struct access_view access;
     struct bytes name; /* Name of the virtual repository. */
-    char last[VIRTUAL_NAME_MAX + NAME_MAX_SIZE + 2];
 };
 
 static bool virtual_visit(void *data, struct bytes name, struct bytes repository)
 {
     struct virtual_page *list = data;
-    char whole[sizeof list->last];
+    char whole[sizeof list->page->last];
 
     if (!access_view_may(&list->access, ACTION_PULL, repository)) {
         return true;
     }
     snprintf(whole, sizeof whole, BYTES_FMT "/" BYTES_FMT, BYTES_ARG(list->name), BYTES_ARG(name));
-    if (!page_offer(&list->page, bytes_of_string(whole))) {
-        return false;
-    }
-    memcpy(list->last, whole, sizeof whole);
-    list->page.last = bytes_of_string(list->last);
-    return true;
+    return page_offer(list->page, bytes_of_string(whole));
 }
 
-static void virtual_list(struct exchange *exchange)
+static enum error fill_virtual(struct page *page, struct catalog_txn *txn)
 {
-    struct virtual_page list = {.name = exchange_parameter(exchange, "virtual")};
+    struct virtual_page list = {.page = page,
+                                .name = exchange_parameter(page->exchange, "virtual")};
+    struct bytes last = page_after(page);
     struct virtual_record record;
-    struct catalog_txn txn;
-    struct bytes last = BYTES_NONE;
 
-    if (!page_open(&list.page, exchange)) {
-        return;
+    if (catalog_virtual(txn, list.name, &record) != OK) {
+        return ERROR_REPOSITORY_UNKNOWN;
     }
     /* In the form of this list: with the virtual repository's name. */
-    (void)exchange_query(exchange, "last", 0, &last);
     if (bytes_starts_with(last, list.name)) {
         last = bytes_slice(last, list.name.size + 1, last.size);
     }
-    buffer_append_string(&list.page.body, "{\"repositories\":[");
-    catalog_read(exchange_worker(exchange)->catalog, &txn);
-    if (catalog_virtual(&txn, list.name, &record) == OK) {
-        exchange_view_access(exchange, &txn, &list.access);
-        virtual_names(&txn, &record, last, virtual_visit, &list);
-        catalog_set_index(exchange, &txn);
-        buffer_append_string(&list.page.body, "]}");
-        page_answer(&list.page);
-    } else {
-        buffer_release(&list.page.body);
-        exchange_fail(exchange, ERROR_REPOSITORY_UNKNOWN, NULL);
-    }
-    catalog_read_end(&txn);
+    buffer_append_string(&page->body, "{\"repositories\":[");
+    exchange_view_access(page->exchange, txn, &list.access);
+    virtual_names(txn, &record, last, virtual_visit, &list);
+    return OK;
+}
+
+/* Even a short page may skip any number of names that belong to other members. */
+static void virtual_list(struct exchange *exchange)
+{
+    page_start(exchange, fill_virtual, 0);
 }
 
 void tags_list_handler(struct exchange *exchange)

@@ -7,6 +7,7 @@
 #include "base/json.h"
 #include "base/memory.h"
 #include "node/core/worker.h"
+#include "node/http/background.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/fresh.h"
 #include "node/http/remote_name.h"
@@ -27,10 +28,14 @@
 #define BODY_MAX   (PAGE_BYTES + 1024u * 1024)
 #define INDEX_TYPE "application/vnd.oci.image.index.v1+json"
 
+/* If a subject has more referrers than this, they are read in the background. */
+#define LOOP_REFERRERS_MAX 1000u
+
 struct referrers {
     struct exchange *exchange;
     struct buffer body;
     bool has_last, has_more;
+    struct digest subject;
     struct digest last; /* Last digest of the previous page, then of this one. */
     size_t n;
 };
@@ -122,12 +127,12 @@ static void set_link(struct referrers *list)
 }
 
 /* False: an invalid digest in the request was answered. */
-static bool list_open(struct exchange *exchange, struct referrers *list, struct digest *subject)
+static bool list_open(struct exchange *exchange, struct referrers *list)
 {
     struct bytes value;
 
     *list = (struct referrers){.exchange = exchange};
-    if (digest_parse(exchange_parameter(exchange, "digest"), subject) != OK ||
+    if (digest_parse(exchange_parameter(exchange, "digest"), &list->subject) != OK ||
         (exchange_query(exchange, "last", 0, &value) && digest_parse(value, &list->last) != OK)) {
         exchange_fail_as(exchange, 400, "DIGEST_INVALID", NULL,
                          "not a sha256 or sha512 digest in lower-case hex");
@@ -156,25 +161,66 @@ static void list_answer(struct referrers *list)
     buffer_release(&list->body);
 }
 
-static void referrers_list(struct exchange *exchange)
+static void list_fill(struct exchange *exchange)
 {
+    struct referrers *list = exchange_data(exchange);
     struct manifest_record manifest;
-    struct digest subject, digest;
-    struct referrers list;
     struct catalog_txn txn;
+    struct digest digest;
 
-    if (!list_open(exchange, &list, &subject)) {
-        return;
-    }
     catalog_read(exchange_worker(exchange)->catalog, &txn);
-    REFERRER_FOR_EACH (digest, manifest, &txn, exchange_parameter(exchange, "name"), &subject) {
-        if (!add_referrer(&list, &digest, &manifest)) {
+    REFERRER_FOR_EACH (digest, manifest, &txn, exchange_parameter(exchange, "name"),
+                       &list->subject) {
+        if (!add_referrer(list, &digest, &manifest)) {
             break;
         }
     }
     catalog_set_index(exchange, &txn);
     catalog_read_end(&txn);
-    list_answer(&list);
+}
+
+static void list_finish(struct exchange *exchange)
+{
+    list_answer(exchange_data(exchange));
+}
+
+static void list_free(void *data)
+{
+    struct referrers *list = data;
+
+    buffer_release(&list->body);
+    free(list);
+}
+
+static bool has_many_referrers(struct exchange *exchange, const struct digest *subject)
+{
+    struct catalog_txn txn;
+    size_t n = 0;
+
+    catalog_read(exchange_worker(exchange)->catalog, &txn);
+    ROW_FOR_EACH (row, referrer_cursor(&txn, exchange_parameter(exchange, "name"), subject)) {
+        if (++n > LOOP_REFERRERS_MAX) {
+            break;
+        }
+    }
+    catalog_read_end(&txn);
+    return n > LOOP_REFERRERS_MAX;
+}
+
+static void referrers_list(struct exchange *exchange)
+{
+    struct referrers *list = memory_zero(sizeof *list);
+
+    exchange_set_data(exchange, list, list_free);
+    if (!list_open(exchange, list)) {
+        return;
+    }
+    if (has_many_referrers(exchange, &list->subject)) {
+        exchange_view_in_background(exchange, list_fill, list_finish);
+    } else {
+        list_fill(exchange);
+        list_finish(exchange);
+    }
 }
 
 /* --- remotes ---------------------------------------------------------------------------------- */
@@ -238,10 +284,9 @@ static void cached_referrers_list(struct exchange *exchange, const json_t *descr
     size_t n = 0, i;
     struct descriptor *sorted;
     struct referrers list;
-    struct digest subject;
     json_t *one;
 
-    if (!list_open(exchange, &list, &subject)) {
+    if (!list_open(exchange, &list)) {
         return;
     }
     sorted = memory_alloc((json_array_size(descriptors) + 1) * sizeof *sorted);

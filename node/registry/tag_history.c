@@ -5,9 +5,11 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "base/memory.h"
 #include "base/text/instant.h"
 #include "node/core/log_time.h"
 #include "node/core/worker.h"
+#include "node/http/background.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/fresh.h"
 #include "node/http/response.h"
@@ -19,6 +21,8 @@
 #include "store/catalog/history_lifetimes.h"
 #include "store/catalog/name.h"
 #include "store/catalog/table.h"
+
+#include <stdlib.h>
 
 #include <jansson.h>
 
@@ -41,6 +45,7 @@ struct listing {
     uint64_t last_ms;                /* Time of the last event in the list. */
     bool has_more;
     json_t *list;
+    struct buffer body;
 };
 
 struct event {
@@ -179,39 +184,67 @@ static void set_link(const struct listing *listing)
     buffer_release(&more);
 }
 
-static void answer(struct exchange *exchange)
+static void write_page(struct exchange *exchange)
 {
-    struct listing listing = {.exchange = exchange,
-                              .repository = exchange_parameter(exchange, "name"),
-                              .n = ENTRIES_DEFAULT,
-                              .before_ms = UINT64_MAX};
+    struct listing *listing = exchange_data(exchange);
     struct cut_mark mark;
-    struct buffer body;
     json_t *index;
 
-    if (!read_query(&listing)) {
-        return;
-    }
-    listing.list = json_array();
-    catalog_read(exchange_worker(exchange)->catalog, &listing.txn);
-    add_events(&listing, exchange_parameter(exchange, "tag"));
-    mark = catalog_cut_mark(&listing.txn, HISTORY_TAGS, listing.repository);
-    catalog_set_index(exchange, &listing.txn);
-    catalog_read_end(&listing.txn);
-    if (listing.has_more) {
-        set_link(&listing);
+    listing->list = json_array();
+    catalog_read(exchange_worker(exchange)->catalog, &listing->txn);
+    add_events(listing, exchange_parameter(exchange, "tag"));
+    mark = catalog_cut_mark(&listing->txn, HISTORY_TAGS, listing->repository);
+    catalog_set_index(exchange, &listing->txn);
+    catalog_read_end(&listing->txn);
+    if (listing->has_more) {
+        set_link(listing);
     }
     index = json_pack("{s:i, s:s, s:o}", "schemaVersion", 2, "mediaType", INDEX_TYPE, "manifests",
-                      listing.list);
-    if (mark.time_ms > listing.since_ms) {
+                      listing->list);
+    if (mark.time_ms > listing->since_ms) {
         json_object_set_new(index, "annotations",
                             json_pack("{s:o}", "caisson.cut_until", json_of_time(mark.time_ms)));
     }
-    buffer_init(&body, BODY_MAX);
-    json_write(&body, index);
+    buffer_init(&listing->body, BODY_MAX);
+    json_write(&listing->body, index);
     json_decref(index);
-    exchange_answer(exchange, 200, INDEX_TYPE, buffer_view(&body));
-    buffer_release(&body);
+}
+
+static void send_page(struct exchange *exchange)
+{
+    const struct listing *listing = exchange_data(exchange);
+
+    exchange_answer(exchange, 200, INDEX_TYPE, buffer_view(&listing->body));
+}
+
+static void listing_free(void *data)
+{
+    struct listing *listing = data;
+
+    buffer_release(&listing->body);
+    free(listing);
+}
+
+static void answer(struct exchange *exchange)
+{
+    struct listing *listing = memory_alloc(sizeof *listing);
+
+    *listing = (struct listing){.exchange = exchange,
+                                .repository = exchange_parameter(exchange, "name"),
+                                .n = ENTRIES_DEFAULT,
+                                .before_ms = UINT64_MAX};
+    exchange_set_data(exchange, listing, listing_free);
+    if (!read_query(listing)) {
+        return;
+    }
+    /* With these filters, even a short page may have to read the whole history. */
+    if (listing->n > ENTRIES_DEFAULT || listing->before_ms != UINT64_MAX ||
+        listing->digest.algorithm != 0) {
+        exchange_view_in_background(exchange, write_page, send_page);
+    } else {
+        write_page(exchange);
+        send_page(exchange);
+    }
 }
 
 void tag_history_handler(struct exchange *exchange)
