@@ -1,0 +1,89 @@
+"""Reads whose time grows with the registry run on background threads."""
+import contextlib
+import signal
+import subprocess
+
+import pytest
+
+import caisson
+import command
+from accounts import grant
+from artifacts import push_chart
+from connections import Client
+
+
+def test_a_list_is_whole_on_both_sides_of_the_size_that_moves_it_to_the_background(cluster):
+    name, (_, _, manifest) = "long-reads/tags", cluster.image("many")
+    tags = [f"t{i:04}" for i in range(1100)]
+    digest = cluster.push_image(1, name, tags[0], "many")
+    for first in range(0, len(tags), 100):
+        query = "&".join(f"tag={tag}" for tag in tags[first:first + 100])
+        caisson.expect(cluster.put_manifest(1, name, f"{digest}?{query}", manifest), 201)
+
+    assert cluster.call(1, f"/v2/{name}/tags/list").json() == {"name": name, "tags": tags}
+    for n in (999, 1000, 1001):
+        page = cluster.call(1, f"/v2/{name}/tags/list?n={n}")
+        assert page.json()["tags"] == tags[:n] and f"last={tags[n - 1]}&n={n}>" in page.headers["Link"], n
+
+
+def test_helms_index_lists_the_first_chart_of_a_repository_that_it_knew_without_one(cluster):
+    def versions():
+        entries = cluster.call(1, "/helm/long-reads/index.yaml").json()["entries"]
+        return [chart["version"] for chart in entries.get("shop", [])]
+
+    cluster.push_image(1, "long-reads/shop", "1.0.0", "not a chart")
+    assert versions() == []
+    push_chart(cluster, 1, "long-reads/shop", "1.0.0")  # The number of tags remains the same.
+    assert versions() == ["1.0.0"]
+
+
+@pytest.mark.long
+def test_long_views_survive_disconnects_renames_a_full_queue_and_a_stop(failpoints, fresh_cluster, debug_binary):
+    cluster = fresh_cluster(nodes=1, extra="log_level: debug\n")
+    grant(cluster, "anonymous", "grant", ["pull"], "public/**")
+    for name in ("public/kept", "public/hidden"):
+        cluster.push_image(1, name, "1", name)
+    clients = contextlib.ExitStack()
+
+    def send(path, login=False):
+        client = clients.enter_context(Client(cluster, 1))
+        client.head("GET", f"/api/v1/{path}", login)
+        return client
+
+    def wait_for_log(text, action):
+        before = cluster.log(1).count(text)
+        result = action()
+        caisson.wait_until(lambda: cluster.log(1).count(text) > before, 30, f"the log has {text}")
+        return result
+
+    def block_visitors():
+        """Visitors share one thread, so their further views wait behind the one that this returns."""
+        failpoints.write_text("api.long_view errors\n")
+        return wait_for_log("failpoint api.long_view", lambda: send("repositories"))
+
+    with clients:
+        running = block_visitors()
+        kept, hidden, queued = (send(f"repositories/public/{name}/tags") for name in ("kept", "hidden", "kept"))
+        assert cluster.call(1, "/v2/public/kept/manifests/1", auth=None).status == 200
+        running.sock.close()
+        queued.sock.close()
+        for old, new in (("public/kept", "public/new"), ("public/hidden", "private/hidden")):
+            caisson.expect(cluster.call(1, "/api/v1/renames", "POST", {"from": old, "to": new, "alias_for": "1d"}), 200)
+
+        # One request more than an account may have in the queue.
+        flood = wait_for_log("status=429", lambda: [send("usage", login=True) for _ in range(257)])
+        listing = clients.enter_context(wait_for_log("status=429", lambda: subprocess.Popen(
+            [debug_binary, "repository", "list"], env=command.environment(cluster, node=1), stdout=subprocess.PIPE,
+            text=True)))
+        failpoints.write_text("")
+        assert sorted(client.answer("GET").status for client in flood) == [200] * 256 + [429]
+        assert "public/new" in listing.communicate(timeout=60)[0] and listing.returncode == 0
+        assert [tag["tag"] for tag in kept.answer("GET").json()["tags"]] == ["1"]
+        assert hidden.answer("GET").status == 401
+
+        waiting = [block_visitors(), send("repositories"), send("repositories")]
+        assert cluster.call(1, "/v2/public/new/manifests/1", auth=None).status == 200
+        wait_for_log(": stopping", lambda: cluster.signal(1, signal.SIGTERM))
+        failpoints.write_text("")
+        assert [client.answer("GET").status for client in waiting] == [200] * 3
+        assert cluster.wait_exit(1) == 0
