@@ -303,6 +303,18 @@ struct bytes json_bytes(const json_t *value)
                                  : BYTES_NONE;
 }
 
+bool json_list_has(const json_t *list, struct bytes text)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *item = json_array_get(list, i);
+
+        if (json_is_string(item) && bytes_equal(json_bytes(item), text)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 int64_t json_member_int(const json_t *object, const char *key, int64_t fallback)
 {
     const json_t *value = json_object_get(object, key);

@@ -50,6 +50,8 @@ const char *json_member_string(const json_t *object, const char *key);
 struct bytes json_member_bytes(const json_t *object, const char *key);
 /* The same for a value. */
 struct bytes json_bytes(const json_t *value);
+/* Returns true if the list has a string with exactly this text. */
+bool json_list_has(const json_t *list, struct bytes text);
 int64_t json_member_int(const json_t *object, const char *key, int64_t fallback);
 
 #endif

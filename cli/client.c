@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/clock.h"
 #include "base/error.h"
 #include "base/json.h"
 #include "base/memory.h"
@@ -19,16 +20,21 @@
 #include "cli/server.h"
 #include "node/api/pattern_matches.h"
 #include "node/core/peers/blocking.h"
+#include "node/core/peers/retry_after.h"
 #include "node/http/error_reason.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
+#include <uv.h>
 
 #define CONNECT_MS 5000
 #define TIMEOUT_MS 60000
 #define NODES_MAX  3 /* That get one request. */
+/* A read that gets 429 is sent again this often, if Retry-After asks for no longer a pause. */
+#define BUSY_TRIES   10
+#define BUSY_WAIT_MS 2000
 
 const char *cli_path(char path[CLI_URL_MAX], const char *format, ...)
 {
@@ -349,6 +355,23 @@ static bool moves_on(const struct blocking *http, const char *server, const stru
     return true;
 }
 
+/* Returns true, after a pause, if the node was too busy for a read that should be sent again. */
+static bool waits_for_room(const struct blocking *http, const struct cli_call *call,
+                           unsigned *tries)
+{
+    uint64_t wait_ms;
+
+    if (http->code != CURLE_OK || http->status != 429 || strcmp(call->method, "GET") != 0 ||
+        ++*tries > BUSY_TRIES ||
+        !retry_after_read(bytes_of_string(blocking_answer_header(http, "Retry-After", 0)),
+                          clock_wall_ms(), &wait_ms) ||
+        wait_ms > BUSY_WAIT_MS) {
+        return false;
+    }
+    uv_sleep((unsigned)wait_ms);
+    return true;
+}
+
 /* One request. page: NULL if the route has no pages. */
 static int ask(const struct asking *asking, const struct cli_client *client,
                const struct cli_call *call, const struct page *page, struct cli_reply *reply)
@@ -356,6 +379,7 @@ static int ask(const struct asking *asking, const struct cli_client *client,
     struct cli_client at = *client;
     char url[CLI_SERVER_MAX];
     struct buffer text;
+    unsigned n_busy = 0;
     int code;
 
     *reply = (struct cli_reply){.blames_input = client->blames_input};
@@ -368,7 +392,10 @@ static int ask(const struct asking *asking, const struct cli_client *client,
     }
     for (unsigned n = 1;; n++) {
         buffer_init(&text, CLI_REPLY_MAX);
-        code = perform(asking->http, &at, call, page, &text);
+        do {
+            buffer_clear(&text);
+            code = perform(asking->http, &at, call, page, &text);
+        } while (code == CLI_OK && waits_for_room(asking->http, call, &n_busy));
         if (code != CLI_OK || !asking->uses_login || n == NODES_MAX ||
             !moves_on(asking->http, client->server, call, url)) {
             break;

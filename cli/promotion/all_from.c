@@ -76,16 +76,6 @@ static int find_stages(const struct cli_client *client, struct cli_all_from *all
 
 /* --- the items -------------------------------------------------------------------------------- */
 
-static bool has_tag(const json_t *tags, const char *name)
-{
-    for (size_t i = 0; i < json_array_size(tags); i++) {
-        if (bytes_equal_string(json_bytes(json_array_get(tags, i)), name)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* unmoved: counts the services in which each channel remains at another image. */
 static void add_item(json_t *items, const json_t *row, const struct cli_list *more, json_t *unmoved)
 {
@@ -93,7 +83,7 @@ static void add_item(json_t *items, const json_t *row, const struct cli_list *mo
     size_t i;
 
     for (i = 0; i < more->n; i++) {
-        if (!has_tag(tags, more->items[i])) {
+        if (!json_list_has(tags, bytes_of_string(more->items[i]))) {
             json_array_append_new(tags, json_of_text(bytes_of_string(more->items[i])));
         }
     }
@@ -101,7 +91,7 @@ static void add_item(json_t *items, const json_t *row, const struct cli_list *mo
     {
         const char *name = json_string_value(channel);
 
-        if (name != NULL && !has_tag(tags, name)) {
+        if (name != NULL && !json_list_has(tags, bytes_of_string(name))) {
             json_object_set_new(unmoved, name, json_integer(json_member_int(unmoved, name, 0) + 1));
         }
     }

@@ -1,5 +1,6 @@
 #include "cli/promotion/linked.h"
 
+#include "base/json.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
@@ -10,18 +11,6 @@
 
 #include <stdio.h>
 #include <string.h>
-
-static bool has_text(const json_t *list, const char *text)
-{
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        const char *item = json_string_value(json_array_get(list, i));
-
-        if (item != NULL && strcmp(item, text) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
 
 /* --- requesting ------------------------------------------------------------------------------- */
 
@@ -47,7 +36,7 @@ int cli_linked_stages(const struct cli_list *options, json_t **out)
                     "--to '%.80s' has an empty or invalid stage name: specify a list such as eu,us",
                     options->items[i]);
             }
-            if (!has_text(*out, json_string_value(name))) {
+            if (!json_list_has(*out, json_bytes(name))) {
                 json_array_append(*out, name);
             }
             json_decref(name);
@@ -92,7 +81,8 @@ void cli_linked_report_commit(const json_t *promotion)
 
 bool cli_linked_may(const json_t *promotion, const char *verb)
 {
-    return has_text(json_object_get(json_object_get(promotion, "you"), "may"), verb);
+    return json_list_has(json_object_get(json_object_get(promotion, "you"), "may"),
+                         bytes_of_string(verb));
 }
 
 static void report_left_out(const json_t *promotion, const char *verb)

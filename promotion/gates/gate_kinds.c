@@ -125,6 +125,22 @@ bool gate_applies(const struct stage *stage, const struct gate *gate,
     return false;
 }
 
+static bool has_scan_gate(const struct gate *gates, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (strcmp(gate_type_name(&gates[i]), "vulnerabilities") == 0 ||
+            has_scan_gate(gates[i].parts, gates[i].n_parts)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool stage_has_scan_gate(const struct stage *stage)
+{
+    return has_scan_gate(stage->gates, stage->n_gates);
+}
+
 bool gate_is_about_evidence(const struct gate *gate)
 {
     size_t i;

@@ -38,8 +38,8 @@ pytestmark = pytest.mark.long
 
 def of_nodes():
     """Those of `caisson cluster recover` and `prepare` have tests of their own, in test_recovery.py and
-    test_prepare.py; those of backups, the bucket and readiness only shorten times."""
-    others = ("recovery.", "prepare.", "backup.", "bucket.", "readiness.")
+    test_prepare.py; those of backups, the bucket and readiness only shorten times, and those of the API delay reads."""
+    others = ("recovery.", "prepare.", "backup.", "bucket.", "readiness.", "api.")
     return [name for name in harness.failpoints() if not name.startswith(others)]
 
 

@@ -124,7 +124,8 @@ static void post_repair(struct exchange *exchange)
 }
 
 const struct route routes_repair[] = {
-    API_ROUTE(HTTP_GET_, "/api/v1/lost/blobs", ACCESS_ADMIN, .view = lost_blobs_get),
+    API_ROUTE(HTTP_GET_, "/api/v1/lost/blobs", ACCESS_ADMIN, .view = lost_blobs_get,
+              .is_long = true),
     API_ROUTE(HTTP_DELETE_, "/api/v1/lost/blobs/{digest}", ACCESS_ADMIN,
               .change = lost_blob_delete),
     ROUTE(HTTP_POST_, "/api/v1/lost/search/{node}", ACCESS_ADMIN, file_search_handler),

@@ -340,7 +340,7 @@ static enum error lease_delete(struct api_call *call)
 }
 
 const struct route routes_leases[] = {
-    API_ROUTE(HTTP_GET_, "/api/v1/leases", ACCESS_LOGIN, .view = leases_list),
+    API_ROUTE(HTTP_GET_, "/api/v1/leases", ACCESS_LOGIN, .view = leases_list, .is_long = true),
     API_ROUTE(HTTP_PUT_, "/api/v1/leases", ACCESS_LOGIN, .body = API_BODY_JSON, .reads_first = true,
               .change = lease_put),
     API_ROUTE(HTTP_DELETE_, "/api/v1/leases", ACCESS_LOGIN, .reads_first = true,

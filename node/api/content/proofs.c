@@ -222,7 +222,8 @@ static enum error proof_get(struct api_call *call)
 const struct route routes_proofs[] = {
     API_ROUTE(HTTP_POST_, "/api/v1/proofs", ACCESS_LOGIN, .body = API_BODY_JSON,
               .reads_first = true, .change = proof_post, .status = 202),
-    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/proofs", ACCESS_LOGIN, .view = proofs_list),
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/proofs", ACCESS_LOGIN, .view = proofs_list,
+              .is_long = true),
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/proofs/{id}", ACCESS_LOGIN, .view = proof_get),
     {0},
 };

@@ -321,6 +321,7 @@ const struct route routes_storage[] = {
               .change = scrub_post, .status = 202),
     ROUTE(HTTP_GET_ | HTTP_POST_, "/api/v1/scrub/{node}", ACCESS_ADMIN, scrub_at_node),
     API_ROUTE(HTTP_GET_, "/api/v1/blobs/{digest}", ACCESS_ADMIN, .view = blob_get),
-    API_ROUTE(HTTP_GET_, "/api/v1/lost", ACCESS_ADMIN, .view = lost_get, .is_local = true),
+    API_ROUTE(HTTP_GET_, "/api/v1/lost", ACCESS_ADMIN, .view = lost_get, .is_local = true,
+              .is_long = true),
     {0},
 };

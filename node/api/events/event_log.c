@@ -13,6 +13,7 @@
 #include "node/core/worker.h"
 #include "node/events/event.h"
 #include "node/events/formats.h"
+#include "node/http/background.h"
 #include "node/http/challenge.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/event_stream.h"
@@ -32,7 +33,8 @@
 
 #define LIMIT_DEFAULT 100u
 #define LIMIT_MAX     1000u
-#define WORK_MAX      2000u /* Of a page, or a batch of a stream (struct event_walk). */
+#define PAGE_WORK     2000u /* See struct event_walk. Pages are read in the background. */
+#define BATCH_WORK    300u  /* A stream reads its batches on the loop. */
 #define BATCH_MAX     ((size_t)64 * 1024 * 1024) /* Far more than that work can yield. */
 #define PATTERNS_MAX  64u
 #define PATTERNS_SIZE 4096u
@@ -51,7 +53,7 @@ struct reader {
     struct patterns types, repositories;
     uint64_t after; /* The last event that was examined. */
     /* Of a stream. */
-    bool has_begun;
+    bool is_stream, has_begun;
     uint64_t told;      /* The last number that it has sent. */
     uint64_t quorum_ms; /* When this node was last seen with a quorum. */
 };
@@ -113,7 +115,7 @@ static json_t *read_batch(struct exchange *exchange, struct catalog_txn *txn, st
         .filter = {.types = bytes_of(reader->types.packed, reader->types.size),
                    .repositories =
                        bytes_of(reader->repositories.packed, reader->repositories.size)},
-        .left = WORK_MAX};
+        .left = reader->is_stream ? BATCH_WORK : PAGE_WORK};
     struct event_origin origin = {.registry = exchange_host(exchange)};
     json_t *events = json_array();
     struct access_view access;
@@ -304,6 +306,34 @@ static enum error read_request(const struct exchange *exchange, struct catalog_t
     return error != OK ? error : read_cursor(exchange, txn, &reader->after, why);
 }
 
+struct long_page {
+    struct reader reader;
+    uint64_t limit;
+    struct buffer text;
+};
+
+static void long_page_run(struct exchange *exchange)
+{
+    struct long_page *page = exchange_data(exchange);
+    struct catalog_txn txn;
+
+    catalog_read(exchange_worker(exchange)->catalog, &txn);
+    response_write_json(read_page(exchange, &txn, &page->reader, page->limit), &page->text);
+    catalog_set_index(exchange, &txn);
+    catalog_read_end(&txn);
+}
+
+static void long_page_done(struct exchange *exchange)
+{
+    exchange_answer_json_text(exchange, 200, &((struct long_page *)exchange_data(exchange))->text);
+}
+
+static void long_page_free(void *data)
+{
+    buffer_release(&((struct long_page *)data)->text);
+    free(data);
+}
+
 static void answer(struct exchange *exchange)
 {
     struct reader *reader = memory_zero(sizeof *reader);
@@ -311,29 +341,28 @@ static void answer(struct exchange *exchange)
     bool watches = exchange_query(exchange, "watch", 0, &watch) && bytes_equal_string(watch, "1");
     struct catalog_txn txn;
     struct reason why;
-    json_t *page = NULL;
     uint64_t limit;
     enum error error;
 
     catalog_read(exchange_worker(exchange)->catalog, &txn);
     error = read_request(exchange, &txn, reader, &limit, &why);
-    if (error == OK && !watches) {
-        page = read_page(exchange, &txn, reader, limit);
-        catalog_set_index(exchange, &txn);
-    }
     catalog_read_end(&txn);
     if (error == OK && watches) {
+        reader->is_stream = true;
         event_stream_start(exchange, poll_events, reader);
         return;
     }
-    free(reader);
     if (error == OK) {
-        exchange_answer_json(exchange, 200, page);
+        struct long_page later = {.reader = *reader, .limit = limit};
+
+        exchange_set_data(exchange, memory_copy(&later, sizeof later), long_page_free);
+        exchange_view_in_background(exchange, long_page_run, long_page_done);
     } else if (error == ERROR_CONFLICT) {
         exchange_fail_as(exchange, 410, "CURSOR_UNKNOWN", NULL, "%s", why.text);
     } else {
         exchange_fail(exchange, error, &why);
     }
+    free(reader);
 }
 
 static void event_log_get(struct exchange *exchange)

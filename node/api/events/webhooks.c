@@ -345,7 +345,7 @@ static enum error webhook_resend(struct api_call *call)
 }
 
 const struct route routes_webhooks[] = {
-    API_ROUTE(HTTP_GET_, "/api/v1/webhooks", ACCESS_ADMIN, .view = webhook_list),
+    API_ROUTE(HTTP_GET_, "/api/v1/webhooks", ACCESS_ADMIN, .view = webhook_list, .is_long = true),
     API_ROUTE(HTTP_GET_, "/api/v1/webhooks/{webhook}", ACCESS_ADMIN, .view = webhook_show),
     API_ROUTE(HTTP_PUT_, "/api/v1/webhooks/{webhook}", ACCESS_ADMIN, .body = API_BODY_JSON,
               .reads_first = true, .patterns = "webhooks", .change = webhook_put,

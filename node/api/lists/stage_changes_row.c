@@ -173,16 +173,6 @@ bool change_has_no_content(const struct change_pair *pair)
 
 /* --- the promotion ---------------------------------------------------------------------------- */
 
-static bool has_text(const json_t *list, const json_t *text)
-{
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        if (json_equal(json_array_get(list, i), text)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool names_new_image(const struct change_pair *pair, const json_t *tag)
 {
     struct tag_record record;
@@ -223,7 +213,7 @@ static bool show_channel_downgrade(const struct change_pair *pair, json_t *row)
     {
         struct change_pair other = *pair;
 
-        if (has_text(json_object_get(row, "tags"), json_object_get(channel, "tag")) &&
+        if (json_list_has(json_object_get(row, "tags"), json_member_bytes(channel, "tag")) &&
             digest_parse(json_member_bytes(channel, "digest"), &other.before.digest) == OK) {
             json_object_set_new(row, "before",
                                 json_pack("{s:O, s:O, s:n}", "digest",
@@ -251,7 +241,7 @@ static void choose_tags(const struct change_pair *pair, const struct stage *to, 
     json_array_foreach(channels, i, channel)
     {
         if (json_array_size(tags) < PROMOTION_TAGS_MAX && names_new_image(pair, channel) &&
-            !has_text(tags, channel)) {
+            !json_list_has(tags, json_bytes(channel))) {
             json_array_append_new(tags, json_deep_copy(channel)); /* Threads share the pipeline. */
         }
     }

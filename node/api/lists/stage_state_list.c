@@ -16,7 +16,7 @@
 #include "node/api/promotion/promotion.h"
 #include "node/api/version_tags.h"
 #include "node/http/exchange.h"
-#include "promotion/gates/gate_kind.h"
+#include "promotion/gates/gate_kinds.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/regate.h"
 #include "store/catalog/untagged_lifetime.h"
@@ -61,24 +61,6 @@ static json_t *image_json(const struct stage_listing *listing, const struct rega
                      state->gates, "findings", state->findings, "is_cut", (int)state->is_cut);
 }
 
-static bool is_scan_gate(const struct gate *gate)
-{
-    return strcmp(gate->kind->name, "vulnerabilities") == 0;
-}
-
-static bool has_scan_gate(const struct stage *stage)
-{
-    bool is_found = false;
-
-    for (size_t i = 0; i < stage->n_gates; i++) {
-        is_found |= is_scan_gate(&stage->gates[i]);
-        for (size_t k = 0; k < stage->gates[i].n_parts; k++) {
-            is_found |= is_scan_gate(&stage->gates[i].parts[k]);
-        }
-    }
-    return is_found;
-}
-
 /* A filter omits an image only if it is known not to match. A missing scan cannot affect the gates
  * of a stage in which no gate reads scans. */
 static bool is_wanted(const struct stage_listing *listing, const struct stage *stage,
@@ -89,7 +71,7 @@ static bool is_wanted(const struct stage_listing *listing, const struct stage *s
     return !listing->is_summary &&
            (n_listed == 0 || image_state_count(state, n_listed) > 0 || state->unknown != NULL) &&
            (!listing->is_failing || state->verdict >= REGATE_UNKNOWN ||
-            (state->unknown != NULL && has_scan_gate(stage)));
+            (state->unknown != NULL && stage_has_scan_gate(stage)));
 }
 
 static bool list_image(struct stage_walk *walk, const struct image_question *question,

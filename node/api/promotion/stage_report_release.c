@@ -77,16 +77,6 @@ struct checks {
     json_int_t n_omitted;
 };
 
-static bool has_name(const json_t *names, struct bytes name)
-{
-    for (size_t i = 0; i < json_array_size(names); i++) {
-        if (bytes_equal(json_bytes(json_array_get(names, i)), name)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Only the newest report of each reporter is stored. If one of them is later than the commit, it
  * may have replaced the one that the gate saw, which is then unknown. */
 static json_t *check_json(const struct checks *checks, const struct promotion_item *item,
@@ -100,7 +90,7 @@ static json_t *check_json(const struct checks *checks, const struct promotion_it
 
     STATUS_FOR_EACH (status, checks->txn, &item->root) {
         if (bytes_equal(status.context, json_member_bytes(context, "name")) &&
-            has_name(trusted, status.reporter) && status.time_ms >= newest.time_ms) {
+            json_list_has(trusted, status.reporter) && status.time_ms >= newest.time_ms) {
             newest = status;
         }
     }

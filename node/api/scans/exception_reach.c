@@ -13,27 +13,14 @@
 
 #include <string.h>
 
-static bool checks_vulnerabilities(const struct gate *gate)
-{
-    bool is_found = strcmp(gate_type_name(gate), "vulnerabilities") == 0;
-
-    for (size_t i = 0; i < gate->n_parts; i++) {
-        is_found |= strcmp(gate_type_name(&gate->parts[i]), "vulnerabilities") == 0;
-    }
-    return is_found;
-}
-
 /* Releases the pipeline. */
 static void add_gated(json_t *patterns, struct pipeline *pipeline)
 {
     for (size_t i = 0; i < pipeline->n_stages; i++) {
         const struct stage *stage = &pipeline->stages[i];
 
-        for (size_t k = 0; k < stage->n_gates; k++) {
-            if (checks_vulnerabilities(&stage->gates[k])) {
-                json_array_append_new(patterns, json_of_text(stage->repos.text));
-                break;
-            }
+        if (stage_has_scan_gate(stage)) {
+            json_array_append_new(patterns, json_of_text(stage->repos.text));
         }
     }
     pipeline_release(pipeline);

@@ -334,7 +334,8 @@ enum error exception_delete(struct api_call *call)
 }
 
 const struct route routes_exceptions[] = {
-    API_ROUTE(HTTP_GET_, "/api/v1/exceptions", ACCESS_LOGIN, .view = exception_list),
+    API_ROUTE(HTTP_GET_, "/api/v1/exceptions", ACCESS_LOGIN, .view = exception_list,
+              .is_long = true),
     API_ROUTE(HTTP_GET_, "/api/v1/exceptions/{exception}", ACCESS_LOGIN, .view = exception_show),
     API_ROUTE(HTTP_PUT_, "/api/v1/exceptions/{exception}", ACCESS_ADMIN, .body = API_BODY_JSON,
               .patterns = "exceptions", .reads_first = true, .change = put_and_warn,

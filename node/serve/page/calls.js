@@ -5,6 +5,7 @@ import {me} from './visit.js';
 /* The page is at the root of the registry, which may be below a path of a proxy. */
 export const ROOT = location.pathname.replace(/\/?$/, '/');
 const PATIENCE = 20000; /* ms; 503 comes after 10 s. */
+const BUSY_TRIES = 3, BUSY_PAUSE = 1000; /* A read that gets 429 is repeated; the pause is in ms. */
 
 /* An error response. */
 export class Refusal extends Error {
@@ -66,7 +67,7 @@ export async function checksumOf(path) {
     return checksum ?? null;
 }
 
-async function exchange(method, path, body) {
+async function exchange(method, path, body, tries = BUSY_TRIES) {
     try {
         const answer = await fetch(`${ROOT}${path}`, {
             method,
@@ -76,6 +77,10 @@ async function exchange(method, path, body) {
             signal: AbortSignal.timeout(PATIENCE)
         });
 
+        if (answer.status === 429 && method === 'GET' && tries > 0 && answer.headers.get('Retry-After') === '1') {
+            await new Promise((resolve) => { setTimeout(resolve, BUSY_PAUSE); });
+            return await exchange(method, path, body, tries - 1);
+        }
         return {status: answer.status, text: await answer.text(), patterns: answer.headers.get('X-Pattern')};
     } catch (error) {
         throw new Silence(error.message);
