@@ -19,19 +19,28 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/index_parts.h"
 #include "store/catalog/content/manifests.h"
+#include "store/catalog/content/newest.h"
+#include "store/catalog/content/repository_record.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/name.h"
 #include "store/catalog/table.h"
 
+#include <jansson.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 /* Changes found wait in a list, by time and stage:
  *
  *   note changed repositories --> search them for changes --> hand out one at a time --> ...
  *
- * When the list is used up, the next change in the catalog starts a new one. All repositories are
- * read at the start, after a change of policy, when the catalog lost track of its changes, and when
- * the caller asks for it. Apply skips outdated changes. The watch owns the list and the pipelines;
- * stages point into the pipelines.
+ * When the list is used up, the next change in the catalog starts a new one. The policies and all
+ * repositories of their stages are read at the start, after a change of policy, when the catalog
+ * lost track of its changes, and when the caller asks for it. Apply skips outdated changes. The
+ * watch owns the list and the pipelines; stages point into the pipelines.
+ *
+ * A search takes as many steps as it needs, each with its own view of the catalog. It finds only
+ * changes up to a time that is fixed at its start, and nothing is handed out before its end.
+ * Otherwise a later change could be taken first, and the stage would skip an earlier one.
  *
  * A pushed image may be the first part of an index (store/catalog/content/index_parts.h), so its
  * tag has to rest before it is taken. A stage takes its changes in order, so its later ones wait,
@@ -40,6 +49,8 @@
 /* The index follows its parts after a few round trips. A mistake about a version is for ever. */
 #define REST_MS         3000u
 #define VERSION_REST_MS 6000u
+/* Parsing a pipeline costs about as much as reading this many rows. */
+#define POLICY_WORK 100u
 
 struct found {
     size_t stage; /* In the watch's list. */
@@ -55,6 +66,15 @@ struct automatic_stage {
     bool is_waiting; /* One of its changes has to rest. */
 };
 
+/* The repositories in which a search looks for the changes of one stage. */
+struct scope {
+    size_t stage;
+    struct bytes name; /* Borrowed from the pipeline, or from the search's names. */
+    bool is_prefix, has_referrers;
+};
+
+enum search_state { SEARCH_NONE, SEARCH_POLICIES, SEARCH_REPOSITORIES };
+
 struct automatic_watch {
     struct catalog *catalog;
     uint64_t cursor;
@@ -63,9 +83,20 @@ struct automatic_watch {
     uint64_t follower_ms; /* The last time at which this node was not the leader. */
     uint64_t wake_ms;     /* The end of the first rest; 0: no change waits. */
     bool has_news;        /* A repository has changed since the last search. */
-    bool is_all;          /* Policies and every repository. */
-    uint64_t *heads;
-    size_t n_heads, heads_capacity; /* Repositories that changed, by change_head(). */
+    bool is_all;          /* The next search reads the policies and every repository. */
+    /* The repositories for the next search, named as in struct change. The value is true if their
+     * referrers have changed. */
+    json_t *changed;
+    uint64_t work;
+    /* The running search. */
+    enum search_state state;
+    uint64_t until_ms;
+    json_t *names;   /* It took these from changed. NULL: it reads every repository. */
+    void *next_name; /* An iterator over them. */
+    struct scope
+        *scopes; /* Those that are left for the current name. Each stage has room for one. */
+    size_t n_scopes;
+    char last[NAME_MAX_SIZE + 1]; /* The last policy that was read, or repository of the scope. */
     struct automatic_stage *stages;
     size_t n_stages;
     struct found *found;
@@ -78,6 +109,7 @@ struct automatic_watch *automatic_watch_open(struct catalog *catalog)
 
     watch->catalog = catalog;
     watch->is_all = true;
+    watch->changed = json_object();
     return watch;
 }
 
@@ -106,19 +138,42 @@ static void forget_stages(struct automatic_watch *watch)
     watch->n_stages = 0;
 }
 
+static void end_search(struct automatic_watch *watch)
+{
+    json_decref(watch->names);
+    free(watch->scopes);
+    watch->names = watch->next_name = NULL;
+    watch->scopes = NULL;
+    watch->n_scopes = 0;
+    watch->last[0] = '\0';
+    watch->state = SEARCH_NONE;
+}
+
 void automatic_watch_close(struct automatic_watch *watch)
 {
+    end_search(watch);
     forget_found(watch);
     forget_stages(watch);
     free(watch->found);
-    free(watch->heads);
+    json_decref(watch->changed);
     free(watch);
 }
 
 void automatic_watch_again(struct automatic_watch *watch)
 {
     watch->is_all = true;
+    end_search(watch);
     forget_found(watch);
+}
+
+bool automatic_watch_is_searching(const struct automatic_watch *watch)
+{
+    return watch->state != SEARCH_NONE;
+}
+
+uint64_t automatic_watch_work(const struct automatic_watch *watch)
+{
+    return watch->work;
 }
 
 void automatic_watch_follow(struct automatic_watch *watch, uint64_t now_ms)
@@ -128,47 +183,26 @@ void automatic_watch_follow(struct automatic_watch *watch, uint64_t now_ms)
 
 /* --- changed repositories --------------------------------------------------------------------- */
 
-static void add_head(struct automatic_watch *watch, uint64_t head)
+static void note_changed(struct automatic_watch *watch, const char *name, bool has_referrers)
 {
-    for (size_t i = watch->n_heads; i > 0; i--) { /* Newest first: changes come in runs. */
-        if (watch->heads[i - 1] == head) {
-            return;
-        }
+    if (has_referrers || json_object_get(watch->changed, name) == NULL) {
+        json_object_set_new_nocheck(watch->changed, name, json_boolean(has_referrers));
     }
-    if (watch->n_heads == watch->heads_capacity) {
-        watch->heads_capacity = watch->heads_capacity * 2 + 16;
-        watch->heads = memory_resize(watch->heads, watch->heads_capacity * sizeof *watch->heads);
-    }
-    watch->heads[watch->n_heads++] = head;
-}
-
-static void know_until(struct automatic_watch *watch, uint64_t time_ms)
-{
-    watch->known_ms = time_ms > watch->known_ms ? time_ms : watch->known_ms;
 }
 
 static void visit_change(void *data, const struct change *change)
 {
     struct automatic_watch *watch = data;
 
-    know_until(watch, change->time_ms);
+    watch->known_ms = change->time_ms > watch->known_ms ? change->time_ms : watch->known_ms;
     if (change->table == TABLE_PIPELINES) {
         watch->is_all = true;
     }
-    if (change->table == TABLE_TAGS || change->table == TABLE_REFERRERS) {
+    if ((change->table == TABLE_TAGS || change->table == TABLE_REFERRERS) && !watch->is_all &&
+        (watch->n_stages > 0 || watch->state == SEARCH_POLICIES)) {
         watch->has_news = true;
-        add_head(watch, change->head);
+        note_changed(watch, change->repository, change->table == TABLE_REFERRERS);
     }
-}
-
-static bool is_changed(const struct automatic_watch *watch, struct bytes repository)
-{
-    uint64_t head = change_head(repository);
-    size_t i;
-
-    for (i = 0; i < watch->n_heads && watch->heads[i] != head; i++) {
-    }
-    return watch->is_all || i < watch->n_heads;
 }
 
 static void add_stages(struct automatic_watch *watch, const struct policy_record *policy)
@@ -201,9 +235,7 @@ struct search {
     struct automatic_watch *watch;
     struct catalog_txn *txn;
     size_t stage;
-    /* Take only changes after the mark and up to known_ms. The view may be ahead of the list of
-     * changes, and taking a later change first would skip an earlier one in another repository. */
-    uint64_t mark, until_ms;
+    uint64_t mark; /* Only later changes are taken. */
     struct bytes repository;
 };
 
@@ -228,7 +260,7 @@ static void add_found(const struct search *search, uint64_t time_ms, struct byte
     struct bytes repository = search->repository;
     struct found *found;
 
-    if (time_ms <= search->mark || time_ms > search->until_ms) {
+    if (time_ms <= search->mark || time_ms > watch->until_ms) {
         return;
     }
     if (watch->n_found == watch->found_capacity) {
@@ -250,47 +282,100 @@ static void add_found(const struct search *search, uint64_t time_ms, struct byte
     }
 }
 
-static void search_repository(const struct search *search)
+static void add_tag(const struct search *search, struct bytes tag, uint64_t time_ms)
 {
-    struct catalog_txn *txn = search->txn;
-    struct manifest_record manifest;
+    struct digest subject;
+
+    search->watch->work++;
+    if (attachment_subject(tag, &subject)) {
+        add_found(search, time_ms, BYTES_NONE, &subject);
+    } else {
+        add_found(search, time_ms, tag, NULL);
+    }
+}
+
+static void search_tags(const struct search *search)
+{
+    const struct newest_place start = {.since_ms = 0};
+    struct repository_record repository;
+    struct newest_place place;
     struct tag_record record;
-    struct digest digest;
     struct bytes tag;
 
-    TAG_RECORD_FOR_EACH (tag, record, txn, search->repository) {
-        if (attachment_subject(tag, &digest)) {
-            add_found(search, record.time_ms, BYTES_NONE, &digest);
-        } else {
-            add_found(search, record.time_ms, tag, NULL);
-        }
+    if (catalog_repository(search->txn, search->repository, &repository) != OK) {
+        return;
     }
-    REFERRER_FOR_EACH (digest, manifest, txn, search->repository, NULL) {
-        if (manifest.since_ms > search->mark && !manifest_is_build_attestation(txn, &manifest)) {
+    /* A new tag with a date, as from an import, may be anywhere in the order of tags. */
+    if (repository.dated_ms > search->mark) {
+        TAG_RECORD_FOR_EACH (tag, record, search->txn, search->repository) {
+            add_tag(search, tag, record.time_ms);
+        }
+        return;
+    }
+    NEWEST_TAG_FOR_EACH (place, search->txn, search->repository, &start) {
+        if (place.since_ms <= search->mark) {
+            break;
+        }
+        add_tag(search, place.name, place.since_ms);
+    }
+}
+
+static void search_referrers(const struct search *search)
+{
+    struct manifest_record manifest;
+    struct digest digest;
+
+    REFERRER_FOR_EACH (digest, manifest, search->txn, search->repository, NULL) {
+        search->watch->work++;
+        if (manifest.since_ms > search->mark &&
+            !manifest_is_build_attestation(search->txn, &manifest)) {
             add_found(search, manifest.since_ms, BYTES_NONE, &manifest.subject);
         }
     }
 }
 
-static void search_stage(struct automatic_watch *watch, struct catalog_txn *txn, size_t i)
+static void search_repository(struct automatic_watch *watch, struct catalog_txn *txn,
+                              const struct scope *scope, struct bytes name)
 {
-    const struct automatic_stage *stage = &watch->stages[i];
-    struct search search = {.watch = watch,
-                            .txn = txn,
-                            .stage = i,
-                            .mark = automatic_mark(txn, bytes_of_string(stage->pipeline->name),
-                                                   bytes_of_string(stage->stage->name)),
-                            .until_ms = watch->is_all ? UINT64_MAX : watch->known_ms};
-    struct bytes name, capture;
+    const struct automatic_stage *stage = &watch->stages[scope->stage];
+    struct search search = {.watch = watch, .txn = txn, .stage = scope->stage, .repository = name};
+    struct bytes capture;
 
-    REPOSITORY_FOR_EACH (name, txn, BYTES_NONE) {
-        if (is_changed(watch, name) &&
-            repository_pattern_match(&stage->stage->from->repos, name, &capture)) {
-            search.repository = name;
-            search_repository(&search);
-        }
+    watch->work++;
+    if (!repository_pattern_match(&stage->stage->from->repos, name, &capture)) {
+        return;
+    }
+    search.mark = automatic_mark(txn, bytes_of_string(stage->pipeline->name),
+                                 bytes_of_string(stage->stage->name));
+    search_tags(&search);
+    if (scope->has_referrers) {
+        search_referrers(&search);
     }
 }
+
+/* Searches the next repository of the last scope, or removes the scope if it has no more. */
+static void search_scope(struct automatic_watch *watch, struct catalog_txn *txn)
+{
+    const struct scope *scope = &watch->scopes[watch->n_scopes - 1];
+    struct bytes name;
+
+    if (scope->is_prefix) {
+        RECORD_FOR_EACH (
+            name,
+            table_cursor_page(txn, TABLE_REPOSITORIES, scope->name, bytes_of_string(watch->last)),
+            repository_next) {
+            search_repository(watch, txn, scope, name);
+            snprintf(watch->last, sizeof watch->last, BYTES_FMT, BYTES_ARG(name));
+            return;
+        }
+    } else {
+        search_repository(watch, txn, scope, scope->name);
+    }
+    watch->last[0] = '\0';
+    watch->n_scopes--;
+}
+
+/* --- the order of the changes found ----------------------------------------------------------- */
 
 static int compare_found(const void *a, const void *b)
 {
@@ -302,6 +387,16 @@ static int compare_found(const void *a, const void *b)
     return x->stage != y->stage ? (x->stage < y->stage ? -1 : 1) : 0;
 }
 
+/* The things of one change are listed by name, whatever the order of the search was. */
+static int compare_things(const void *a, const void *b)
+{
+    const struct found *x = a, *y = b;
+    int order = compare_found(x, y);
+
+    order = order != 0 ? order : bytes_compare(x->thing.repository, y->thing.repository);
+    return order != 0 ? order : bytes_compare(x->thing.tag, y->thing.tag);
+}
+
 /* The end of the change that begins at first in the sorted list. */
 static size_t change_end(const struct automatic_watch *watch, size_t first)
 {
@@ -311,6 +406,14 @@ static size_t change_end(const struct automatic_watch *watch, size_t first)
         end++;
     }
     return end;
+}
+
+static void search_again(struct automatic_watch *watch, const struct automatic_thing *thing)
+{
+    char name[CHANGE_NAME_MAX + 1];
+
+    snprintf(name, sizeof name, BYTES_FMT, BYTES_ARG(thing->repository));
+    note_changed(watch, name, thing->tag.size == 0);
 }
 
 /* Remove the changes that have to rest from the list, and the later ones of their stages. */
@@ -326,8 +429,6 @@ static void put_off(struct automatic_watch *watch, uint64_t now_ms)
         struct automatic_stage *stage = &watch->stages[watch->found[first].stage];
 
         end = change_end(watch, first);
-        /* A search of everything may be ahead of the list of changes. */
-        know_until(watch, watch->found[first].time_ms);
         for (size_t i = first; i < end && !stage->is_waiting; i++) {
             uint64_t due_ms = watch->found[i].due_ms;
 
@@ -338,7 +439,7 @@ static void put_off(struct automatic_watch *watch, uint64_t now_ms)
         }
         for (size_t i = first; i < end; i++) {
             if (stage->is_waiting) {
-                add_head(watch, change_head(watch->found[i].thing.repository));
+                search_again(watch, &watch->found[i].thing);
                 free(watch->found[i].memory);
             } else {
                 watch->found[n++] = watch->found[i];
@@ -348,30 +449,104 @@ static void put_off(struct automatic_watch *watch, uint64_t now_ms)
     watch->n_found = n;
 }
 
-static void search_all(struct automatic_watch *watch, uint64_t now_ms)
-{
-    struct policy_record policy;
-    struct catalog_txn txn;
+/* --- the steps of a search -------------------------------------------------------------------- */
 
+static void begin_repositories(struct automatic_watch *watch)
+{
+    watch->state = SEARCH_REPOSITORIES;
+    watch->last[0] = '\0';
+    watch->scopes = memory_alloc((watch->n_stages + 1) * sizeof *watch->scopes);
+}
+
+static void begin_search(struct automatic_watch *watch, struct catalog_txn *txn)
+{
     forget_found(watch);
-    catalog_read(watch->catalog, &txn);
     if (watch->is_all) {
         forget_stages(watch);
-        POLICY_FOR_EACH (policy, &txn) {
-            add_stages(watch, &policy);
+        json_object_clear(watch->changed);
+        /* This search does not depend on the list of changes, so it may be ahead of it. */
+        watch->known_ms = catalog_log_time(txn);
+        watch->state = SEARCH_POLICIES;
+    } else {
+        watch->names = watch->changed;
+        watch->next_name = json_object_iter(watch->names);
+        watch->changed = json_object();
+        begin_repositories(watch);
+    }
+    watch->until_ms = watch->known_ms;
+    watch->is_all = watch->has_news = false;
+}
+
+/* After the last policy, each stage gets a scope with all of its source repositories. */
+static void read_policy(struct automatic_watch *watch, struct catalog_txn *txn)
+{
+    struct policy_record policy;
+
+    if (policy_after(txn, bytes_of_string(watch->last), &policy)) {
+        add_stages(watch, &policy);
+        snprintf(watch->last, sizeof watch->last, BYTES_FMT, BYTES_ARG(policy.name));
+        watch->work += POLICY_WORK;
+        return;
+    }
+    begin_repositories(watch);
+    for (size_t i = 0; i < watch->n_stages; i++) {
+        const struct repository_pattern *sources = &watch->stages[i].stage->from->repos;
+
+        watch->scopes[watch->n_scopes++] =
+            (struct scope){i, sources->prefix, sources->wildcard != WILDCARD_NONE, true};
+    }
+}
+
+/* Adds a scope for each stage that the next changed repository may be a source of. */
+static void take_name(struct automatic_watch *watch)
+{
+    struct bytes name = bytes_of_string(json_object_iter_key(watch->next_name)), capture;
+    bool has_referrers = json_is_true(json_object_iter_value(watch->next_name));
+    bool is_cut = name.size == CHANGE_NAME_MAX;
+
+    for (size_t i = 0; i < watch->n_stages; i++) {
+        const struct repository_pattern *sources = &watch->stages[i].stage->from->repos;
+
+        if (is_cut ? bytes_starts_with(name, bytes_slice(sources->prefix, 0, name.size))
+                   : repository_pattern_match(sources, name, &capture)) {
+            watch->scopes[watch->n_scopes++] = (struct scope){i, name, is_cut, has_referrers};
         }
     }
-    for (size_t i = 0; i < watch->n_stages; i++) {
-        search_stage(watch, &txn, i);
+    watch->work += 1 + watch->n_stages / 100;
+    watch->next_name = json_object_iter_next(watch->names, watch->next_name);
+}
+
+/* Begins a search if none is running, and takes one step. */
+static void search_on(struct automatic_watch *watch, uint64_t now_ms)
+{
+    uint64_t end = watch->work + AUTOMATIC_STEP_WORK;
+    struct catalog_txn txn;
+
+    catalog_read(watch->catalog, &txn);
+    if (watch->state == SEARCH_NONE) {
+        begin_search(watch, &txn);
+    }
+    while (watch->state != SEARCH_NONE && watch->work < end) {
+        if (watch->state == SEARCH_POLICIES) {
+            read_policy(watch, &txn);
+        } else if (watch->n_scopes > 0) {
+            search_scope(watch, &txn);
+        } else if (watch->next_name != NULL) {
+            take_name(watch);
+        } else {
+            end_search(watch);
+        }
     }
     catalog_read_end(&txn);
-    watch->is_all = watch->has_news = false;
-    watch->n_heads = 0;
-    if (watch->n_found > 1) {
-        qsort(watch->found, watch->n_found, sizeof *watch->found, compare_found);
+    if (watch->state == SEARCH_NONE) {
+        if (watch->n_found > 1) {
+            qsort(watch->found, watch->n_found, sizeof *watch->found, compare_things);
+        }
+        put_off(watch, now_ms);
     }
-    put_off(watch, now_ms);
 }
+
+/* --- commands --------------------------------------------------------------------------------- */
 
 /* Add the tags found, or the attachments, from the next one to end. Returns the new number of
  * things. */
@@ -417,23 +592,22 @@ static void take_found(struct automatic_watch *watch, uint64_t now_ms, struct bu
                                 bytes_of_string(stage->stage->name), first->time_ms, things, n);
 }
 
+static bool is_search_due(const struct automatic_watch *watch, uint64_t now_ms)
+{
+    return watch->next == watch->n_found &&
+           (watch->is_all || watch->has_news || (watch->wake_ms != 0 && now_ms >= watch->wake_ms));
+}
+
 bool automatic_watch_next(struct automatic_watch *watch, uint64_t now_ms, struct buffer *out)
 {
-    if (watch->next == watch->n_found) {
-        if (!catalog_changes(watch->catalog, &watch->cursor, visit_change, watch)) {
-            watch->is_all = true;
-        }
-        if (!watch->is_all && watch->n_stages == 0) {
-            watch->n_heads = 0;
-            return false;
-        }
-        if (!watch->is_all && !watch->has_news &&
-            (watch->wake_ms == 0 || now_ms < watch->wake_ms)) {
-            return false;
-        }
-        search_all(watch, now_ms);
+    /* Also during a search, because the catalog keeps its changes only for a while. */
+    if (!catalog_changes(watch->catalog, &watch->cursor, visit_change, watch)) {
+        watch->is_all = true;
     }
-    if (watch->next == watch->n_found) {
+    if (watch->state != SEARCH_NONE || is_search_due(watch, now_ms)) {
+        search_on(watch, now_ms);
+    }
+    if (watch->state != SEARCH_NONE || watch->next == watch->n_found) {
         return false;
     }
     take_found(watch, now_ms, out);

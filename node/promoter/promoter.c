@@ -561,6 +561,9 @@ static void turn_later(struct promoter *promoter)
     if (promoter->n_taken == TURN_MAX || atomic_load(&promoter->has_changed)) {
         wait_ms = TURN_GAP_MS; /* There may be more. */
     }
+    if (wait_ms == 0 || automatic_watch_is_searching(promoter->automatic)) {
+        wait_ms = 1; /* After 0, libuv may run the next turn without serving clients first. */
+    }
     periodic_after(&promoter->job, wait_ms < TICK_MS ? wait_ms : TICK_MS);
 }
 

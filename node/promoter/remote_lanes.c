@@ -13,6 +13,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/stage_rules.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -195,7 +196,7 @@ static void list_targets(struct listing *listing)
     struct bytes target;
     struct reason why;
 
-    REPOSITORY_FOR_EACH (target, listing->txn, BYTES_NONE) {
+    REPOSITORY_FOR_EACH_UNDER (target, listing->txn, listing->stage->repos.prefix) {
         struct buffer source;
 
         buffer_init(&source, NAME_MAX_SIZE);
@@ -214,7 +215,7 @@ static void list_sources(struct listing *listing)
     struct bytes source;
     struct reason why;
 
-    REPOSITORY_FOR_EACH (source, listing->txn, BYTES_NONE) {
+    REPOSITORY_FOR_EACH_UNDER (source, listing->txn, listing->stage->from->repos.prefix) {
         struct buffer target;
 
         buffer_init(&target, NAME_MAX_SIZE);
@@ -265,12 +266,18 @@ void lanes_list(struct list *lanes, struct catalog *catalog)
 {
     struct catalog_txn txn;
     struct listing listing = {.lanes = lanes, .txn = &txn};
-    struct policy_record policy;
+    struct policy_record policy = {.name = BYTES_NONE};
+    struct stage_rule rule;
 
     catalog_read(catalog, &txn);
     lanes_prepare(lanes, &txn);
-    POLICY_FOR_EACH (policy, &txn) {
-        list_pipeline(&listing, &policy);
+    /* The rules name the pipelines that a remote fills, so that no other is parsed. The rules of a
+     * pipeline are adjacent. */
+    STAGE_RULE_FOR_EACH (rule, &txn) {
+        if (rule.mode == WRITE_REMOTE && !bytes_equal(rule.pipeline, policy.name) &&
+            policy_find(&txn, rule.pipeline, &policy) == OK) {
+            list_pipeline(&listing, &policy);
+        }
     }
     catalog_read_end(&txn);
     lanes_listed(lanes);
