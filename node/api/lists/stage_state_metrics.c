@@ -9,13 +9,13 @@
 #include "node/api/cluster/cluster.h"
 #include "node/api/lists/scan_reader.h"
 #include "node/api/lists/stage_state.h"
+#include "node/api/lists/stage_state_tour.h"
 #include "node/content/upkeep/upkeep.h"
 #include "node/core/control/control.h"
 #include "node/core/periodic.h"
 #include "node/core/worker.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
-#include "promotion/policy_load.h"
 #include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/machine/catalog.h"
@@ -56,8 +56,7 @@ struct stage_survey {
     /* The running survey. */
     struct control_read read;
     struct result next;
-    size_t at; /* Its current row. */
-    struct stage_walk walk;
+    struct stage_tour tour;
 };
 
 /* --- the survey ------------------------------------------------------------------------------- */
@@ -106,75 +105,37 @@ static void finish(struct stage_survey *survey, bool is_whole)
         free(survey->next.rows);
     }
     survey->next = (struct result){0};
-    stage_walk_release(&survey->walk);
+    stage_tour_reset(&survey->tour);
     (void)periodic_end(&survey->job);
 }
 
-/* Adds a row for each stage of the first pipeline that has no rows yet, if there is one. A pipeline
- * that cannot be loaded gets none, and so has no samples. */
-static void add_rows(struct result *result, struct catalog_txn *txn)
+static void add_row(struct stage_tour *tour, const struct stage_step *step)
 {
-    struct bytes last = result->n > 0 ? bytes_of_string(result->rows[result->n - 1].pipeline)
-                                      : BYTES_NONE;
-    struct policy_record policy;
-    struct pipeline *pipeline;
+    struct result *result = &container_of(tour, struct stage_survey, tour)->next;
+    struct row *row;
 
-    POLICY_FOR_EACH (policy, txn) {
-        if (bytes_compare(policy.name, last) <= 0 ||
-            policy_load(txn, policy.name, &pipeline, NULL) != OK) {
-            continue;
-        }
-        result->rows =
-            memory_resize(result->rows, (result->n + pipeline->n_stages) * sizeof *result->rows);
-        for (size_t i = 0; i < pipeline->n_stages; i++) {
-            struct row *row = &result->rows[result->n++];
-
-            snprintf(row->pipeline, sizeof row->pipeline, "%s", pipeline->name);
-            snprintf(row->stage, sizeof row->stage, "%s", pipeline->stages[i].name);
-        }
-        pipeline_release(pipeline);
-        return;
-    }
-}
-
-/* Returns false if the stage of the current row was removed meanwhile. */
-static bool walk_row(struct stage_survey *survey, struct catalog_txn *txn)
-{
-    struct row *row = &survey->next.rows[survey->at];
-    struct stage_step step = {.worker = survey->worker, .txn = txn};
-    struct pipeline *pipeline;
-
-    if (policy_load(txn, bytes_of_string(row->pipeline), &pipeline, NULL) != OK) {
-        return false;
-    }
-    step.pipeline = pipeline;
-    step.stage = pipeline_stage(pipeline, bytes_of_string(row->stage));
-    if (step.stage != NULL && stage_walk_step(&survey->walk, &step) == STAGE_DONE) {
-        row->totals = survey->walk.totals;
-        survey->walk = (struct stage_walk){.reader = survey->walk.reader};
-        survey->at++;
-    }
-    pipeline_release(pipeline);
-    return step.stage != NULL;
+    result->rows = memory_resize(result->rows, (result->n + 1) * sizeof *result->rows);
+    row = &result->rows[result->n++];
+    snprintf(row->pipeline, sizeof row->pipeline, "%s", step->pipeline->name);
+    snprintf(row->stage, sizeof row->stage, "%s", step->stage->name);
+    row->totals = tour->walk.totals;
 }
 
 static void step_cb(void *data)
 {
     struct stage_survey *survey = data;
+    enum tour_progress progress;
+    struct pipeline *pipeline;
     struct catalog_txn txn;
-    bool is_whole, goes_on;
 
     catalog_read(survey->worker->catalog, &txn);
-    if (survey->at == survey->next.n) {
-        add_rows(&survey->next, &txn);
-    }
-    is_whole = survey->at == survey->next.n;
-    goes_on = !is_whole && !periodic_is_closing(&survey->job) && walk_row(survey, &txn);
+    progress = stage_tour_step(&survey->tour, survey->worker, &txn, &pipeline);
+    pipeline_release(pipeline);
     catalog_read_end(&txn);
-    if (goes_on) {
-        scan_reader_load(survey->walk.reader, step_cb, survey);
+    if (progress == TOUR_PAUSED && !periodic_is_closing(&survey->job)) {
+        scan_reader_load(survey->tour.walk.reader, step_cb, survey);
     } else {
-        finish(survey, is_whole);
+        finish(survey, progress == TOUR_DONE);
     }
 }
 
@@ -209,8 +170,7 @@ static void tick(struct periodic *job)
         return;
     }
     survey->next.started_ms = now_ms;
-    survey->at = 0;
-    survey->walk = (struct stage_walk){0};
+    survey->tour.walk.reader = scan_reader_open(worker);
     periodic_begin(job);
     control_read(worker, &survey->read, caught_up_cb);
 }
@@ -221,6 +181,7 @@ struct stage_survey *stage_survey_open(struct worker *first)
 
     survey->worker = first;
     survey->read.data = survey;
+    survey->tour.finished = add_row;
     CHECK(uv_mutex_init(&survey->lock) == 0);
     periodic_init(&survey->job, &first->loop, tick, NULL);
     periodic_every(&survey->job, TICK_MS);

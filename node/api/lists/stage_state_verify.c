@@ -6,17 +6,15 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "base/text/name.h"
 #include "node/api/lists/stage_state.h"
 #include "node/api/lists/stage_state_image.h"
+#include "node/api/lists/stage_state_tour.h"
 #include "node/core/control/control.h"
 #include "node/core/periodic.h"
 #include "node/core/worker.h"
 #include "node/promoter/verify.h"
 #include "promotion/evidence_wanted.h"
 #include "promotion/policy/pipeline.h"
-#include "promotion/policy/policy.h"
-#include "promotion/policy_load.h"
 #include "promotion/regate.h"
 #include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
@@ -53,9 +51,7 @@ struct stage_verifier {
     bool has_gates;                 /* That pass found a stage with evidence gates. */
     /* The running pass. */
     bool is_running;
-    char pipeline[PIPELINE_NAME_MAX + 1]; /* The last one that is done; empty at the start. */
-    size_t stage;                         /* The current stage of the next pipeline. */
-    struct stage_walk walk;
+    struct stage_tour tour;
     struct evidence_wanted wanted; /* Filled only within a step. */
     uint64_t busy_ns;
 };
@@ -82,7 +78,7 @@ static bool try_once(void *data, const struct digest *trust, const struct eviden
 
 static bool has_nothing_due(struct stage_walk *walk, const struct image_question *question)
 {
-    struct stage_verifier *verifier = container_of(walk, struct stage_verifier, walk);
+    struct stage_verifier *verifier = container_of(walk, struct stage_verifier, tour.walk);
 
     return !evidence_wanted_find_due(&question->image, try_once, verifier, &verifier->wanted);
 }
@@ -105,66 +101,31 @@ static void verified_cb(struct verify *verify, size_t n_recorded)
 
 /* --- a pass ----------------------------------------------------------------------------------- */
 
-static void move_to_stage(struct stage_verifier *verifier, size_t stage)
+static void note_gates(struct stage_tour *tour, const struct stage_step *step)
 {
-    stage_walk_release(&verifier->walk);
-    verifier->walk = (struct stage_walk){.examine = has_nothing_due};
-    verifier->stage = stage;
-}
-
-/* Returns false if all stages of the pipeline are done. */
-static bool walk_pipeline(struct stage_verifier *verifier, struct catalog_txn *txn,
-                          struct bytes name)
-{
-    struct stage_step step = {.worker = verifier->worker, .txn = txn};
-    struct pipeline *pipeline;
-
-    if (policy_load(txn, name, &pipeline, NULL) != OK) {
-        return false;
-    }
-    while (verifier->stage < pipeline->n_stages &&
-           !regate_has_gates(&pipeline->stages[verifier->stage])) {
-        verifier->stage++;
-    }
-    if (verifier->stage >= pipeline->n_stages) {
-        pipeline_release(pipeline);
-        return false;
-    }
-    verifier->has_gates = true;
-    step.pipeline = pipeline;
-    step.stage = &pipeline->stages[verifier->stage];
-    if (stage_walk_step(&verifier->walk, &step) == STAGE_DONE) {
-        move_to_stage(verifier, verifier->stage + 1);
-    }
-    if (verifier->wanted.n > 0) {
-        verifier->wanted.pipeline = pipeline;
-    } else {
-        pipeline_release(pipeline);
-    }
-    return true;
+    (void)step;
+    container_of(tour, struct stage_verifier, tour)->has_gates = true;
 }
 
 static void take_step(struct stage_verifier *verifier)
 {
     uint64_t began_ns = clock_monotonic_ns();
-    struct policy_record policy;
+    enum tour_progress progress;
+    struct pipeline *pipeline;
     struct catalog_txn txn;
 
-    verifier->is_running = false;
     catalog_read(verifier->worker->catalog, &txn);
-    POLICY_FOR_EACH (policy, &txn) {
-        if (bytes_compare(policy.name, bytes_of_string(verifier->pipeline)) <= 0) {
-            continue;
-        }
-        verifier->is_running = true;
-        if (!walk_pipeline(verifier, &txn, policy.name)) {
-            snprintf(verifier->pipeline, sizeof verifier->pipeline, BYTES_FMT,
-                     BYTES_ARG(policy.name));
-            move_to_stage(verifier, 0);
-        }
-        break;
-    }
+    progress = stage_tour_step(&verifier->tour, verifier->worker, &txn, &pipeline);
     catalog_read_end(&txn);
+    if (verifier->wanted.n > 0) {
+        verifier->wanted.pipeline = pipeline;
+    } else {
+        pipeline_release(pipeline);
+    }
+    if (progress != TOUR_PAUSED) {
+        stage_tour_reset(&verifier->tour);
+    }
+    verifier->is_running = progress != TOUR_DONE;
     verifier->busy_ns += clock_monotonic_ns() - began_ns;
     verifier->rested_ms = clock_monotonic_ms() + REST_FACTOR * verifier->busy_ns / 1000000;
     if (verifier->wanted.n > 0) {
@@ -201,9 +162,8 @@ static void start_if_due(struct stage_verifier *verifier)
     verifier->content = content;
     verifier->has_gates = false;
     verifier->is_running = true;
-    verifier->pipeline[0] = '\0';
     verifier->busy_ns = 0;
-    move_to_stage(verifier, 0);
+    stage_tour_reset(&verifier->tour);
 }
 
 static void tick(struct periodic *job)
@@ -229,7 +189,7 @@ static void release(struct periodic *job)
 {
     struct stage_verifier *verifier = container_of(job, struct stage_verifier, job);
 
-    stage_walk_release(&verifier->walk);
+    stage_tour_reset(&verifier->tour);
     json_decref(verifier->tried);
     free(verifier);
 }
@@ -241,6 +201,8 @@ struct stage_verifier *stage_verifier_open(struct worker *first)
     verifier->worker = first;
     verifier->verify.data = verifier;
     verifier->tried = json_object();
+    verifier->tour = (struct stage_tour){
+        .walk.examine = has_nothing_due, .is_wanted = regate_has_gates, .finished = note_gates};
     periodic_init(&verifier->job, &first->loop, tick, release);
     periodic_after(&verifier->job, TICK_MS);
     return verifier;

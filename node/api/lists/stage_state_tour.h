@@ -1,0 +1,41 @@
+#ifndef NODE_API_LISTS_STAGE_STATE_TOUR_H
+#define NODE_API_LISTS_STAGE_STATE_TOUR_H
+
+#include "base/digest.h"
+#include "base/text/name.h"
+#include "node/api/lists/stage_state.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+
+/* Walks over the stages of all pipelines, one after the other (node/api/lists/stage_state.h). Each
+ * step has its own transaction and loads at most one pipeline. Pipelines that cannot be loaded are
+ * skipped. */
+
+/* Start with all zeros, and set the options. */
+struct stage_tour {
+    /* Only examine() may be set. The other fields start anew with each stage. */
+    struct stage_walk walk;
+    /* Selects the stages; NULL: all of them. */
+    bool (*is_wanted)(const struct stage *stage);
+    /* Called at the end of each stage, while walk.totals has its numbers; may be NULL. */
+    void (*finished)(struct stage_tour *tour, const struct stage_step *step);
+    /* Private. */
+    char pipeline[PIPELINE_NAME_MAX + 1]; /* The current one, or the last one that is done. */
+    struct digest revision;               /* Of the current one; algorithm 0: it is done. */
+    size_t stage;
+};
+
+enum tour_progress {
+    TOUR_PAUSED,  /* Take another step. Unless it has examine(), load the walk's reader first. */
+    TOUR_CHANGED, /* The current pipeline was changed or deleted, so the tour cannot go on. */
+    TOUR_DONE,
+};
+
+/* *pipeline becomes the pipeline that the step has walked in, or NULL. The caller releases it. */
+enum tour_progress stage_tour_step(struct stage_tour *tour, struct worker *worker,
+                                   struct catalog_txn *txn, struct pipeline **pipeline);
+/* Releases what the tour holds, and moves it back to its start. Not during a load. */
+void stage_tour_reset(struct stage_tour *tour);
+
+#endif
