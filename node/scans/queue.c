@@ -11,6 +11,7 @@
 #include "node/core/periodic.h"
 #include "node/core/worker.h"
 #include "node/scans/roster.h"
+#include "node/scans/wishes.h"
 #include "promotion/scans/scan_wanted.h"
 #include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
@@ -31,13 +32,15 @@
 #define IDLE_MS     1000u /* Between ticks without a roster. */
 #define TICK_MS     250u
 #define BUSY_MS     2u   /* Leaves the loop and the lock to others. */
-#define TURN_WORK   256u /* In manifests: for the reviews, and for each survey. */
+#define TURN_WORK   128u /* In manifests: for the reviews, and for each survey. */
 #define CHANGED_MAX 4096u
-/* Results grow too old without any change. */
-#define WANTED_EVERY_MS 5000u
-/* Asking the promotions takes at most one part in so many of the time, if it is slow. */
-#define WANTED_REST    10u
-#define WANTED_SLOW_MS 20u
+/* Results grow too old without any change, so all promotions are asked again from time to time.
+ * The pause grows with their number, so that the cost of an idle node does not. */
+#define WANTED_EVERY_MS     5000u
+#define WANTED_EACH_MS      200u
+#define WANTED_EVERY_MAX_MS 60000u
+/* If many promotions wait for scans, this pause for each of them lies between two passes. */
+#define WANTED_REST_MS 1u
 
 struct scan_queue {
     struct worker *worker;
@@ -51,8 +54,11 @@ struct scan_queue {
     uint64_t cursor;        /* In the catalog's changes. */
     struct digest *changed; /* A ring of manifests to review; NULL without a term. */
     size_t first_changed, n_changed;
-    bool has_missed, has_new_settings, has_new_wishes;
-    uint64_t wanted_ms, wanted_rest_ms; /* When promotions were last asked; on the steady clock. */
+    bool has_missed, has_new_settings;
+    struct scan_wishes wishes;
+    uint64_t n_read_before;     /* wishes.n_read at the start of its last pass. */
+    uint64_t rested_ms, all_ms; /* When a pass may begin, and one over all must; steady clock. */
+    bool is_asking_all;         /* all_ms has come, and is set again at the end of that pass. */
 };
 
 static struct scan_roster *roster_of(struct list *link)
@@ -98,6 +104,7 @@ static void set_term(struct scan_queue *queue, uint64_t term)
     free(queue->changed);
     queue->changed = term != 0 ? memory_alloc(CHANGED_MAX * sizeof *queue->changed) : NULL;
     queue->n_changed = 0;
+    queue->wishes = (struct scan_wishes){0};
     queue->cursor = 0;
     queue->term = term;
 }
@@ -115,7 +122,7 @@ static void note_change(void *data, const struct change *change)
 
     queue->has_new_settings |= table == TABLE_SCANNERS || table == TABLE_RULES ||
                                table == TABLE_CACHES || table == TABLE_REMOTES;
-    queue->has_new_wishes |= table == TABLE_PROMOTIONS || table == TABLE_PIPELINES;
+    scan_wishes_note(&queue->wishes, change);
     if (change->manifest.algorithm == 0 ||
         (n > 0 && digest_equal(changed_at(queue, n - 1), &change->manifest))) {
         return;
@@ -166,28 +173,51 @@ static void want_cb(void *visit, const struct scan_wanted *wanted)
     }
 }
 
-static void ask_promotions(struct scan_visit *visit, const struct scan_desk *desks, size_t n)
+/* Returns false if no pass is due. */
+static bool begin_asking(struct scan_queue *queue, const struct scan_desk *desks, size_t n)
 {
-    struct scan_queue *queue = visit->queue;
-    uint64_t began_ms = clock_monotonic_ms(), passed_ms = began_ms - queue->wanted_ms, took_ms;
+    uint64_t now_ms = clock_monotonic_ms();
 
-    if (passed_ms < queue->wanted_rest_ms ||
-        (!queue->has_new_wishes && passed_ms < WANTED_EVERY_MS)) {
-        return;
+    queue->is_asking_all = now_ms >= queue->all_ms;
+    if (queue->is_asking_all) {
+        scan_wishes_doubt_all(&queue->wishes);
     }
-    queue->has_new_wishes = false;
+    if (!queue->wishes.is_due || now_ms < queue->rested_ms) {
+        return false;
+    }
+    queue->n_read_before = queue->wishes.n_read;
     for (size_t i = 0; i < n; i++) {
         scan_line_doubt(&desks[i].roster->line, SCAN_REASON_PROMOTION);
     }
-    if (n > 0) {
-        scan_wanted_each(&visit->txn, visit->now_ms, want_cb, visit);
-    }
+    return true;
+}
+
+static void end_asking(struct scan_queue *queue, const struct scan_desk *desks, size_t n)
+{
+    uint64_t now_ms = clock_monotonic_ms(), n_read = queue->wishes.n_read - queue->n_read_before;
+    uint64_t pause_ms = n_read * WANTED_EACH_MS;
+
     for (size_t i = 0; i < n; i++) {
         scan_roster_end_unwanted(&desks[i]);
     }
-    took_ms = clock_monotonic_ms() - began_ms;
-    queue->wanted_ms = began_ms;
-    queue->wanted_rest_ms = took_ms < WANTED_SLOW_MS ? 0 : took_ms * WANTED_REST;
+    queue->rested_ms = now_ms + (n_read > WISHES_STEP_IMAGES ? n_read * WANTED_REST_MS : 0);
+    if (queue->is_asking_all) {
+        pause_ms = pause_ms > WANTED_EVERY_MS ? pause_ms : WANTED_EVERY_MS;
+        queue->all_ms = now_ms + (pause_ms < WANTED_EVERY_MAX_MS ? pause_ms : WANTED_EVERY_MAX_MS);
+    }
+}
+
+static void ask_promotions(struct scan_visit *visit, const struct scan_desk *desks, size_t n)
+{
+    struct scan_queue *queue = visit->queue;
+
+    if (n == 0 || !(queue->wishes.is_running || begin_asking(queue, desks, n))) {
+        return;
+    }
+    scan_wishes_step(&queue->wishes, &visit->txn, visit->now_ms, want_cb, visit);
+    if (!queue->wishes.is_running) {
+        end_asking(queue, desks, n);
+    }
 }
 
 static void catch_up(struct scan_visit *visit)
@@ -199,15 +229,17 @@ static void catch_up(struct scan_visit *visit)
     if (queue->has_missed || queue->has_new_settings) {
         match_rosters(visit);
         queue->has_missed = queue->has_new_settings = false;
-        queue->has_new_wishes = true;
+        scan_wishes_doubt_all(&queue->wishes);
     }
     LIST_FOR_EACH (item, &queue->rosters) {
         if (n < SCANNERS_WITH_TOOL_MAX && desk_of(visit, roster_of(item), &desks[n])) {
             struct scan_roster *roster = desks[n++].roster;
 
-            queue->has_new_wishes |= scan_roster_see_outdating(&desks[n - 1]);
             /* What promotions can get depends on the database. */
-            queue->has_new_wishes |= roster->wanted_database_ms != roster->line.database_ms;
+            if (scan_roster_see_outdating(&desks[n - 1]) ||
+                roster->wanted_database_ms != roster->line.database_ms) {
+                scan_wishes_doubt_all(&queue->wishes);
+            }
             roster->wanted_database_ms = roster->line.database_ms;
         }
     }
@@ -217,7 +249,8 @@ static void catch_up(struct scan_visit *visit)
         scan_line_expire(&desks[i].roster->line, visit->now_ms);
         scan_roster_survey(&desks[i], TURN_WORK);
     }
-    visit->has_changes = queue->n_changed > 0 || queue->has_new_wishes;
+    visit->has_changes = queue->n_changed > 0 ||
+                         (n > 0 && (queue->wishes.is_due || queue->wishes.is_running));
 }
 
 /* A visit without upkeep. */
@@ -383,7 +416,7 @@ static void tick(struct periodic *job)
     LIST_FOR_EACH (item, &queue->rosters) {
         struct scan_roster *roster = roster_of(item);
 
-        is_busy |= roster->survey.is_running;
+        is_busy |= roster->survey.is_running || queue->wishes.is_running;
         if (!list_is_empty(&roster->line.lost) && !periodic_is_busy(job) &&
             desk_of(&visit, roster, &desk)) {
             record_lost(queue, &desk);
