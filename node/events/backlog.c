@@ -17,8 +17,8 @@ static bool has_patterns(struct bytes patterns)
     return false;
 }
 
-struct backlog backlog_count(struct catalog_txn *txn, const struct webhook_record *webhook,
-                             uint64_t position)
+static struct backlog count_up_to(struct catalog_txn *txn, const struct webhook_record *webhook,
+                                  uint64_t position, uint64_t most)
 {
     const uint64_t last = event_log_last(txn), dropped = event_log_dropped(txn);
     const bool wants_all = webhook->format != WEBHOOK_DOCKER_REGISTRY &&
@@ -30,7 +30,7 @@ struct backlog backlog_count(struct catalog_txn *txn, const struct webhook_recor
                               .left = BACKLOG_WORK_MAX};
     struct event event;
 
-    while (event_walk_next(txn, &walk, &event)) {
+    while (backlog.waiting < most && event_walk_next(txn, &walk, &event)) {
         if (webhook_format_takes(webhook->format, event.type) && backlog.waiting++ == 0) {
             backlog.oldest_ms = event.time_ms;
         }
@@ -42,4 +42,16 @@ struct backlog backlog_count(struct catalog_txn *txn, const struct webhook_recor
     }
     backlog.is_partial = walk.after < last;
     return backlog;
+}
+
+struct backlog backlog_count(struct catalog_txn *txn, const struct webhook_record *webhook,
+                             uint64_t position)
+{
+    return count_up_to(txn, webhook, position, UINT64_MAX);
+}
+
+uint64_t backlog_oldest_ms(struct catalog_txn *txn, const struct webhook_record *webhook,
+                           uint64_t position)
+{
+    return count_up_to(txn, webhook, position, 1).oldest_ms;
 }

@@ -24,5 +24,8 @@ struct backlog {
 /* What follows the event with the number `position`. */
 struct backlog backlog_count(struct catalog_txn *txn, const struct webhook_record *webhook,
                              uint64_t position);
+/* Only its oldest_ms. This stops at the first event that waits. */
+uint64_t backlog_oldest_ms(struct catalog_txn *txn, const struct webhook_record *webhook,
+                           uint64_t position);
 
 #endif

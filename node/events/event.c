@@ -421,19 +421,54 @@ json_t *event_data_of_audit(struct catalog_txn *txn, const struct audit_record *
     return event.data;
 }
 
-/* Returns its cost beyond that of the row. The record exists. */
-static size_t describe_audit(struct catalog_txn *txn, uint64_t number, struct event *out)
-{
-    struct audit_record record;
+/* --- walking ---------------------------------------------------------------------------------- */
 
-    AUDIT_FOR_EACH (record, txn, number - 1) {
-        describe_record(txn, &record, out);
-        return record.packed.size / 1024 + json_array_size(json_object_get(out->data, "images"));
+/* Every name that matches the pattern contains this part of it. */
+static struct bytes longest_literal(struct bytes glob)
+{
+    struct bytes longest = BYTES_NONE;
+
+    for (size_t start = 0, end = 0; end <= glob.size; end++) {
+        if (end == glob.size || glob.data[end] == '*') {
+            longest = end - start > longest.size ? bytes_slice(glob, start, end) : longest;
+            start = end + 1;
+        }
     }
-    return 0;
+    return longest;
 }
 
-/* --- walking ---------------------------------------------------------------------------------- */
+/* False only if the event of this record has no repository that the filter wants. Describing it
+ * costs much more, and with a webhook for each team, most webhooks do not want it. The names of its
+ * repositories are in the record, where they need no escapes, or in the record's promotion. */
+static bool may_concern(struct catalog_txn *txn, const struct event_filter *filter,
+                        const struct audit_record *record)
+{
+    struct promotion promotion;
+    bool is_wanted = false;
+    struct bytes glob;
+
+    if (wants_repository(filter, BYTES_NONE) ||
+        bytes_starts_with(record->kind, BYTES_LITERAL("exception."))) {
+        return true;
+    }
+    NAME_FOR_EACH (glob, filter->repositories) {
+        struct bytes part = longest_literal(glob);
+
+        if (part.size == 0 ||
+            memmem(record->packed.data, record->packed.size, part.data, part.size) != NULL) {
+            return true;
+        }
+    }
+    if (record->subject.size > 0 && record->pipeline.size > 0 &&
+        promotion_load(txn, record->subject, &promotion) == OK) {
+        for (size_t i = 0; i < promotion.n_items && !is_wanted; i++) {
+            is_wanted = wants_repository(filter, promotion.items[i].source) ||
+                        wants_repository(filter, promotion.items[i].target);
+        }
+        promotion_release(&promotion);
+    }
+    return is_wanted;
+}
 
 static void name_event(struct catalog_txn *txn, uint64_t number, uint64_t time_ms,
                        struct event *out)
@@ -490,13 +525,34 @@ static void pass_cut(struct catalog_txn *txn, struct event_walk *walk,
     make_dropped(txn, walk->after, time_ms, walk->after - first->number + 1, out);
 }
 
+/* Returns false if the event is certainly not wanted. The record exists. */
+static bool describe_audit(struct catalog_txn *txn, struct event_walk *walk, uint64_t number,
+                           struct event *out)
+{
+    struct audit_record record;
+
+    walk->n_records++;
+    AUDIT_FOR_EACH (record, txn, number - 1) {
+        spend(walk, record.packed.size / 1024);
+        if (!may_concern(txn, &walk->filter, &record)) {
+            return false;
+        }
+        describe_record(txn, &record, out);
+        spend(walk, json_array_size(json_object_get(out->data, "images")));
+        break;
+    }
+    return true;
+}
+
 /* The event of the row that the walk has just passed. False: it is not wanted. */
 static bool take(struct catalog_txn *txn, struct event_walk *walk, const struct event_record *row,
                  struct event *out)
 {
+    if (row->audit == 0 && !wants_repository(&walk->filter, row->repository)) {
+        return false;
+    }
     type_of(row, out->type);
-    if (!wants_type(&walk->filter, out->type) ||
-        (row->audit == 0 && !wants_repository(&walk->filter, row->repository))) {
+    if (!wants_type(&walk->filter, out->type)) {
         return false;
     }
     if (is_cut(txn, row)) {
@@ -508,7 +564,9 @@ static bool take(struct catalog_txn *txn, struct event_walk *walk, const struct 
         describe_tag(txn, row, out);
         return true;
     }
-    spend(walk, describe_audit(txn, row->audit, out));
+    if (!describe_audit(txn, walk, row->audit, out)) {
+        return false;
+    }
     if (strcmp(out->type, EVENT_VULNERABILITY) == 0 ? wants_vulnerability(&walk->filter, out)
                                                     : wants_any_repository(&walk->filter, out)) {
         return true;

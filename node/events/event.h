@@ -94,6 +94,7 @@ struct event_walk {
     /* The remaining work budget. A row costs 1, plus 1 for each KiB of its audit record and for
      * each image of its promotion. */
     size_t left;
+    size_t n_records; /* The audit records that it has read, which cost far more than rows. */
 };
 
 /* Gets the next matching event, which the caller must release. Returns false if the budget in

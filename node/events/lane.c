@@ -14,6 +14,9 @@
 /* A chat seldom dislikes one event, and its pace leaves time to come back between two probes. */
 #define CHAT_PROBES_FROM 4u
 #define CHAT_PROBES_MAX  2u
+/* The position is also stored after this many unwanted audit records, because each scrape of the
+ * metrics reads the events after the stored position again. */
+#define UNSTORED_RECORDS_MAX 16u
 
 static void drop_next(struct lane *lane)
 {
@@ -107,6 +110,11 @@ static const struct event *next_in_order(struct lane *lane, struct catalog_txn *
         return &lane->next[0];
     }
     lane->position = lane->examined;
+    lane->n_records += walk.n_records;
+    if (lane->n_records >= UNSTORED_RECORDS_MAX) {
+        lane->to_store = lane->position;
+        lane->n_records = 0;
+    }
     if (walk.left > 0) {
         stop_failing(lane); /* What failed is no longer wanted. */
     }
@@ -117,7 +125,8 @@ static const struct event *next_in_order(struct lane *lane, struct catalog_txn *
 static bool find_probe(struct lane *lane, struct catalog_txn *txn,
                        const struct webhook_record *webhook, size_t *work, struct event *out)
 {
-    struct event_walk walk = {lane->search.probed, event_filter_of(webhook), *work};
+    struct event_walk walk = {
+        .after = lane->search.probed, .filter = event_filter_of(webhook), .left = *work};
     bool is_found = false;
 
     while (!is_found && event_walk_next(txn, &walk, out)) {

@@ -61,6 +61,7 @@ struct lane {
     char error[WEBHOOK_ERROR_MAX + 1];
     uint64_t examined; /* The events up to this number are done, unwanted, or in next. */
     uint64_t to_store; /* The stored position must get this far: past all wanted events. */
+    size_t n_records;  /* Unwanted audit records that it has passed; many also move to_store. */
     enum webhook_format format;
     struct event next[2];
     size_t n_next;

@@ -48,7 +48,12 @@
 #define ROLE_POLL_MS 250u /* Nothing announces that this node has become the leader. */
 #define TRUST_MS     1000u
 #define PROGRESS_MS  1000u /* Between two entries of progress. */
-#define TURN_WORK    256u  /* For each webhook (struct event_walk): the loop serves clients, too. */
+/* The loop serves clients, too, so a turn has a limit for each webhook, and one that all of them
+ * share (struct event_walk). */
+#define WEBHOOK_WORK 256u
+#define TURN_WORK    2048u
+/* There may be thousands of entries a second, and each turn costs something for every webhook. */
+#define TURN_GAP_MS 20u
 
 struct receiver {
     struct event_sender *sender;
@@ -78,6 +83,7 @@ struct event_sender {
     struct webhook_progress unstored[WEBHOOKS_MAX]; /* During a turn. */
     bool is_storing;
     uint64_t store_due_ms;
+    uint64_t turn_ms; /* The time of the last turn. */
     void (*closed_cb)(void *data);
     void *closed_data;
 };
@@ -138,7 +144,8 @@ static void send_next(struct receiver *receiver, struct catalog_txn *txn,
     struct event_sender *sender = receiver->sender;
     struct lane *lane = &receiver->lane;
     struct post_outcome outcome = {.result = POST_FAILED};
-    size_t work = TURN_WORK;
+    size_t share = TURN_WORK / table_count(txn, TABLE_WEBHOOKS);
+    size_t work = share < WEBHOOK_WORK ? share : WEBHOOK_WORK;
 
     if (!receiver->is_posting && lane->due_ms > now_ms) {
         lane_look_for_news(lane, txn, webhook, &work);
@@ -367,6 +374,7 @@ static void turn(struct periodic *job)
     struct catalog_txn txn;
     bool has_webhooks;
 
+    sender->turn_ms = now_ms;
     control_status(sender->worker->control, &status);
     catalog_read(sender->worker->catalog, &txn);
     match_receivers(sender, &txn);
@@ -389,12 +397,13 @@ static void turn(struct periodic *job)
 static void changed_cb(struct task *task)
 {
     struct event_sender *sender = container_of(task, struct event_sender, changed);
+    uint64_t since_ms = clock_monotonic_ms() - sender->turn_ms;
 
     atomic_store(&sender->has_changed, false);
     if (periodic_is_closing(&sender->job)) {
         periodic_end(&sender->job); /* event_sender_close() counted this task. */
     } else {
-        periodic_soon(&sender->job, 0);
+        periodic_soon(&sender->job, since_ms < TURN_GAP_MS ? TURN_GAP_MS - since_ms : 0);
     }
 }
 

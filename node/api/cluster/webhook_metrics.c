@@ -43,7 +43,7 @@ static uint64_t lag_s(struct catalog_txn *txn, const struct webhook_record *webh
     uint64_t since_ms;
 
     catalog_webhook_state(txn, webhook->name, &state);
-    since_ms = backlog_count(txn, webhook, state.position).oldest_ms;
+    since_ms = backlog_oldest_ms(txn, webhook, state.position);
     /* The event that fails may have left the log. */
     if (state.failing_since_ms != 0 && (since_ms == 0 || state.failing_since_ms < since_ms)) {
         since_ms = state.failing_since_ms;
