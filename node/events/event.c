@@ -430,7 +430,7 @@ static struct bytes longest_literal(struct bytes glob)
 
     for (size_t start = 0, end = 0; end <= glob.size; end++) {
         if (end == glob.size || glob.data[end] == '*') {
-            longest = end - start > longest.size ? bytes_slice(glob, start, end) : longest;
+            longest = end - start > longest.size ? bytes_slice(glob, start, end - start) : longest;
             start = end + 1;
         }
     }

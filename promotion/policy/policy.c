@@ -68,6 +68,15 @@ enum error policy_find_number(struct catalog_txn *txn, struct bytes name, uint64
     return find(txn, name, &key, out);
 }
 
+bool policy_after(struct catalog_txn *txn, struct bytes name, struct policy_record *out)
+{
+    struct table_key key = key_of_names(BYTES_LITERAL("p"), name);
+    SCOPED_CURSOR(cursor) =
+        table_cursor_page(txn, TABLE_PIPELINES, BYTES_LITERAL("p\0"), table_key_view(&key));
+
+    return policy_next(&cursor, out);
+}
+
 bool policy_next(struct table_cursor *cursor, struct policy_record *out)
 {
     if (!table_cursor_next(cursor)) {

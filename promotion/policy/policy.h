@@ -32,6 +32,8 @@ enum error policy_find_number(struct catalog_txn *txn, struct bytes name, uint64
     RECORD_FOR_EACH (policy, table_cursor_under(txn, TABLE_PIPELINES, BYTES_LITERAL("p\0")),       \
                      policy_next)
 bool policy_next(struct table_cursor *cursor, struct policy_record *out);
+/* The first of them after a name (empty: the first of all). False: there is none. */
+bool policy_after(struct catalog_txn *txn, struct bytes name, struct policy_record *out);
 
 /* In apply: store the pipeline and set the write rules of its repositories. Returns its record's
  * number. */

@@ -16,7 +16,7 @@ struct search {
     struct gate_input input;
     const char *gate; /* Of the stage: the one in input may be a part of it. */
     struct bytes repository;
-    struct pipeline *pipeline; /* Of the last promotion: the next is often in the same. */
+    struct pipeline *pipeline;
     scan_wanted_visit visit;
     void *data;
 };
@@ -75,13 +75,8 @@ static void search_promotion(struct search *search, const struct promotion *prom
 {
     const struct stage *stage;
 
-    if (search->pipeline == NULL ||
-        !bytes_equal_string(promotion->pipeline, search->pipeline->name)) {
-        pipeline_release(search->pipeline);
-        search->pipeline = NULL;
-        if (policy_load(search->input.txn, promotion->pipeline, &search->pipeline, NULL) != OK) {
-            return; /* The promotion is blocked for that. */
-        }
+    if (policy_load(search->input.txn, promotion->pipeline, &search->pipeline, NULL) != OK) {
+        return; /* The promotion is blocked for that. */
     }
     search->input.promotion = promotion;
     search->input.stage = stage = pipeline_stage(search->pipeline, promotion->to);
@@ -91,21 +86,6 @@ static void search_promotion(struct search *search, const struct promotion *prom
             search_gate(search, &stage->gates[i]);
         }
     }
-}
-
-void scan_wanted_each(struct catalog_txn *txn, uint64_t now_ms, scan_wanted_visit visit, void *data)
-{
-    struct search search = {.input = {.txn = txn, .now_ms = now_ms}, .visit = visit, .data = data};
-    struct promotion promotion;
-    struct bytes id;
-
-    OPEN_PROMOTION_FOR_EACH (id, txn) {
-        if (promotion_load(txn, id, &promotion) == OK) {
-            search_promotion(&search, &promotion);
-            promotion_release(&promotion);
-        }
-    }
-    pipeline_release(search.pipeline);
 }
 
 void scan_wanted_of(struct catalog_txn *txn, const struct promotion *promotion, uint64_t now_ms,

@@ -25,10 +25,7 @@ struct scan_wanted {
 
 typedef void (*scan_wanted_visit)(void *data, const struct scan_wanted *wanted);
 
-/* Visit those of all open promotions, the oldest promotion first. One may come more than once. */
-void scan_wanted_each(struct catalog_txn *txn, uint64_t now_ms, scan_wanted_visit visit,
-                      void *data);
-/* The same for one promotion, which need not be stored. */
+/* Visit those of a promotion, which need not be stored. One may come more than once. */
 void scan_wanted_of(struct catalog_txn *txn, const struct promotion *promotion, uint64_t now_ms,
                     scan_wanted_visit visit, void *data);
 

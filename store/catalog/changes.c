@@ -80,6 +80,11 @@ void changes_note(struct changes *changes, enum table table, struct bytes key)
                                                              .head = change_head(key),
                                                              .key = change_key(key),
                                                              .manifest = manifest_of(table, key)};
+    if (table == TABLE_TAGS || table == TABLE_REFERRERS) {
+        struct bytes name = bytes_slice(key_take_name(&key), 0, CHANGE_NAME_MAX);
+
+        memcpy(changes->pending[changes->n_pending - 1].repository, name.data, name.size);
+    }
 }
 
 static void forget(struct changes *changes)

@@ -15,8 +15,12 @@
 
 struct catalog;
 
+#define CHANGE_NAME_MAX 63u
+
 struct change {
     enum table table;
+    /* The repository of a tag or a referrer; otherwise empty. A longer name is cut off. */
+    char repository[CHANGE_NAME_MAX + 1];
     uint64_t head; /* change_head() of its key. */
     uint64_t key;  /* change_key() of it. */
     /* Time of the last command in its entry. All changes up to that time have been visited too. */

@@ -8,6 +8,7 @@
 #include "base/sha256.h"
 #include "store/catalog/catalog_state.h"
 #include "store/catalog/changes.h"
+#include "store/catalog/stage_rule_index.h"
 #include "store/catalog/table_file.h"
 #include "store/catalog/undo.h"
 
@@ -209,6 +210,14 @@ enum error table_get(struct catalog_txn *txn, enum table table, struct bytes key
     return OK;
 }
 
+static void note_change(struct catalog_txn *txn, enum table table, struct bytes key)
+{
+    changes_note(&txn->catalog->changes, table, key);
+    if (table == TABLE_RULES) {
+        stage_rule_index_forget(txn);
+    }
+}
+
 /* Remove the old record from the hash, and save it for undo. */
 static void forget_old(struct catalog_txn *txn, enum table table, struct bytes key,
                        struct bytes old)
@@ -224,7 +233,7 @@ void table_put(struct catalog_txn *txn, enum table table, struct bytes key, stru
     int code;
 
     PRE(txn->is_write && key.size > 0 && key.size <= TABLE_KEY_MAX);
-    changes_note(&txn->catalog->changes, table, key);
+    note_change(txn, table, key);
     state_hash_add(txn->hash, table, key, value);
     /* Copy both, because LMDB must not read from pages that it is about to change. */
     buffer_clear(scratch);
@@ -260,7 +269,7 @@ enum error table_delete(struct catalog_txn *txn, enum table table, struct bytes 
         return ERROR_NOT_FOUND;
     }
     forget_old(txn, table, key, old);
-    changes_note(&txn->catalog->changes, table, key);
+    note_change(txn, table, key);
     buffer_clear(scratch);
     buffer_append(scratch, key);
     mdb_key = val_of(buffer_view(scratch));

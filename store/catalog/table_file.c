@@ -8,6 +8,7 @@
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "store/catalog/stage_rule_index.h"
 #include "store/catalog/table.h"
 
 #include <errno.h>
@@ -148,6 +149,7 @@ enum error table_file_open(const char *directory, const char *name, struct table
     file->directory = memory_string(directory);
     file->name = memory_string(name);
     file->references = 1;
+    file->rules = stage_rule_index_open();
     CHECK(pthread_mutex_init(&file->lock, NULL) == 0);
     code = open_file(file);
     if (code != 0) {
@@ -167,6 +169,7 @@ void table_file_close(struct table_file *file)
         mdb_txn_abort(file->idle[--file->n_idle].txn);
     }
     pthread_mutex_destroy(&file->lock);
+    stage_rule_index_close(file->rules);
     if (file->mdb != NULL) {
         mdb_env_close(file->mdb);
     }

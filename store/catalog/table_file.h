@@ -13,6 +13,8 @@
 
 #define TABLE_FILE_IDLE 16
 
+struct stage_rule_index;
+
 struct idle_reader {
     MDB_txn *txn;
     bool has_view; /* Otherwise it is reset. */
@@ -22,6 +24,7 @@ struct table_file {
     MDB_env *mdb;
     MDB_dbi tables[TABLE_N];
     MDB_dbi local; /* The record that may differ between nodes: struct local_record. */
+    struct stage_rule_index *rules;
     char *directory;
     char *name;           /* The file's, in directory; its lock file is beside it. */
     uint64_t ahead_end;   /* See table_file_keep_ahead(). */

@@ -210,6 +210,27 @@ static void test_lane__reports_what_was_dropped_and_catches_up(void **state)
     assert_int_equal(stored.position, last + 3);
 }
 
+/* The metrics read the events after the stored position, and these cost more than tags. */
+static void test_lane__stores_a_position_after_some_unwanted_audit_records(void **state)
+{
+    struct webhook_record other = {.name = text_of("other"), .url = text_of("https://a.example/")};
+    struct webhook_state stored;
+    unsigned n_stored = 0;
+
+    (void)state;
+    for (unsigned i = 0; i < 40; i++) {
+        struct buffer command = fixture_command();
+        struct command_id id = fixture_id(&fixture);
+
+        other.is_paused = i % 2 == 0;
+        command_webhook_put(&command, &id, text_of("ann"), &other);
+        assert_int_equal(fixture_apply(&fixture, &command), OK);
+        assert_int_equal(next(""), 0);
+        n_stored += store(&stored);
+    }
+    assert_int_equal(n_stored, 2);
+}
+
 static void test_lane__seldom_stores_a_position_among_unwanted_events(void **state)
 {
     struct webhook_state stored;
@@ -368,6 +389,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_lane__pauses_grow_and_obey_the_receiver),
         TEST(test_lane__reports_what_was_dropped_and_catches_up),
+        TEST(test_lane__stores_a_position_after_some_unwanted_audit_records),
         TEST(test_lane__seldom_stores_a_position_among_unwanted_events),
         TEST(test_lane__a_receiver_that_refuses_everything_loses_nothing),
         TEST(test_lane__a_receiver_that_comes_back_among_probes_gets_the_newest_last),

@@ -80,10 +80,16 @@ static void note_wish(void *data, const struct scan_wanted *wanted)
 static struct wishes wanted(struct catalog_fixture *fixture)
 {
     struct wishes wishes = {.n = 0};
+    struct promotion promotion;
     struct catalog_txn txn;
+    struct bytes id;
 
     catalog_read(fixture->catalog, &txn);
-    scan_wanted_each(&txn, fixture->time_ms, note_wish, &wishes);
+    OPEN_PROMOTION_FOR_EACH (id, &txn) {
+        assert_int_equal(promotion_load(&txn, id, &promotion), OK);
+        scan_wanted_of(&txn, &promotion, fixture->time_ms, note_wish, &wishes);
+        promotion_release(&promotion);
+    }
     catalog_read_end(&txn);
     return wishes;
 }

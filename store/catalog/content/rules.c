@@ -15,6 +15,7 @@
 #include "store/catalog/keys.h"
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/stage_rule_index.h"
 #include "store/catalog/stage_rules.h"
 #include "store/catalog/table.h"
 
@@ -25,7 +26,7 @@ void catalog_write_rule(struct catalog_txn *txn, struct bytes repository, struct
     bool is_matched = false;
 
     *out = (struct write_rule){.mode = WRITE_OPEN};
-    STAGE_RULE_FOR_EACH (rule, txn) {
+    RECORD_FOR_EACH (rule, stage_rule_index_cursor(txn, repository), stage_rule_next) {
         if (!repository_glob_match(rule.pattern, repository) ||
             (rule.mode == WRITE_OPEN && is_matched)) {
             continue;
