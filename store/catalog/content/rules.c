@@ -16,6 +16,7 @@
 #include "store/catalog/matching.h"
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/stage_rule_index.h"
 #include "store/catalog/stage_rules.h"
 #include "store/catalog/table.h"
 
@@ -49,7 +50,8 @@ void catalog_write_rule(struct catalog_txn *txn, struct bytes repository, struct
     struct stage_rule rule;
 
     *out = (struct write_rule){.mode = WRITE_OPEN};
-    STAGE_RULE_FOR_EACH_NEAR (rule, txn, repository) {
+    RECORD_FOR_EACH_WHERE (rule, stage_rule_index_cursor(txn, repository), stage_rule_next_near,
+                           repository) {
         if (consider(&rule, repository, out)) {
             break;
         }
