@@ -27,3 +27,11 @@ void escape_form(struct buffer *out, struct bytes text)
 {
     escape(out, text, '~');
 }
+
+void escape_parameter(struct buffer *query, const char *key, const char *value)
+{
+    if (value != NULL) {
+        buffer_print(query, "&%s=", key);
+        escape_append(query, bytes_of_string(value));
+    }
+}

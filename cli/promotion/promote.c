@@ -379,7 +379,7 @@ static const struct cli_option released_options[] = {
     "                         with pipeline, reason and images, a list of IMAGEs or\n"             \
     "                         of objects {repo, tag or digest, tags, channels}\n"                  \
     "  --candidate ID         promote a candidate and its tags instead of IMAGE\n"                 \
-    "  --all-from STAGE       promote every service whose newest image in STAGE is\n"              \
+    "  --all-from STAGE       promote every service whose current release in STAGE is\n"           \
     "                         not in the target; --tag then adds a tag to each\n"                  \
     "  --repositories PATTERN with --all-from: only the services that match\n"                     \
     "  --partial              with --all-from: leave out downgrades and other\n"                   \

@@ -401,7 +401,7 @@ const struct cli_command cli_stage_commands[] = {
     {"stage diff", CLI_NEW, "show what a release from one stage to another changes",
      "Usage: caisson stage diff FROM TO [OPTIONS]\n"
      "\n"
-     "  --services          list the services whose newest image differs, with\n"
+     "  --services          list the services whose current release differs, with\n"
      "                      versions, commits, and added and fixed vulnerabilities\n"
      "  --repository NAME   show one service, with its vulnerabilities and packages\n"
      "  --repositories PATTERN\n"

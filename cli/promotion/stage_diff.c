@@ -23,14 +23,6 @@
 
 /* --- requests --------------------------------------------------------------------------------- */
 
-static void add_filter(struct buffer *path, const char *key, const char *value)
-{
-    if (value != NULL) {
-        buffer_print(path, "&%s=", key);
-        escape_append(path, bytes_of_string(value));
-    }
-}
-
 int cli_services_fetch(const struct cli_client *client, const struct cli_comparison *comparison,
                        json_t **out)
 {
@@ -42,8 +34,8 @@ int cli_services_fetch(const struct cli_client *client, const struct cli_compari
     buffer_init(&path, CLI_URL_MAX / 2);
     buffer_print(&path, "/api/v1/environments/%s/changes?pipeline=%s&from=%s", comparison->to,
                  comparison->pipeline, comparison->from);
-    add_filter(&path, "repository", repository);
-    add_filter(&path, "repositories", pattern);
+    escape_parameter(&path, "repository", repository);
+    escape_parameter(&path, "repositories", pattern);
     if (buffer_status(&path) != OK || (repository != NULL && repository[0] == '\0') ||
         (pattern != NULL && pattern[0] == '\0')) {
         code = cli_fail(CLI_USAGE, "the repository or the pattern is empty or too long");

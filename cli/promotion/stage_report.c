@@ -187,14 +187,6 @@ static enum error take_answer(struct run *run, const json_t *answer)
     return error;
 }
 
-static void add_parameter(struct buffer *path, const char *key, const char *value)
-{
-    if (value != NULL) {
-        buffer_print(path, "&%s=", key);
-        escape_append(path, bytes_of_string(value));
-    }
-}
-
 static int fetch_pages(struct run *run, const struct cli_args *args, const char *pipeline)
 {
     json_t *answer = NULL;
@@ -205,9 +197,9 @@ static int fetch_pages(struct run *run, const struct cli_args *args, const char 
     while (code == CLI_OK && run->chain.totals == NULL) {
         buffer_clear(&path);
         buffer_print(&path, "/api/v1/environments/%s/report?pipeline=%s", args->items[0], pipeline);
-        add_parameter(&path, "since", answer == NULL ? given.since : NULL);
-        add_parameter(&path, "until", answer == NULL ? given.until : NULL);
-        add_parameter(&path, "after", json_member_string(answer, "next"));
+        escape_parameter(&path, "since", answer == NULL ? given.since : NULL);
+        escape_parameter(&path, "until", answer == NULL ? given.until : NULL);
+        escape_parameter(&path, "after", json_member_string(answer, "next"));
         json_decref(answer);
         code = cli_fetch(args->client,
                          &(struct cli_call){.method = "GET", .path = buffer_string(&path)},

@@ -32,15 +32,6 @@ static struct {
     struct cli_stage_images in;
 } given;
 
-/* Append "&key=value" to a query, unless the value is NULL. */
-static void add_query(struct buffer *path, const char *key, const char *value)
-{
-    if (value != NULL) {
-        buffer_print(path, "&%s=", key);
-        escape_append(path, bytes_of_string(value));
-    }
-}
-
 /* Get the path, and release it. */
 static int fetch_query(const struct cli_client *client, struct buffer *path, json_t **out)
 {
@@ -245,9 +236,9 @@ static int list_findings(const struct cli_client *client, const char *repository
 
     buffer_init(&path, CLI_URL_MAX);
     buffer_append_string(&path, "/api/v1/findings?installed=true");
-    add_query(&path, "cve", given.cve);
-    add_query(&path, "package", given.package);
-    add_query(&path, "repository", repository[0] != '\0' ? repository : NULL);
+    escape_parameter(&path, "cve", given.cve);
+    escape_parameter(&path, "package", given.package);
+    escape_parameter(&path, "repository", repository[0] != '\0' ? repository : NULL);
     code = fetch_query(client, &path, &document);
     json_array_foreach(json_object_get(document, "findings"), i, finding)
     {
@@ -396,7 +387,7 @@ static int run_search(const struct cli_args *args)
 
     buffer_init(&path, CLI_URL_MAX);
     buffer_print(&path, "/api/v1/search?n=%d", FOUND_MAX);
-    add_query(&path, "q", args->items[0]);
+    escape_parameter(&path, "q", args->items[0]);
     code = fetch_query(args->client, &path, &document);
     if (code == CLI_OK) {
         cli_list_print(document, print_found);
@@ -433,9 +424,10 @@ const struct cli_command cli_image_commands[] = {
      "stage are listed first. FIXED BY is the first later release, in the same or an\n"
      "earlier stage, that was scanned and does not have the vulnerability.\n"
      "\n"
-     "An image is current if it has its repository's newest tag, if a channel points\n"
-     "to it, or if it has a lease. An image without a complete, recent scan or with\n"
-     "unverified evidence is unknown. --severity and --failing also list these images.\n"
+     "An image is current if it has its repository's newest tag or its highest\n"
+     "version, if a channel points to it, or if it has a lease. An image without a\n"
+     "complete, recent scan or with unverified evidence is unknown. --severity and\n"
+     "--failing also list these images.\n"
      "\n"
      "Examples:\n"
      "  caisson image list dev/web\n"

@@ -73,14 +73,6 @@ static void print_statistics(const json_t *answer)
     }
 }
 
-static void add_parameter(struct buffer *path, const char *key, const char *value)
-{
-    if (value != NULL) {
-        buffer_print(path, "&%s=", key);
-        escape_append(path, bytes_of_string(value));
-    }
-}
-
 static int run_show(const struct cli_args *args)
 {
     const char *name = given.remote != NULL ? given.remote : given.pipeline;
@@ -93,9 +85,9 @@ static int run_show(const struct cli_args *args)
     }
     buffer_init(&path, CLI_URL_MAX);
     buffer_print(&path, "/api/v1/statistics?of=%s", of);
-    add_parameter(&path, "name", name);
-    add_parameter(&path, "step", given.step);
-    add_parameter(&path, "since", given.since);
+    escape_parameter(&path, "name", name);
+    escape_parameter(&path, "step", given.step);
+    escape_parameter(&path, "since", given.since);
     code = buffer_status(&path) != OK
                ? cli_fail(CLI_USAGE, "the options are too long")
                : cli_get(args->client, buffer_string(&path), print_statistics);
