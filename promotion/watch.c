@@ -69,6 +69,7 @@ struct promotion_watch {
     uint64_t cursor, evaluations;
     struct watched *list; /* By id. */
     size_t n;
+    uint64_t spaced_ms; /* The earliest time for the next of the evaluations that are spaced. */
     /* Of the current turn: topics that changed (0: empty slot), and other changes. */
     uint64_t *slots;
     bool has_topics, is_listed, are_copies, is_all;
@@ -160,7 +161,7 @@ static bool is_woken(const struct promotion_watch *watch, const struct watched *
 {
     size_t i;
 
-    if (watch->is_all || (watch->are_copies && watched->waits_for_copies)) {
+    if (watch->are_copies && watched->waits_for_copies) {
         return true;
     }
     for (i = 0; i < watched->n_topics; i++) {
@@ -171,10 +172,15 @@ static bool is_woken(const struct promotion_watch *watch, const struct watched *
     return false;
 }
 
-static void wake(struct promotion_watch *watch, uint64_t now_ms)
+static void wake(struct promotion_watch *watch, const struct watch_turn *turn)
 {
+    uint64_t now_ms = turn->now_ms;
     size_t i;
 
+    /* It is too far ahead if the clock has jumped back. */
+    if (watch->spaced_ms < now_ms || watch->spaced_ms > now_ms + watch->n * turn->spacing_ms) {
+        watch->spaced_ms = now_ms;
+    }
     for (i = 0; i < watch->n; i++) {
         struct watched *watched = &watch->list[i];
 
@@ -182,6 +188,9 @@ static void wake(struct promotion_watch *watch, uint64_t now_ms)
             watched->due_ms = now_ms + WATCH_HEAD_START_MS;
         } else if (is_woken(watch, watched)) {
             watched->due_ms = 0;
+        } else if (watch->is_all && watched->due_ms > watch->spaced_ms) {
+            watched->due_ms = watch->spaced_ms;
+            watch->spaced_ms += turn->spacing_ms;
         }
     }
 }
@@ -475,7 +484,7 @@ void promotion_watch_turn(struct promotion_watch *watch, struct watch_turn *turn
     if (!watch->is_listed) {
         relist(watch, &txn, turn);
     }
-    wake(watch, turn->now_ms);
+    wake(watch, turn);
     turn->n_due = turn->n_unverified = turn->n_work = turn->n_awaited = 0;
     turn->next_ms = turn->now_ms + WATCH_PERIOD_MS;
     evaluate_due(watch, &txn, turn);

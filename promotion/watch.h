@@ -34,6 +34,9 @@ void promotion_watch_close(struct promotion_watch *watch);
 struct watch_turn {
     uint64_t now_ms;        /* Wall clock, as for gates. */
     size_t evaluations_max; /* In this turn. */
+    /* After a change that may concern every promotion, their evaluations are this far apart, so
+     * that they take only a small share of the caller's time. */
+    uint64_t spacing_ms;
     /* Ids of promotions for which a commit would decide something, or whose fetch from the bucket
      * is due for a check; oldest first. */
     char (*due)[PROMOTION_ID_SIZE + 1];

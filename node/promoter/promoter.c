@@ -79,6 +79,8 @@
 /* Minimum time between two turns: there may be thousands of entries a second, and one turn handles
  * them all. */
 #define TURN_GAP_MS 20
+/* An evaluation takes a few tenths of a millisecond, so pulls hardly notice them at this pace. */
+#define SPACING_MS 3
 /* How long a turn waits for a check, so that promotions usually commit in their order. */
 #define CHECK_WAIT_MS 50
 /* A check that takes longer than this is worth a note. */
@@ -495,6 +497,7 @@ static void turn(struct promoter *promoter)
     char unverified[TURN_MAX][PROMOTION_ID_SIZE + 1], work[TURN_MAX][PROMOTION_ID_SIZE + 1];
     struct watch_turn turn = {.now_ms = agreed_time_ms(promoter->worker),
                               .evaluations_max = TURN_MAX,
+                              .spacing_ms = SPACING_MS,
                               .due = promoter->due,
                               .due_max = TURN_MAX,
                               .unverified = unverified,

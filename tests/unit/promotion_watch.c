@@ -20,11 +20,13 @@ struct turned {
 };
 
 /* One turn, that may look at all; now_ms: as the fixture's clock says. */
-static struct turned turn(struct catalog_fixture *fixture, struct promotion_watch *watch)
+static struct turned spaced_turn(struct catalog_fixture *fixture, struct promotion_watch *watch,
+                                 uint64_t spacing_ms)
 {
     static char due[DUE_MAX][PROMOTION_ID_SIZE + 1], unverified[DUE_MAX][PROMOTION_ID_SIZE + 1];
     struct watch_turn turn = {.now_ms = fixture->time_ms,
                               .evaluations_max = SIZE_MAX,
+                              .spacing_ms = spacing_ms,
                               .due = due,
                               .due_max = DUE_MAX,
                               .unverified = unverified};
@@ -40,6 +42,11 @@ static struct turned turn(struct catalog_fixture *fixture, struct promotion_watc
         snprintf(out.first, sizeof out.first, "%s", due[0]);
     }
     return out;
+}
+
+static struct turned turn(struct catalog_fixture *fixture, struct promotion_watch *watch)
+{
+    return spaced_turn(fixture, watch, 0);
 }
 
 static void report(struct catalog_fixture *fixture, const struct digest *digest)
@@ -93,6 +100,36 @@ static void test_watch__looks_only_at_what_a_change_concerns(void **state)
     assert_int_equal(turn(fixture, watch).evaluations, 0);
     shop_user(fixture, "frank", "prod/**", ACTION_APPROVE);
     assert_int_equal(turn(fixture, watch).evaluations, WAITING);
+    promotion_watch_close(watch);
+}
+
+static void test_watch__spaces_out_what_concerns_all_promotions(void **state)
+{
+    const uint64_t spacing_ms = 1000; /* Commands move the fixture's clock, too. */
+    struct catalog_fixture *fixture = *state;
+    struct promotion_watch *watch = promotion_watch_open(fixture->catalog);
+    struct digest images[WAITING];
+    struct turned turned;
+
+    open_many(fixture, images);
+    assert_int_equal(turn(fixture, watch).evaluations, WAITING);
+    shop_user(fixture, "frank", "prod/**", ACTION_APPROVE);
+    turned = spaced_turn(fixture, watch, spacing_ms);
+    assert_int_equal(turned.evaluations, 1);
+    assert_int_equal(turned.next_ms, fixture->time_ms + spacing_ms);
+    /* A change of one promotion does not wait for its place. */
+    report(fixture, &images[WAITING - 1]);
+    assert_int_equal(spaced_turn(fixture, watch, spacing_ms).evaluations, 1);
+    /* Another general change keeps the places, and adds the two that were evaluated already. */
+    shop_user(fixture, "grace", "prod/**", ACTION_APPROVE);
+    turned = spaced_turn(fixture, watch, spacing_ms);
+    assert_int_equal(turned.evaluations, 0);
+    for (size_t i = 0; i < WAITING; i++) {
+        assert_true(turned.next_ms <= fixture->time_ms + 2 * spacing_ms);
+        fixture->time_ms = turned.next_ms;
+        turned = spaced_turn(fixture, watch, spacing_ms);
+        assert_int_equal(turned.evaluations, 1);
+    }
     promotion_watch_close(watch);
 }
 
@@ -236,6 +273,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         SHOP_TEST(test_watch__looks_only_at_what_a_change_concerns),
+        SHOP_TEST(test_watch__spaces_out_what_concerns_all_promotions),
         SHOP_TEST(test_watch__names_evidence_that_nobody_verified),
         SHOP_TEST(test_watch__wakes_up_when_a_gate_said_so),
         SHOP_TEST(test_watch__leaves_a_decision_to_who_made_it_for_a_moment),
