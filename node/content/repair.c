@@ -67,7 +67,7 @@ struct want {
 
 /* A state of the catalog, and the number of copies it was examined for. */
 struct repair_view {
-    uint64_t index;
+    uint64_t stamp;  /* catalog_replication_stamp() */
     unsigned copies; /* 0: not examined. */
 };
 
@@ -267,16 +267,16 @@ static uint64_t repair_move_rate(const struct repair *repair, bool lacks_copies)
 static void count_catalog(struct repair *repair)
 {
     unsigned copies = replication_setting_of(repair->worker, BYTES_NONE).copies;
+    uint64_t stamp = catalog_replication_stamp(repair->worker->catalog);
     struct catalog_txn txn;
 
-    if (repair->counted.copies == copies &&
-        repair->counted.index == catalog_applied_index(repair->worker->catalog)) {
+    if (repair->counted.copies == copies && repair->counted.stamp == stamp) {
         return;
     }
     catalog_read(repair->worker->catalog, &txn);
     catalog_count_share(&txn, peers_self(repair->worker->peers), copies, &repair->share);
     catalog_count_replication(&txn, copies, &repair->replication);
-    repair->counted = (struct repair_view){catalog_txn_index(&txn), copies};
+    repair->counted = (struct repair_view){stamp, copies};
     catalog_read_end(&txn);
 }
 
@@ -365,15 +365,14 @@ static bool is_wanted(struct repair *repair, const struct digest *digest)
     return false;
 }
 
-/* Returns the index of the examined catalog. */
-static uint64_t repair_walk_for(struct repair *repair, enum placement_duty duty, unsigned copies,
-                                struct table_key *cursor)
+static void repair_walk_for(struct repair *repair, enum placement_duty duty, unsigned copies,
+                            struct table_key *cursor)
 {
     bool is_full = false; /* The queue is full: continue later. */
     struct blob_record blob;
     struct catalog_txn txn;
     struct digest digest;
-    uint64_t index, bytes = 0;
+    uint64_t bytes = 0;
 
     repair->walked = duty;
     catalog_read(repair->worker->catalog, &txn);
@@ -393,33 +392,30 @@ static uint64_t repair_walk_for(struct repair *repair, enum placement_duty duty,
             break;
         }
     }
-    index = catalog_txn_index(&txn);
     catalog_read_end(&txn);
     if (!is_full) {
         cursor->size = 0; /* At the end: start again next time. */
     }
-    return index;
 }
 
-/* Each walk examines all groups of content, and can find nothing new while the catalog is
+/* Each walk examines all groups of content, and can find nothing new while holders and members are
  * unchanged. Content that could not be fetched is still found. */
 static void repair_walk(struct repair *repair, uint64_t now)
 {
     unsigned copies = replication_setting_of(repair->worker, BYTES_NONE).copies;
     bool is_whole = repair->cursor.size == 0 && repair->move_cursor.size == 0;
-    uint64_t index;
+    uint64_t stamp = catalog_replication_stamp(repair->worker->catalog);
 
-    if (repair->idle.copies == copies &&
-        repair->idle.index == catalog_applied_index(repair->worker->catalog)) {
+    if (repair->idle.copies == copies && repair->idle.stamp == stamp) {
         return;
     }
-    index = repair_walk_for(repair, DUTY_REPAIR, copies, &repair->cursor);
+    repair_walk_for(repair, DUTY_REPAIR, copies, &repair->cursor);
     if (repair->n_queue > 0 || transfer_limit_is_reached(&repair->moving, now)) {
         return;
     }
-    is_whole &= repair_walk_for(repair, DUTY_MOVE, copies, &repair->move_cursor) == index;
+    repair_walk_for(repair, DUTY_MOVE, copies, &repair->move_cursor);
     if (is_whole && repair->n_queue == 0) {
-        repair->idle = (struct repair_view){index, copies};
+        repair->idle = (struct repair_view){stamp, copies};
     }
 }
 

@@ -25,6 +25,7 @@
 #include "node/content/content.h"
 #include "node/content/copy_time.h"
 #include "node/content/repair.h"
+#include "node/content/wanted_copies.h"
 #include "node/core/control/control.h"
 #include "node/core/peers/peers.h"
 #include "node/core/periodic.h"
@@ -105,7 +106,9 @@ struct releaser {
     uint64_t bytes;    /* Bytes removed by this batch. */
     uint64_t as_of_ms; /* The time as of which copies that were claimed again exist. */
     struct digest cursor;
-    uint64_t idle_index;    /* The catalog's index when there was nothing to release. */
+    /* catalog_replication_stamp() and the setting when there was nothing to release. */
+    uint64_t idle_stamp;
+    unsigned idle_copies;
     bool is_caught_up;      /* The catalog has all releases that this node has asked for. */
     bool is_swept;          /* All records were examined. */
     struct table_key place; /* Where the search for surplus copies goes on. */
@@ -407,20 +410,20 @@ static void batch_confirm(struct releaser *releaser, enum release_kind kind)
 static void poll_due(struct releaser *releaser)
 {
     bool is_from_start = releaser->place.size == 0, is_at_end = true;
-    struct replication_setting setting;
+    uint64_t stamp = catalog_replication_stamp(releaser->worker->catalog);
+    unsigned copies = replication_setting_of(releaser->worker, BYTES_NONE).copies;
     struct catalog_txn txn;
     struct digest digest;
     size_t n_due = 0;
 
     releaser->n = 0;
-    if (releaser->idle_index == catalog_applied_index(releaser->worker->catalog) ||
+    if ((releaser->idle_stamp == stamp && releaser->idle_copies == copies) ||
         is_paused(releaser, RELEASE_SURPLUS)) {
         return;
     }
     catalog_read(releaser->worker->catalog, &txn);
-    catalog_setting(&txn, BYTES_NONE, &setting);
-    BLOB_DUE_FOR_EACH (digest, &txn, peers_self(releaser->worker->peers), DUTY_RELEASE,
-                       setting.copies, &releaser->place) {
+    BLOB_DUE_FOR_EACH (digest, &txn, peers_self(releaser->worker->peers), DUTY_RELEASE, copies,
+                       &releaser->place) {
         struct blob_record blob;
 
         if (catalog_blob(&txn, &digest, &blob) == OK &&
@@ -435,7 +438,8 @@ static void poll_due(struct releaser *releaser)
     if (is_at_end) {
         releaser->place.size = 0;
     }
-    releaser->idle_index = n_due == 0 && is_from_start ? catalog_txn_index(&txn) : 0;
+    releaser->idle_stamp = n_due == 0 && is_from_start ? stamp : 0;
+    releaser->idle_copies = copies;
     catalog_read_end(&txn);
 }
 

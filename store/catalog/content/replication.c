@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/digest.h"
+#include "store/catalog/changes.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/settings.h"
 #include "store/catalog/content/unfiled.h"
@@ -10,6 +11,12 @@
 #include "store/catalog/members.h"
 #include "store/catalog/placement.h"
 #include "store/catalog/table.h"
+
+uint64_t catalog_replication_stamp(struct catalog *catalog)
+{
+    return 1 + catalog_last_change(catalog, TABLE_HOLDER_SETS) +
+           catalog_last_change(catalog, TABLE_MEMBERS);
+}
 
 unsigned blob_copies(const struct blob_record *blob, unsigned copies)
 {

@@ -13,6 +13,11 @@ struct blob_record;
 struct digest;
 struct holder_group;
 
+/* A number above 0 that changes whenever holders or members change, which is all that the counts
+ * and walks below depend on, besides `copies`. Read it before you open the transaction. Any thread.
+ */
+uint64_t catalog_replication_stamp(struct catalog *catalog);
+
 /* The number of members that should hold the blob; copies: the cluster's setting. 0 for cold
  * content (blob_is_cold()). */
 unsigned blob_copies(const struct blob_record *blob, unsigned copies);
