@@ -375,7 +375,7 @@ def large_changes():
     def is_done(answer):
         return answer.status != 200 or answer.json()["is_done"]
 
-    more_quotas = "of ten quotas for each team", lambda size: quotas(size, 10 * size.teams)
+    more_quotas = "of ten quotas for each team", lambda size: quotas(size, 10 * size.teams - 1)  # The cache has one.
     other_pipelines = "of all pipelines", lambda size: pipelines(size, 2)
     return [
         *(Story(Crowd("getReadme", who="visitor", note="16 at once", name=f"public/tool{i}")) for i in range(2)),
@@ -393,7 +393,7 @@ def handover():
     """This comes last, because it causes elections on purpose."""
     def take_back(site, _):
         site.cluster.make_leader(site.node)
-    return Story(Step("transferLeader", lambda site, _: {"member": f"node-{site.node % 3 + 1}"}), take_back)
+    return Story(take_back, Step("transferLeader", lambda site, _: {"member": f"node-{site.node % 3 + 1}"}))
 
 
 def stories(operations):
