@@ -21,12 +21,13 @@
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 /* The child's standard input is a socket. It reads the text from there, sends the byte READY once
- * its limits apply, and then sends the document as JSON. Its exit status is not used, because it is
- * lost if the node is process 1 of a container, which ignores SIGCHLD. */
+ * its limits apply, and then sends the document as JSON. Success does not depend on its exit
+ * status, because that is lost if the node is process 1 of a container, which ignores SIGCHLD. */
 
 #define CHILD_OPTION "--parse-markdown-for-node"
 #define READY        'R'
@@ -172,9 +173,34 @@ static int spawn(int socket, pid_t *pid)
     return code;
 }
 
-/* Gives the text to a child, and collects what it sends until it ends. */
-static enum error ask_child(struct bytes text, struct buffer *output, struct reason *why)
+/* Waits for the child. Returns true if it ended by itself or at its limit on CPU time, and false if
+ * something else may have killed it, such as the kernel when the machine has no memory left. */
+static bool reap(pid_t pid, uint64_t began_ms)
 {
+    /* The kernel counts CPU time for the limit in ticks, so the two measures differ. */
+    const uint64_t near_limit_ms = MARKDOWN_CPU_S * UINT64_C(1000) / 2;
+    struct rusage usage;
+    struct timeval cpu;
+    pid_t ended;
+    int status;
+
+    do {
+        ended = wait4(pid, &status, 0, &usage);
+    } while (ended < 0 && errno == EINTR);
+    if (ended < 0) { /* Without a status, the elapsed time is the only evidence. */
+        return clock_monotonic_ms() - began_ms >= near_limit_ms;
+    }
+    timeradd(&usage.ru_utime, &usage.ru_stime, &cpu);
+    return !WIFSIGNALED(status) || WTERMSIG(status) == SIGSEGV ||
+           (uint64_t)(cpu.tv_sec * 1000 + cpu.tv_usec / 1000) >= near_limit_ms;
+}
+
+/* Gives the text to a child, and collects what it sends until it ends. *is_own_end is the result of
+ * reap(). */
+static enum error ask_child(struct bytes text, struct buffer *output, bool *is_own_end,
+                            struct reason *why)
+{
+    const uint64_t began_ms = clock_monotonic_ms();
     const struct timeval patience = {.tv_sec = PATIENCE_S};
     bool has_ended;
     int ends[2], code;
@@ -198,8 +224,7 @@ static enum error ask_child(struct bytes text, struct buffer *output, struct rea
     if (!has_ended && waitpid(pid, NULL, WNOHANG) == 0) {
         (void)kill(pid, SIGKILL);
     }
-    while (waitpid(pid, NULL, 0) < 0 && errno == EINTR) {
-    }
+    *is_own_end = reap(pid, began_ms);
     if (!has_ended) {
         return fail(why, ERROR_UNAVAILABLE, "its process failed or did not respond within %d s",
                     PATIENCE_S);
@@ -225,23 +250,31 @@ static bool take_tree(struct bytes answer, json_t *document)
 
 enum error markdown_parse_apart(struct bytes text, json_t **out, struct reason *why)
 {
+    bool is_own_end = false;
     struct buffer output;
     struct reason cause;
-    enum error error = OK;
+    enum error error;
 
     *out = markdown_json(text, true);
     buffer_init(&output, OUTPUT_MAX);
-    if (ask_child(bytes_slice(text, 0, INPUT_MAX), &output, &cause) != OK) {
-        LOG_WARN("a README is shown as plain text, because the Markdown parser did not run: %s",
-                 cause.text);
-        error = fail(why, ERROR_UNAVAILABLE,
-                     "the node could not run its Markdown parser; its log has the reason");
+    error = ask_child(bytes_slice(text, 0, INPUT_MAX), &output, &is_own_end, &cause);
+    if (error != OK) {
+        error = ERROR_UNAVAILABLE;
     } else if (!take_tree(bytes_slice(buffer_view(&output), 1, output.size), *out)) {
-        error = fail(why, ERROR_INVALID,
-                     "the Markdown parser failed on it, or needed more than %u s of CPU time or "
-                     "%zu MiB of memory",
-                     MARKDOWN_CPU_S, MARKDOWN_MEMORY >> 20);
+        error = is_own_end ? ERROR_INVALID
+                           : fail(&cause, ERROR_UNAVAILABLE,
+                                  "its process was killed or ran out of memory");
     }
     buffer_release(&output);
-    return error;
+    if (error == ERROR_UNAVAILABLE) {
+        LOG_WARN("a README is shown as plain text, because the Markdown parser did not run: %s",
+                 cause.text);
+        return fail(why, error,
+                    "the node could not run its Markdown parser; its log has the reason");
+    }
+    return error == OK ? OK
+                       : fail(why, error,
+                              "the Markdown parser failed on it, or needed more than %u s of CPU "
+                              "time or %zu MiB of memory",
+                              MARKDOWN_CPU_S, MARKDOWN_MEMORY >> 20);
 }

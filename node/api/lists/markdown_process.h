@@ -17,7 +17,7 @@
  * the caller owns it. After an error, it has the text as plain text, and why has a sentence.
  *
  * ERROR_INVALID: the parser exceeded a limit or crashed on this text, and would do so again.
- * ERROR_UNAVAILABLE: the child could not run, so a later attempt may succeed. */
+ * ERROR_UNAVAILABLE: the child could not run or was killed, so a later attempt may succeed. */
 enum error markdown_parse_apart(struct bytes text, json_t **out, struct reason *why) MUST_USE;
 
 #endif
