@@ -41,9 +41,7 @@ struct bytes exchange_host(const struct exchange *exchange)
             break;
         }
     }
-    return host.size > 0 && i == host.size
-               ? host
-               : bytes_of_string(exchange->connection->listener->options.address);
+    return host.size > 0 && i == host.size ? host : bytes_of_string(exchange->listen_address);
 }
 
 /* The source repository, if the request mounts a blob. */

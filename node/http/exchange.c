@@ -48,6 +48,7 @@ struct exchange *exchange_create(struct connection *connection)
     exchange->worker->exchanges_pending++;
     exchange->is_internal = connection->listener->options.is_internal;
     exchange->has_tls = connection->listener->options.tls != NULL;
+    exchange->listen_address = connection->listener->options.address;
     exchange->prefix = exchange->is_internal ? NULL : connection->listener->options.prefix;
     exchange->peer_node = stream_peer_node(&connection->stream);
     exchange->references = 1;

@@ -138,7 +138,9 @@ struct exchange {
     /* While this is set, another thread uses the exchange (node/http/background.h). */
     struct background_job *background;
     bool is_internal;
+    /* These three are copied from the listener, because the connection may go at any time. */
     bool has_tls;
+    const char *listen_address;
     const char *prefix; /* See proxied_prefix(). */
     uint64_t peer_node;
     struct http_message message;

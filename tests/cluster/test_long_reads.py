@@ -1,6 +1,8 @@
 """Reads whose time grows with the registry run on background threads."""
 import contextlib
 import signal
+import socket
+import struct
 import subprocess
 
 import pytest
@@ -87,3 +89,22 @@ def test_long_views_survive_disconnects_renames_a_full_queue_and_a_stop(failpoin
         failpoints.write_text("")
         assert [client.answer("GET").status for client in waiting] == [200] * 3
         assert cluster.wait_exit(1) == 0
+
+
+@pytest.mark.long
+def test_a_view_that_needs_the_nodes_address_survives_the_loss_of_its_connection(failpoints, fresh_cluster):
+    cluster = fresh_cluster(nodes=1, extra="log_level: debug\n")
+    push_chart(cluster, 1, "charts/shop", "1.0.0")
+    failpoints.write_text("api.long_view errors\n")
+    try:
+        with Client(cluster, 1) as client:
+            client.host = "my_registry"  # The index cannot use this host in its URLs.
+            client.sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))  # Close with a reset.
+            client.head("GET", "/helm/charts/index.yaml")
+            caisson.wait_until(lambda: "failpoint api.long_view" in cluster.log(1), 30, "the view runs")
+            before = cluster.log(1).count("a connection was closed")
+        caisson.wait_until(lambda: cluster.log(1).count("a connection was closed") > before, 30, "the reset is seen")
+    finally:
+        failpoints.write_text("")
+    cluster.signal(1, signal.SIGTERM)  # The stop waits for the view.
+    assert cluster.wait_exit(1) == 0
