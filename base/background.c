@@ -15,7 +15,9 @@ struct queue {
     const struct background_job *running[BACKGROUND_THREADS]; /* NULL for a free place. */
 };
 
-/* The lock protects all variables of this file. */
+static _Thread_local const struct background_job *own_job; /* The job that this thread runs. */
+
+/* The lock protects all other variables of this file. */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t has_job = PTHREAD_COND_INITIALIZER;
 static struct queue jobs = {.waiting = {&jobs.waiting, &jobs.waiting}};
@@ -148,7 +150,9 @@ static void *thread_main(void *data)
         *running = job;
         CHECK(pthread_mutex_unlock(&lock) == 0);
         log_origin_set(&job->request);
+        own_job = job;
         job->run(job);
+        own_job = NULL;
         log_origin_set(&log_origin_none);
         CHECK(pthread_mutex_lock(&lock) == 0);
         *running = NULL;
@@ -189,6 +193,16 @@ void background_cancel(struct background_job *job)
         mailbox_post(job->home, &job->task);
     }
     CHECK(pthread_mutex_unlock(&lock) == 0);
+}
+
+bool background_is_canceled(void)
+{
+    return own_job != NULL && atomic_load(&own_job->is_canceled);
+}
+
+bool background_is_this_thread(void)
+{
+    return own_job != NULL;
 }
 
 /* --- memory ----------------------------------------------------------------------------------- */

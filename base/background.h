@@ -55,6 +55,11 @@ bool background_start(struct mailbox *home, struct background_job *job) MUST_USE
 /* Call this on the job's loop if its result is no longer needed. If the job has not started yet, it
  * gives up its place, and done() is called later without run(). */
 void background_cancel(struct background_job *job);
+/* Returns true if this thread runs a job that was canceled. It is cheap enough for every round of a
+ * long loop. Nobody uses the result of such a job, but a partial one must not be cached. */
+bool background_is_canceled(void);
+/* Returns true on a background thread. Functions that belong to a loop assert that it is false. */
+bool background_is_this_thread(void);
 
 /* --- memory ----------------------------------------------------------------------------------- */
 

@@ -1,6 +1,7 @@
 #include "base/pool.h"
 
 #include "base/assert.h"
+#include "base/background.h"
 #include "base/log.h"
 
 static void run_cb(uv_work_t *handle)
@@ -25,6 +26,7 @@ static void done_cb(uv_work_t *handle, int status)
 void pool_start(uv_loop_t *loop, struct pool_work *work, void (*run)(struct pool_work *work),
                 void (*done)(struct pool_work *work))
 {
+    PRE(!background_is_this_thread());
     work->request = log_origin();
     work->run = run;
     work->done = done;

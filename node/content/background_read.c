@@ -111,6 +111,7 @@ static void claim_memory(struct background_read *read, size_t size)
 {
     uint64_t key;
 
+    PRE(!background_is_this_thread());
     PRE(read->growth > 0 && read->run != NULL && read->done != NULL);
     memcpy(&key, read->digest.raw, sizeof key);
     read->claim = (struct background_job){

@@ -10,7 +10,9 @@
  * `run` may use the exchange's data, read the request, check permissions, resolve names, set
  * headers and read the catalog. It must not respond, hold or release the exchange, ask whether the
  * client is gone, or use anything that belongs to the worker's loop. The handler must not touch
- * the exchange until `done` is called on the loop.
+ * the exchange until `done` is called on the loop. A long loop in `run` should end when
+ * background_is_canceled() is true. That happens when the connection is closed, for example at the
+ * end of a node's drain time, but not when the client has only closed its sending half.
  *
  * `done` is not called if the client has left, or if the queue is full, which is answered with
  * 429. So the exchange's data must own everything that the two functions share. */

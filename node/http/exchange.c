@@ -68,12 +68,14 @@ struct exchange *exchange_create(struct connection *connection)
 
 void exchange_hold(struct exchange *exchange)
 {
+    PRE(!background_is_this_thread());
     PRE(exchange->references > 0);
     exchange->references++;
 }
 
 void exchange_release(struct exchange *exchange)
 {
+    PRE(!background_is_this_thread());
     PRE(exchange->references > 0);
     if (--exchange->references > 0) {
         return;
@@ -123,6 +125,7 @@ void exchange_detach(struct exchange *exchange)
 
 bool exchange_is_gone(const struct exchange *exchange)
 {
+    PRE(!background_is_this_thread());
     return exchange->connection == NULL;
 }
 

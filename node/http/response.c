@@ -1,6 +1,7 @@
 #include "node/http/response.h"
 
 #include "base/assert.h"
+#include "base/background.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/error.h"
@@ -63,6 +64,7 @@ bool exchange_is_v2(const struct exchange *exchange)
 
 static bool is_over(const struct exchange *exchange)
 {
+    PRE(!background_is_this_thread());
     return exchange->connection == NULL || exchange->is_started;
 }
 

@@ -11,7 +11,7 @@
 struct item {
     struct background_job job;
     sem_t may_end;
-    bool has_run, is_done;
+    bool has_run, saw_cancel, is_done;
 };
 
 static uv_loop_t loop;
@@ -25,6 +25,8 @@ static void run(struct background_job *job)
 
     item->has_run = true;
     CHECK(sem_post(&has_started) == 0 && sem_wait(&item->may_end) == 0);
+    CHECK(background_is_this_thread());
+    item->saw_cancel = background_is_canceled();
 }
 
 static void done(struct background_job *job)
@@ -110,7 +112,8 @@ static void test_background_start__leaves_threads_for_others(void **state)
     background_cancel(&items[4].job);
     cancel_all(7);
     assert_false(items[4].has_run || items[6].has_run);
-    assert_true(atomic_load(&items[2].job.is_canceled));
+    assert_true(items[2].saw_cancel && !items[1].saw_cancel);
+    assert_false(background_is_this_thread() || background_is_canceled());
 }
 
 static void test_background_start__limits_the_queue(void **state)

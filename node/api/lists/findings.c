@@ -1,5 +1,6 @@
 #include "node/api/lists/findings.h"
 
+#include "base/background.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/digest.h"
@@ -441,7 +442,7 @@ static bool search_next(struct listing *listing, const struct digest *digest)
         return false;
     }
     search->query.after = *digest;
-    return clock_monotonic_ms() <= search->deadline_ms;
+    return clock_monotonic_ms() <= search->deadline_ms && !background_is_canceled();
 }
 
 /* Returns false if images remain. Both walks go by digest. */

@@ -13,6 +13,7 @@
 #include "node/content/background_read.h"
 #include "node/core/worker.h"
 #include "node/http/background.h"
+#include "node/http/exchange.h"
 #include "promotion/evidence/scan_blobs.h"
 #include "promotion/evidence/severity.h"
 #include "promotion/record/image_walk.h"
@@ -29,7 +30,8 @@
 /* Each blob of a member that hangs takes a timeout. After this time, a request loads no more. */
 #define PATIENCE_MS 20000u
 #define KEY_MAX     (DIGEST_TEXT_MAX + 2 * SCAN_QUERY_MAX + 16)
-/* Blobs that are read ahead are parsed on the loop, so they must be small. In bytes. */
+/* Blobs that are read ahead are parsed in the view, which may run on the loop, so they must be
+ * small. In bytes. */
 #define AHEAD_BLOB_MAX ((size_t)64 * 1024)
 #define AHEAD_MAX      ((size_t)1024 * 1024)
 #define AHEAD_FINDINGS 1000u /* A result with more is not expected to be that small. */
@@ -64,6 +66,7 @@ struct read_ahead {
 struct scan_reader {
     struct scan_source source;
     struct worker *worker;
+    const struct exchange *exchange; /* NULL if it reads for the node itself. */
     uint64_t deadline_ms;
     json_t *answers; /* By key_of(); null: the blob could not be read. */
     size_t kept;     /* Its share of kept_bytes. */
@@ -268,9 +271,15 @@ static void take_pause(struct scan_reader *reader)
     mailbox_post(&reader->worker->mailbox, &reader->pause);
 }
 
+static bool has_given_up(const struct scan_reader *reader)
+{
+    return clock_monotonic_ms() > reader->deadline_ms ||
+           (reader->exchange != NULL && exchange_is_gone(reader->exchange));
+}
+
 static void load_next(struct scan_reader *reader)
 {
-    while (reader->next < reader->n_questions && clock_monotonic_ms() > reader->deadline_ms) {
+    while (reader->next < reader->n_questions && has_given_up(reader)) {
         keep_answer(reader);
     }
     if (reader->next < reader->n_questions) {
@@ -424,6 +433,7 @@ struct scan_reader *scan_reader_open(struct worker *worker)
 
 void scan_reader_serve(struct scan_reader *reader, const struct exchange *exchange)
 {
+    reader->exchange = exchange;
     reader->read.client = exchange_background_client(exchange);
 }
 

@@ -16,7 +16,8 @@
  *        `-- scan_reader_load(): load and parse each blob on a background thread
  *
  * An answer of NULL means "not loaded yet" while scan_reader_lacks(), and otherwise "could not be
- * read". All on the loop of the request. */
+ * read". Questions may be asked on a background thread, but not during a load. scan_reader_load()
+ * and scan_reader_close() belong to the worker's loop. */
 
 struct api_call;
 struct catalog_txn;
@@ -28,7 +29,8 @@ struct worker;
 
 struct scan_reader *scan_reader_open(struct worker *worker);
 /* Makes later loads count against the share of the request's caller (base/background.h), instead of
- * the node's own. scan_reader_wait() does this itself. */
+ * the node's own, and end when its client is gone. The exchange must outlive the reader's loads.
+ * scan_reader_wait() does this itself. */
 void scan_reader_serve(struct scan_reader *reader, const struct exchange *exchange);
 /* Not during a load. NULL is allowed. */
 void scan_reader_close(struct scan_reader *reader);

@@ -1,5 +1,6 @@
 #include "node/api/lists/stage_changes.h"
 
+#include "base/background.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/digest.h"
@@ -190,7 +191,7 @@ static void describe_rows(const struct step *step)
 {
     struct stage_changes *changes = step->changes;
 
-    while (changes->n_described < json_array_size(changes->rows) &&
+    while (changes->n_described < json_array_size(changes->rows) && !background_is_canceled() &&
            describe_row(step, json_array_get(changes->rows, changes->n_described))) {
         changes->n_described++;
         scan_reader_forget(changes->reader);
@@ -423,7 +424,7 @@ static bool walk_stage(const struct step *step)
         if (repository_pattern_match(repos, name, &capture)) {
             compare_repository(step, name);
         }
-        if (is_page_full(step)) {
+        if (is_page_full(step) || background_is_canceled()) {
             snprintf(changes->after, sizeof changes->after, BYTES_FMT, BYTES_ARG(name));
             return false;
         }

@@ -1,5 +1,6 @@
 #include "node/api/lists/stage_state.h"
 
+#include "base/background.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/digest.h"
@@ -216,7 +217,8 @@ static void move_to(struct walking *walking, const struct digest *digest)
 
 static enum stage_progress pause_if_late(const struct walking *walking)
 {
-    return clock_monotonic_ns() > walking->end_ns ? STAGE_PAUSED : STAGE_DONE;
+    return clock_monotonic_ns() > walking->end_ns || background_is_canceled() ? STAGE_PAUSED
+                                                                              : STAGE_DONE;
 }
 
 static void count(struct stage_totals *totals, const struct image_state *state)

@@ -1,6 +1,7 @@
 #include "node/api/promotion/stage_report.h"
 
 #include "base/assert.h"
+#include "base/background.h"
 #include "base/base64.h"
 #include "base/bytes.h"
 #include "base/digest.h"
@@ -264,7 +265,8 @@ static json_t *page_json(struct api_call *call, struct bytes pipeline, json_t *p
     struct page page = {call, pipeline, json_array(), json_array(),
                         json_object_get(position, "totals")};
 
-    while (revision <= last && page.work + page.policy.parsed < PAGE_WORK) {
+    while (revision <= last && page.work + page.policy.parsed < PAGE_WORK &&
+           !background_is_canceled()) {
         add_revision(&page, revision++);
     }
     json_decref(page.policy.document);
