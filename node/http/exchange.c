@@ -48,6 +48,7 @@ struct exchange *exchange_create(struct connection *connection)
     exchange->worker->exchanges_pending++;
     exchange->is_internal = connection->listener->options.is_internal;
     exchange->has_tls = connection->listener->options.tls != NULL;
+    exchange->listen_address = connection->listener->options.address;
     exchange->prefix = exchange->is_internal ? NULL : connection->listener->options.prefix;
     exchange->peer_node = stream_peer_node(&connection->stream);
     exchange->references = 1;
@@ -67,12 +68,14 @@ struct exchange *exchange_create(struct connection *connection)
 
 void exchange_hold(struct exchange *exchange)
 {
+    PRE(!background_is_this_thread());
     PRE(exchange->references > 0);
     exchange->references++;
 }
 
 void exchange_release(struct exchange *exchange)
 {
+    PRE(!background_is_this_thread());
     PRE(exchange->references > 0);
     if (--exchange->references > 0) {
         return;
@@ -122,6 +125,7 @@ void exchange_detach(struct exchange *exchange)
 
 bool exchange_is_gone(const struct exchange *exchange)
 {
+    PRE(!background_is_this_thread());
     return exchange->connection == NULL;
 }
 
