@@ -192,6 +192,15 @@ void table_file_remove(const char *directory, const char *name)
     free(lock);
 }
 
+/* This read fills the page cache for as long as the node runs. The kernel's own read-ahead would
+ * use large folios of up to 2 MiB, and ext4 visits every block of a folio for each page that LMDB
+ * later writes into it. Read-ahead on request uses single pages. */
+static void read_ahead_in_pages(int fd, uint64_t offset)
+{
+    (void)posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
+    (void)posix_fadvise(fd, (off_t)offset, (off_t)SUM_PIECE, POSIX_FADV_WILLNEED);
+}
+
 enum error table_file_sum(const char *directory, const char *name, uint32_t *sum,
                           struct reason *why)
 {
@@ -207,6 +216,7 @@ enum error table_file_sum(const char *directory, const char *name, uint32_t *sum
         error = fail_errno(why, errno, "cannot open the metadata database %s", path);
     }
     do {
+        read_ahead_in_pages(fd, offset + SUM_PIECE);
         error = error == OK ? durable_read_at(fd, piece, SUM_PIECE, offset, &n, why) : error;
         *sum = error == OK ? crc32c_extend(*sum, bytes_of(piece, n)) : 0;
         offset += n;
