@@ -6,6 +6,7 @@
 #include "base/memory.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
+#include "promotion/record/promotion_target.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
 
@@ -81,26 +82,45 @@ static bool is_older_neighbour(const struct promotion *promotion, const struct p
     return other->created_ms < promotion->created_ms && is_automatic_neighbour(promotion, other);
 }
 
-/* The caller frees the ids of the result. */
-static struct rivals find_rivals(struct catalog_txn *txn, const struct promotion *promotion,
-                                 rival_test test)
+static void add_rival(struct rivals *rivals, struct bytes id)
 {
-    struct rivals rivals = {.n = 0};
-    struct promotion other;
+    if (rivals->n == rivals->capacity) {
+        rivals->capacity = rivals->capacity * 2 + 4;
+        rivals->ids = memory_resize(rivals->ids, rivals->capacity * sizeof *rivals->ids);
+    }
+    snprintf(rivals->ids[rivals->n++], PROMOTION_ID_SIZE + 1, "%.*s", BYTES_ARG(id));
+}
+
+/* Returns the other open promotions to the same stage. This walks over those of all pipelines, so
+ * do it only once for a promotion. The caller frees the ids of the result. */
+static struct rivals find_candidates(struct catalog_txn *txn, const struct promotion *promotion)
+{
+    struct rivals candidates = {.n = 0};
     struct bytes id;
 
     OPEN_PROMOTION_FOR_EACH (id, txn) {
-        if (promotion_load(txn, id, &other) != OK) {
+        if (promotion_leads_to(txn, id, promotion->pipeline, promotion->to) &&
+            !bytes_equal(id, promotion->id)) {
+            add_rival(&candidates, id);
+        }
+    }
+    return candidates;
+}
+
+/* Skips the candidates that have ended meanwhile. The caller frees the ids of the result. */
+static struct rivals find_rivals(struct catalog_txn *txn, const struct promotion *promotion,
+                                 const struct rivals *candidates, rival_test test)
+{
+    struct rivals rivals = {.n = 0};
+    struct promotion other;
+
+    for (size_t i = 0; i < candidates->n; i++) {
+        if (promotion_load(txn, bytes_of_string(candidates->ids[i]), &other) != OK) {
             continue;
         }
-        if (!bytes_equal(id, promotion->id) && bytes_equal(other.pipeline, promotion->pipeline) &&
-            bytes_equal(other.to, promotion->to) && test(promotion, &other) &&
+        if (other.state == PROMOTION_OPEN && test(promotion, &other) &&
             !promotion_has_lapsed(txn, &other)) {
-            if (rivals.n == rivals.capacity) {
-                rivals.capacity = rivals.capacity * 2 + 4;
-                rivals.ids = memory_resize(rivals.ids, rivals.capacity * sizeof *rivals.ids);
-            }
-            snprintf(rivals.ids[rivals.n++], PROMOTION_ID_SIZE + 1, "%.*s", BYTES_ARG(id));
+            add_rival(&rivals, other.id);
         }
         promotion_release(&other);
     }
@@ -130,9 +150,9 @@ static void end_rival(const struct command_context *context, const char *id,
 }
 
 static void end_rivals(const struct command_context *context, const struct promotion *promotion,
-                       rival_test test, const char *why)
+                       const struct rivals *candidates, rival_test test, const char *why)
 {
-    struct rivals rivals = find_rivals(context->txn, promotion, test);
+    struct rivals rivals = find_rivals(context->txn, promotion, candidates, test);
     size_t i;
 
     for (i = 0; i < rivals.n; i++) {
@@ -141,9 +161,11 @@ static void end_rivals(const struct command_context *context, const struct promo
     free(rivals.ids);
 }
 
-static void make_room(const struct command_context *context, const struct promotion *promotion)
+static void make_room(const struct command_context *context, const struct promotion *promotion,
+                      const struct rivals *candidates)
 {
-    struct rivals waiting = find_rivals(context->txn, promotion, is_automatic_neighbour);
+    struct rivals waiting =
+        find_rivals(context->txn, promotion, candidates, is_automatic_neighbour);
 
     if (waiting.n >= AUTOMATIC_WAITING_MAX) {
         end_rival(context, waiting.ids[waiting.n - 1], promotion, "is newer");
@@ -152,9 +174,10 @@ static void make_room(const struct command_context *context, const struct promot
 }
 
 static enum error refuse_second(const struct command_context *context, const struct stage *stage,
-                                const struct promotion *promotion, struct reason *why)
+                                const struct promotion *promotion, const struct rivals *candidates,
+                                struct reason *why)
 {
-    struct rivals rivals = find_rivals(context->txn, promotion, is_rival);
+    struct rivals rivals = find_rivals(context->txn, promotion, candidates, is_rival);
     enum error error = OK;
 
     if (rivals.n > 0) {
@@ -167,14 +190,15 @@ static enum error refuse_second(const struct command_context *context, const str
     return error;
 }
 
-enum error stage_supersede(const struct command_context *context, const struct stage *stage,
-                           const struct promotion *promotion, struct reason *why)
+static enum error follow_rule(const struct command_context *context, const struct stage *stage,
+                              const struct promotion *promotion, const struct rivals *candidates,
+                              struct reason *why)
 {
     static const char same_tag[] = "asks for the same tag";
 
     if (promotion_is(promotion, KIND_AUTOMATIC)) {
-        end_rivals(context, promotion, is_automatic_rival, same_tag);
-        make_room(context, promotion);
+        end_rivals(context, promotion, candidates, is_automatic_rival, same_tag);
+        make_room(context, promotion, candidates);
     }
     switch (stage->supersede) {
     case SUPERSEDE_NOTHING:
@@ -182,17 +206,35 @@ enum error stage_supersede(const struct command_context *context, const struct s
     case SUPERSEDE_FAIL:
         return promotion_is(promotion, KIND_ROLLBACK)
                    ? OK
-                   : refuse_second(context, stage, promotion, why);
+                   : refuse_second(context, stage, promotion, candidates, why);
     case SUPERSEDE_PENDING:
         if (!promotion_is(promotion, KIND_AUTOMATIC)) {
-            end_rivals(context, promotion, is_rival, same_tag);
+            end_rivals(context, promotion, candidates, is_rival, same_tag);
         }
         return OK;
     }
     IMPOSSIBLE("no such rule");
 }
 
+enum error stage_supersede(const struct command_context *context, const struct stage *stage,
+                           const struct promotion *promotion, struct reason *why)
+{
+    struct rivals candidates;
+    enum error error;
+
+    if (stage->supersede == SUPERSEDE_NOTHING && !promotion_is(promotion, KIND_AUTOMATIC)) {
+        return OK;
+    }
+    candidates = find_candidates(context->txn, promotion);
+    error = follow_rule(context, stage, promotion, &candidates, why);
+    free(candidates.ids);
+    return error;
+}
+
 void supersede_older(const struct command_context *context, const struct promotion *promotion)
 {
-    end_rivals(context, promotion, is_older_neighbour, "brought a newer image");
+    struct rivals candidates = find_candidates(context->txn, promotion);
+
+    end_rivals(context, promotion, &candidates, is_older_neighbour, "brought a newer image");
+    free(candidates.ids);
 }

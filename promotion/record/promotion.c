@@ -6,6 +6,7 @@
 #include "base/memory.h"
 #include "base/pack.h"
 #include "promotion/record/closure.h"
+#include "promotion/record/promotion_target.h"
 #include "store/catalog/access/auth_context.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/command.h"
@@ -300,19 +301,44 @@ static void unpack_lists(struct unpacker *in, struct promotion *out)
     out->n_overrides = n;
 }
 
-enum error promotion_load(struct catalog_txn *txn, struct bytes id, struct promotion *out)
+static enum error find_record(struct catalog_txn *txn, struct bytes id, struct bytes *value)
 {
-    struct unpacker in;
-    struct bytes value, copy;
     struct table_key key;
-    uint8_t *memory;
-    size_t n;
 
     if (id.size != PROMOTION_ID_SIZE || bytes_find(id, 0) >= 0) {
         return ERROR_NOT_FOUND;
     }
     key = key_of(PROMOTION_RECORDS, id, BYTES_NONE);
-    if (table_get(txn, TABLE_PROMOTIONS, table_key_view(&key), &value) != OK) {
+    return table_get(txn, TABLE_PROMOTIONS, table_key_view(&key), value);
+}
+
+bool promotion_leads_to(struct catalog_txn *txn, struct bytes id, struct bytes pipeline,
+                        struct bytes stage)
+{
+    struct unpacker in;
+    struct bytes value;
+
+    if (find_record(txn, id, &value) != OK) {
+        return false;
+    }
+    unpack_start(&in, value);
+    (void)unpack_array(&in);
+    CHECK(unpack_uint(&in) == RECORD_VERSION);
+    if (!bytes_equal(unpack_string(&in, NAME_MAX_SIZE), pipeline)) {
+        return false;
+    }
+    (void)unpack_string(&in, NAME_MAX_SIZE); /* The stage that it comes from. */
+    return bytes_equal(unpack_string(&in, NAME_MAX_SIZE), stage);
+}
+
+enum error promotion_load(struct catalog_txn *txn, struct bytes id, struct promotion *out)
+{
+    struct unpacker in;
+    struct bytes value, copy;
+    uint8_t *memory;
+    size_t n;
+
+    if (find_record(txn, id, &value) != OK) {
         return ERROR_NOT_FOUND;
     }
     memory = memory_alloc(value.size + id.size);

@@ -283,6 +283,12 @@ static void test_automatic__a_flood_of_versions_does_not_pile_up(void **state)
     assert_int_equal(count_open(fixture), AUTOMATIC_WAITING_MAX);
     assert_int_equal(state_of(fixture, first.id), PROMOTION_OPEN);
     assert_int_equal(state_of(fixture, last.id), PROMOTION_OPEN);
+    /* The one that is ended for its tag makes the room, so no second one has to. */
+    fixture->time_ms += 10;
+    (void)fixture_image(fixture, "dev/shop/web", "moved", "1.0");
+    assert_int_equal(take(fixture, watch).n, 1);
+    assert_int_equal(state_of(fixture, first.id), PROMOTION_SUPERSEDED);
+    assert_int_equal(count_open(fixture), AUTOMATIC_WAITING_MAX);
     automatic_watch_close(watch);
 }
 
