@@ -85,6 +85,9 @@ static void test_watch__looks_only_at_what_a_change_concerns(void **state)
     (void)fixture_image(fixture, "dev/shop/other", "other", "1.0");
     (void)fixture_image(fixture, "elsewhere/web", "elsewhere", "1.0");
     assert_int_equal(turn(fixture, watch).evaluations, 0);
+    fixture->time_ms += 10;
+    (void)fixture_image(fixture, "elsewhere/web", "elsewhere", "1.0"); /* The same push again. */
+    assert_int_equal(turn(fixture, watch).evaluations, 0);
     report(fixture, &images[7]);
     assert_int_equal(turn(fixture, watch).evaluations, 1);
     assert_int_equal(shop_attach(fixture, "dev/shop/web-7", "sbom", &images[7], &attached), OK);
