@@ -6,7 +6,6 @@
 #include "base/memory.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
-#include "promotion/record/promotion_target.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
 

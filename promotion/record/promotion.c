@@ -6,7 +6,6 @@
 #include "base/memory.h"
 #include "base/pack.h"
 #include "promotion/record/closure.h"
-#include "promotion/record/promotion_target.h"
 #include "store/catalog/access/auth_context.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/command.h"

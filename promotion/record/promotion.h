@@ -142,6 +142,10 @@ void promotion_release(struct promotion *promotion);
 
 /* A copy of the record, valid after the transaction. May return ERROR_NOT_FOUND. */
 enum error promotion_load(struct catalog_txn *txn, struct bytes id, struct promotion *out) MUST_USE;
+/* Does the promotion exist, and lead to this stage of this pipeline? This reads only the start of
+ * the record and copies nothing, so a walk over many promotions can skip the others cheaply. */
+bool promotion_leads_to(struct catalog_txn *txn, struct bytes id, struct bytes pipeline,
+                        struct bytes stage);
 /* Store the record and update the list of open promotions. In apply. */
 void promotion_save(struct catalog_txn *txn, const struct promotion *promotion);
 /* Delete a promotion that has ended, and its revision. In apply. */
