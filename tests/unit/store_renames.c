@@ -8,12 +8,14 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/deleted.h"
 #include "store/catalog/content/history_move.h"
+#include "store/catalog/content/holders.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/newest.h"
 #include "store/catalog/content/pins.h"
 #include "store/catalog/content/pulls.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/renames.h"
+#include "store/catalog/content/settings.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/level.h"
@@ -168,6 +170,51 @@ static void test_rename__everything_comes_along(void **state)
     assert_int_equal(fixture_delete_manifest(&fixture, NEW, &one), OK);
     assert_int_equal(fixture_delete_manifest(&fixture, NEW, &two), OK);
     assert_int_equal(fixture_unlink(&fixture, NEW, "config of one"), OK);
+    fixture_end(&fixture);
+}
+
+static void set_copies(struct catalog_fixture *fixture, const char *glob, unsigned copies)
+{
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(fixture);
+
+    command_settings_put(&command, &id, text_of("admin"), text_of(glob),
+                         &(struct replication_setting){copies, 1, STORE_DISK});
+    assert_int_equal(fixture_apply(fixture, &command), OK);
+}
+
+/* 0: the cluster's number. */
+static unsigned copies_of(struct catalog_fixture *fixture, const char *content)
+{
+    const struct digest digest = digest_of_text(content);
+    struct blob_record blob;
+    struct catalog_txn txn;
+
+    catalog_read(fixture->catalog, &txn);
+    assert_int_equal(catalog_blob(&txn, &digest, &blob), OK);
+    catalog_read_end(&txn);
+    return blob.copies;
+}
+
+/* Nodes of all versions must get the same numbers, also while a recount is due. */
+static void test_rename__counts_the_wanted_copies_again(void **state)
+{
+    struct catalog_fixture fixture;
+
+    (void)state;
+    start(&fixture);
+    (void)fixture_image(&fixture, OLD, "one", "1.0");
+    assert_int_equal(fixture_blob(&fixture, "base/os", "layer of one"), OK);
+    set_copies(&fixture, "base/**", 5);
+    assert_int_equal(rename_to(&fixture, OLD, "dev/site", 0), OK);
+    assert_int_equal(copies_of(&fixture, "config of one"), 0);
+    assert_int_equal(copies_of(&fixture, "layer of one"), 5);
+    set_copies(&fixture, "team/**", 4);
+    assert_int_equal(rename_to(&fixture, "dev/site", NEW, 0), OK);
+    assert_int_equal(copies_of(&fixture, "config of one"), 4);
+    set_copies(&fixture, "team/**", 2);
+    assert_int_equal(rename_to(&fixture, NEW, "team/next", 0), OK);
+    assert_int_equal(copies_of(&fixture, "config of one"), 2);
     fixture_end(&fixture);
 }
 
@@ -407,6 +454,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_rename__everything_comes_along),
+        cmocka_unit_test(test_rename__counts_the_wanted_copies_again),
         cmocka_unit_test(test_rename__the_old_name_answers_for_a_time),
         cmocka_unit_test(test_rename__nobody_begins_a_repository_of_the_old_name),
         cmocka_unit_test(test_rename__refuses_what_would_do_harm),

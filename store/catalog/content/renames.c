@@ -257,18 +257,17 @@ static void records_move(struct catalog_txn *txn, const struct moved *table, str
  * Call this after moving the records: the old name has none left. */
 static void users_rename(struct catalog_txn *txn, struct bytes from, struct bytes to)
 {
+    const struct user_renaming renaming = copies_renaming_of(txn, from, to);
     struct digest digest;
 
     ROW_FOR_EACH (row, repository_rows(txn, TABLE_LINKS, to)) {
         key_last_digest(row.key, to.size, &digest);
-        copies_user_add(txn, to, &digest);
-        copies_user_remove(txn, from, &digest);
+        copies_user_rename(&renaming, &digest);
     }
     ROW_FOR_EACH (row, repository_rows(txn, TABLE_REPOSITORY_MANIFESTS, to)) {
         key_last_digest(row.key, to.size, &digest);
         if (catalog_link(txn, to, &digest) != OK) { /* Otherwise it was moved as a link. */
-            copies_user_add(txn, to, &digest);
-            copies_user_remove(txn, from, &digest);
+            copies_user_rename(&renaming, &digest);
         }
     }
 }

@@ -328,6 +328,73 @@ void copies_user_remove(struct catalog_txn *txn, struct bytes repository,
     }
 }
 
+/* --- another name for a user ------------------------------------------------------------------ */
+
+/* The copies that the repository wants, if it is an ordinary one on the disks; otherwise 0. */
+static unsigned plain_copies(struct catalog_txn *txn, struct bytes repository)
+{
+    struct replication_setting setting;
+
+    catalog_setting(txn, repository, &setting);
+    return setting.store == STORE_DISK && !repository_is_evictable(txn, repository) ? setting.copies
+                                                                                    : 0;
+}
+
+struct user_renaming copies_renaming_of(struct catalog_txn *txn, struct bytes from, struct bytes to)
+{
+    struct user_renaming renaming = {.txn = txn, .from = from, .to = to};
+    unsigned copies = plain_copies(txn, from);
+    struct replication_setting cluster;
+
+    catalog_setting(txn, BYTES_NONE, &cluster);
+    renaming.is_plain = catalog_level(txn) >= LEVEL_REMOTES && copies > 0 &&
+                        copies == plain_copies(txn, to);
+    renaming.copies = copies == cluster.copies ? 0 : copies;
+    return renaming;
+}
+
+/* Returns true only if count_added() and count_removed() would leave the content's record as it is:
+ * it has what both names want, and count_removed() would stop at the new name as the first user. */
+static bool keeps_count(const struct user_renaming *renaming, const struct digest *digest)
+{
+    struct table_key reserved = reserved_prefix(digest);
+    struct catalog_txn *txn = renaming->txn;
+    struct blob_record blob;
+    struct bytes user;
+
+    if (!renaming->is_plain || catalog_blob(txn, digest, &blob) != OK ||
+        blob.copies != renaming->copies || blob.store != STORE_DISK || blob.is_replaceable ||
+        blob.is_unfiled) {
+        return false;
+    }
+    ROW_FOR_EACH (row, table_cursor_under(txn, TABLE_USERS_OF, table_key_view(&reserved))) {
+        return false;
+    }
+    CONTENT_USER_FOR_EACH (user, txn, digest) {
+        if (!bytes_equal(user, renaming->from)) {
+            return bytes_compare(user, renaming->to) > 0;
+        }
+    }
+    return true;
+}
+
+void copies_user_rename(const struct user_renaming *renaming, const struct digest *digest)
+{
+    struct table_key key;
+    enum error error;
+
+    if (!keeps_count(renaming, digest)) {
+        copies_user_add(renaming->txn, renaming->to, digest);
+        copies_user_remove(renaming->txn, renaming->from, digest);
+        return;
+    }
+    key = user_key(digest, renaming->to);
+    table_put(renaming->txn, TABLE_USERS_OF, table_key_view(&key), BYTES_NONE);
+    key = user_key(digest, renaming->from);
+    error = table_delete(renaming->txn, TABLE_USERS_OF, table_key_view(&key));
+    CHECK(error == OK);
+}
+
 /* --- reservations ----------------------------------------------------------------------------- */
 
 void copies_reserve(struct catalog_txn *txn, struct bytes holder, const struct digest *digest,

@@ -13,6 +13,22 @@ struct digest;
 void copies_user_add(struct catalog_txn *txn, struct bytes repository, const struct digest *digest);
 void copies_user_remove(struct catalog_txn *txn, struct bytes repository,
                         const struct digest *digest);
+
+/* What all content of a renamed repository has in common. The names are borrowed. */
+struct user_renaming {
+    /* Private. */
+    struct catalog_txn *txn;
+    struct bytes from, to;
+    bool is_plain;   /* Both names want the same number of copies, and only on the disks. */
+    unsigned copies; /* That number, as the record of a blob has it. */
+};
+
+struct user_renaming copies_renaming_of(struct catalog_txn *txn, struct bytes from,
+                                        struct bytes to);
+/* Has the result of copies_user_add() for the new name and copies_user_remove() for the old one,
+ * which must have no links and manifests left. */
+void copies_user_rename(const struct user_renaming *renaming, const struct digest *digest);
+
 /* A pattern's setting has changed: begin to recount the wanted copies of all blobs. */
 void copies_recount(struct catalog_txn *txn);
 
