@@ -156,6 +156,7 @@ static const struct answer_form forms[] = {
     LIST("retention", "retention"),
     PAGES("retention-preview", "remove", by_last_long),
     {"POST", "/api/v1/retention-preview", "remove", true, &by_last_long, NULL},
+    {"POST", "/api/v1/retention-preview/batch", "previews", false, NULL, NULL},
     ONE("retention-runs", "done"),
     {"POST", "/api/v1/retention-runs", "run", false, NULL, NULL},
     ONE("retention-why", "stays"),

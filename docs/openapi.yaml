@@ -933,6 +933,50 @@ paths:
       responses:
         '200': {description: A page, content: {application/json: {schema: {$ref: '#/components/schemas/RetentionPreview'}}}}
         default: {$ref: '#/components/responses/Errors'}
+  /api/v1/retention-preview/batch:
+    post:
+      summary: Preview many retention rules, each as if it alone had been put
+      operationId: previewRetentionRules
+      tags: [Retention]
+      x-caisson-right: admin
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [retention]
+              properties:
+                retention: {type: array, minItems: 1, maxItems: 100, items: {$ref: '#/components/schemas/RetentionPut'}}
+      responses:
+        '200':
+          description: One preview for each rule, in the order of the request
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [previews]
+                properties:
+                  previews:
+                    type: array
+                    items:
+                      type: object
+                      nullable: true
+                      description: Null if the rule is refused. A preview of that rule alone gives the reason.
+                      required: [tags, remove]
+                      properties:
+                        tags: {type: integer, description: The number of tags that all rules together would remove}
+                        remove:
+                          type: array
+                          description: The first 10 of these tags
+                          items:
+                            type: object
+                            required: [repository, tag, retention]
+                            properties:
+                              repository: {type: string}
+                              tag: {type: string}
+                              retention: {type: string}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/retention-runs:
     get:
       summary: Get the leader's last finished retention run

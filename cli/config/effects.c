@@ -48,26 +48,80 @@ static json_t *preview(const struct cli_client *client, const struct cli_call *c
     return answer;
 }
 
+static bool puts_rule(const json_t *change)
+{
+    return is(change, "retention", "add") || is(change, "retention", "change");
+}
+
+/* The rule of a change in the form of the API. The caller owns it. */
+static json_t *draft_of(const json_t *settings, const json_t *change)
+{
+    json_t *rule = json_copy(wanted(settings, change, "retention"));
+
+    if (strcmp(cli_text(rule, "keep"), "all") == 0) {
+        json_object_set_new(rule, "keep", json_pack("{s:b}", "all", 1));
+    }
+    return rule;
+}
+
+/* The previews of the plan's retention rules in their order, which the caller owns. NULL if the
+ * server gives none, as those of earlier versions do. */
+static json_t *preview_rules(const struct cli_client *client, const json_t *settings,
+                             const json_t *plan)
+{
+    struct cli_call call = {
+        .method = "POST", .path = "/api/v1/retention-preview/batch", .timeout_ms = SEARCH_MS};
+    json_t *drafts = json_array(), *previews = NULL, *change;
+    struct cli_reply reply;
+    size_t i;
+
+    json_array_foreach(json_object_get(plan, "changes"), i, change)
+    {
+        if (puts_rule(change)) {
+            json_t *draft = draft_of(settings, change);
+
+            json_array_append_new(drafts, draft != NULL ? draft : json_null());
+        }
+    }
+    if (json_array_size(drafts) > 0) {
+        call.body = json_pack("{s:O}", "retention", drafts);
+        if (cli_request(client, &call, &reply) == CLI_OK && reply.status == 200) {
+            previews = json_incref(json_object_get(reply.body, "previews"));
+        }
+        cli_reply_release(&reply);
+    }
+    json_decref(drafts);
+    return previews;
+}
+
+static json_t *preview_rule(const struct cli_client *client, const json_t *settings,
+                            const json_t *change, json_t *sentences)
+{
+    const struct cli_call call = {.method = "POST",
+                                  .path = "/api/v1/retention-preview",
+                                  .body = draft_of(settings, change),
+                                  .timeout_ms = SEARCH_MS,
+                                  .most = TAGS_SHOWN};
+
+    return preview(client, &call,
+                   CLI_PATH("what the retention rule %s removes", cli_text(change, "name")),
+                   sentences);
+}
+
+/* known: the rule's part of preview_rules(). Without one, a request for this rule alone gets the
+ * preview, or the reason why there is none. */
 static bool removes_tags(const struct cli_client *client, const json_t *settings,
-                         const json_t *change, json_t *sentences)
+                         const json_t *change, json_t *known, json_t *sentences)
 {
     const char *name = cli_text(change, "name");
-    json_t *rule = json_copy(wanted(settings, change, "retention")), *answer;
-    struct cli_call call = {.method = "POST",
-                            .path = "/api/v1/retention-preview",
-                            .body = rule,
-                            .timeout_ms = SEARCH_MS,
-                            .most = TAGS_SHOWN};
+    json_t *answer = json_is_integer(json_object_get(known, "tags"))
+                         ? json_incref(known)
+                         : preview_rule(client, settings, change, sentences);
     const json_t *rows;
     struct buffer text;
     bool may_remove;
     int64_t n;
 
-    if (strcmp(cli_text(rule, "keep"), "all") == 0) {
-        json_object_set_new(rule, "keep", json_pack("{s:b}", "all", 1));
-    }
-    answer =
-        preview(client, &call, CLI_PATH("what the retention rule %s removes", name), sentences);
     n = json_member_int(answer, "tags", 0);
     may_remove = n > 0 || answer == NULL;
     rows = json_object_get(answer, "remove");
@@ -139,16 +193,18 @@ static bool may_lower_copies(const json_t *change)
 bool config_effects_on_content(const struct cli_client *client, const json_t *settings,
                                const json_t *plan, json_t *sentences)
 {
+    json_t *previews = preview_rules(client, settings, plan), *change;
     bool destroys = false;
-    json_t *change;
-    size_t i;
+    size_t i, n_rules = 0;
 
     json_array_foreach(json_object_get(plan, "changes"), i, change)
     {
         const json_t *after = json_object_get(change, "after");
 
-        if (is(change, "retention", "add") || is(change, "retention", "change")) {
-            destroys = removes_tags(client, settings, change, sentences) || destroys;
+        if (puts_rule(change)) {
+            json_t *known = json_array_get(previews, n_rules++);
+
+            destroys = removes_tags(client, settings, change, known, sentences) || destroys;
         } else if (is(change, "remotes", "remove")) {
             describe_cache(client, cli_text(change, "name"), sentences);
         }
@@ -158,6 +214,7 @@ bool config_effects_on_content(const struct cli_client *client, const json_t *se
                    (is(change, "remotes", "change") &&
                     json_object_size(json_object_get(after, "keep")) > 0);
     }
+    json_decref(previews);
     return destroys;
 }
 

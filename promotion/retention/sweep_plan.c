@@ -256,6 +256,29 @@ static bool visit_removals(struct rule_run *run, bool is_resumed)
     return run->is_found;
 }
 
+void sweep_plan_repository(struct catalog_txn *txn, uint64_t now_ms, struct bytes repository,
+                           struct sweep_plan *plan, plan_visit visit, void *data)
+{
+    struct retention_scope *scope = memory_alloc(sizeof *scope);
+
+    keep_scope_read(txn, repository, plan->draft, scope);
+    for (size_t i = 0; i < scope->n && !is_over(plan); i++) {
+        struct rule_run run = {.plan = plan,
+                               .txn = txn,
+                               .repository = repository,
+                               .now_ms = now_ms,
+                               .scope = scope,
+                               .rule = &scope->rules[i],
+                               .visit = visit,
+                               .data = data};
+
+        if (!run.rule->keeps_all) {
+            (void)visit_removals(&run, false);
+        }
+    }
+    free(scope);
+}
+
 /* --- all repositories ------------------------------------------------------------------------- */
 
 /* The fixed beginnings of the repository patterns of the rules that a walk applies. Comparing a

@@ -63,6 +63,10 @@ typedef bool (*plan_visit)(void *data, struct bytes tag, const struct digest *di
  * use a new transaction. only: empty, or the name of the only rule to use. */
 bool sweep_plan_next(struct catalog_txn *txn, uint64_t now_ms, struct bytes only,
                      struct sweep_plan *plan, plan_visit visit, void *data);
+/* Visit all removals in one repository, in the order of sweep_plan_next(). Do not use a plan for
+ * both functions. */
+void sweep_plan_repository(struct catalog_txn *txn, uint64_t now_ms, struct bytes repository,
+                           struct sweep_plan *plan, plan_visit visit, void *data);
 /* After visit has ended a part early: make the next call continue there, with the tag that visit
  * refused. It reuses the tags that are kept by number. */
 void sweep_plan_resume(struct sweep_plan *plan);

@@ -76,6 +76,7 @@ GOOD = {
     "testTrust": {"token": "x"},
     "putRetention": RULE,
     "previewRetentionRule": RULE,
+    "previewRetentionRules": {"retention": [RULE]},
     "putTagEnd": {"repository": "dev/a", "tag": "1", "in": "14d"},
     "undelete": {"repository": "dev/a", "tag": "1", "digest": DIGEST},
     "undeleteBatch": {"repository": "dev/a", "images": [{"tag": "1", "digest": DIGEST}]},

@@ -78,6 +78,26 @@ def test_a_rule_can_be_tried_before_it_is_in_force(cluster, tmp_path):
         expect(cluster.call(1, f"{path}&last=0:a:b", "POST", draft), 400)
 
 
+def test_many_rules_are_previewed_in_one_request(cluster, tmp_path):
+    with Retained(cluster) as place:
+        place.push("1", "2", "3")
+        drafts = [{"retention": f"{place.name}-{newest}", "repositories": [place.web], "keep": {"newest": newest}}
+                  for newest in (1, 2)]
+        drafts.insert(1, drafts[0] | {"retention": f"{place.name}-1x", "stages": ["prdo"]})
+        path = f"{API}/retention-preview/batch"
+        first, refused, second, odd = expect_json(cluster.call(2, path, "POST", {"retention": [*drafts, 7]}))["previews"]
+        assert (first["tags"], refused, second["tags"], odd) == (2, None, 1, None)
+        assert second["remove"] == [{"repository": place.web, "tag": "1", "retention": f"{place.name}-2"}]
+        for wrong in ([], drafts[0], drafts[:1] * 101):
+            expect(cluster.call(1, path, "POST", {"retention": wrong}), 400)
+
+        (tmp_path / "retention.yaml").write_text(json.dumps({"retention": drafts}))
+        shown = command.run(cluster, "config", "apply", str(tmp_path), "--dry-run")
+        assert f"rule {place.name}-1, 2 tags will be removed: {place.web}:1, {place.web}:2" in shown
+        assert f"rule {place.name}-2, 1 tag will be removed: {place.web}:1" in shown
+        assert f"{place.name}-1x removes cannot be shown in advance: no pipeline has a stage prdo" in shown
+
+
 def test_files_of_settings_take_a_rule_as_put_does(cluster, tmp_path):
     with Retained(cluster) as place:
         (tmp_path / "retention.yaml").write_text(

@@ -212,6 +212,7 @@ static const struct expected {
     {GET, "/api/v1/retention", ACCESS_ADMIN},
     {GET | PUT | DELETE, "/api/v1/retention/{retention}", ACCESS_ADMIN},
     {GET | POST, "/api/v1/retention-preview", ACCESS_ADMIN},
+    {POST, "/api/v1/retention-preview/batch", ACCESS_ADMIN},
     {GET, "/api/v1/statistics", ACCESS_LOGIN}, /* Of remotes: administrators. */
     {GET, "/api/v1/scans", ACCESS_LOGIN},
     {POST, "/api/v1/scans/next", ACCESS_LOGIN},

@@ -22,8 +22,6 @@
 /* Digests to count in one repository, since they are in memory together. */
 #define COUNTED_MAX  1000000u
 #define EXAMPLES_MAX 10u /* Of unranked tags that stay, and again of those that go. */
-/* While a transaction is open, every write makes the file of the catalog grow. */
-#define READ_MS 20u
 
 /* --- size ------------------------------------------------------------------------------------- */
 
@@ -264,7 +262,7 @@ void preview_run(struct catalog *catalog, struct preview *preview, const atomic_
     while (has_more && (is_first_page(preview) || !search->is_full)) {
         has_more =
             sweep_plan_next(&txn, preview->now_ms, preview->only, &search->plan, tag_visit, search);
-        if (clock_monotonic_ms() - begun_ms >= READ_MS) {
+        if (clock_monotonic_ms() - begun_ms >= PREVIEW_READ_MS) {
             catalog_read_end(&txn);
             catalog_read(catalog, &txn);
             begun_ms = clock_monotonic_ms();

@@ -13,6 +13,8 @@
 
 /* Each page ranks the tags of its repositories again, so pages are long. */
 #define PREVIEW_ROWS_MAX 10000u
+/* While a transaction is open, every write makes the file of the catalog grow. */
+#define PREVIEW_READ_MS 20u
 
 struct catalog;
 

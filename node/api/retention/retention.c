@@ -10,6 +10,7 @@
 #include "node/api/read.h"
 #include "node/api/remotes/settings.h"
 #include "node/api/retention/preview.h"
+#include "node/api/retention/preview_batch.h"
 #include "node/api/retention/rule_body.h"
 #include "node/content/upkeep/retainer.h"
 #include "node/content/upkeep/upkeep.h"
@@ -111,9 +112,10 @@ static enum error check_remotes(struct api_call *call, const struct retention_ru
 }
 
 /* Release *out in any case. */
-static enum error read_rule(struct api_call *call, struct bytes name, struct rule_body *out)
+static enum error read_rule(struct api_call *call, struct bytes name, const json_t *body,
+                            struct rule_body *out)
 {
-    enum error error = rule_body_read(name, call->body, out, call->why);
+    enum error error = rule_body_read(name, body, out, call->why);
 
     /* The stages of a rule in a file may belong to a pipeline in the same files, which may also
      * remove remotes, or rules to make room. */
@@ -135,7 +137,7 @@ enum error retention_rule_put(struct api_call *call)
     if (call->exchange == NULL) {
         rule_body_expand(call->body);
     }
-    error = read_rule(call, call->name, &body);
+    error = read_rule(call, call->name, call->body, &body);
     if (error == OK) {
         command_retention_rule_put(call->command, call->id, call->actor, &body.rule);
     }
@@ -283,12 +285,79 @@ static enum error draft_read(struct api_call *call)
 {
     struct previewing *previewing = call->state;
     struct bytes name = json_member_bytes(call->body, "retention");
-    enum error error = name.size > 0 ? read_rule(call, name, &previewing->draft)
+    enum error error = name.size > 0 ? read_rule(call, name, call->body, &previewing->draft)
                                      : fail(call->why, ERROR_INVALID,
                                             "retention must be the rule's name, such as builds");
 
     previewing->preview.draft = &previewing->draft.rule;
     return error != OK ? error : preview_read(call);
+}
+
+/* --- what each of many drafts would remove ---------------------------------------------------- */
+
+struct batching {
+    struct rule_body bodies[RETENTION_RULES_MAX];
+    const struct retention_rule *drafts[RETENTION_RULES_MAX]; /* NULL: it is not a valid rule. */
+    size_t n;
+    uint64_t now_ms;
+    struct buffer answer; /* As JSON. */
+};
+
+static void batching_release(void *state)
+{
+    struct batching *batching = state;
+
+    for (size_t i = 0; i < batching->n; i++) {
+        rule_body_release(&batching->bodies[i]);
+    }
+    buffer_release(&batching->answer);
+}
+
+/* A draft that is refused does not keep the others from being previewed. */
+static enum error batch_read(struct api_call *call)
+{
+    const json_t *list = json_object_get(call->body, "retention");
+    struct batching *batching = call->state;
+
+    if (json_array_size(list) == 0 || json_array_size(list) > RETENTION_RULES_MAX) {
+        return fail(call->why, ERROR_INVALID, "retention must be a list of 1 to %u rules",
+                    RETENTION_RULES_MAX);
+    }
+    for (; batching->n < json_array_size(list); batching->n++) {
+        const json_t *item = json_array_get(list, batching->n);
+        struct rule_body *body = &batching->bodies[batching->n];
+
+        if (json_is_object(item) &&
+            read_rule(call, json_member_bytes(item, "retention"), item, body) == OK) {
+            batching->drafts[batching->n] = &body->rule;
+        }
+    }
+    return OK;
+}
+
+static void batch_run(struct exchange *exchange)
+{
+    struct batching *batching = api_call_of(exchange)->state;
+    json_t *list = preview_batch_run(exchange_worker(exchange)->catalog, batching->drafts,
+                                     batching->n, batching->now_ms,
+                                     exchange_background_canceled(exchange));
+
+    response_write_json(json_pack("{s:o}", "previews", list), &batching->answer);
+}
+
+static void batch_done(struct exchange *exchange)
+{
+    struct batching *batching = api_call_of(exchange)->state;
+
+    exchange_answer_json_text(exchange, 200, &batching->answer);
+}
+
+static void batch_start(struct api_call *call)
+{
+    struct batching *batching = call->state;
+
+    batching->now_ms = retainer_time(call->worker->upkeep->retainer);
+    exchange_in_background(call->exchange, batch_run, batch_done);
 }
 
 /* --- runs: the leader's ----------------------------------------------------------------------- */
@@ -429,6 +498,9 @@ const struct route routes_retention[] = {
     API_ROUTE(HTTP_POST_, "/api/v1/retention-preview", ACCESS_ADMIN, .body = API_BODY_JSON,
               .view = draft_read, .then = list_removals, .state_size = sizeof(struct previewing),
               .state_release = previewing_release),
+    API_ROUTE(HTTP_POST_, "/api/v1/retention-preview/batch", ACCESS_ADMIN, .body = API_BODY_JSON,
+              .view = batch_read, .then = batch_start, .state_size = sizeof(struct batching),
+              .state_release = batching_release),
     ROUTE(HTTP_GET_, "/api/v1/retention-runs", ACCESS_ADMIN, get_runs),
     ROUTE(HTTP_POST_, "/api/v1/retention-runs", ACCESS_ADMIN, post_run),
     API_ROUTE(HTTP_GET_, "/api/v1/retention-why", ACCESS_LOGIN, .view = explain_read,

@@ -20,6 +20,8 @@
  *                                         [{"repository", "tag", "retention"}], "tags", "bytes",
  *                                         "is_complete", "unranked", "last"}; in pages
  *   POST   /api/v1/retention-preview      RULE: the same as if it had been put, and "removes"
+ *   POST   /api/v1/retention-preview/batch  {"retention": [RULE]}: {"previews": [{"tags",
+ *                                         "remove"}]}, each as if only its rule had been put
  *   POST   /api/v1/retention-runs         check everything now: 202 {"run": 5}
  *   GET    /api/v1/retention-runs         {"done": 5, "removed"}: the last finished run
  *   GET    /api/v1/retention-why          ?repository=, tag=: {"repository", "tag", "stays",
