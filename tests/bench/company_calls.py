@@ -196,7 +196,8 @@ def settings():
               retention="trial"),
         Story(Step("previewRetentionRule", {"retention": "trial", "repositories": ["**"], "keep": {"newest": 1}})),
         Story(Step("previewRetentionRules", {"retention": [
-            {"retention": f"team{i}", "repositories": [f"dev/team{i}/**"], "keep": {"newest": 1}} for i in range(90)]})),
+            {"retention": f"team{i}", "repositories": [f"dev/team{i}/**"], "keep": {"newest": 1}}
+            for i in range(90)]})),
         Story(Step("putException"), Step("deleteException"), exception="trial"),
         Story(Step("putSigningKey", {"key": "1" * 64}), Step("deleteSigningKey")),
         Story(Step("putVirtual", {"members": ["other", "hub"]}), Step("deleteVirtual"), virtual="trial"),

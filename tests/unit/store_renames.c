@@ -212,9 +212,9 @@ static void test_rename__counts_the_wanted_copies_again(void **state)
     set_copies(&fixture, "team/**", 4);
     assert_int_equal(rename_to(&fixture, "dev/site", NEW, 0), OK);
     assert_int_equal(copies_of(&fixture, "config of one"), 4);
-    set_copies(&fixture, "team/**", 2);
+    set_copies(&fixture, "team/**", 5);
     assert_int_equal(rename_to(&fixture, NEW, "team/next", 0), OK);
-    assert_int_equal(copies_of(&fixture, "config of one"), 2);
+    assert_int_equal(copies_of(&fixture, "config of one"), 5);
     fixture_end(&fixture);
 }
 
