@@ -1,6 +1,7 @@
 #include "node/api/operation.h"
 
 #include "base/assert.h"
+#include "base/clock.h"
 #include "base/digest.h"
 #include "base/failpoint.h"
 #include "base/json.h"
@@ -18,6 +19,7 @@
 #include "node/http/handler/applied_wait.h"
 #include "node/http/handler/fresh.h"
 #include "node/http/handler/job_origin.h"
+#include "node/http/handler/long_poll.h"
 #include "node/http/handler/propose.h"
 #include "node/http/response.h"
 #include "node/http/view.h"
@@ -32,6 +34,11 @@
 
 /* Each round lets one change through, so this many at the same moment all count. */
 #define TRIES_MAX 32u
+/* Reads by tag wait while the control thread applies a batch of a long change. If the batches
+ * followed each other at once, these reads would pile up. So after a batch that took this long, the
+ * next one waits for the same time, up to the limit. */
+#define LONG_BATCH_MS 20u
+#define REST_MAX_MS   250u
 
 /* The exchange's data. The exchange is held while a proposal, background work or the wait for all
  * members is under way. Do not touch the run after start(): if the route's name has come to mean
@@ -49,6 +56,9 @@ struct run {
     bool has_answer_text;
     json_t *patterns; /* Those of the body, once they are checked. */
     unsigned n_conflicts;
+    unsigned n_batches;     /* The commands after which there was more to change. */
+    uint64_t proposed_ms;   /* When the last command was proposed, by the monotonic clock. */
+    unsigned rest_ms;       /* The pause that is due before the next batch. */
     uint64_t settings_seen; /* From the request, until a command was applied; 0: none. */
 };
 
@@ -372,13 +382,38 @@ static void keep_result(struct run *run, const struct command_result *result)
     run->settings_seen = 0; /* The command itself may have changed them. */
 }
 
+static unsigned rest_and_change(struct exchange *exchange, bool is_over)
+{
+    struct run *run = exchange_data(exchange);
+    unsigned rest_ms = is_over ? 0 : run->rest_ms;
+
+    run->rest_ms = 0;
+    if (rest_ms == 0) {
+        change(exchange);
+    }
+    return rest_ms;
+}
+
+static void next_batch(struct run *run)
+{
+    uint64_t took_ms = clock_monotonic_ms() - run->proposed_ms;
+
+    /* Many changes have two commands, and need no pause. */
+    if (++run->n_batches == 1 || took_ms < LONG_BATCH_MS) {
+        change(run->call.exchange);
+        return;
+    }
+    run->rest_ms = took_ms < REST_MAX_MS ? (unsigned)took_ms : REST_MAX_MS;
+    long_poll(run->call.exchange, rest_and_change);
+}
+
 /* A command has ended. This node has applied it, so the next one seldom needs to catch up. */
 static void go_on(struct run *run, bool has_more)
 {
     if (run->call.starts_again) {
         start(run);
     } else if (has_more || run->call.has_more) {
-        change(run->call.exchange);
+        next_batch(run);
     } else {
         finish(run);
     }
@@ -489,6 +524,7 @@ static void change(struct exchange *exchange)
         job_origin_add(exchange, command);
         exchange_expect_settings(exchange, run->settings_seen);
         exchange_hold(exchange);
+        run->proposed_ms = clock_monotonic_ms();
         exchange_propose_with(exchange, &run->propose,
                               needs_to_see(run) ? 0 : PROPOSE_MAY_BE_UNSEEN, proposed_cb);
     }
