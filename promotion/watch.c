@@ -33,8 +33,9 @@
  *     users, holds, drills, members) and safe for unknown ones. */
 
 static const enum table of_repositories[] = {
-    TABLE_REPOSITORIES,  TABLE_LINKS,     TABLE_TAGS,       TABLE_REPOSITORY_MANIFESTS,
-    TABLE_TAG_INTERVALS, TABLE_REFERRERS, TABLE_TAG_PUSHES, TABLE_TAG_ENDS};
+    TABLE_REPOSITORIES,         TABLE_LINKS,         TABLE_TAGS,
+    TABLE_REPOSITORY_MANIFESTS, TABLE_TAG_INTERVALS, TABLE_REFERRERS,
+    TABLE_TAG_PUSHES,           TABLE_TAG_ENDS,      TABLE_RETIRED};
 static const enum table of_copies[] = {TABLE_BLOBS, TABLE_HOLDER_SETS, TABLE_BLOBS_BY_HOLDERS};
 static const enum table idle[] = {
     TABLE_AUDIT,         TABLE_USAGE,          TABLE_REFERENCE_COUNTS, TABLE_TAGS_BY_DIGEST,
@@ -45,7 +46,7 @@ static const enum table idle[] = {
     TABLE_PINS,          TABLE_REVISIONS,      TABLE_COMMITS,          TABLE_COMMIT_OF,
     TABLE_CONFIRMATIONS, TABLE_EVENTS,         TABLE_WEBHOOKS,         TABLE_WEBHOOK_STATES,
     TABLE_AWAITED,       TABLE_STAGE_RECEIPTS, TABLE_OBJECTS,          TABLE_UNFILED,
-    TABLE_TAG_END_ORDER};
+    TABLE_TAG_END_ORDER, TABLE_DELETED};
 
 #define SLOTS_N      ((size_t)CHANGES_KEPT * 2) /* A power of two; half full at most. */
 #define NEVER        UINT64_MAX

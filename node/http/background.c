@@ -105,7 +105,10 @@ void exchange_fail_busy(struct exchange *exchange)
 {
     exchange_set_header(exchange, "Retry-After", "1");
     exchange_fail_as(exchange, 429, "TOOMANYREQUESTS", NULL,
-                     "too many long requests are waiting at this node; try again in a second");
+                     "too many long requests are waiting at this node, from %s or in total; try "
+                     "again in a second",
+                     exchange->identity.kind == IDENTITY_USER ? "your account"
+                                                              : "callers without a login");
 }
 
 const atomic_bool *exchange_background_canceled(const struct exchange *exchange)

@@ -57,9 +57,9 @@ function httpsNotice() {
                     'Until then, open the web UI at ', code('localhost'), ' on a node, or through an SSH tunnel.')]);
 }
 
-/** Whether a caller without a login sees any repository. */
+/** Whether a caller without a login sees any repository. If the node is busy, the view will say so. */
 export function hasPublicImages() {
-    return get('repositories', {n: 1}).then(({repositories}) => repositories.length > 0, () => false);
+    return get('repositories', {n: 1}).then(({repositories}) => repositories.length > 0, ({status}) => status === 429);
 }
 
 function linkWithoutLogin(href, text) {
