@@ -962,7 +962,7 @@ paths:
                     items:
                       type: object
                       nullable: true
-                      description: Null if the rule is refused. A preview of that rule alone gives the reason.
+                      description: Null if the registry's state refuses the rule, for example because it has no such stage. A preview of that rule alone gives the reason.
                       required: [tags, remove]
                       properties:
                         tags: {type: integer, description: The number of tags that all rules together would remove}

@@ -85,11 +85,11 @@ def test_many_rules_are_previewed_in_one_request(cluster, tmp_path):
                   for newest in (1, 2)]
         drafts.insert(1, drafts[0] | {"retention": f"{place.name}-1x", "stages": ["prdo"]})
         path = f"{API}/retention-preview/batch"
-        answer = expect_json(cluster.call(2, path, "POST", {"retention": [*drafts, 7]}))
-        first, refused, second, odd = answer["previews"]
-        assert (first["tags"], refused, second["tags"], odd) == (2, None, 1, None)
+        answer = expect_json(cluster.call(2, path, "POST", {"retention": drafts}))
+        first, refused, second = answer["previews"]
+        assert (first["tags"], refused, second["tags"]) == (2, None, 1)
         assert second["remove"] == [{"repository": place.web, "tag": "1", "retention": f"{place.name}-2"}]
-        for wrong in ([], drafts[0], drafts[:1] * 101):
+        for wrong in ([], drafts[0], drafts[:1] * 101, [*drafts, 7]):
             expect(cluster.call(1, path, "POST", {"retention": wrong}), 400)
 
         (tmp_path / "retention.yaml").write_text(json.dumps({"retention": drafts}))

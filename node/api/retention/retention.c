@@ -111,22 +111,26 @@ static enum error check_remotes(struct api_call *call, const struct retention_ru
     return OK;
 }
 
-/* Release *out in any case. */
-static enum error read_rule(struct api_call *call, struct bytes name, const json_t *body,
-                            struct rule_body *out)
+static enum error check_rule(struct api_call *call, const struct retention_rule *rule)
 {
-    enum error error = rule_body_read(name, body, out, call->why);
+    enum error error = OK;
 
     /* The stages of a rule in a file may belong to a pipeline in the same files, which may also
      * remove remotes, or rules to make room. */
-    if (error == OK && call->exchange != NULL) {
-        error = check_stages(call, &out->rule);
-        error = error != OK ? error : check_remotes(call, &out->rule);
+    if (call->exchange != NULL) {
+        error = check_stages(call, rule);
+        error = error != OK ? error : check_remotes(call, rule);
     }
-    if (error == OK) {
-        error = retention_rule_check(call->txn, &out->rule, call->why);
-    }
+    error = error != OK ? error : retention_rule_check(call->txn, rule, call->why);
     return error == ERROR_DENIED && call->exchange == NULL ? OK : error;
+}
+
+/* Release *out in any case. */
+static enum error read_rule(struct api_call *call, struct bytes name, struct rule_body *out)
+{
+    enum error error = rule_body_read(name, call->body, out, call->why);
+
+    return error != OK ? error : check_rule(call, &out->rule);
 }
 
 enum error retention_rule_put(struct api_call *call)
@@ -137,7 +141,7 @@ enum error retention_rule_put(struct api_call *call)
     if (call->exchange == NULL) {
         rule_body_expand(call->body);
     }
-    error = read_rule(call, call->name, call->body, &body);
+    error = read_rule(call, call->name, &body);
     if (error == OK) {
         command_retention_rule_put(call->command, call->id, call->actor, &body.rule);
     }
@@ -285,7 +289,7 @@ static enum error draft_read(struct api_call *call)
 {
     struct previewing *previewing = call->state;
     struct bytes name = json_member_bytes(call->body, "retention");
-    enum error error = name.size > 0 ? read_rule(call, name, call->body, &previewing->draft)
+    enum error error = name.size > 0 ? read_rule(call, name, &previewing->draft)
                                      : fail(call->why, ERROR_INVALID,
                                             "retention must be the rule's name, such as builds");
 
@@ -297,7 +301,7 @@ static enum error draft_read(struct api_call *call)
 
 struct batching {
     struct rule_body bodies[RETENTION_RULES_MAX];
-    const struct retention_rule *drafts[RETENTION_RULES_MAX]; /* NULL: it is not a valid rule. */
+    const struct retention_rule *drafts[RETENTION_RULES_MAX]; /* NULL: it is refused. */
     size_t n;
     uint64_t now_ms;
     struct buffer answer; /* As JSON. */
@@ -313,26 +317,42 @@ static void batching_release(void *state)
     buffer_release(&batching->answer);
 }
 
-/* A draft that is refused does not keep the others from being previewed. */
+/* A malformed draft fails the request. One that only the catalog's state refuses, such as a rule
+ * for an unknown stage, does not keep the others from being previewed. */
+static enum error batch_add(struct api_call *call, const json_t *item)
+{
+    struct batching *batching = call->state;
+    struct bytes name = json_member_bytes(item, "retention");
+    struct rule_body *body = &batching->bodies[batching->n];
+    enum error error;
+
+    if (name.size == 0) {
+        return fail(call->why, ERROR_INVALID,
+                    "each rule must be an object with its name in retention, such as builds");
+    }
+    error = rule_body_read(name, item, body, call->why);
+    if (error == OK && check_rule(call, &body->rule) == OK) {
+        batching->drafts[batching->n] = &body->rule;
+    }
+    batching->n++;
+    return error;
+}
+
 static enum error batch_read(struct api_call *call)
 {
     const json_t *list = json_object_get(call->body, "retention");
-    struct batching *batching = call->state;
+    enum error error =
+        api_check_members(call, "the request", (const char *const[]){"retention", NULL});
 
-    if (json_array_size(list) == 0 || json_array_size(list) > RETENTION_RULES_MAX) {
+    if (error == OK &&
+        (json_array_size(list) == 0 || json_array_size(list) > RETENTION_RULES_MAX)) {
         return fail(call->why, ERROR_INVALID, "retention must be a list of 1 to %u rules",
                     RETENTION_RULES_MAX);
     }
-    for (; batching->n < json_array_size(list); batching->n++) {
-        const json_t *item = json_array_get(list, batching->n);
-        struct rule_body *body = &batching->bodies[batching->n];
-
-        if (json_is_object(item) &&
-            read_rule(call, json_member_bytes(item, "retention"), item, body) == OK) {
-            batching->drafts[batching->n] = &body->rule;
-        }
+    for (size_t i = 0; error == OK && i < json_array_size(list); i++) {
+        error = batch_add(call, json_array_get(list, i));
     }
-    return OK;
+    return error;
 }
 
 static void batch_run(struct exchange *exchange)
