@@ -29,6 +29,7 @@ TURN = re.compile(r"long turn: loop=(\S+) ms=([\d.]+) cpu_ms=([\d.]+) cause=(.*)
 PACE = 0.01  # Seconds between the starts of repetitions, so that the client does not take a whole core.
 IDLE_EVERY, ENOUGH_PULLS = 12, 100  # Stories between idle windows; the fewest pulls that have a p99.
 SHOWN, REPEATED, MOST_ROUNDS = 12, 2, 5  # Of each kind of offender: how many are printed, and measured in rounds.
+CALM_SECONDS = 0.5  # Longer than the pauses between the entries of a job in the background.
 ROUNDS_SECONDS = 15  # A story gets no further round after it has taken this long.
 RESULTS = caisson.ROOT / "build" / "bench" / "company.tsv"
 
@@ -99,9 +100,10 @@ class Record:
 class Watch:
     """Runs stories while clients pull. When the context ends, it distributes pulls and turns among the records."""
 
-    def __init__(self, site):
+    def __init__(self, site, idle_load=0):
+        """idle_load: how many cores the nodes keep busy with the pulls alone, if that is known."""
         self.site, self.times, self.owners = site, [0], [None]
-        self.idles, self.idle_load, self.failed_pulls = [], 0, 0
+        self.idles, self.idle_load, self.failed_pulls = [], idle_load, 0
         self.pulls = Pulls(site.port, {"Authorization": company_fill.basic(site.logins["puller"]),
                                        "Accept": caisson.MANIFEST}, site.pulled_paths())
         self.ended, self.sampler = threading.Event(), threading.Thread(target=self._sample_memory)
@@ -146,6 +148,8 @@ class Watch:
         return (cpu_seconds(self.site.pids) - before) / (time.monotonic() - begun)
 
     def idle(self, seconds):
+        if self.idle_load:
+            self.settle(CALM_SECONDS)
         self.idles.append(Record("no call"))
         self.pulls.catch_up()
         self._begin(self.idles[-1])
@@ -155,10 +159,10 @@ class Watch:
         self.pulls.catch_up()
         return self.idles[-1]
 
-    def settle(self):
-        """Waits, for at most 20 s, until the nodes do little else than serve the pulls."""
-        end = time.monotonic() + 20
-        while self._load(0.03) > 1.5 * self.idle_load + 0.25 and time.monotonic() < end:
+    def settle(self, calm_seconds=0.03):
+        """Waits until the nodes have done little else than serve the pulls for that time, but for at most 60 s."""
+        end = time.monotonic() + 60
+        while self._load(calm_seconds) > 1.5 * self.idle_load + 0.25 and time.monotonic() < end:
             pass
 
     def _once(self, story, records):
@@ -171,6 +175,8 @@ class Watch:
                 if step not in records:
                     self._begin(None)
                     names |= step(self.site, names) or {}
+                    if time.time() - self.times[-1] > CALM_SECONDS:  # The nodes finish large pushes after the answer.
+                        self.settle(CALM_SECONDS)
                     continue
                 record = records[step]
                 send = step.prepare(self.site, names)
@@ -217,10 +223,10 @@ def sweep(site, stories, seconds, warm_up=0):
     return records, watch
 
 
-def in_rounds(site, stories, options):
+def in_rounds(site, stories, options, idle_load):
     """Returns (the records of each step by its name, the watch). Each round has an idle window of its own."""
     found, pairs, spent = collections.defaultdict(list), [], collections.Counter()
-    with Watch(site) as watch:
+    with Watch(site, idle_load) as watch:
         for _ in range(min(options.turns, MOST_ROUNDS)):
             idle = watch.idle(options.seconds)
             for story in (one for one in stories if spent[one] < ROUNDS_SECONDS):
@@ -405,7 +411,7 @@ def ask_company(options, answer, enter):
     measured = list(filter(is_measured, swept))
     offenders = [story for key, count in zip(KINDS.values(), (REPEATED, REPEATED, 2 * REPEATED))
                  for story in list(dict.fromkeys(one.story for one in worst(measured, key)))[:count]]
-    repeated, second = in_rounds(site, list(dict.fromkeys(offenders)), options)
+    repeated, second = in_rounds(site, list(dict.fromkeys(offenders)), options, first.idle_load)
     elections, watches = term(site) - first_term, [first, second]
     if last:
         handed, third = sweep(site, last, options.seconds / 4)
