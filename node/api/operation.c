@@ -1,7 +1,6 @@
 #include "node/api/operation.h"
 
 #include "base/assert.h"
-#include "base/clock.h"
 #include "base/digest.h"
 #include "base/failpoint.h"
 #include "base/json.h"
@@ -34,11 +33,9 @@
 
 /* Each round lets one change through, so this many at the same moment all count. */
 #define TRIES_MAX 32u
-/* Reads by tag wait while the control thread applies a batch of a long change. If the batches
- * followed each other at once, these reads would pile up. So after a batch that took this long, the
- * next one waits for the same time, up to the limit. */
-#define LONG_BATCH_MS 20u
-#define REST_MAX_MS   250u
+/* A shorter pause between two batches is left out: such batches delay reads too little to matter,
+ * and a client is waiting for them. */
+#define PAUSE_MIN_MS 20u
 
 /* The exchange's data. The exchange is held while a proposal, background work or the wait for all
  * members is under way. Do not touch the run after start(): if the route's name has come to mean
@@ -57,7 +54,6 @@ struct run {
     json_t *patterns; /* Those of the body, once they are checked. */
     unsigned n_conflicts;
     unsigned n_batches;     /* The commands after which there was more to change. */
-    uint64_t proposed_ms;   /* When the last command was proposed, by the monotonic clock. */
     unsigned rest_ms;       /* The pause that is due before the next batch. */
     uint64_t settings_seen; /* From the request, until a command was applied; 0: none. */
 };
@@ -396,14 +392,14 @@ static unsigned rest_and_change(struct exchange *exchange, bool is_over)
 
 static void next_batch(struct run *run)
 {
-    uint64_t took_ms = clock_monotonic_ms() - run->proposed_ms;
+    unsigned pause_ms = control_batch_pause_ms(&run->propose);
 
     /* Many changes have two commands, and need no pause. */
-    if (++run->n_batches == 1 || took_ms < LONG_BATCH_MS) {
+    if (++run->n_batches == 1 || pause_ms < PAUSE_MIN_MS) {
         change(run->call.exchange);
         return;
     }
-    run->rest_ms = took_ms < REST_MAX_MS ? (unsigned)took_ms : REST_MAX_MS;
+    run->rest_ms = pause_ms;
     long_poll(run->call.exchange, rest_and_change);
 }
 
@@ -524,7 +520,6 @@ static void change(struct exchange *exchange)
         job_origin_add(exchange, command);
         exchange_expect_settings(exchange, run->settings_seen);
         exchange_hold(exchange);
-        run->proposed_ms = clock_monotonic_ms();
         exchange_propose_with(exchange, &run->propose,
                               needs_to_see(run) ? 0 : PROPOSE_MAY_BE_UNSEEN, proposed_cb);
     }

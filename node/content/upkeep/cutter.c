@@ -66,7 +66,7 @@ static void proposed_cb(struct control_propose *propose, enum error error,
         pass_end(cutter, RETRY_MS);
     }
     cutter->n_cut += n_cut;
-    periodic_after(&cutter->job, PAUSE_MS);
+    periodic_after(&cutter->job, PAUSE_MS + control_batch_pause_ms(propose));
 }
 
 static void propose(struct cutter *cutter, uint64_t by_ms)

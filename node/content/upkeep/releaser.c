@@ -231,7 +231,11 @@ static void told_cb(struct control_propose *propose, enum error error,
     if (!periodic_end(&releaser->job)) {
         return; /* The next start removes the released copies. */
     }
-    periodic_after(&releaser->job, is_told ? 0 : RELEASE_POLL_MS);
+    if (!is_told) {
+        periodic_after(&releaser->job, RELEASE_POLL_MS);
+    } else { /* Without a batch of copies, it was a step of propose_step(). */
+        periodic_after(&releaser->job, releaser->n == 0 ? control_batch_pause_ms(propose) : 0);
+    }
 }
 
 static void batch_tell(struct releaser *releaser)

@@ -223,7 +223,8 @@ static void proposed_cb(struct control_propose *propose, enum error error,
     } else if (retainer->is_passing) {
         pass_end(retainer, false);
     }
-    periodic_after(&retainer->job, removed > 0 ? PAUSE_MS : TICK_MS);
+    periodic_after(&retainer->job,
+                   removed > 0 ? PAUSE_MS + control_batch_pause_ms(propose) : TICK_MS);
 }
 
 /* Copies everything that the sweep borrows. */
