@@ -71,6 +71,7 @@ struct promotion_watch {
     uint64_t cursor, evaluations;
     struct watched *list; /* By id. */
     size_t n;
+    size_t next;        /* Where the next turn begins. Any place in the list is correct. */
     uint64_t spaced_ms; /* The earliest time for the next of the evaluations that are spaced. */
     /* Of the current turn: topics that changed (0: empty slot), and other changes. */
     uint64_t *slots;
@@ -448,16 +449,21 @@ static void evaluate_one(struct catalog_txn *txn, struct watched *watched, struc
     }
 }
 
+/* A turn that runs out of room is continued by the next one. If that began with the first promotion
+ * again, constant changes of the first few would keep the others waiting for ever. */
 static void evaluate_due(struct promotion_watch *watch, struct catalog_txn *txn,
                          struct watch_turn *turn)
 {
-    size_t left = turn->evaluations_max, i;
+    size_t left = turn->evaluations_max, first = watch->next;
 
-    for (i = 0; i < watch->n; i++) {
+    watch->next = 0;
+    for (size_t k = 0; k < watch->n; k++) {
+        size_t i = (first + k) % watch->n;
         struct watched *watched = &watch->list[i];
 
         if (watched->due_ms <= turn->now_ms) {
             if (left == 0 || turn->n_due == turn->due_max || turn->n_unverified == turn->due_max) {
+                watch->next = i;
                 turn->next_ms = turn->now_ms;
                 return;
             }

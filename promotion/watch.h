@@ -38,7 +38,7 @@ struct watch_turn {
      * that they take only a small share of the caller's time. */
     uint64_t spacing_ms;
     /* Ids of promotions for which a commit would decide something, or whose fetch from the bucket
-     * is due for a check; oldest first. */
+     * is due for a check; oldest first, unless the last turn ran out of room. */
     char (*due)[PROMOTION_ID_SIZE + 1];
     size_t n_due, due_max;
     /* Ids of promotions with unverified evidence; room for due_max as well. */

@@ -19,13 +19,13 @@ struct turned {
     uint64_t next_ms;
 };
 
-/* One turn, that may look at all; now_ms: as the fixture's clock says. */
-static struct turned spaced_turn(struct catalog_fixture *fixture, struct promotion_watch *watch,
-                                 uint64_t spacing_ms)
+/* One turn, at the time of the fixture's clock. */
+static struct turned limited_turn(struct catalog_fixture *fixture, struct promotion_watch *watch,
+                                  uint64_t spacing_ms, size_t evaluations_max)
 {
     static char due[DUE_MAX][PROMOTION_ID_SIZE + 1], unverified[DUE_MAX][PROMOTION_ID_SIZE + 1];
     struct watch_turn turn = {.now_ms = fixture->time_ms,
-                              .evaluations_max = SIZE_MAX,
+                              .evaluations_max = evaluations_max,
                               .spacing_ms = spacing_ms,
                               .due = due,
                               .due_max = DUE_MAX,
@@ -42,6 +42,12 @@ static struct turned spaced_turn(struct catalog_fixture *fixture, struct promoti
         snprintf(out.first, sizeof out.first, "%s", due[0]);
     }
     return out;
+}
+
+static struct turned spaced_turn(struct catalog_fixture *fixture, struct promotion_watch *watch,
+                                 uint64_t spacing_ms)
+{
+    return limited_turn(fixture, watch, spacing_ms, SIZE_MAX);
 }
 
 static struct turned turn(struct catalog_fixture *fixture, struct promotion_watch *watch)
@@ -133,6 +139,24 @@ static void test_watch__spaces_out_what_concerns_all_promotions(void **state)
         turned = spaced_turn(fixture, watch, spacing_ms);
         assert_int_equal(turned.evaluations, 1);
     }
+    promotion_watch_close(watch);
+}
+
+static void test_watch__reaches_the_last_promotion_while_the_first_ones_keep_changing(void **state)
+{
+    const size_t per_turn = WAITING / 3;
+    struct catalog_fixture *fixture = *state;
+    struct promotion_watch *watch = promotion_watch_open(fixture->catalog);
+    struct digest images[WAITING];
+
+    open_many(fixture, images);
+    for (int round = 0; round < 3; round++) {
+        assert_int_equal(limited_turn(fixture, watch, 0, per_turn).evaluations, per_turn);
+        for (size_t i = 0; i < per_turn; i++) {
+            report(fixture, &images[i]);
+        }
+    }
+    assert_int_equal(turn(fixture, watch).evaluations, per_turn); /* Only the changed ones. */
     promotion_watch_close(watch);
 }
 
@@ -277,6 +301,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         SHOP_TEST(test_watch__looks_only_at_what_a_change_concerns),
         SHOP_TEST(test_watch__spaces_out_what_concerns_all_promotions),
+        SHOP_TEST(test_watch__reaches_the_last_promotion_while_the_first_ones_keep_changing),
         SHOP_TEST(test_watch__names_evidence_that_nobody_verified),
         SHOP_TEST(test_watch__wakes_up_when_a_gate_said_so),
         SHOP_TEST(test_watch__leaves_a_decision_to_who_made_it_for_a_moment),
