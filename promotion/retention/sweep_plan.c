@@ -1,6 +1,7 @@
 #include "promotion/retention/sweep_plan.h"
 
 #include "base/assert.h"
+#include "base/background.h"
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
@@ -15,6 +16,7 @@
 #include "store/catalog/content/rules.h"
 #include "store/catalog/content/tag_expiries.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/matching.h"
 #include "store/catalog/retention/retention_rules.h"
 #include "store/catalog/table.h"
 
@@ -123,9 +125,10 @@ struct rule_run {
     bool is_found;
 };
 
+/* Previews run as background jobs, whose result nobody uses once they are canceled. */
 static bool is_over(const struct sweep_plan *plan)
 {
-    return plan->is_over != NULL && atomic_load(plan->is_over);
+    return (plan->is_over != NULL && atomic_load(plan->is_over)) || background_is_canceled();
 }
 
 static void forget_ranks(struct sweep_plan *plan)
@@ -297,10 +300,8 @@ static void beginnings_add(struct beginnings *beginnings, const struct retention
         return;
     }
     NAME_FOR_EACH (glob, rule->repositories) {
-        ptrdiff_t star = bytes_find(glob, '*');
-
         CHECK(beginnings->n < sizeof beginnings->items / sizeof *beginnings->items);
-        beginnings->items[beginnings->n++] = star < 0 ? glob : bytes_slice(glob, 0, (size_t)star);
+        beginnings->items[beginnings->n++] = repository_glob_prefix(glob);
     }
 }
 

@@ -58,7 +58,6 @@ static void test_batch__agrees_with_single_previews(void **state)
     struct buffer repositories[CASES_N], tags[CASES_N];
     struct retention_rule rules[CASES_N];
     struct catalog_fixture fixture;
-    atomic_bool is_canceled = false;
     json_t *results;
 
     (void)state;
@@ -72,14 +71,14 @@ static void test_batch__agrees_with_single_previews(void **state)
             .keeps_all = cases[i].newest == 0};
         drafts[i + 1] = &rules[i];
     }
-    results = preview_batch_run(fixture.catalog, drafts, CASES_N + 1, NOW_MS, &is_canceled);
+    results = preview_batch_run(fixture.catalog, drafts, CASES_N + 1, NOW_MS);
     assert_true(json_is_null(json_array_get(results, 0)));
     for (size_t i = 0; i < CASES_N; i++) {
         struct preview alone = {
             .now_ms = NOW_MS, .draft = &rules[i], .rows_max = PREVIEW_BATCH_ROWS};
         const json_t *result = json_array_get(results, i + 1);
 
-        preview_run(fixture.catalog, &alone, &is_canceled);
+        preview_run(fixture.catalog, &alone);
         assert_int_equal(alone.tags, cases[i].removed);
         assert_int_equal(json_integer_value(json_object_get(result, "tags")), alone.tags);
         assert_true(json_equal(json_object_get(result, "remove"), alone.rows));

@@ -360,13 +360,14 @@ static enum stage_progress visit_repositories(struct walking *walking, struct by
     return progress;
 }
 
+/* On a background thread, a step ends only when blobs must be loaded. */
 enum stage_progress stage_walk_step(struct stage_walk *walk, const struct stage_step *step)
 {
-    struct walking walking = {.walk = walk,
-                              .step = step,
-                              .now_ms = agreed_time_ms(step->worker),
-                              .end_ns = walk->is_in_background ? UINT64_MAX
-                                                               : clock_monotonic_ns() + STEP_NS};
+    struct walking walking = {
+        .walk = walk,
+        .step = step,
+        .now_ms = agreed_time_ms(step->worker),
+        .end_ns = background_is_this_thread() ? UINT64_MAX : clock_monotonic_ns() + STEP_NS};
     enum stage_progress progress = STAGE_DONE;
     char last[sizeof walk->repository];
 

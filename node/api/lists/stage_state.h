@@ -39,7 +39,6 @@ struct stage_walk {
     struct scan_reader *reader; /* First, for scan_reader_wait(). */
     bool is_all;                /* Also visit every other image that has a tag. */
     bool counts_others;         /* Or only count them. */
-    bool is_in_background;      /* A step then ends only when blobs must be loaded. */
     size_t n_listed;            /* See struct image_question. */
     /* Called for each image; may be NULL. Return false to end the walk after this image. */
     bool (*visit)(struct stage_walk *walk, const struct image_question *question,

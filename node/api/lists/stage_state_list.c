@@ -146,7 +146,7 @@ static enum error read_query(struct api_call *call, struct stage_listing *listin
         snprintf(walk->repository, sizeof walk->repository, BYTES_FMT, BYTES_ARG(after.repository));
     }
     walk->visit = list_image;
-    walk->counts_others = walk->is_in_background = true;
+    walk->counts_others = true;
     listing->n = page.n;
     listing->deadline_ms = clock_monotonic_ms() + ANSWER_MS;
     listing->images = json_array();

@@ -238,7 +238,7 @@ static void unranked_cb(void *data, struct bytes tag, bool goes)
     }
 }
 
-void preview_run(struct catalog *catalog, struct preview *preview, const atomic_bool *is_canceled)
+void preview_run(struct catalog *catalog, struct preview *preview)
 {
     const struct list_position *after = &preview->after;
     struct search *search = memory_zero(sizeof *search);
@@ -250,7 +250,6 @@ void preview_run(struct catalog *catalog, struct preview *preview, const atomic_
     preview->examples = json_array();
     preview->is_counted = is_first_page(preview);
     search->preview = preview;
-    search->plan.is_over = is_canceled;
     search->plan.repositories_max = 50;
     search->txn = &txn;
     search->plan.draft = preview->draft;

@@ -5,7 +5,6 @@
 #include "store/catalog/retention/retention_rules.h"
 
 #include <jansson.h>
-#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -38,9 +37,9 @@ struct preview {
 };
 
 /* Call this on a background thread, outside a transaction. The results must be zeros. It stops
- * early, with incomplete results, once *is_canceled is set. It begins new transactions as it goes,
+ * early, with incomplete results, if its job is canceled. It begins new transactions as it goes,
  * so later rules and repositories may be judged in newer states of the catalog. */
-void preview_run(struct catalog *catalog, struct preview *preview, const atomic_bool *is_canceled);
+void preview_run(struct catalog *catalog, struct preview *preview);
 void preview_release(struct preview *preview);
 
 #endif

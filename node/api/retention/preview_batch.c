@@ -4,6 +4,7 @@
 #include "node/api/retention/preview_batch.h"
 
 #include "base/assert.h"
+#include "base/background.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/digest.h"
@@ -159,22 +160,18 @@ static bool next_repository(struct batch *batch)
 }
 
 json_t *preview_batch_run(struct catalog *catalog, const struct retention_rule *const *drafts,
-                          size_t n, uint64_t now_ms, const atomic_bool *is_canceled)
+                          size_t n, uint64_t now_ms)
 {
     struct batch *batch = memory_alloc(sizeof *batch);
     json_t *list = json_array();
 
     PRE(n <= RETENTION_RULES_MAX);
-    *batch = (struct batch){.catalog = catalog,
-                            .drafts = drafts,
-                            .n = n,
-                            .now_ms = now_ms,
-                            .plan = {.is_over = is_canceled}};
+    *batch = (struct batch){.catalog = catalog, .drafts = drafts, .n = n, .now_ms = now_ms};
     for (size_t i = 0; i < n; i++) {
         batch->results[i].rows = drafts[i] != NULL ? json_array() : NULL;
     }
     read_begin(batch);
-    while (!atomic_load(is_canceled) && next_repository(batch)) {
+    while (!background_is_canceled() && next_repository(batch)) {
         judge_drafts(batch);
         read_renew(batch);
     }

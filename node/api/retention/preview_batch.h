@@ -4,7 +4,6 @@
 #include "store/catalog/retention/retention_rules.h"
 
 #include <jansson.h>
-#include <stdatomic.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -18,9 +17,9 @@ struct catalog;
 
 /* drafts: at most RETENTION_RULES_MAX checked rules, or NULL in place of an invalid one. Returns a
  * list in their order, which the caller owns: {"tags", "remove": [{"repository", "tag",
- * "retention"}]}, or null for NULL. Threads, transactions and *is_canceled: as for preview_run().
+ * "retention"}]}, or null for NULL. Threads, transactions and cancellation: as for preview_run().
  */
 json_t *preview_batch_run(struct catalog *catalog, const struct retention_rule *const *drafts,
-                          size_t n, uint64_t now_ms, const atomic_bool *is_canceled);
+                          size_t n, uint64_t now_ms);
 
 #endif

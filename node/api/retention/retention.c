@@ -179,8 +179,7 @@ static struct preview *preview_of(struct exchange *exchange)
 
 static void search(struct exchange *exchange)
 {
-    preview_run(exchange_worker(exchange)->catalog, preview_of(exchange),
-                exchange_background_canceled(exchange));
+    preview_run(exchange_worker(exchange)->catalog, preview_of(exchange));
 }
 
 static void search_end(struct exchange *exchange, json_t *answer_taken)
@@ -359,8 +358,7 @@ static void batch_run(struct exchange *exchange)
 {
     struct batching *batching = api_call_of(exchange)->state;
     json_t *list = preview_batch_run(exchange_worker(exchange)->catalog, batching->drafts,
-                                     batching->n, batching->now_ms,
-                                     exchange_background_canceled(exchange));
+                                     batching->n, batching->now_ms);
 
     response_write_json(json_pack("{s:o}", "previews", list), &batching->answer);
 }
