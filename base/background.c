@@ -15,14 +15,24 @@ struct queue {
     const struct background_job *running[BACKGROUND_THREADS]; /* NULL for a free place. */
 };
 
+/* A queue with its threads, which start when they are first needed, and do not end. */
+struct lane {
+    struct queue queue;
+    pthread_cond_t has_job;
+    bool has_threads;
+    size_t n_placed; /* The threads that have taken their place in queue.running. */
+};
+
 static _Thread_local const struct background_job *own_job; /* The job that this thread runs. */
 
 /* The lock protects all other variables of this file. */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static pthread_cond_t has_job = PTHREAD_COND_INITIALIZER;
-static struct queue jobs = {.waiting = {&jobs.waiting, &jobs.waiting}};
+static struct lane reads = {.queue.waiting = {&reads.queue.waiting, &reads.queue.waiting},
+                            .has_job = PTHREAD_COND_INITIALIZER};
+static struct lane writes = {.queue.waiting = {&writes.queue.waiting, &writes.queue.waiting},
+                             .has_job = PTHREAD_COND_INITIALIZER};
 static struct queue claims = {.waiting = {&claims.waiting, &claims.waiting}};
-static size_t n_threads; /* Threads start when they are first needed, and do not end. */
+static struct background_counts refusals;
 
 /* --- the order -------------------------------------------------------------------------------- */
 
@@ -89,20 +99,41 @@ static void end_turn(struct queue *queue, uint64_t client)
     }
 }
 
-static bool has_room(struct queue *queue, uint64_t client)
+static bool may_be_refused(const struct background_job *job)
 {
-    size_t n_all = 0, n_own = count_running(queue, client);
+    return !job->is_required && !job->is_for_write && job->client != BACKGROUND_NODE;
+}
+
+/* Returns false, and counts the refusal, if the queue has no room for another job of the client. */
+static bool admit(struct queue *queue, uint64_t client)
+{
+    bool is_visitor = client == BACKGROUND_VISITORS;
+    size_t n_all = 0, n_own = 0;
 
     for (size_t i = 0; i < BACKGROUND_THREADS; i++) {
-        n_all += queue->running[i] != NULL;
+        if (queue->running[i] != NULL && may_be_refused(queue->running[i])) {
+            n_all++;
+            n_own += queue->running[i]->client == client;
+        }
     }
     LIST_FOR_EACH (link, &queue->waiting) {
-        n_all++;
-        n_own += container_of(link, struct background_job, link)->client == client;
+        const struct background_job *job = container_of(link, struct background_job, link);
+
+        if (may_be_refused(job)) {
+            n_all++;
+            n_own += job->client == client;
+        }
     }
-    return n_all < BACKGROUND_JOBS &&
-           n_own <
-               (client == BACKGROUND_VISITORS ? BACKGROUND_VISITOR_JOBS : BACKGROUND_CLIENT_JOBS);
+    if (is_visitor && n_own >= BACKGROUND_VISITOR_JOBS) {
+        refusals.refused_visitors++;
+    } else if (n_own >= BACKGROUND_CLIENT_JOBS) {
+        refusals.refused_client++;
+    } else if (n_all >= BACKGROUND_JOBS) {
+        refusals.refused_total++;
+    } else {
+        return true;
+    }
+    return false;
 }
 
 static void done_task(struct task *task)
@@ -121,7 +152,7 @@ static bool enter(struct queue *queue, struct mailbox *home, struct background_j
     job->request = log_origin();
     atomic_store(&job->is_canceled, false);
     list_init(&job->link);
-    if (!job->is_required && job->client != BACKGROUND_NODE && !has_room(queue, job->client)) {
+    if (may_be_refused(job) && !admit(queue, job->client)) {
         return false;
     }
     list_append(&queue->waiting, &job->link);
@@ -132,18 +163,20 @@ static bool enter(struct queue *queue, struct mailbox *home, struct background_j
 
 static void *thread_main(void *data)
 {
-    const struct background_job **running = data;
+    struct lane *lane = data;
+    const struct background_job **running;
     id_t self = (id_t)gettid();
 
     /* On Linux, each thread has its own priority. If this fails, the limits still apply. */
     (void)setpriority(PRIO_PROCESS, self, getpriority(PRIO_PROCESS, self) + NICENESS);
     (void)pthread_setname_np(pthread_self(), "background");
     CHECK(pthread_mutex_lock(&lock) == 0);
+    running = &lane->queue.running[lane->n_placed++];
     for (;;) {
-        struct background_job *job = next_job(&jobs, SIZE_MAX);
+        struct background_job *job = next_job(&lane->queue, SIZE_MAX);
 
         if (job == NULL) {
-            CHECK(pthread_cond_wait(&has_job, &lock) == 0);
+            CHECK(pthread_cond_wait(&lane->has_job, &lock) == 0);
             continue;
         }
         list_remove(&job->link);
@@ -156,7 +189,7 @@ static void *thread_main(void *data)
         log_origin_set(&log_origin_none);
         CHECK(pthread_mutex_lock(&lock) == 0);
         *running = NULL;
-        end_turn(&jobs, job->client);
+        end_turn(&lane->queue, job->client);
         mailbox_post(job->home, &job->task);
     }
     return NULL;
@@ -164,22 +197,24 @@ static void *thread_main(void *data)
 
 bool background_start(struct mailbox *home, struct background_job *job)
 {
+    struct lane *lane = job->is_for_write ? &writes : &reads;
     bool is_taken;
 
     PRE(job->run != NULL && job->done != NULL);
     job->size = 0;
     job->key = 0;
     CHECK(pthread_mutex_lock(&lock) == 0);
-    is_taken = enter(&jobs, home, job);
-    for (; n_threads < BACKGROUND_THREADS; n_threads++) {
+    is_taken = enter(&lane->queue, home, job);
+    for (size_t i = 0; !lane->has_threads && i < BACKGROUND_THREADS; i++) {
         pthread_t thread;
 
-        CHECK(pthread_create(&thread, NULL, thread_main, &jobs.running[n_threads]) == 0);
+        CHECK(pthread_create(&thread, NULL, thread_main, lane) == 0);
         CHECK(pthread_detach(thread) == 0);
     }
+    lane->has_threads = true;
     CHECK(pthread_mutex_unlock(&lock) == 0);
     if (is_taken) {
-        CHECK(pthread_cond_signal(&has_job) == 0);
+        CHECK(pthread_cond_signal(&lane->has_job) == 0);
     }
     return is_taken;
 }
@@ -262,4 +297,29 @@ void background_release(struct background_job *claim)
     end_turn(&claims, claim->client);
     grant_claims();
     CHECK(pthread_mutex_unlock(&lock) == 0);
+}
+
+/* --- metrics ---------------------------------------------------------------------------------- */
+
+static size_t count_waiting(struct queue *queue)
+{
+    size_t n = 0;
+
+    LIST_FOR_EACH (link, &queue->waiting) {
+        n++;
+    }
+    return n;
+}
+
+struct background_counts background_count(void)
+{
+    struct background_counts counts;
+
+    CHECK(pthread_mutex_lock(&lock) == 0);
+    counts = refusals;
+    counts.waiting_reads = count_waiting(&reads.queue);
+    counts.waiting_writes = count_waiting(&writes.queue);
+    counts.waiting_claims = count_waiting(&claims);
+    CHECK(pthread_mutex_unlock(&lock) == 0);
+    return counts;
 }

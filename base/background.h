@@ -17,9 +17,12 @@
  *
  * The jobs of one client start in the order of their arrival. Clients take turns, and a client
  * without a running job goes first. No client can occupy all threads, and all anonymous visitors
- * together count as one client. */
+ * together count as one client.
+ *
+ * Writes have a second queue with the same order and with threads of its own, so that they never
+ * wait for a long read. */
 
-#define BACKGROUND_THREADS 3
+#define BACKGROUND_THREADS 3 /* For reads, and as many for writes. */
 /* The limits for one client, and for all visitors together. */
 #define BACKGROUND_CLIENT_THREADS  2
 #define BACKGROUND_CLIENT_JOBS     256
@@ -34,7 +37,10 @@
 /* A job is embedded in its owner, which keeps it until done() is called. */
 struct background_job {
     uint64_t client;
-    bool is_required; /* It is never refused, because something else limits such jobs. */
+    /* The job is never refused, because something else limits such jobs. It does not count against
+     * the limits on the number of jobs either, so it cannot cause the refusal of another. */
+    bool is_required;
+    bool is_for_write; /* The job uses the queue of writes, which refuses nothing. */
     /* Runs on a background thread. It must not wait for a loop or for another job. */
     void (*run)(struct background_job *job);
     /* Runs afterwards on the loop of the mailbox, and may free the job. */
@@ -77,5 +83,16 @@ bool background_claim(struct mailbox *home, struct background_job *claim, size_t
                       uint64_t key) MUST_USE;
 /* Ends a claim that was granted. */
 void background_release(struct background_job *claim);
+
+/* --- metrics ---------------------------------------------------------------------------------- */
+
+struct background_counts {
+    size_t waiting_reads, waiting_writes, waiting_claims; /* Those that have not started yet. */
+    /* The jobs and claims that were refused since the start, by the limit that they exceeded. */
+    uint64_t refused_client, refused_visitors, refused_total;
+};
+
+/* Any thread may call this. */
+struct background_counts background_count(void);
 
 #endif

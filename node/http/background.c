@@ -2,8 +2,10 @@
 
 #include "base/assert.h"
 #include "base/background.h"
+#include "base/bytes.h"
 #include "base/hash.h"
 #include "base/memory.h"
+#include "node/core/route.h"
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
 #include "node/http/private.h"
@@ -62,6 +64,7 @@ static void done_cb(struct background_job *job)
     struct exchange *exchange = self->exchange;
 
     exchange->background = NULL;
+    exchange->has_background_view = false;
     if (exchange_is_gone(exchange)) {
         exchange_record(exchange, false); /* exchange_detach() could not read the headers. */
     } else if (self->has_other_name) {
@@ -73,9 +76,19 @@ static void done_cb(struct background_job *job)
     exchange_release(exchange);
 }
 
-static void start(struct exchange *exchange, void (*wrapper)(struct background_job *job),
-                  void (*run)(struct exchange *exchange), void (*done)(struct exchange *exchange))
+/* Helm and containerd do not try again after a 429, and a 429 after a change would say that nothing
+ * has happened. */
+static bool must_be_answered(const struct exchange *exchange)
 {
+    return exchange->has_proposed ||
+           !bytes_starts_with(bytes_of_string(exchange_route(exchange)->pattern),
+                              BYTES_LITERAL("/api/"));
+}
+
+static void start(struct exchange *exchange, bool has_view, void (*run)(struct exchange *exchange),
+                  void (*done)(struct exchange *exchange))
+{
+    bool is_read = (exchange_method(exchange) & (HTTP_GET_ | HTTP_HEAD_)) != 0;
     struct exchange_job *self;
 
     PRE(exchange->background == NULL);
@@ -83,20 +96,22 @@ static void start(struct exchange *exchange, void (*wrapper)(struct background_j
         return;
     }
     self = memory_alloc(sizeof *self);
-    *self = (struct exchange_job){/* A 429 after a change would say that nothing has happened. */
-                                  .job = {.client = exchange_background_client(exchange),
-                                          .is_required = exchange->has_proposed,
-                                          .run = wrapper,
+    *self = (struct exchange_job){.job = {.client = exchange_background_client(exchange),
+                                          .is_required = must_be_answered(exchange),
+                                          .is_for_write = !is_read,
+                                          .run = has_view ? run_in_view : run_alone,
                                           .done = done_cb},
                                   .exchange = exchange,
                                   .run = run,
                                   .done = done};
     exchange->background = &self->job;
+    exchange->has_background_view = has_view;
     if (background_start(&exchange->worker->mailbox, &self->job)) {
         exchange_hold(exchange);
         return;
     }
     exchange->background = NULL;
+    exchange->has_background_view = false;
     free(self);
     exchange_fail_busy(exchange);
 }
@@ -111,20 +126,15 @@ void exchange_fail_busy(struct exchange *exchange)
                                                               : "callers without a login");
 }
 
-const atomic_bool *exchange_background_canceled(const struct exchange *exchange)
-{
-    return &exchange->background->is_canceled;
-}
-
 void exchange_in_background(struct exchange *exchange, void (*run)(struct exchange *exchange),
                             void (*done)(struct exchange *exchange))
 {
-    start(exchange, run_alone, run, done);
+    start(exchange, false, run, done);
 }
 
 void exchange_view_in_background(struct exchange *exchange, void (*run)(struct exchange *exchange),
                                  void (*done)(struct exchange *exchange))
 {
     PRE(exchange->n_views > 0);
-    start(exchange, run_in_view, run, done);
+    start(exchange, true, run, done);
 }

@@ -1,7 +1,6 @@
 #ifndef NODE_HTTP_BACKGROUND_H
 #define NODE_HTTP_BACKGROUND_H
 
-#include <stdatomic.h>
 #include <stdint.h>
 
 /* Runs the long part of a request on a background thread (base/background.h), so that it delays no
@@ -15,7 +14,11 @@
  * end of a node's drain time, but not when the client has only closed its sending half.
  *
  * `done` is not called if the client has left, or if the queue is full, which is answered with
- * 429. So the exchange's data must own everything that the two functions share. */
+ * 429. So the exchange's data must own everything that the two functions share.
+ *
+ * Only a GET or HEAD under /api can be refused, because only its clients try again. Other methods
+ * use the queue of writes. The lists for Helm and for OCI clients wait for their turn. Only the
+ * number of connections limits those, so their handlers must hold little memory meanwhile. */
 
 struct exchange;
 
@@ -26,8 +29,6 @@ void exchange_in_background(struct exchange *exchange, void (*run)(struct exchan
  * starts over instead. */
 void exchange_view_in_background(struct exchange *exchange, void (*run)(struct exchange *exchange),
                                  void (*done)(struct exchange *exchange));
-/* For `run`: a flag that is set when the client has left, so that long work can stop early. */
-const atomic_bool *exchange_background_canceled(const struct exchange *exchange);
 
 /* For handlers that use base/background.h in another way: the number that identifies the caller
  * there, and the response to a full queue. */

@@ -137,6 +137,7 @@ struct exchange {
     unsigned references;
     /* While this is set, another thread uses the exchange (node/http/background.h). */
     struct background_job *background;
+    bool has_background_view; /* That job runs in a view. */
     bool is_internal;
     /* These three are copied from the listener, because the connection may go at any time. */
     bool has_tls;

@@ -9,6 +9,7 @@
 #include "node/http/exchange.h"
 #include "node/http/private.h"
 #include "node/http/response.h"
+#include "node/http/view.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/known_settings.h"
@@ -207,7 +208,7 @@ struct bytes exchange_repository(struct exchange *exchange, struct bytes named)
     struct catalog_txn txn;
     bool fits;
 
-    PRE(exchange->background != NULL || exchange->n_views > 0);
+    PRE(exchange_view_is(exchange, FRESH_LOCAL));
     if (!repository_name_is_valid(named)) {
         return named;
     }

@@ -36,7 +36,7 @@ void exchange_open_view(struct exchange *exchange, void (*cb)(struct exchange *e
 
 bool exchange_view_is(const struct exchange *exchange, enum freshness freshness)
 {
-    return (exchange->background != NULL || exchange->n_views > 0) &&
+    return (exchange->has_background_view || exchange->n_views > 0) &&
            exchange->freshness >= freshness;
 }
 

@@ -119,6 +119,7 @@ static void test_background_start__leaves_threads_for_others(void **state)
 static void test_background_start__limits_the_queue(void **state)
 {
     size_t n = BACKGROUND_THREADS;
+    struct background_counts counts;
 
     (void)state;
     occupy_threads(10);
@@ -134,12 +135,48 @@ static void test_background_start__limits_the_queue(void **state)
         n++;
     }
     assert_int_equal(n, BACKGROUND_JOBS);
+    counts = background_count();
+    assert_int_equal(counts.waiting_reads, BACKGROUND_JOBS - BACKGROUND_THREADS);
+    assert_true(counts.refused_visitors == 1 && counts.refused_client == 1 &&
+                counts.refused_total == 1);
     background_cancel(&items[n - 1].job);
     end(n - 1);
     assert_true(start(n - 1, 30) && start(n, BACKGROUND_NODE));
     prepare(n + 1, 20)->is_required = true;
     assert_true(background_start(&home, &items[n + 1].job));
     cancel_all(n + 2);
+}
+
+static void test_background_start__required_jobs_leave_room_for_others(void **state)
+{
+    size_t n = BACKGROUND_THREADS;
+
+    (void)state;
+    occupy_threads(10);
+    for (; n < BACKGROUND_JOBS; n++) {
+        prepare(n, BACKGROUND_VISITORS)->is_required = true;
+        assert_true(background_start(&home, &items[n].job));
+    }
+    assert_true(start(n, BACKGROUND_VISITORS) && start(n + 1, 20));
+    cancel_all(n + 2);
+}
+
+static void test_background_start__writes_pass_reads_and_are_not_refused(void **state)
+{
+    size_t n = BACKGROUND_THREADS;
+
+    (void)state;
+    occupy_threads(10);
+    for (; n < BACKGROUND_JOBS; n++) {
+        prepare(n, 10)->is_for_write = true;
+        assert_true(background_start(&home, &items[n].job));
+        if (n < BACKGROUND_THREADS + BACKGROUND_CLIENT_THREADS) {
+            expect_start(n);
+        }
+    }
+    assert_int_equal(background_count().waiting_writes,
+                     n - BACKGROUND_THREADS - BACKGROUND_CLIENT_THREADS);
+    cancel_all(n);
 }
 
 static bool is_granted(size_t i)
@@ -161,6 +198,7 @@ static void test_background_claim__shares_the_budget(void **state)
     assert_false(claim(1, 2 * BACKGROUND_MEMORY, 0));
     assert_false(claim(2, 10 * MIB, 0)); /* It would fit, but must not pass the large one. */
     assert_true(claim(3, BACKGROUND_SMALL_CLAIM, 0));
+    assert_int_equal(background_count().waiting_claims, 2);
     background_release(&items[0].job);
     assert_true(is_granted(1));
     assert_false(is_granted(2));
@@ -188,6 +226,8 @@ int main(void)
         cmocka_unit_test(test_background_start__clients_take_turns),
         cmocka_unit_test(test_background_start__leaves_threads_for_others),
         cmocka_unit_test(test_background_start__limits_the_queue),
+        cmocka_unit_test(test_background_start__required_jobs_leave_room_for_others),
+        cmocka_unit_test(test_background_start__writes_pass_reads_and_are_not_refused),
         cmocka_unit_test(test_background_claim__shares_the_budget),
         cmocka_unit_test(test_background_claim__grants_one_for_each_key),
     };

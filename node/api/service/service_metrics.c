@@ -1,5 +1,6 @@
 #include "node/api/service/service.h"
 
+#include "base/background.h"
 #include "base/bytes.h"
 #include "base/turn.h"
 #include "base/turn_record.h"
@@ -16,6 +17,9 @@
 
 #define LONGEST "caisson_loop_longest_turn_seconds"
 #define TURNS   "caisson_loop_turn_seconds"
+
+#define WAITING "caisson_background_waiting_jobs"
+#define REFUSED "caisson_background_refused_jobs_total"
 
 static void print_longest(const char *loop, const struct turn_record *record, struct buffer *out)
 {
@@ -51,6 +55,22 @@ static void loop_metrics(struct buffer *out)
     turn_each_loop(print_histogram, out);
 }
 
+static void background_metrics(struct buffer *out)
+{
+    struct background_counts counts = background_count();
+
+    buffer_append_string(out, "# HELP " WAITING " Jobs that wait for a background thread or for "
+                              "memory.\n# TYPE " WAITING " gauge\n");
+    buffer_print(out, WAITING "{queue=\"reads\"} %zu\n", counts.waiting_reads);
+    buffer_print(out, WAITING "{queue=\"writes\"} %zu\n", counts.waiting_writes);
+    buffer_print(out, WAITING "{queue=\"memory\"} %zu\n", counts.waiting_claims);
+    buffer_append_string(out, "# HELP " REFUSED " Long reads that were refused because too many "
+                              "were waiting.\n# TYPE " REFUSED " counter\n");
+    buffer_print(out, REFUSED "{reason=\"account\"} %" PRIu64 "\n", counts.refused_client);
+    buffer_print(out, REFUSED "{reason=\"anonymous\"} %" PRIu64 "\n", counts.refused_visitors);
+    buffer_print(out, REFUSED "{reason=\"node\"} %" PRIu64 "\n", counts.refused_total);
+}
+
 static bool is_nearly_used(uint64_t used, uint64_t most)
 {
     return most != QUOTA_NONE && most > 0 && used >= most - most / 10;
@@ -65,6 +85,7 @@ void service_metrics(struct worker *worker, struct buffer *out)
 
     traffic_print(worker->traffic, out);
     loop_metrics(out);
+    background_metrics(out);
     catalog_read(worker->catalog, &txn);
     QUOTA_FOR_EACH (glob, quota, &txn) {
         n++;
