@@ -16,6 +16,7 @@
 #include "node/registry/cached.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/catalog_read.h"
+#include "store/catalog/content/quota.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/name.h"
 #include "store/catalog/table.h"
@@ -32,9 +33,10 @@
 
 #define PAGE_NAMES_MAX 10000u
 #define PAGE_BYTES_MAX (3584u * 1024)
+#define BODY_MAX       (PAGE_BYTES_MAX + 4096)
 
 /* Pulls use short lists, so these are read on the loop. If a page has to examine more names than
- * this, it is read again in the background. */
+ * this, it is read in the background. */
 #define LOOP_NAMES_MAX 1000u
 
 struct page {
@@ -82,7 +84,7 @@ static bool page_open(struct page *page, struct exchange *exchange)
             page->n_wanted = PAGE_NAMES_MAX;
         }
     }
-    buffer_init(&page->body, PAGE_BYTES_MAX + 4096);
+    buffer_init(&page->body, BODY_MAX);
     return true;
 }
 
@@ -123,7 +125,6 @@ static void page_fill(struct page *page, size_t n_examined_max)
 {
     struct catalog_txn txn;
 
-    buffer_clear(&page->body);
     page->n = 0;
     page->left = n_examined_max;
     catalog_read(exchange_worker(page->exchange)->catalog, &txn);
@@ -134,7 +135,10 @@ static void page_fill(struct page *page, size_t n_examined_max)
 
 static void long_page_run(struct exchange *exchange)
 {
-    page_fill(exchange_data(exchange), SIZE_MAX);
+    struct page *page = exchange_data(exchange);
+
+    buffer_init(&page->body, BODY_MAX);
+    page_fill(page, SIZE_MAX);
 }
 
 static void page_finish(struct exchange *exchange)
@@ -173,19 +177,33 @@ static void page_start(struct exchange *exchange,
         page_fill(page, n_on_loop);
     }
     if (page->left == 0) {
+        buffer_release(&page->body); /* Any number of lists may wait. */
         exchange_view_in_background(exchange, long_page_run, page_finish);
     } else {
         page_finish(exchange);
     }
 }
 
+/* Returns true if a page of a list with this many names is certain to exceed its limit. Then it is
+ * not begun on the loop, only to be read again. */
+static bool page_is_too_long(const struct page *page, uint64_t n_names)
+{
+    return n_names >= page->left && page->n_wanted >= page->left && page_after(page).size == 0;
+}
+
 static enum error fill_tags(struct page *page, struct catalog_txn *txn)
 {
     struct bytes name = exchange_parameter(page->exchange, "name"), tag;
     enum error error = catalog_repository_exists(txn, name);
+    struct usage usage;
 
     if (error != OK) {
         return error;
+    }
+    catalog_usage(txn, name, &usage);
+    if (page_is_too_long(page, usage.tags)) {
+        page->left = 0;
+        return OK;
     }
     buffer_print(&page->body, "{\"name\":\"" BYTES_FMT "\",\"tags\":[",
                  BYTES_ARG(exchange_named(page->exchange)));
@@ -232,6 +250,10 @@ static enum error fill_repositories(struct page *page, struct catalog_txn *txn)
     struct access_view access;
     struct bytes name;
 
+    if (page_is_too_long(page, table_count(txn, TABLE_REPOSITORIES))) {
+        page->left = 0;
+        return OK;
+    }
     buffer_append_string(&page->body, "{\"repositories\":[");
     exchange_view_access(page->exchange, txn, &access);
     REPOSITORY_FOR_EACH (name, txn, page_after(page)) {

@@ -28,7 +28,7 @@
 #define BODY_MAX   (PAGE_BYTES + 1024u * 1024)
 #define INDEX_TYPE "application/vnd.oci.image.index.v1+json"
 
-/* If a subject has more referrers than this, they are read in the background. */
+/* If a page has to examine more referrers than this, it is read again in the background. */
 #define LOOP_REFERRERS_MAX 1000u
 
 struct referrers {
@@ -36,7 +36,8 @@ struct referrers {
     struct buffer body;
     bool has_last, has_more;
     struct digest subject;
-    struct digest last; /* Last digest of the previous page, then of this one. */
+    struct digest after; /* Last digest of the previous page. Algorithm 0: there is none. */
+    struct digest last;  /* At first the same, then the last digest of this page. */
     size_t n;
 };
 
@@ -126,6 +127,16 @@ static void set_link(struct referrers *list)
     buffer_release(&types);
 }
 
+static void list_begin(struct referrers *list)
+{
+    list->last = list->after;
+    list->has_last = list->last.algorithm != 0;
+    list->n = 0;
+    buffer_init(&list->body, BODY_MAX);
+    buffer_append_string(&list->body,
+                         "{\"schemaVersion\":2,\"mediaType\":\"" INDEX_TYPE "\",\"manifests\":[");
+}
+
 /* False: an invalid digest in the request was answered. */
 static bool list_open(struct exchange *exchange, struct referrers *list)
 {
@@ -133,15 +144,12 @@ static bool list_open(struct exchange *exchange, struct referrers *list)
 
     *list = (struct referrers){.exchange = exchange};
     if (digest_parse(exchange_parameter(exchange, "digest"), &list->subject) != OK ||
-        (exchange_query(exchange, "last", 0, &value) && digest_parse(value, &list->last) != OK)) {
+        (exchange_query(exchange, "last", 0, &value) && digest_parse(value, &list->after) != OK)) {
         exchange_fail_as(exchange, 400, "DIGEST_INVALID", NULL,
                          "not a sha256 or sha512 digest in lower-case hex");
         return false;
     }
-    list->has_last = list->last.algorithm != 0;
-    buffer_init(&list->body, BODY_MAX);
-    buffer_append_string(&list->body,
-                         "{\"schemaVersion\":2,\"mediaType\":\"" INDEX_TYPE "\",\"manifests\":[");
+    list_begin(list);
     return true;
 }
 
@@ -161,22 +169,35 @@ static void list_answer(struct referrers *list)
     buffer_release(&list->body);
 }
 
-static void list_fill(struct exchange *exchange)
+/* Returns false, with an incomplete page, if it would have to examine more referrers than that. */
+static bool list_fill(struct referrers *list, size_t n_examined_max)
 {
-    struct referrers *list = exchange_data(exchange);
+    struct exchange *exchange = list->exchange;
     struct manifest_record manifest;
     struct catalog_txn txn;
     struct digest digest;
+    size_t n = 0;
 
     catalog_read(exchange_worker(exchange)->catalog, &txn);
     REFERRER_FOR_EACH (digest, manifest, &txn, exchange_parameter(exchange, "name"),
                        &list->subject) {
-        if (!add_referrer(list, &digest, &manifest)) {
+        if (++n > n_examined_max || !add_referrer(list, &digest, &manifest)) {
             break;
         }
     }
-    catalog_set_index(exchange, &txn);
+    if (n <= n_examined_max) {
+        catalog_set_index(exchange, &txn);
+    }
     catalog_read_end(&txn);
+    return n <= n_examined_max;
+}
+
+static void long_list_run(struct exchange *exchange)
+{
+    struct referrers *list = exchange_data(exchange);
+
+    list_begin(list);
+    (void)list_fill(list, SIZE_MAX);
 }
 
 static void list_finish(struct exchange *exchange)
@@ -192,21 +213,6 @@ static void list_free(void *data)
     free(list);
 }
 
-static bool has_many_referrers(struct exchange *exchange, const struct digest *subject)
-{
-    struct catalog_txn txn;
-    size_t n = 0;
-
-    catalog_read(exchange_worker(exchange)->catalog, &txn);
-    ROW_FOR_EACH (row, referrer_cursor(&txn, exchange_parameter(exchange, "name"), subject)) {
-        if (++n > LOOP_REFERRERS_MAX) {
-            break;
-        }
-    }
-    catalog_read_end(&txn);
-    return n > LOOP_REFERRERS_MAX;
-}
-
 static void referrers_list(struct exchange *exchange)
 {
     struct referrers *list = memory_zero(sizeof *list);
@@ -215,12 +221,13 @@ static void referrers_list(struct exchange *exchange)
     if (!list_open(exchange, list)) {
         return;
     }
-    if (has_many_referrers(exchange, &list->subject)) {
-        exchange_view_in_background(exchange, list_fill, list_finish);
-    } else {
-        list_fill(exchange);
-        list_finish(exchange);
+    if (list_fill(list, LOOP_REFERRERS_MAX)) {
+        list_answer(list);
+        return;
     }
+    /* A page shows one state of the catalog, so it starts again. It holds no memory meanwhile. */
+    buffer_release(&list->body);
+    exchange_view_in_background(exchange, long_list_run, list_finish);
 }
 
 /* --- remotes ---------------------------------------------------------------------------------- */

@@ -1,4 +1,5 @@
 """Reads whose time grows with the registry run on background threads."""
+import concurrent.futures
 import contextlib
 import signal
 import socket
@@ -26,6 +27,27 @@ def test_a_list_is_whole_on_both_sides_of_the_size_that_moves_it_to_the_backgrou
     for n in (999, 1000, 1001):
         page = cluster.call(1, f"/v2/{name}/tags/list?n={n}")
         assert page.json()["tags"] == tags[:n] and f"last={tags[n - 1]}&n={n}>" in page.headers["Link"], n
+
+
+def test_referrers_are_whole_on_both_sides_of_the_number_that_moves_them_to_the_background(place):
+    place.blob()
+    subject = {"mediaType": caisson.MANIFEST, "digest": caisson.digest_of(b"many"), "size": 4}
+    manifests = [place.manifest(subject=subject, annotations={"i": str(i)}) for i in range(1001)]
+
+    def push(manifest):
+        caisson.expect(place.put(caisson.digest_of(manifest), manifest), 201)
+        return caisson.digest_of(manifest)
+
+    def listed(query=""):
+        index = place.ask("GET", f"referrers/{subject['digest']}{query}").json()
+        return [entry["digest"] for entry in index["manifests"]]
+
+    with concurrent.futures.ThreadPoolExecutor(16) as pool:
+        digests = sorted(pool.map(push, manifests[1:]))
+    assert listed() == digests
+    digests = sorted(digests + [push(manifests[0])])
+    assert listed() == digests
+    assert listed(f"?last={digests[9]}") == digests[10:]
 
 
 def test_helms_index_lists_the_first_chart_of_a_repository_that_it_knew_without_one(cluster):
@@ -89,6 +111,44 @@ def test_long_views_survive_disconnects_renames_a_full_queue_and_a_stop(failpoin
         failpoints.write_text("")
         assert [client.answer("GET").status for client in waiting] == [200] * 3
         assert cluster.wait_exit(1) == 0
+
+
+@pytest.mark.long
+def test_a_full_queue_stops_no_write_and_refuses_no_helm_or_oci_client(failpoints, fresh_cluster):
+    cluster = fresh_cluster(nodes=1, extra="log_level: debug\n")
+    grant(cluster, "anonymous", "grant", ["pull"], "charts/**")
+    push_chart(cluster, 1, "charts/shop", "1.0.0")
+    clients = contextlib.ExitStack()
+
+    def send(path, n, login):
+        sent = [clients.enter_context(Client(cluster, 1)) for _ in range(n)]
+        for client in sent:
+            client.head("GET", path, login)
+        return sent
+
+    def samples():
+        lines = cluster.call(1, "/metrics").body.decode().splitlines()
+        return {line.split('"')[1]: int(line.split()[1]) for line in lines if line.startswith("caisson_background_")}
+
+    with clients:
+        clients.callback(failpoints.write_text, "")
+        failpoints.write_text("api.long_view errors\n")
+        flood = send("/api/v1/usage", 257, True)  # One more than an account may have in the queue.
+        caisson.wait_until(lambda: "status=429" in cluster.log(1), 30, "the queue is full")
+        blocker = send("/api/v1/repositories", 1, False)  # It takes the last thread.
+
+        caisson.expect(cluster.call(1, "/api/v1/users/alice", "PUT", {"password": "a long password"}), 201)
+        rule = {"repositories": ["dev/**"], "keep": {"newest": 3}}
+        assert cluster.call(1, "/api/v1/retention/dev", "PUT", rule).json()["removes"] == 0
+        caisson.expect(cluster.call(1, "/api/v1/config", "POST", {"settings": {}}), 200)
+
+        patient = blocker + send("/helm/charts/index.yaml", 50, True)
+        patient += send("/v2/charts/shop/_oci/tag-history/1.0.0?n=1000", 70, False)  # Visitors have 64 places.
+        counts = {"reads": 256 - 2 + 50 + 70, "writes": 0, "memory": 0, "account": 1, "anonymous": 0, "node": 0}
+        caisson.wait_until(lambda: samples() == counts, 30, "the metrics show the queue")
+        failpoints.write_text("")
+        assert [client.answer("GET").status for client in patient] == [200] * 121
+        assert sorted(client.answer("GET").status for client in flood) == [200] * 256 + [429]
 
 
 @pytest.mark.long
