@@ -89,7 +89,7 @@ static void file_over(struct file_send *send)
     if (send->check.release != NULL) {
         send->check.release(send->check.data);
     } else {
-        close(send->fd);
+        file_close_in_pool(&exchange->worker->loop, send->fd);
     }
     fair_sending_end(exchange);
     if (send->is_wide) {
@@ -112,6 +112,29 @@ static void file_fail(struct file_send *send, const struct reason *why)
 }
 
 /* --- in the pool ------------------------------------------------------------------------------ */
+
+struct file_close {
+    struct pool_work work;
+    int fd;
+};
+
+static void close_work(struct pool_work *work)
+{
+    close(container_of(work, struct file_close, work)->fd);
+}
+
+static void close_work_cb(struct pool_work *work)
+{
+    free(container_of(work, struct file_close, work));
+}
+
+void file_close_in_pool(uv_loop_t *loop, int fd)
+{
+    struct file_close *closing = memory_alloc(sizeof *closing);
+
+    closing->fd = fd;
+    pool_start(loop, &closing->work, close_work, close_work_cb);
+}
 
 static void file_work(struct pool_work *work)
 {

@@ -2,6 +2,7 @@
 #define NODE_HTTP_FILE_H
 
 #include <stdint.h>
+#include <uv.h>
 
 struct exchange;
 struct file_check;
@@ -12,5 +13,8 @@ struct file_check;
  * connection before the last byte. */
 void exchange_send_file(struct exchange *exchange, int fd, uint64_t offset, uint64_t length,
                         const struct file_check *check);
+/* Takes the descriptor and closes it in the pool. Use this on a loop for a large file that may have
+ * no name any more, because the last close of such a file frees all its pages and blocks. */
+void file_close_in_pool(uv_loop_t *loop, int fd);
 
 #endif

@@ -1,6 +1,7 @@
 /* Files that the HTTP server sends: whole, in part, checked on the way, and cut where they are bad.
  */
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/memory.h"
@@ -13,6 +14,8 @@
 #include "tests/lib/http_corpus.h"
 
 #include <fcntl.h>
+#include <poll.h>
+#include <semaphore.h>
 #include <stdatomic.h>
 
 #define FILE_SIZE (3u * 1024 * 1024 + 17)
@@ -81,7 +84,16 @@ static void long_file(struct exchange *exchange)
     exchange_send_file(exchange, dup(file_fd), 0, FILE_SIZE + 1, NULL);
 }
 
+static atomic_int taken_fd;
+
+static void taken_file(struct exchange *exchange)
+{
+    exchange_start(exchange, 200, "application/octet-stream", 0);
+    exchange_send_file(exchange, atomic_load(&taken_fd), 0, 0, NULL);
+}
+
 static const struct route routes[] = {
+    ROUTE(HTTP_GET_, "/taken", ACCESS_PUBLIC, taken_file),
     ROUTE(HTTP_GET_, "/hello", ACCESS_PUBLIC, hello),
     ROUTE(HTTP_GET_, "/file", ACCESS_PUBLIC, file),
     ROUTE(HTTP_GET_, "/cold", ACCESS_PUBLIC, cold_file),
@@ -205,6 +217,42 @@ static void test_server__a_client_that_leaves_a_file_behind(void **state)
     wait_for_releases(before + 1);
 }
 
+static void block_pool(uv_work_t *work)
+{
+    CHECK(sem_wait(work->data) == 0);
+}
+
+/* The last close of a large file without a name is slow. A pipe shows when its end is closed. */
+static void test_server__a_file_is_closed_in_the_pool(void **state)
+{
+    static uv_work_t blockers[1024]; /* As many as the pool can have threads. */
+    const size_t n = sizeof blockers / sizeof blockers[0];
+    struct pollfd other_end;
+    int ends[2], n_closed;
+    uv_loop_t loop;
+    sem_t may_end;
+
+    (void)state;
+    CHECK(pipe(ends) == 0 && sem_init(&may_end, 0, 0) == 0 && uv_loop_init(&loop) == 0);
+    other_end = (struct pollfd){.fd = ends[0], .events = POLLIN};
+    atomic_store(&taken_fd, ends[1]);
+    for (size_t i = 0; i < n; i++) {
+        blockers[i].data = &may_end;
+        CHECK(uv_queue_work(&loop, &blockers[i], block_pool, NULL) == 0);
+    }
+    talk(&server,
+         "GET /taken HTTP/1.1\r\n" H "\r\nGET /hello HTTP/1.1\r\nConnection: close\r\n" H "\r\n");
+    n_closed = poll(&other_end, 1, 0);
+    for (size_t i = 0; i < n; i++) {
+        CHECK(sem_post(&may_end) == 0);
+    }
+    CHECK(uv_run(&loop, UV_RUN_DEFAULT) == 0 && uv_loop_close(&loop) == 0);
+    assert_int_equal(occurrences("HTTP/1.1 200 "), 2);
+    assert_int_equal(n_closed, 0);
+    assert_int_equal(poll(&other_end, 1, 30000), 1);
+    close(ends[0]);
+}
+
 /* --- set up ----------------------------------------------------------------------------------- */
 
 /* A file that is all 'b', without a name. */
@@ -250,6 +298,7 @@ int main(void)
         cmocka_unit_test(test_server__a_file_shorter_than_announced_is_cut),
         cmocka_unit_test(test_server__a_client_that_reads_later_gets_it_all),
         cmocka_unit_test(test_server__a_client_that_leaves_a_file_behind),
+        cmocka_unit_test(test_server__a_file_is_closed_in_the_pool),
     };
 
     return cmocka_run_group_tests(tests, set_up, tear_down);

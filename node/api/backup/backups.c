@@ -164,7 +164,7 @@ static void copy_work_cb(struct pool_work *work)
         exchange_send_file(exchange, copy->fd, 0, copy->size, NULL);
     } else {
         if (copy->fd >= 0) {
-            close(copy->fd);
+            file_close_in_pool(&exchange_worker(exchange)->loop, copy->fd);
         }
         if (copy->error != OK) {
             exchange_fail(exchange, copy->error, &copy->why);
