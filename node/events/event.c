@@ -437,9 +437,22 @@ static struct bytes longest_literal(struct bytes glob)
     return longest;
 }
 
+static bool contains(struct bytes text, struct bytes part)
+{
+    return text.size > 0 && memmem(text.data, text.size, part.data, part.size) != NULL;
+}
+
 /* False only if the event of this record has no repository that the filter wants. Describing it
- * costs much more, and with a webhook for each team, most webhooks do not want it. The names of its
- * repositories are in the record, where they need no escapes, or in the record's promotion. */
+ * costs much more, and with a webhook for each team, most webhooks do not want it.
+ *
+ * This cannot reject a wanted event. describe_record() takes every name that wants_any_repository()
+ * and wants_vulnerability() compare from one of these places:
+ *   - the start of `object`, which is plain text;
+ *   - a string in the JSON of `details`, or of `after` for a rename. json_write() escapes no
+ *     character of a repository name, so the name appears there as it is;
+ *   - an item of the record's promotion, which is compared here.
+ * A name that matches a glob contains the glob's longest literal. Exceptions have patterns instead
+ * of names, and always pass. */
 static bool may_concern(struct catalog_txn *txn, const struct event_filter *filter,
                         const struct audit_record *record)
 {
@@ -454,8 +467,8 @@ static bool may_concern(struct catalog_txn *txn, const struct event_filter *filt
     NAME_FOR_EACH (glob, filter->repositories) {
         struct bytes part = longest_literal(glob);
 
-        if (part.size == 0 ||
-            memmem(record->packed.data, record->packed.size, part.data, part.size) != NULL) {
+        if (part.size == 0 || contains(record->object, part) || contains(record->details, part) ||
+            contains(record->after, part)) {
             return true;
         }
     }
