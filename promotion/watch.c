@@ -204,14 +204,18 @@ static int compare_ids(const struct watched *watched, struct bytes id)
     return bytes_compare(bytes_of_string(watched->id), id);
 }
 
+uint64_t promotion_change_key(struct bytes id)
+{
+    struct table_key key = key_of_names(BYTES_LITERAL(PROMOTION_RECORDS), id);
+
+    return change_key(table_key_view(&key));
+}
+
 static void watched_init(struct watched *watched, struct bytes id, uint64_t due_ms)
 {
-    struct table_key key;
-
     *watched = (struct watched){.due_ms = due_ms};
     snprintf(watched->id, sizeof watched->id, "%.*s", BYTES_ARG(id));
-    key = key_of_names(BYTES_LITERAL("p"), id);
-    watched->own = topic_of(TABLE_PROMOTIONS, change_key(table_key_view(&key)));
+    watched->own = topic_of(TABLE_PROMOTIONS, promotion_change_key(id));
 }
 
 /* Report the time since the last evaluation. A longer pause than usual was another leader's. */

@@ -23,6 +23,9 @@ struct promotion_watch;
 /* Pause before evidence that could not be read is tried again. */
 #define WATCH_VERIFY_AGAIN_MS 5000u
 
+/* The key under which a change of the promotion's record is reported (store/catalog/changes.h). */
+uint64_t promotion_change_key(struct bytes id);
+
 /* The catalog is borrowed. */
 struct promotion_watch *promotion_watch_open(struct catalog *catalog);
 void promotion_watch_close(struct promotion_watch *watch);

@@ -10,6 +10,7 @@
 #include "node/http/dry_run.h"
 #include "node/http/exchange.h"
 #include "node/http/login.h"
+#include "node/http/message.h"
 #include "node/http/network.h"
 #include "node/http/origin.h"
 #include "node/http/private.h"
@@ -94,23 +95,11 @@ static void answer_options(struct exchange *exchange, const char *allow)
     exchange_answer(exchange, 204, NULL, BYTES_NONE);
 }
 
-static const char *method_name(enum http_method method)
-{
-    static const char *const names[] = {"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"};
-
-    for (unsigned i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if ((unsigned)method == 1u << i) {
-            return names[i];
-        }
-    }
-    return NULL;
-}
-
 /* Counts the loop's time for the route, also whenever the request continues after a wait. */
 static void name_cause(struct exchange *exchange)
 {
     (void)turn_set_cause(
-        TURN_CAUSE(method_name(exchange->message.method), exchange->match.route->pattern));
+        TURN_CAUSE(http_method_name(exchange->message.method), exchange->match.route->pattern));
     exchange->request = log_origin();
 }
 

@@ -421,13 +421,25 @@ static enum error read_target(struct http_message *message, const char *prefix, 
     return OK;
 }
 
+/* In the order of the bits of enum http_method. */
+static const char *const method_names[] = {"GET",   "HEAD",   "POST",   "PUT",
+                                           "PATCH", "DELETE", "OPTIONS"};
+#define METHODS_N (sizeof method_names / sizeof method_names[0])
+
+const char *http_method_name(enum http_method method)
+{
+    for (unsigned i = 0; i < METHODS_N; i++) {
+        if ((unsigned)method == 1u << i) {
+            return method_names[i];
+        }
+    }
+    return NULL;
+}
+
 static enum http_method method_of(struct bytes text)
 {
-    static const char *const names[] = {"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"};
-    unsigned i;
-
-    for (i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if (bytes_equal_string(text, names[i])) {
+    for (unsigned i = 0; i < METHODS_N; i++) {
+        if (bytes_equal_string(text, method_names[i])) {
             return (enum http_method)(1u << i);
         }
     }

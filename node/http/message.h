@@ -40,6 +40,9 @@ struct http_message {
     bool is_complete;
 };
 
+/* Returns a constant such as "GET", or NULL if the value is not exactly one method. */
+const char *http_method_name(enum http_method method);
+
 /* Find the end of the head in the bytes received so far: returns its size, or 0 if more are needed.
  * ERROR_TOO_LARGE with *status 414 or 431 as soon as a limit must be exceeded; ERROR_INVALID for
  * bytes that no head has. */

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "node/core/route.h"
+#include "node/http/message.h"
 #include "store/catalog/name.h"
 
 #include <stdio.h>
@@ -285,14 +286,13 @@ enum error router_match(const struct router *router, enum http_method method, st
 
 void router_allow(unsigned methods, char text[48])
 {
-    static const char *const names[] = {"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE"};
-    size_t used = 0, i;
+    size_t used = 0;
 
     text[0] = '\0';
-    for (i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if (methods & (1u << i)) {
-            used +=
-                (size_t)snprintf(text + used, 48 - used, "%s%s", used > 0 ? ", " : "", names[i]);
+    for (unsigned method = HTTP_GET_; method < HTTP_OPTIONS_; method <<= 1) {
+        if ((methods & method) != 0) {
+            used += (size_t)snprintf(text + used, 48 - used, "%s%s", used > 0 ? ", " : "",
+                                     http_method_name((enum http_method)method));
         }
     }
     POST(used < 48);

@@ -4,8 +4,8 @@
 #include "base/error.h"
 #include "promotion/record/promotion.h"
 #include "promotion/scans/scan_wanted.h"
+#include "promotion/watch.h"
 #include "store/catalog/changes.h"
-#include "store/catalog/keys.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -70,9 +70,7 @@ void scan_wishes_step(struct scan_wishes *wishes, struct catalog_txn *txn, uint6
     }
     range.last = bytes_of_string(wishes->last);
     PROMOTION_FOR_EACH (id, txn, &range) {
-        struct table_key key = key_of_names(BYTES_LITERAL("p"), id);
-
-        reading.hash = change_key(table_key_view(&key));
+        reading.hash = promotion_change_key(id);
         if (!has_bit(wishes->current, reading.hash) || promotion_load(txn, id, &promotion) != OK) {
             continue;
         }

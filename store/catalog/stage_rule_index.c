@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/memory.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/matching.h"
 #include "store/catalog/stage_rules.h"
 #include "store/catalog/table.h"
 #include "store/catalog/table_file.h"
@@ -72,8 +73,7 @@ static void build(struct stage_rule_index *index, struct catalog_txn *txn)
 
     index->entries = memory_alloc((table_count(txn, TABLE_RULES) + 1) * sizeof *index->entries);
     STAGE_RULE_FOR_EACH (rule, txn) {
-        ptrdiff_t star = bytes_find(rule.pattern, '*');
-        struct bytes start = star < 0 ? rule.pattern : bytes_slice(rule.pattern, 0, (size_t)star);
+        struct bytes start = repository_glob_prefix(rule.pattern);
 
         index->entries[index->n++] =
             (struct entry){bytes_to_string(start), start.size, bytes_to_string(rule.pipeline)};

@@ -22,6 +22,7 @@
 #include "node/http/exchange.h"
 #include "node/http/handler/away.h"
 #include "node/http/handler/cut_upload.h"
+#include "node/http/message.h"
 #include "node/http/private.h"
 #include "node/http/response.h"
 
@@ -162,22 +163,7 @@ static void proxy_body_end(struct exchange *exchange, enum error error)
 
 static const char *method_text(enum http_method method)
 {
-    switch (method) {
-    case HTTP_PATCH_:
-        return "PATCH";
-    case HTTP_PUT_:
-        return "PUT";
-    case HTTP_DELETE_:
-        return "DELETE";
-    case HTTP_HEAD_:
-    case HTTP_GET_:
-        return "GET";
-    case HTTP_POST_:
-        return "POST";
-    case HTTP_OPTIONS_:
-        break;
-    }
-    IMPOSSIBLE("a method of its own");
+    return http_method_name(method == HTTP_HEAD_ ? HTTP_GET_ : method);
 }
 
 /* Holds the exchange until the request is done. */

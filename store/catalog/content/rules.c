@@ -59,6 +59,8 @@ void catalog_write_rule(struct catalog_txn *txn, struct bytes repository, struct
     consider_remote(txn, repository, out);
 }
 
+/* The index cannot replace this list. It is not available to a transaction that has changed rules,
+ * as a bundle with pipelines does, and it does not narrow down patterns that begin with a star. */
 struct write_rules write_rules_of(struct catalog_txn *txn, struct bytes glob)
 {
     struct write_rules list = {.txn = txn};
