@@ -226,6 +226,20 @@ bool caller_take_header(struct exchange *exchange)
 
 /* --- checking again --------------------------------------------------------------------------- */
 
+bool caller_login_has_ended(const struct exchange *exchange, struct reason *why)
+{
+    struct auth_context auth = auth_context_of(exchange);
+    uint64_t now_ms = agreed_time_ms(exchange->worker);
+    struct catalog_txn txn;
+    enum error error;
+
+    auth.rights = BYTES_NONE;
+    catalog_read(exchange->worker->catalog, &txn);
+    error = auth_context_check(&txn, &auth, now_ms, why);
+    catalog_read_end(&txn);
+    return error != OK;
+}
+
 static enum error check_again(struct exchange *exchange, struct reason *why)
 {
     const struct auth_context auth = auth_context_of(exchange);

@@ -53,6 +53,8 @@ void exchange_write_credential(const struct exchange *exchange, struct buffer *o
 /* access_decide() for the request's route. identity: the exchange's, or a copy with a view. */
 enum error caller_decide(const struct exchange *exchange, const struct identity *identity,
                          struct reason *why) MUST_USE;
+/* Is the caller a user whose login no longer counts, by this node's catalog? Sets why only then. */
+bool caller_login_has_ended(const struct exchange *exchange, struct reason *why);
 /* Take the credential from a check that succeeded, after exchange_log_in_as(). */
 void caller_take_check(struct exchange *exchange, const struct login_check *check);
 /* Take it from the exchange's token, with the limits of the key behind that. */

@@ -133,6 +133,10 @@ static void conclude(struct exchange *exchange, enum error error, const char *re
         fail_behind(exchange);
         return;
     }
+    /* The user may have been deleted since the member that forwards the request let it in. */
+    if (error == ERROR_DENIED && exchange->is_internal && caller_login_has_ended(exchange, why)) {
+        error = ERROR_UNAUTHORIZED;
+    }
     if (error != OK) {
         if (refusal != NULL) {
             reason_prefix(why, "%s", refusal);

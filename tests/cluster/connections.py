@@ -10,8 +10,11 @@ import threading
 import caisson
 
 
-def on_peer_port(cluster, node, text):
+def on_peer_port(cluster, node, text, member=None):
+    """member: the number of the node whose certificate is presented."""
     context = ssl.create_default_context()
+    if member:
+        context.load_cert_chain(*(cluster.dir / f"node-{member}" / "tls" / name for name in ("node.crt", "node.key")))
     context.check_hostname = False
     context.verify_mode = ssl.CERT_NONE
     out = b""

@@ -9,7 +9,7 @@ import caisson
 import command
 from accounts import KEYS, begin_session, grant, new_key, new_user
 from api import basic, change
-from connections import Client
+from connections import Client, on_peer_port
 
 
 @pytest.fixture(name="name")
@@ -145,6 +145,18 @@ def test_what_is_under_way_ends_with_the_login(cluster, name, way):
             piece = stream.sock.recv(4096)
             events += piece
             assert piece and b'"tags"' not in events, events
+
+
+def test_a_login_that_ends_while_its_request_is_forwarded_gets_401(cluster, name):
+    new_user(cluster, name, ["pull", "push"], f"{name}/**")
+    upload = change(cluster, "POST", f"/v2/{name}/app/blobs/uploads/", b"").headers["Location"]
+    forwarded = (f"PATCH {upload} HTTP/1.1\r\nHost: a\r\nConnection: close\r\nX-Caisson-Actor: {name}\r\n"
+                 "Content-Length: 0\r\n\r\n").encode()
+    grant(cluster, name, "revoke", ["pull", "push"], f"{name}/**")
+    assert on_peer_port(cluster, 1, forwarded, member=3).startswith(b"HTTP/1.1 403")
+    change(cluster, "DELETE", f"/api/v1/users/{name}")
+    answer = on_peer_port(cluster, 1, forwarded, member=3)
+    assert answer.startswith(b"HTTP/1.1 401") and b"the account was removed" in answer, answer
 
 
 def test_other_changes_fail_no_push(cluster, name):
