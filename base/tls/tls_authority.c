@@ -97,9 +97,9 @@ static void set_name(X509_NAME *name, const char *common_name)
     CHECK(added);
 }
 
-static void set_validity(X509 *certificate, long days)
+static void set_validity(X509 *certificate, uint64_t now_ms, long days)
 {
-    time_t now = (time_t)(tls_clock_ms() / 1000);
+    time_t now = (time_t)(now_ms / 1000);
     bool set = X509_time_adj_ex(X509_getm_notBefore(certificate), 0, -BACKDATED_SECONDS, &now) !=
                    NULL &&
                X509_time_adj_ex(X509_getm_notAfter(certificate), (int)days, 0, &now) != NULL;
@@ -125,7 +125,7 @@ static void add_extensions(X509 *certificate, X509 *issuer, const struct extensi
     }
 }
 
-static X509 *new_certificate(const char *common_name, EVP_PKEY *key, long days)
+static X509 *new_certificate(const char *common_name, EVP_PKEY *key, uint64_t now_ms, long days)
 {
     X509 *certificate = X509_new();
     int set;
@@ -135,7 +135,7 @@ static X509 *new_certificate(const char *common_name, EVP_PKEY *key, long days)
     CHECK(set);
     set_serial(certificate);
     set_name(X509_get_subject_name(certificate), common_name);
-    set_validity(certificate, days);
+    set_validity(certificate, now_ms, days);
     return certificate;
 }
 
@@ -170,7 +170,7 @@ enum error tls_make_ca(const char *cluster, struct buffer *certificate, struct b
     pair = EVP_EC_gen("P-256");
     CHECK(pair != NULL);
     snprintf(name, sizeof name, "CA of %s", cluster);
-    ca = new_certificate(name, pair, CA_DAYS);
+    ca = new_certificate(name, pair, tls_clock_ms(), CA_DAYS);
     set_name(X509_get_issuer_name(ca), name);
     add_extensions(ca, ca, ca_extensions, N_CA_EXTENSIONS);
     sign(ca, pair);
@@ -188,7 +188,7 @@ enum error tls_make_ca(const char *cluster, struct buffer *certificate, struct b
  * NULL: self-signed. */
 static X509 *make_next(X509 *before, EVP_PKEY *pair, EVP_PKEY *signer)
 {
-    X509 *next = new_certificate("next", pair, CA_DAYS);
+    X509 *next = new_certificate("next", pair, tls_clock_ms(), CA_DAYS);
     X509_NAME *name = X509_get_subject_name(before);
     int set = X509_set_subject_name(next, name) && X509_set_issuer_name(next, name);
 
@@ -295,7 +295,7 @@ static EVP_PKEY *requested_key(struct bytes request, struct reason *why)
 }
 
 static X509 *make_node_certificate(X509 *ca, EVP_PKEY *ca_key, EVP_PKEY *node_key,
-                                   const char *cluster, uint64_t node)
+                                   const char *cluster, uint64_t node, uint64_t now_ms)
 {
     char common_name[64];
     char names[160];
@@ -311,7 +311,7 @@ static X509 *make_node_certificate(X509 *ca, EVP_PKEY *ca_key, EVP_PKEY *node_ke
     snprintf(names, sizeof names,
              "URI:caisson://%s/node/%016" PRIx64 ",DNS:localhost,IP:127.0.0.1,IP:::1", cluster,
              node);
-    certificate = new_certificate(common_name, node_key, NODE_DAYS);
+    certificate = new_certificate(common_name, node_key, now_ms, NODE_DAYS);
     set = X509_set_issuer_name(certificate, X509_get_subject_name(ca));
     CHECK(set == 1);
     add_extensions(certificate, ca, extensions, sizeof extensions / sizeof extensions[0]);
@@ -320,7 +320,8 @@ static X509 *make_node_certificate(X509 *ca, EVP_PKEY *ca_key, EVP_PKEY *node_ke
 }
 
 static enum error sign_with(X509 *ca, EVP_PKEY *ca_key, struct bytes request, const char *cluster,
-                            uint64_t node, struct buffer *certificate, struct reason *why)
+                            uint64_t node, uint64_t now_ms, struct buffer *certificate,
+                            struct reason *why)
 {
     EVP_PKEY *node_key;
     X509 *made;
@@ -334,16 +335,16 @@ static enum error sign_with(X509 *ca, EVP_PKEY *ca_key, struct bytes request, co
     if (node_key == NULL) {
         return ERROR_INVALID;
     }
-    made = make_node_certificate(ca, ca_key, node_key, cluster, node);
+    made = make_node_certificate(ca, ca_key, node_key, cluster, node, now_ms);
     error = write_certificate(made, certificate, why);
     X509_free(made);
     EVP_PKEY_free(node_key);
     return error;
 }
 
-enum error tls_sign_request(struct bytes ca_certificate, struct bytes ca_key, struct bytes request,
-                            const char *cluster, uint64_t node, struct buffer *certificate,
-                            struct reason *why)
+enum error tls_sign_request_at(struct bytes ca_certificate, struct bytes ca_key,
+                               struct bytes request, const char *cluster, uint64_t node,
+                               uint64_t now_ms, struct buffer *certificate, struct reason *why)
 {
     X509 *ca;
     EVP_PKEY *key;
@@ -362,12 +363,20 @@ enum error tls_sign_request(struct bytes ca_certificate, struct bytes ca_key, st
     }
     key = tls_read_key(ca_key, "CA key", why);
     if (key != NULL) {
-        error = sign_with(ca, key, request, cluster, node, certificate, why);
+        error = sign_with(ca, key, request, cluster, node, now_ms, certificate, why);
     }
     EVP_PKEY_free(key);
     X509_free(ca);
     ERR_clear_error();
     return error;
+}
+
+enum error tls_sign_request(struct bytes ca_certificate, struct bytes ca_key, struct bytes request,
+                            const char *cluster, uint64_t node, struct buffer *certificate,
+                            struct reason *why)
+{
+    return tls_sign_request_at(ca_certificate, ca_key, request, cluster, node, tls_clock_ms(),
+                               certificate, why);
 }
 
 /* --- checking -------------------------------------------------------------------------------- */

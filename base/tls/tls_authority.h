@@ -23,6 +23,11 @@ enum error tls_make_request(struct buffer *key, struct buffer *request,
 enum error tls_sign_request(struct bytes ca_certificate, struct bytes ca_key, struct bytes request,
                             const char *cluster, uint64_t node, struct buffer *certificate,
                             struct reason *why) MUST_USE;
+/* The same, but the five years begin at now_ms (since 1970) instead of tls_clock_ms(). */
+enum error tls_sign_request_at(struct bytes ca_certificate, struct bytes ca_key,
+                               struct bytes request, const char *cluster, uint64_t node,
+                               uint64_t now_ms, struct buffer *certificate,
+                               struct reason *why) MUST_USE;
 
 /* Check that one of the CAs signed the certificate and that the key belongs to it. ERROR_INVALID:
  * one of the three is damaged or does not belong. Validity times are not checked. */

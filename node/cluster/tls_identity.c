@@ -125,13 +125,14 @@ bool tls_identity_is_due(const struct cluster_files *files, const struct cluster
     if (!bytes_equal(buffer_view(&files->ca), buffer_view(&cas->all))) {
         return true;
     }
-    return tls_period_left(&period, now_ms) < 50 || tls_period_is_ahead(&period, cas->time_ms) ||
+    return tls_period_left(&period, now_ms) < 50 ||
+           tls_period_is_ahead(&period, now_ms > cas->time_ms ? now_ms : cas->time_ms) ||
            tls_check_identity(certificate, buffer_view(&files->key), buffer_view(&cas->certificate),
                               NULL) != OK;
 }
 
 enum error tls_identity_make(const struct cluster_files *files, const struct cluster_cas *cas,
-                             struct tls_identity *out, struct reason *why)
+                             uint64_t now_ms, struct tls_identity *out, struct reason *why)
 {
     struct buffer request;
     enum error error;
@@ -139,9 +140,9 @@ enum error tls_identity_make(const struct cluster_files *files, const struct clu
     buffer_init(&request, TLS_IDENTITY_MAX);
     error = tls_make_request(&out->key, &request, why);
     if (error == OK) {
-        error = tls_sign_request(buffer_view(&cas->certificate), buffer_view(&cas->key),
-                                 buffer_view(&request), files->identity.cluster,
-                                 files->identity.member, &out->certificate, why);
+        error = tls_sign_request_at(buffer_view(&cas->certificate), buffer_view(&cas->key),
+                                    buffer_view(&request), files->identity.cluster,
+                                    files->identity.member, now_ms, &out->certificate, why);
     }
     buffer_release(&request);
     if (error == OK) {

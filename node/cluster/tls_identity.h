@@ -46,12 +46,13 @@ void cluster_cas_release(struct cluster_cas *cas);
 /* Must the TLS identity in files be renewed? Yes if half of its lifetime is over, if it was
  * made while a clock was ahead, if it is not from the present CA, or if it trusts other CAs
  * than the cluster's. After a crash the catalog may be older than the TLS identity: that then
- * stays, unless it has expired. now_ms: base/tls/tls_clock.h. */
+ * stays, unless it has expired. now_ms: milliseconds since 1970, not before tls_clock_ms(). */
 bool tls_identity_is_due(const struct cluster_files *files, const struct cluster_cas *cas,
                          uint64_t now_ms);
-/* Make a new key, and a certificate for it. */
+/* Make a new key, and a certificate for it that is valid from now_ms. */
 enum error tls_identity_make(const struct cluster_files *files, const struct cluster_cas *cas,
-                             struct tls_identity *out, struct reason *why) MUST_USE;
+                             uint64_t now_ms, struct tls_identity *out,
+                             struct reason *why) MUST_USE;
 /* Replace the files of the TLS identity on disk. After a crash at any moment, the directory has
  * either the old or the new TLS identity. Blocking; files is only read. */
 enum error tls_identity_write(const struct cluster_files *files,

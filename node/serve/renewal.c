@@ -42,6 +42,7 @@
 struct renewal_work {
     uv_work_t work;
     struct node *node;
+    uint64_t now_ms; /* From time_for_renewal(). */
     struct cluster_cas cas;
     struct tls_identity tls_identity;
     struct tls_context *peer, *greet;
@@ -49,19 +50,35 @@ struct renewal_work {
     struct reason why;
 };
 
+/* The time that decides whether this member's certificate is due, and that dates the next one.
+ *
+ * Without a quorum, tls_clock_ms() only continues the time that was last agreed on. It misses a
+ * suspension of the machine and a correction of all clocks, and a member whose certificate has
+ * expired for the others can never learn the time from them again. The later of both clocks is safe
+ * whichever is right: members accept a certificate that begins in the future, and it is replaced
+ * once there is a quorum. The certificates of others are still checked with tls_clock_ms(), so that
+ * a wrong machine clock cuts no link. */
+static uint64_t time_for_renewal(bool has_quorum)
+{
+    uint64_t agreed_ms = tls_clock_ms(), machine_ms = clock_wall_ms();
+
+    return has_quorum || agreed_ms > machine_ms ? agreed_ms : machine_ms;
+}
+
 /* NULL: no renewal is due. */
-static struct renewal_work *work_new(struct node *node)
+static struct renewal_work *work_new(struct node *node, bool has_quorum)
 {
     struct renewal_work *work = memory_zero(sizeof *work);
     struct catalog_txn txn;
     enum error error;
 
     work->node = node;
+    work->now_ms = time_for_renewal(has_quorum);
     tls_identity_init(&work->tls_identity);
     catalog_read(node->catalog, &txn);
     error = cluster_cas_read(&txn, &work->cas);
     catalog_read_end(&txn);
-    if (error == OK && tls_identity_is_due(node->files, &work->cas, tls_clock_ms())) {
+    if (error == OK && tls_identity_is_due(node->files, &work->cas, work->now_ms)) {
         return work;
     }
     cluster_cas_release(&work->cas);
@@ -76,7 +93,8 @@ static void work_do(struct renewal_work *work)
     const struct cluster_files *files = work->node->files;
     const char *cluster = files->identity.cluster;
 
-    work->error = tls_identity_make(files, &work->cas, &work->tls_identity, &work->why);
+    work->error =
+        tls_identity_make(files, &work->cas, work->now_ms, &work->tls_identity, &work->why);
     if (work->error == OK) {
         work->error =
             tls_identity_context(&work->tls_identity, cluster, TLS_PEER, &work->peer, &work->why);
@@ -180,7 +198,7 @@ static bool work_end(struct renewal_work *work)
 
 void renewal_at_start(struct node *node)
 {
-    struct renewal_work *work = work_new(node);
+    struct renewal_work *work = work_new(node, false);
 
     if (work != NULL) {
         work_do(work);
@@ -203,9 +221,9 @@ static void work_done_cb(uv_work_t *request, int status)
     renewal->work_after_ms = clock_monotonic_ms() + (work_end(work) ? TICK_MS : AGAIN_MS);
 }
 
-static void renew(struct renewal *renewal)
+static void renew(struct renewal *renewal, bool has_quorum)
 {
-    renewal->work = work_new(renewal->node);
+    renewal->work = work_new(renewal->node, has_quorum);
     if (renewal->work != NULL) {
         CHECK(uv_queue_work(&renewal->node->loop, &renewal->work->work, work_cb, work_done_cb) ==
               0);
@@ -394,7 +412,7 @@ static void timer_cb(uv_timer_t *timer)
         tls_clock_set((uint64_t)((int64_t)now_ms + log.clock_offset_ms));
     }
     if (renewal->work == NULL && now_ms >= renewal->work_after_ms) {
-        renew(renewal);
+        renew(renewal, log.has_quorum);
     }
     /* Not while a new TLS identity is being made: it would have to be reported, too. */
     if (!renewal->is_proposing && renewal->work == NULL && log.has_quorum &&

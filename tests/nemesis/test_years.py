@@ -87,6 +87,32 @@ def test_years__pass_while_one_node_is_away(nodes, tmp_path):
     assert len(cluster.state_hashes()) == 1
 
 
+@pytest.mark.parametrize("is_true", [True, False], ids=["years_pass", "its_clock_is_wrong"])
+def test_years__a_node_without_a_quorum_is_accepted_again(nodes, tmp_path, is_true):
+    """Its clock jumps past the end of its certificate, and nobody can tell it whether that is the true time."""
+    own, others = tmp_path / "own-clock", tmp_path / "other-clocks"
+    set_years(own, 0)
+    set_years(others, 0)
+    cluster = nodes(environment=clock(own))
+    # It reports its certificate only after it has learned the cluster's time.
+    wait_renewed(cluster, [1, 2, 3], 0)
+    cluster.kill(2)
+    cluster.kill(3)
+    caisson.wait_until(lambda: not cluster.status(1)["has_quorum"], 30, "node 1 has no quorum")
+    since = len(cluster.log(1))
+    set_years(own, 6)
+    caisson.wait_until(lambda: "has a new peer certificate" in cluster.log(1)[since:], 30, "node 1 renews alone")
+    years = 6 if is_true else 0
+    set_years(others, years)
+    cluster.launch(2, **clock(others))
+    caisson.wait_until(lambda: cluster.status(1)["has_quorum"], 30, "nodes 1 and 2 accept each other")
+    assert workload.Workload(cluster).push_image(1), cluster.logs()
+    cluster.launch(3, **clock(others))
+    cluster.wait_answering(3)
+    caisson.wait_until(lambda: years + 4.5 < years_left(cluster, 3, 1) < years + 5.1, 30,
+                       "the certificate of node 1 is dated by the cluster's time")
+
+
 def test_years__one_clock_alone_is_wrong(nodes):
     cluster = nodes(extra=CALM)
     work = workload.Workload(cluster)

@@ -137,7 +137,8 @@ static void make(struct fixture *fixture, struct tls_identity *tls_identity)
 
     read_cas(fixture, &cas);
     tls_identity_init(tls_identity);
-    assert_int_equal(tls_identity_make(&fixture->files, &cas, tls_identity, &fixture->why), OK);
+    assert_int_equal(
+        tls_identity_make(&fixture->files, &cas, tls_clock_ms(), tls_identity, &fixture->why), OK);
     cluster_cas_release(&cas);
 }
 
@@ -211,6 +212,28 @@ static void test_tls_identity__are_renewed_at_half_of_their_time(void **state)
     assert_true(is_due(fixture));
     renew(fixture);
     assert_false(is_due(fixture));
+}
+
+/* Without a quorum, a member renews by its machine's clock if that is ahead of the agreed time. */
+static void test_tls_identity__are_renewed_once_by_a_later_clock(void **state)
+{
+    struct fixture *fixture = *state;
+    uint64_t agreed_ms = tls_clock_ms(), later_ms = agreed_ms + 6 * YEAR_MS;
+    struct tls_identity tls_identity;
+    struct cluster_cas cas;
+
+    tls_clock_set(agreed_ms);
+    read_cas(fixture, &cas);
+    assert_true(tls_identity_is_due(&fixture->files, &cas, later_ms));
+    tls_identity_init(&tls_identity);
+    assert_int_equal(tls_identity_make(&fixture->files, &cas, later_ms, &tls_identity, NULL), OK);
+    assert_int_equal(tls_identity_write(&fixture->files, &tls_identity, NULL), OK);
+    reopen(fixture);
+    assert_false(tls_identity_is_due(&fixture->files, &cas, later_ms));
+    /* A quorum shows that the machine's clock was wrong. */
+    assert_true(tls_identity_is_due(&fixture->files, &cas, agreed_ms));
+    tls_identity_release(&tls_identity);
+    cluster_cas_release(&cas);
 }
 
 static void test_tls_identity__follow_the_ca(void **state)
@@ -314,6 +337,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_tls_identity__are_renewed_at_half_of_their_time, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_tls_identity__are_renewed_once_by_a_later_clock, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_tls_identity__follow_the_ca, setup, teardown),
         cmocka_unit_test_setup_teardown(test_tls_identity__do_not_go_back_to_a_former_ca, setup,

@@ -140,7 +140,8 @@ static void renew(struct world *world, struct member *member)
         return;
     }
     tls_identity_init(&tls_identity);
-    assert_int_equal(tls_identity_make(&member->files, &member->cas, &tls_identity, NULL), OK);
+    assert_int_equal(
+        tls_identity_make(&member->files, &member->cas, world->now_ms, &tls_identity, NULL), OK);
     buffer_release(&member->files.key);
     buffer_release(&member->files.certificate);
     buffer_release(&member->files.ca);

@@ -245,7 +245,7 @@ static enum error become_member(const struct host *host, struct cluster_files *f
     host_address(host, identity->client_address);
     ask_for_cas(host, &cas);
     tls_identity_init(&tls_identity);
-    error = tls_identity_make(files, &cas, &tls_identity, why);
+    error = tls_identity_make(files, &cas, tls_clock_ms(), &tls_identity, why);
     CHECK(error == OK);
     cluster_cas_release(&cas);
     files->key = tls_identity.key;
