@@ -498,7 +498,9 @@ bool tls_identity_are_settled(void)
         struct cluster_cas cas;
         struct catalog_txn txn;
 
-        if (!host->is_up || host->consensus == NULL || host->node->renewal.work != NULL) {
+        /* A host whose clock for certificates is behind sees no renewal due. */
+        if (!host->is_up || host->consensus == NULL || host->node->renewal.work != NULL ||
+            has_expired(host->node->peer_tls)) {
             return false;
         }
         catalog_read(host->catalog, &txn);

@@ -39,7 +39,7 @@ void tls_identity_recover(struct host *host);
  * expired. */
 bool tls_identity_agree(struct host *client, struct tls_context *from, struct host *server,
                         struct tls_context *to);
-/* All hosts are up, and nobody's TLS identity are to be renewed. */
+/* All hosts are up, and nobody's TLS identity has expired or is to be renewed. */
 bool tls_identity_are_settled(void);
 /* Whoever calls whom: members know each other. */
 void tls_identity_check(void);

@@ -1,6 +1,7 @@
 #include "tests/sim/world/years.h"
 
 #include "base/bytes.h"
+#include "raft/consensus.h"
 #include "store/catalog/access/authorities.h"
 #include "store/catalog/command.h"
 #include "tests/sim/world/engine.h"
@@ -18,6 +19,8 @@
  * that between two leaps. */
 #define MONTHS_MAX 20u
 #define SYNCS_MAX  16u /* Of one renewal. */
+/* Longer than a certificate is valid. */
+#define MONTHS_ALONE 66u
 
 static struct host *any_host(void)
 {
@@ -89,9 +92,19 @@ static void wait_a_moment(void)
     }
 }
 
-static void leap(void)
+static void pass_months(unsigned months)
 {
     struct world *world = world_current();
+
+    trace_line("%u months pass", months);
+    world->ahead_ms += months * MONTH_MS;
+    for (unsigned i = 0; i < world->n_hosts; i++) {
+        disk_settle(&world->hosts[i].disk);
+    }
+}
+
+static void leap(void)
+{
     unsigned months = (unsigned)draw(1, MONTHS_MAX);
     struct host *host = any_host();
 
@@ -99,11 +112,7 @@ static void leap(void)
         end_process(host);
         host_start_in(host, draw(0, START_US));
     }
-    trace_line("%u months pass", months);
-    world->ahead_ms += months * MONTH_MS;
-    for (unsigned i = 0; i < world->n_hosts; i++) {
-        disk_settle(&world->hosts[i].disk);
-    }
+    pass_months(months);
     if (one_in(2)) {
         any_host()->dies_in = (unsigned)draw(1, SYNCS_MAX);
     }
@@ -122,9 +131,21 @@ static void leave(struct host *host)
     }
 }
 
+/* Equal states are not enough: hosts that cannot reach each other keep the state that they had. */
+static bool have_quorum(void)
+{
+    struct world *world = world_current();
+    struct consensus_status status = {.has_quorum = true};
+
+    for (unsigned i = 0; i < world->n_hosts && status.has_quorum; i++) {
+        consensus_status(world->hosts[i].consensus, &status);
+    }
+    return status.has_quorum;
+}
+
 static bool are_together(void)
 {
-    return check_agree() && tls_identity_are_settled();
+    return check_agree() && tls_identity_are_settled() && have_quorum();
 }
 
 static void come_together(void)
@@ -149,6 +170,24 @@ static void come_together(void)
     tls_identity_check();
 }
 
+/* One host learns the cluster's time and then runs without a quorum while its certificate expires.
+ * The others must accept it when they return, although it is never restarted. */
+static void leave_one_alone(void)
+{
+    struct world *world = world_current();
+    const struct host *alone = any_host();
+
+    (void)world_run_until(NULL, 3 * SECOND);
+    for (unsigned i = 0; i < world->n_hosts; i++) {
+        if (&world->hosts[i] != alone) {
+            leave(&world->hosts[i]);
+        }
+    }
+    (void)world_run_until(NULL, 5 * SECOND);
+    pass_months(MONTHS_ALONE);
+    come_together();
+}
+
 void years_pass(void)
 {
     struct world *world = world_current();
@@ -169,5 +208,8 @@ void years_pass(void)
             leap();
         }
         come_together();
+    }
+    if (!world->checks.is_violated) {
+        leave_one_alone();
     }
 }
