@@ -49,8 +49,8 @@ uint64_t core_now(const struct consensus *consensus)
     return uv_now(consensus->loop);
 }
 
-bool core_send(struct consensus *consensus, uint64_t to, unsigned kind,
-               const struct peer_message *message)
+bool core_gather(struct consensus *consensus, uint64_t to, unsigned kind,
+                 const struct peer_message *message)
 {
     struct buffer body;
     bool is_sent = false;
@@ -61,9 +61,25 @@ bool core_send(struct consensus *consensus, uint64_t to, unsigned kind,
     buffer_init(&body, COMMAND_SIZE_MAX + 1024u);
     peer_message_encode(&body, message);
     if (buffer_status(&body) == OK && consensus->io.transport != NULL) {
-        is_sent = transport_send_frame(consensus->io.transport, to, kind, buffer_view(&body));
+        is_sent = transport_gather_frame(consensus->io.transport, to, kind, buffer_view(&body));
     }
     buffer_release(&body);
+    return is_sent;
+}
+
+void core_flush(struct consensus *consensus)
+{
+    if (consensus->io.transport != NULL) {
+        transport_flush(consensus->io.transport);
+    }
+}
+
+bool core_send(struct consensus *consensus, uint64_t to, unsigned kind,
+               const struct peer_message *message)
+{
+    bool is_sent = core_gather(consensus, to, kind, message);
+
+    core_flush(consensus);
     return is_sent;
 }
 

@@ -125,6 +125,11 @@ uint64_t core_now(const struct consensus *consensus);
 /* Send an application frame. False: dropped. */
 bool core_send(struct consensus *consensus, uint64_t to, unsigned kind,
                const struct peer_message *message);
+/* The same for one of many frames. Call core_flush() after the last, before returning to the loop.
+ */
+bool core_gather(struct consensus *consensus, uint64_t to, unsigned kind,
+                 const struct peer_message *message);
+void core_flush(struct consensus *consensus);
 /* The member's entry in the current configuration, or NULL. */
 const struct raft_server *core_server(const struct consensus *consensus, uint64_t id);
 size_t core_voters(const struct consensus *consensus);

@@ -127,6 +127,7 @@ static void drop_forgettable(struct consensus *consensus)
 
 static void call_back_done(struct consensus *consensus)
 {
+    bool has_answered = false;
     struct list done;
 
     list_move(&consensus->proposals.done, &done);
@@ -136,12 +137,17 @@ static void call_back_done(struct consensus *consensus)
 
         list_remove(&proposal->link);
         memset(&proposal->command, 0, sizeof proposal->command);
+        has_answered |= is_relayed(proposal);
         FAILPOINT("propose.before_result");
         /* The callback may free the proposal. */
         proposal->cb(proposal, (enum error)proposal->attempts, proposal->number,
                      buffer_view(&result));
         FAILPOINT("propose.after_result");
         buffer_release(&result);
+    }
+    if (has_answered) {
+        core_flush(consensus);
+        FAILPOINT("propose.after_relayed_answer");
     }
 }
 
@@ -320,10 +326,9 @@ static bool forward(struct consensus *consensus, struct proposal *proposal, uint
     };
 
     FAILPOINT("propose.before_forward");
-    if (!core_send(consensus, leader, FRAME_PROPOSE, &message)) {
+    if (!core_gather(consensus, leader, FRAME_PROPOSE, &message)) {
         return false;
     }
-    FAILPOINT("propose.after_forward");
     proposal->state = PROPOSAL_FORWARDED;
     proposal->sent_ms = now;
     attempt(consensus, proposal);
@@ -336,6 +341,7 @@ static void forward_queued(struct consensus *consensus)
 {
     struct proposals *proposals = &consensus->proposals;
     uint64_t leader = core_leader(consensus);
+    bool has_forwarded = false;
 
     LIST_FOR_EACH (link, &proposals->queue) {
         struct proposal *proposal = container_of(link, struct proposal, link);
@@ -345,12 +351,18 @@ static void forward_queued(struct consensus *consensus)
             give_up(consensus, proposal, ERROR_UNAVAILABLE);
         } else if (leader != 0 && leader != consensus->id && !proposals->is_blocked) {
             proposals->is_blocked = !forward(consensus, proposal, leader);
+            has_forwarded |= !proposals->is_blocked;
         }
+    }
+    if (has_forwarded) {
+        core_flush(consensus);
+        FAILPOINT("propose.after_forward");
     }
 }
 
 /* --- for a peer ------------------------------------------------------------------------------ */
 
+/* The caller calls core_flush(). */
 static void answer(struct consensus *consensus, uint64_t to, uint64_t number, enum error error,
                    uint64_t index, struct bytes result)
 {
@@ -358,7 +370,7 @@ static void answer(struct consensus *consensus, uint64_t to, uint64_t number, en
         .number = number, .status = error, .index = index, .bytes = result};
 
     /* If it is lost, the asker asks again. */
-    (void)core_send(consensus, to, FRAME_PROPOSE_RESULT, &message);
+    (void)core_gather(consensus, to, FRAME_PROPOSE_RESULT, &message);
 }
 
 static void relayed_cb(struct proposal *proposal, enum error error, uint64_t index,
@@ -369,7 +381,6 @@ static void relayed_cb(struct proposal *proposal, enum error error, uint64_t ind
 
     FAILPOINT("propose.before_relayed_answer");
     answer(relayed->consensus, relayed->from, relayed->number, error, index, result);
-    FAILPOINT("propose.after_relayed_answer");
     proposals->n_relayed--;
     proposals->relayed_bytes -= relayed->size;
     free(relayed);
@@ -437,6 +448,7 @@ void proposals_on_forwarded(struct consensus *consensus, uint64_t from,
         proposals->n_relayed == PROPOSALS_RELAYED_MAX ||
         proposals->relayed_bytes + message->bytes.size > PROPOSALS_RELAYED_BYTES_MAX) {
         answer(consensus, from, message->number, ERROR_UNAVAILABLE, 0, BYTES_NONE);
+        core_flush(consensus);
         return;
     }
     relayed = memory_zero(sizeof *relayed);

@@ -24,6 +24,7 @@
 
 #define HANDSHAKE_MS 2000
 #define IN_SIZE_MAX  (FRAME_SIZE_MAX + (1u << 20))
+#define GATHERED_MAX (16u * 1024) /* One TLS record. */
 
 static struct link *link_of(struct stream *stream)
 {
@@ -163,6 +164,7 @@ static void on_closed(struct stream *stream, enum error why, const char *text)
     }
     link->events->down(link, why, text);
     buffer_release(&link->in);
+    buffer_release(&link->gathered);
     free(link);
 }
 
@@ -177,6 +179,7 @@ static struct link *link_new(const struct hello *self, const struct link_events 
 
     list_init(&link->item);
     buffer_init(&link->in, IN_SIZE_MAX);
+    buffer_init(&link->gathered, GATHERED_MAX);
     link->self = self;
     link->events = events;
     link->data = data;
@@ -215,21 +218,44 @@ struct link *link_connect(uv_loop_t *loop, const char *address, uint64_t id,
     return link;
 }
 
-bool link_send(struct link *link, struct bytes frame, size_t bound)
+bool link_gather(struct link *link, struct bytes frame, size_t bound)
 {
-    size_t queued = stream_queued(&link->stream);
+    size_t queued = link_queued(link);
 
     PRE(bound <= STREAM_QUEUE_MAX);
     if (!link->up || is_closing(link) || queued > bound || frame.size > STREAM_QUEUE_MAX - queued) {
         return false;
     }
-    stream_write(&link->stream, frame);
+    if (frame.size > GATHERED_MAX - link->gathered.size) {
+        link_flush(link);
+    }
+    if (frame.size > GATHERED_MAX) {
+        stream_write(&link->stream, frame);
+    } else {
+        buffer_append(&link->gathered, frame);
+    }
     return true;
+}
+
+void link_flush(struct link *link)
+{
+    if (link->gathered.size > 0) {
+        stream_write(&link->stream, buffer_view(&link->gathered));
+        buffer_clear(&link->gathered);
+    }
+}
+
+bool link_send(struct link *link, struct bytes frame, size_t bound)
+{
+    bool is_taken = link_gather(link, frame, bound);
+
+    link_flush(link);
+    return is_taken;
 }
 
 size_t link_queued(const struct link *link)
 {
-    return stream_queued(&link->stream);
+    return stream_queued(&link->stream) + link->gathered.size;
 }
 
 bool link_is_in_frame(const struct link *link)

@@ -41,7 +41,8 @@ struct link {
     const struct link_events *events;
     const struct hello *self;
     struct buffer in;
-    enum error error; /* The reason if we close the link. */
+    struct buffer gathered; /* Frames that wait for link_flush(). */
+    enum error error;       /* The reason if we close the link. */
     char text[160];
 };
 
@@ -54,6 +55,10 @@ struct link *link_connect(uv_loop_t *loop, const char *address, uint64_t id,
                           const struct link_events *events, void *data, struct reason *why);
 /* Queue a frame. False if the link is not up, or more than bound bytes already wait. */
 bool link_send(struct link *link, struct bytes frame, size_t bound);
+/* Like link_send(), but a small frame may wait for the next link_flush() or link_send(), so that
+ * several share one TLS record and one system call. Frames keep their order. */
+bool link_gather(struct link *link, struct bytes frame, size_t bound);
+void link_flush(struct link *link);
 /* The bytes that wait to be sent. */
 size_t link_queued(const struct link *link);
 /* Has a part of a frame arrived, but not its end? */

@@ -273,8 +273,8 @@ bool transport_send(struct transport *transport, const struct raft_message *mess
     return true;
 }
 
-bool transport_send_frame(struct transport *transport, uint64_t id, unsigned kind,
-                          struct bytes body)
+bool transport_gather_frame(struct transport *transport, uint64_t id, unsigned kind,
+                            struct bytes body)
 {
     struct peer *peer = transport_find(transport, id);
     struct buffer *out;
@@ -285,7 +285,27 @@ bool transport_send_frame(struct transport *transport, uint64_t id, unsigned kin
     }
     out = scratch(transport);
     return frame_append(out, kind, body) == OK &&
-           link_send(peer->link, buffer_view(out), TRANSPORT_BULK_MAX);
+           link_gather(peer->link, buffer_view(out), TRANSPORT_BULK_MAX);
+}
+
+void transport_flush(struct transport *transport)
+{
+    LIST_FOR_EACH (item, &transport->peers) {
+        struct peer *peer = container_of(item, struct peer, item);
+
+        if (peer->link != NULL) {
+            link_flush(peer->link);
+        }
+    }
+}
+
+bool transport_send_frame(struct transport *transport, uint64_t id, unsigned kind,
+                          struct bytes body)
+{
+    bool is_taken = transport_gather_frame(transport, id, kind, body);
+
+    transport_flush(transport);
+    return is_taken;
 }
 
 static uint64_t age_of(uint64_t then, uint64_t now)

@@ -102,6 +102,11 @@ bool transport_send(struct transport *transport, const struct raft_message *mess
 /* Send an application frame to a peer that has a link. False: dropped. */
 bool transport_send_frame(struct transport *transport, uint64_t id, unsigned kind,
                           struct bytes body);
+/* The same, but the frame may wait for transport_flush(), which the caller must call before it
+ * returns to the loop. The frames for each peer then leave in one write. */
+bool transport_gather_frame(struct transport *transport, uint64_t id, unsigned kind,
+                            struct bytes body);
+void transport_flush(struct transport *transport);
 
 /* A snapshot on its way to a peer; embedded in its owner, which keeps it until the callback. */
 struct snapshot_send {

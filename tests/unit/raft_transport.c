@@ -39,6 +39,30 @@ static void test_transport__messages_and_frames_flow(void **state)
     assert_true(peer_of(&world->one, &(struct node){.id = 99}).heard_ms_ago == UINT64_MAX);
 }
 
+static void test_transport__gathered_frames_arrive_whole_and_in_order(void **state)
+{
+    static const uint8_t filler[40000];
+    struct world *world = *state;
+    struct transport *one = world->one.transport;
+    struct raft_message message = vote_for(&world->two);
+
+    assert_false(transport_send(one, &message));
+    RUN_UNTIL(&world->loop, peer_of(&world->one, &world->two).up);
+    for (int i = 0; i < 100; i++) { /* More than one write holds. */
+        assert_true(transport_gather_frame(one, 2, FRAME_PROPOSE, bytes_of(filler, 1000)));
+    }
+    assert_true(transport_gather_frame(one, 2, FRAME_PROPOSE, BYTES_LITERAL("last")));
+    transport_flush(one);
+    RUN_UNTIL(&world->loop, world->two.frames == 101);
+    assert_string_equal(world->two.last_body, "last");
+    /* A frame that is too large to wait must not overtake those that do. */
+    assert_true(transport_gather_frame(one, 2, FRAME_PROPOSE, BYTES_LITERAL("first")));
+    assert_true(
+        transport_send_frame(one, 2, FRAME_PROPOSE_RESULT, bytes_of(filler, sizeof filler)));
+    RUN_UNTIL(&world->loop, world->two.frames == 103);
+    assert_int_equal(world->two.last_kind, FRAME_PROPOSE_RESULT);
+}
+
 static void test_transport__long_appends_arrive_whole_and_in_order(void **state)
 {
     enum { N = 3000, SIZE = 1024 };
@@ -406,6 +430,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(test_transport__messages_and_frames_flow),
+        TEST(test_transport__gathered_frames_arrive_whole_and_in_order),
         TEST(test_transport__long_appends_arrive_whole_and_in_order),
         TEST(test_transport__a_peer_that_restarts_is_reached_again),
         TEST(test_transport__another_node_at_the_address_is_refused),
