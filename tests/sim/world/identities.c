@@ -245,7 +245,7 @@ static enum error become_member(const struct host *host, struct cluster_files *f
     host_address(host, identity->client_address);
     ask_for_cas(host, &cas);
     tls_identity_init(&tls_identity);
-    error = tls_identity_make(files, &cas, &tls_identity, why);
+    error = tls_identity_make(files, &cas, tls_clock_ms(), &tls_identity, why);
     CHECK(error == OK);
     cluster_cas_release(&cas);
     files->key = tls_identity.key;
@@ -498,7 +498,9 @@ bool tls_identity_are_settled(void)
         struct cluster_cas cas;
         struct catalog_txn txn;
 
-        if (!host->is_up || host->consensus == NULL || host->node->renewal.work != NULL) {
+        /* A host whose clock for certificates is behind sees no renewal due. */
+        if (!host->is_up || host->consensus == NULL || host->node->renewal.work != NULL ||
+            has_expired(host->node->peer_tls)) {
             return false;
         }
         catalog_read(host->catalog, &txn);
