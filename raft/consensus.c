@@ -17,6 +17,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "raft/announce.h"
+#include "raft/busy.h"
 #include "raft/contradiction.h"
 #include "raft/core.h"
 #include "raft/disk/storage.h"
@@ -179,6 +180,11 @@ static void transport_link(void *data, uint64_t id, bool up)
     reads_again(consensus);
 }
 
+static void transport_leader_busy(void *data, uint64_t id, uint64_t term)
+{
+    leader_on_busy(consensus_of_io(data), id, term);
+}
+
 static bool transport_is_retired(void *data, uint64_t id)
 {
     const struct consensus *consensus = consensus_of_io(data);
@@ -225,12 +231,27 @@ void consensus_machine_is_full(struct consensus *consensus, bool is_full)
 /* --- turn and timer -------------------------------------------------------------------------- */
 
 static void finish_handover(struct consensus *consensus);
+static void tick(struct consensus *consensus);
+
+/* Runs the ticks that were put off after a busy turn (raft/busy.h). */
+static void tick_late(struct consensus *consensus)
+{
+    if (consensus->life == LIFE_RUNNING) {
+        tick(consensus);
+    }
+    if (consensus->life == LIFE_RUNNING || consensus->life == LIFE_HANDOVER) {
+        io_tick(&consensus->io);
+    }
+}
 
 static void check_cb(uv_check_t *check)
 {
     struct consensus *consensus = check->data;
 
     uv_idle_stop(&consensus->idle);
+    if (busy_after_poll(consensus)) {
+        tick_late(consensus);
+    }
     if (consensus->has_moved) {
         consensus->has_moved = false;
         consensus_publish(consensus);
@@ -247,6 +268,7 @@ static void check_cb(uv_check_t *check)
     if (consensus->life == LIFE_HANDOVER) {
         finish_handover(consensus);
     }
+    busy_end_turn(consensus);
 }
 
 /* A member that hears no majority cannot take part in an election either: fail its requests soon,
@@ -278,14 +300,8 @@ static void look_for_first_leader(struct consensus *consensus)
     }
 }
 
-static void timer_cb(uv_timer_t *timer)
+static void tick(struct consensus *consensus)
 {
-    struct consensus *consensus = timer->data;
-
-    if (consensus->life != LIFE_RUNNING) {
-        core_schedule(consensus);
-        return;
-    }
     pace_tick(consensus);
     health_tick(consensus);
     leader_check_transfers(consensus);
@@ -303,6 +319,17 @@ static void timer_cb(uv_timer_t *timer)
     snapshot_retry(consensus);
     shrink_tick(consensus);
     status_publish_with(consensus, &consensus->gossip.told);
+}
+
+static void timer_cb(uv_timer_t *timer)
+{
+    struct consensus *consensus = timer->data;
+
+    if (busy_puts_off_tick(consensus) || consensus->life != LIFE_RUNNING) {
+        core_schedule(consensus);
+        return;
+    }
+    tick(consensus);
 }
 
 /* --- open ------------------------------------------------------------------------------------ */
@@ -346,7 +373,7 @@ static enum error open_disk_and_network(struct consensus *consensus,
         .n_places = options->n_places,
         .tls = options->tls,
         .names = &consensus->io.names,
-        .events = {transport_message, transport_frame, transport_link},
+        .events = {transport_message, transport_frame, transport_link, transport_leader_busy},
         .snapshots = io_transport_snapshots(),
         .is_retired = transport_is_retired,
         .data = &consensus->io,
@@ -425,6 +452,7 @@ enum error consensus_open(const struct consensus_options *options, struct consen
     consensus->gossip.kept_free = options->kept_free;
     consensus->directory = memory_string(options->directory);
     consensus->state = RAFT_UNAVAILABLE;
+    consensus->busy.limit_ms = BUSY_LIMIT_MS;
     error = open_disk_and_network(consensus, options, &storage, &transport, why);
     if (error != OK) {
         return error;

@@ -143,6 +143,12 @@ void consensus_cancel(struct consensus *consensus);
  * no entries. Repeated calls are cheap. */
 void consensus_machine_is_full(struct consensus *consensus, bool is_full);
 
+/* Reports that the machine's work on the loop, such as applying an entry or a dry run, has just
+ * advanced. If that work takes long, these calls keep the other members from treating this one as
+ * failed, for at most 30 seconds (raft/busy.h). Call it at least once per heartbeat interval, also
+ * from inside apply(), but never while waiting for something. It usually only reads the clock. */
+void consensus_note_progress(struct consensus *consensus);
+
 /* --- proposing ------------------------------------------------------------------------------- */
 
 /* A command in progress. The caller embeds this struct and keeps it valid until the callback. */

@@ -2,6 +2,7 @@
 #define RAFT_CORE_H
 
 #include "base/bytes.h"
+#include "raft/busy.h"
 #include "raft/consensus.h"
 #include "raft/divergence.h"
 #include "raft/envelope.h"
@@ -84,6 +85,7 @@ struct consensus {
     struct slow_disk slow_disk;
     struct replay replay;
     struct pace pace;
+    struct busy busy;
     struct shrink shrink;
     char *directory;
     uint64_t low_space_ms; /* When is_low_space changed. */

@@ -76,7 +76,9 @@ void divergence_pack(struct consensus *consensus, struct buffer *out)
     const struct state_point *newest[STATE_POINTS_TOLD];
     size_t n = 0, n_max = has_leaders_log(consensus) ? STATE_POINTS_TOLD : 0;
 
-    note_now(consensus);
+    if (!consensus->busy.is_this_turn) { /* The machine may be in the middle of an entry. */
+        note_now(consensus);
+    }
     for (unsigned i = 0; i < STATE_POINTS_OWN && n < n_max; i++) {
         const struct state_point *point =
             &divergence->own[(divergence->next - 1 - i) % STATE_POINTS_OWN];

@@ -171,7 +171,8 @@ static void pack_health(const struct consensus *consensus, const struct gossip_l
     pack_ids(out, links->report.reached, links->report.n_reached);
 }
 
-static void send_state(struct consensus *consensus, uint64_t to, const struct gossip_links *links)
+static void send_state(struct consensus *consensus, uint64_t to, const struct gossip_links *links,
+                       uint64_t committed)
 {
     const struct gossip *gossip = &consensus->gossip;
     struct raft *raft = &consensus->raft;
@@ -183,7 +184,7 @@ static void send_state(struct consensus *consensus, uint64_t to, const struct go
     storage_status(consensus->io.storage, &disk);
     buffer_init(&bytes, STATE_SIZE);
     pack_array(&bytes, STATE_FIELDS);
-    pack_uint(&bytes, replay_committed(consensus));
+    pack_uint(&bytes, committed);
     pack_uint(&bytes, raft_last_applied(raft));
     pack_uint(&bytes, disk.snapshot_index);
     pack_uint(&bytes, disk.log_bytes);
@@ -203,6 +204,18 @@ static void send_state(struct consensus *consensus, uint64_t to, const struct go
     message.bytes = buffer_view(&bytes);
     (void)core_send(consensus, to, FRAME_STATE, &message);
     buffer_release(&bytes);
+}
+
+static void send_state_to_all(struct consensus *consensus, const struct gossip_links *links,
+                              uint64_t committed)
+{
+    const struct raft_configuration *configuration = &consensus->raft.configuration;
+
+    for (unsigned i = 0; i < configuration->n; i++) {
+        if (configuration->servers[i].id != consensus->id) {
+            send_state(consensus, configuration->servers[i].id, links, committed);
+        }
+    }
 }
 
 static void look_at_disk(struct consensus *consensus)
@@ -228,12 +241,13 @@ void gossip_on_link_up(struct consensus *consensus, uint64_t id)
     look_at_disk(consensus);
     look_at_marks(consensus);
     gossip_own_links(consensus, &links);
-    send_state(consensus, id, &links);
+    send_state(consensus, id, &links, replay_committed(consensus));
 }
 
 void gossip_look_at_clock(struct consensus *consensus)
 {
-    consensus->gossip.clock_offset_ms = (int64_t)clock_wall_ms() - (int64_t)core_now(consensus);
+    /* Not the loop's time, which is old in a busy turn. */
+    consensus->gossip.clock_offset_ms = (int64_t)clock_wall_ms() - (int64_t)clock_monotonic_ms();
 }
 
 /* An entry for members that wait for one to take their snapshots. */
@@ -274,7 +288,6 @@ static bool links_have_changed(struct consensus *consensus)
 
 void gossip_tick(struct consensus *consensus)
 {
-    const struct raft_configuration *configuration = &consensus->raft.configuration;
     struct gossip *gossip = &consensus->gossip;
     uint64_t now = core_now(consensus);
 
@@ -285,13 +298,19 @@ void gossip_tick(struct consensus *consensus)
     gossip_look_at_clock(consensus);
     look_at_disk(consensus);
     look_at_marks(consensus);
-    for (unsigned i = 0; i < configuration->n; i++) {
-        if (configuration->servers[i].id != consensus->id) {
-            send_state(consensus, configuration->servers[i].id, &gossip->told);
-        }
-    }
+    send_state_to_all(consensus, &gossip->told, replay_committed(consensus));
     divergence_check(consensus);
     serve_snapshot_wishes(consensus);
+}
+
+void gossip_while_busy(struct consensus *consensus)
+{
+    struct gossip_links links;
+
+    gossip_own_links(consensus, &links);
+    /* A leader announces a commit only after it has applied the entry. Followers that learned of it
+     * here could not apply it yet, and would call themselves behind. */
+    send_state_to_all(consensus, &links, raft_last_applied(&consensus->raft));
 }
 
 /* --- receiving -------------------------------------------------------------------------------- */
@@ -432,7 +451,7 @@ void gossip_heard(struct consensus *consensus, uint64_t from, const struct peer_
     heard.left_ms = heard.is_leaving ? heard.heard_ms : state->left_ms;
     heard.clock_skew_ms = skew_of(consensus, from, message->number);
     heard.clock_offset_ms = (int64_t)clock_wall_ms() + heard.clock_skew_ms -
-                            (int64_t)heard.heard_ms;
+                            (int64_t)clock_monotonic_ms();
     health_watch_progress(consensus, state, &heard);
     *state = heard;
     divergence_check(consensus);

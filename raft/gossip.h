@@ -67,6 +67,9 @@ struct gossip {
 void gossip_look_at_clock(struct consensus *consensus);
 /* Send when it is time. */
 void gossip_tick(struct consensus *consensus);
+/* Sends this member's state from inside a busy turn (raft/busy.h), with the health that it had
+ * before. It does not change libraft's state. */
+void gossip_while_busy(struct consensus *consensus);
 /* Send with the next tick: the others should know of a change soon. */
 void gossip_hurry(struct consensus *consensus);
 /* This member's own, as it would tell them now. */

@@ -296,7 +296,11 @@ void io_tick(struct io *io)
 
 static void timer_cb(uv_timer_t *timer)
 {
-    io_tick(timer->data);
+    struct io *io = timer->data;
+
+    if (!io->is_timer_held) {
+        io_tick(io);
+    }
 }
 
 static int io_init_cb(struct raft_io *raft_io, raft_id id, const char *address)

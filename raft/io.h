@@ -29,6 +29,7 @@ struct io {
     struct storage *storage;
     struct transport *transport; /* NULL once it is closed. */
     struct member_names names;
+    bool is_timer_held; /* Set by the owner, who then calls io_tick() in place of the timer. */
     /* Private. */
     uv_loop_t *loop;
     uv_timer_t timer;

@@ -93,6 +93,16 @@ void leader_check_transfers(struct consensus *consensus)
     }
 }
 
+void leader_on_busy(struct consensus *consensus, uint64_t id, uint64_t term)
+{
+    struct raft *raft = &consensus->raft;
+
+    if (raft->state == RAFT_FOLLOWER && id == raft->follower_state.current_leader.id &&
+        term == raft->current_term) {
+        raft->election_timer_start = consensus->guard.heard = core_now(consensus);
+    }
+}
+
 void election_check_pre_vote(struct consensus *consensus)
 {
     struct raft *raft = &consensus->raft;

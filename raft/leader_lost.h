@@ -17,8 +17,12 @@ void leader_lost(struct consensus *consensus);
  * votes. */
 void election_on_vote_stored(struct consensus *consensus, uint64_t took_ms);
 /* At every tick: on a slow link, heartbeats wait behind entries. While these move, a follower
- * counts its leader as heard, and a leader its follower. */
+ * counts its leader as heard, and a leader its follower. A leader also counts a follower that is
+ * busy, or that answers while the leader is (transport_send_busy()). */
 void leader_check_transfers(struct consensus *consensus);
+/* The member id says that it leads in this term and is busy (raft/busy.h). This counts as a
+ * heartbeat if it is the leader that this member follows in the same term. */
+void leader_on_busy(struct consensus *consensus, uint64_t id, uint64_t term);
 /* At every tick: a pre-vote binds nobody, so ask again soon after a refusal, but only after all
  * other voters had their turn. A voter may refuse only because it has not noticed yet that the
  * leader is gone. */

@@ -111,6 +111,7 @@ static int apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void **res
     machine->apply(machine->data, &entry, consensus->results);
     FAILPOINT("apply.after_entry");
     divergence_applied(consensus, entry.index);
+    consensus_note_progress(consensus);
     return 0;
 }
 

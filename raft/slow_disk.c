@@ -75,6 +75,11 @@ static void hand_over_if_sick(struct consensus *consensus, uint64_t now)
     }
 }
 
+void slow_disk_forget_wait(struct consensus *consensus)
+{
+    consensus->slow_disk.index = 0;
+}
+
 void slow_disk_tick(struct consensus *consensus)
 {
     struct slow_disk *slow = &consensus->slow_disk;

@@ -32,5 +32,8 @@ struct slow_disk {
 
 /* At every tick. */
 void slow_disk_tick(struct consensus *consensus);
+/* Does not count the wait that is under way. A busy loop learns late that a sync has ended, which
+ * says nothing about the disk. */
+void slow_disk_forget_wait(struct consensus *consensus);
 
 #endif

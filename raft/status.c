@@ -241,6 +241,13 @@ void status_publish(struct consensus *consensus)
     status_publish_with(consensus, &own);
 }
 
+void status_renew(struct consensus *consensus)
+{
+    uv_mutex_lock(&consensus->status_lock);
+    consensus->status_ms = clock_monotonic_ms();
+    uv_mutex_unlock(&consensus->status_lock);
+}
+
 /* --- for any thread --------------------------------------------------------------------------- */
 
 /* Readers change nothing but the lock. */

@@ -288,6 +288,17 @@ bool transport_send_frame(struct transport *transport, uint64_t id, unsigned kin
            link_send(peer->link, buffer_view(out), TRANSPORT_BULK_MAX);
 }
 
+void transport_set_unread_since(struct transport *transport, uint64_t since_ms)
+{
+    transport->unread_since_ms = since_ms;
+}
+
+/* The time up to which this member knows whether its peers have sent anything. */
+static uint64_t read_until_ms(const struct transport *transport)
+{
+    return transport->unread_since_ms != 0 ? transport->unread_since_ms : clock_monotonic_ms();
+}
+
 static uint64_t age_of(uint64_t then, uint64_t now)
 {
     return then == 0 ? UINT64_MAX : now > then ? now - then : 0;
@@ -296,7 +307,7 @@ static uint64_t age_of(uint64_t then, uint64_t now)
 bool transport_peer(const struct transport *transport, uint64_t id, struct transport_peer *out)
 {
     const struct peer *peer = transport_find(transport, id);
-    uint64_t now = clock_monotonic_ms();
+    uint64_t now = read_until_ms(transport);
 
     memset(out, 0, sizeof *out);
     out->heard_ms_ago = out->giving_ms_ago = out->taking_ms_ago = UINT64_MAX;
@@ -314,8 +325,9 @@ bool transport_peer(const struct transport *transport, uint64_t id, struct trans
 
 /* --- time ------------------------------------------------------------------------------------ */
 
-static void close_if_silent(const struct transport *transport, struct link *link, uint64_t now)
+static void close_if_silent(const struct transport *transport, struct link *link)
 {
+    uint64_t now = read_until_ms(transport);
     unsigned limit_ms = transport->options.silence_ms + (link->up ? 0 : OPENING_MS);
     char text[80];
 
@@ -325,12 +337,32 @@ static void close_if_silent(const struct transport *transport, struct link *link
     }
 }
 
-static void send_ping(struct transport *transport, struct peer *peer)
+static void send_ping(struct transport *transport, struct peer *peer, uint64_t number)
 {
     struct buffer *out = scratch(transport);
 
-    if (frame_encode_number(out, FRAME_PING, clock_monotonic_ns()) == OK) {
+    if (frame_encode_number(out, FRAME_PING, number) == OK) {
         (void)link_send(peer->link, buffer_view(out), TRANSPORT_SMALL_MAX);
+    }
+}
+
+/* The sign that prevents an election is a pong, because nothing large travels in that direction. On
+ * our own links it could wait behind entries, which move only while the loop runs. */
+void transport_send_busy(struct transport *transport, uint64_t term)
+{
+    LIST_FOR_EACH (item, &transport->incoming) {
+        struct link *link = container_of(item, struct link, item);
+
+        if (!link->is_refused) {
+            transport_send_pong(link, term != 0 ? PONG_BUSY_LEADER | term : PONG_PROGRESS);
+        }
+    }
+    LIST_FOR_EACH (item, &transport->peers) {
+        struct peer *peer = container_of(item, struct peer, item);
+
+        if (peer->link != NULL) {
+            send_ping(transport, peer, PONG_PROGRESS); /* The answer repeats the number. */
+        }
     }
 }
 
@@ -339,9 +371,9 @@ static void tick_peer(struct transport *transport, struct peer *peer, uint64_t n
     if (peer->link == NULL && !peer->forgotten && now >= peer->retry_ms) {
         peer_connect(transport, peer);
     } else if (peer->link != NULL) {
-        close_if_silent(transport, peer->link, now);
+        close_if_silent(transport, peer->link);
         if (ping) {
-            send_ping(transport, peer);
+            send_ping(transport, peer, clock_monotonic_ns());
         }
     }
 }
@@ -381,7 +413,7 @@ static void on_tick(uv_timer_t *timer)
         struct link *link = container_of(item, struct link, item);
 
         note_progress(transport, link);
-        close_if_silent(transport, link, now);
+        close_if_silent(transport, link);
     }
     snapshot_send_flush(transport);
 }

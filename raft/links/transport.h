@@ -59,6 +59,8 @@ struct transport_events {
     void (*frame)(void *data, uint64_t from, unsigned kind, struct bytes body);
     /* Our link to a peer came up or went down. May be NULL. */
     void (*link)(void *data, uint64_t id, bool up);
+    /* A peer has called transport_send_busy() as the leader of this term. May be NULL. */
+    void (*leader_busy)(void *data, uint64_t id, uint64_t term);
 };
 
 struct transport_options {
@@ -102,6 +104,15 @@ bool transport_send(struct transport *transport, const struct raft_message *mess
 /* Send an application frame to a peer that has a link. False: dropped. */
 bool transport_send_frame(struct transport *transport, uint64_t id, unsigned kind,
                           struct bytes body);
+
+/* Sends a sign of life on every link at once, for a loop that is too busy to run its timers. term
+ * is the term in which this member leads, or 0. The peers keep their links open and see a transfer
+ * that moves (transport_peer.taking_ms_ago), or get leader_busy. Their answers count as such a
+ * transfer here. */
+void transport_send_busy(struct transport *transport, uint64_t term);
+/* Tells the transport that the loop has not read the links since this time of the monotonic clock.
+ * The time after it does not count as silence of a peer. 0 means that the loop reads them again. */
+void transport_set_unread_since(struct transport *transport, uint64_t since_ms);
 
 /* A snapshot on its way to a peer; embedded in its owner, which keeps it until the callback. */
 struct snapshot_send {

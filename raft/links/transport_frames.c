@@ -17,14 +17,20 @@
 #include "raft/links/transport_peers.h"
 #include "raft/links/transport_state.h"
 
-static enum error take_pong(struct peer *peer, const struct frame *frame, struct reason *why)
+static enum error take_pong(const struct transport *transport, struct peer *peer,
+                            const struct frame *frame, struct reason *why)
 {
+    const struct transport_options *options = &transport->options;
     uint64_t now = clock_monotonic_ns();
     uint64_t then;
     enum error error = frame_decode_number(frame->body, &then, why);
 
     if (error == OK && then == PONG_PROGRESS) {
         peer->taking_ms = peer->heard_ms;
+    } else if (error == OK && then > PONG_BUSY_LEADER) {
+        if (transport->started && !transport->closing && options->events.leader_busy != NULL) {
+            options->events.leader_busy(options->data, peer->id, then - PONG_BUSY_LEADER);
+        }
     } else if (error == OK && then <= now) {
         peer->round_trip_us = (now - then) / 1000 + 1;
     }
@@ -48,7 +54,7 @@ static enum error outgoing_frame(const struct transport *transport, struct peer 
 {
     switch (frame->kind) {
     case FRAME_PONG:
-        return take_pong(peer, frame, why);
+        return take_pong(transport, peer, frame, why);
     case FRAME_SNAPSHOT_ACK:
         return take_ack(peer, frame, why);
     case FRAME_TWIN:

@@ -22,6 +22,9 @@
 /* The number in a pong that answers no ping, but says that bytes are arriving. Earlier versions
  * take it as a sign of life, too. */
 #define PONG_PROGRESS UINT64_MAX
+/* A pong with this bit comes from a busy leader, and the other bits are its term. No ping has such
+ * a time, so earlier versions take it only as a sign that the link works. */
+#define PONG_BUSY_LEADER (UINT64_C(1) << 63)
 /* The offset of an ack that refuses the snapshot. */
 #define SNAPSHOT_REFUSED UINT64_MAX
 
@@ -71,6 +74,7 @@ struct transport {
     unsigned n_forgotten;
     uint64_t number; /* Of the last snapshot sent. */
     uint64_t ping_due_ms;
+    uint64_t unread_since_ms;  /* transport_set_unread_since() */
     uint64_t refused_since_ms; /* Start of the count n_refused: raft/links/duplicate_member.c. */
     unsigned n_refused;
     uint64_t twin_id, twin_ms; /* The last member that was refused that often, and when. */

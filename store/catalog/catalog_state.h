@@ -71,6 +71,10 @@ struct catalog {
     struct repository_change *usage_changes;
     struct quota_breach *breaches; /* In the order of the command's changes. */
     struct buffer scratch;         /* Copies of keys and values on their way into LMDB. */
+    /* See catalog_watch_progress(). */
+    void (*progress)(void *data);
+    void *progress_data;
+    unsigned n_operations;
     bool is_in_bundle;
     struct bundle_memory *bundle_memory; /* A list: store/catalog/bundle_memory.h. */
 };

@@ -14,6 +14,9 @@
 
 #include <lmdb.h>
 
+/* So many operations on records usually take less than a millisecond. */
+#define PROGRESS_OPERATIONS 256u
+
 static const char *const names[TABLE_N] = {
 #define X(id, name) name,
     TABLE_LIST(X)
@@ -191,6 +194,17 @@ static _Noreturn void table_failed(const struct catalog_txn *txn, enum table tab
               mdb_strerror(code));
 }
 
+/* See catalog_watch_progress(). Readers do not count, because they run on any thread. */
+static void count_operation(const struct catalog_txn *txn)
+{
+    struct catalog *catalog = txn->catalog;
+
+    if (txn->is_write && catalog->progress != NULL &&
+        ++catalog->n_operations % PROGRESS_OPERATIONS == 0) {
+        catalog->progress(catalog->progress_data);
+    }
+}
+
 enum error table_get(struct catalog_txn *txn, enum table table, struct bytes key,
                      struct bytes *value)
 {
@@ -198,6 +212,7 @@ enum error table_get(struct catalog_txn *txn, enum table table, struct bytes key
     int code;
 
     PRE(key.size > 0 && key.size <= TABLE_KEY_MAX);
+    count_operation(txn);
     code = mdb_get(txn->mdb, dbi_of(txn, table), &mdb_key, &mdb_value);
     if (code == MDB_NOTFOUND) {
         *value = BYTES_NONE;
@@ -233,6 +248,7 @@ void table_put(struct catalog_txn *txn, enum table table, struct bytes key, stru
     int code;
 
     PRE(txn->is_write && key.size > 0 && key.size <= TABLE_KEY_MAX);
+    count_operation(txn);
     note_change(txn, table, key);
     state_hash_add(txn->hash, table, key, value);
     /* Copy both, because LMDB must not read from pages that it is about to change. */
@@ -406,6 +422,7 @@ bool table_cursor_next(struct table_cursor *cursor)
     if (cursor->is_over) {
         return false;
     }
+    count_operation(cursor->txn);
     code = cursor->mdb == NULL ? cursor_open(cursor, &key, &value)
                                : mdb_cursor_get(cursor->mdb, &key, &value, step);
     if (code != 0 && code != MDB_NOTFOUND) {

@@ -126,6 +126,11 @@ static void members_timer_cb(uv_timer_t *timer)
 
 /* --- life ------------------------------------------------------------------------------------- */
 
+static void progress_cb(void *consensus)
+{
+    consensus_note_progress(consensus);
+}
+
 struct control *control_open(uv_loop_t *loop, struct consensus *consensus, struct catalog *catalog,
                              const struct own_member *self, struct blob_store *blobs,
                              const struct config *config)
@@ -134,6 +139,7 @@ struct control *control_open(uv_loop_t *loop, struct consensus *consensus, struc
 
     PRE(consensus != NULL && self->id != 0);
     consensus_name_members(consensus, find_name, catalog);
+    catalog_watch_progress(catalog, progress_cb, consensus);
     announcer_init(&control->announcer, consensus, catalog, self);
     leader_room_init(&control->room, consensus, catalog, blobs, config->free_space_mark);
     control->loop = loop;
@@ -151,6 +157,7 @@ static void control_stopped_cb(void *data)
 {
     struct control *control = data;
 
+    catalog_watch_progress(control->catalog, NULL, NULL);
     control->consensus = NULL;
     mailbox_close(&control->mailbox, NULL);
     control->closed_cb(control->closed_data);

@@ -580,6 +580,12 @@ void catalog_keep_ahead(struct catalog *catalog, uint64_t bytes)
     catalog->kept_ahead = bytes;
 }
 
+void catalog_watch_progress(struct catalog *catalog, void (*progress)(void *data), void *data)
+{
+    catalog->progress = progress;
+    catalog->progress_data = data;
+}
+
 bool catalog_has_room(struct catalog *catalog)
 {
     return catalog->kept_ahead == 0 || table_file_keep_ahead(catalog->current, catalog->kept_ahead);

@@ -46,6 +46,10 @@ void catalog_keep_ahead(struct catalog *catalog, uint64_t bytes);
 /* False: the disk is full and little of that reserve is left, so apply no more entries. On the
  * thread that applies. */
 bool catalog_has_room(struct catalog *catalog);
+/* Calls progress after every few hundred reads and writes of records by entries and dry runs, so
+ * that the caller can tell long work from a hang. It runs on the thread that applies, in the middle
+ * of a change, and must not use the catalog. NULL ends the calls. */
+void catalog_watch_progress(struct catalog *catalog, void (*progress)(void *data), void *data);
 void catalog_apply(struct catalog *catalog, const struct catalog_entry *entry,
                    struct buffer *results);
 /* Let readers see all applied entries. On the thread that applies. */
