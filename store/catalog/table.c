@@ -273,27 +273,39 @@ void table_put(struct catalog_txn *txn, enum table table, struct bytes key, stru
     }
 }
 
-enum error table_delete(struct catalog_txn *txn, enum table table, struct bytes key)
+/* Delete the record at an LMDB cursor, which saves a second search for it. */
+static void delete_at(struct catalog_txn *txn, enum table table, MDB_cursor *mdb, struct bytes key,
+                      struct bytes old)
 {
-    struct buffer *scratch = &txn->catalog->scratch;
-    struct bytes old;
-    MDB_val mdb_key;
     int code;
 
-    PRE(txn->is_write && key.size > 0 && key.size <= TABLE_KEY_MAX);
-    if (table_get(txn, table, key, &old) != OK) {
-        return ERROR_NOT_FOUND;
-    }
     forget_old(txn, table, key, old);
     note_change(txn, table, key);
-    buffer_clear(scratch);
-    buffer_append(scratch, key);
-    mdb_key = val_of(buffer_view(scratch));
-    code = mdb_del(txn->mdb, dbi_of(txn, table), &mdb_key, NULL);
+    code = mdb_cursor_del(mdb, 0);
     if (code != 0) {
         table_failed(txn, table, code);
     }
-    return OK;
+}
+
+enum error table_delete(struct catalog_txn *txn, enum table table, struct bytes key)
+{
+    MDB_val mdb_key = val_of(key), old;
+    MDB_cursor *mdb = NULL;
+    int code;
+
+    PRE(txn->is_write && key.size > 0 && key.size <= TABLE_KEY_MAX);
+    count_operation(txn);
+    code = mdb_cursor_open(txn->mdb, dbi_of(txn, table), &mdb);
+    if (code == 0) {
+        code = mdb_cursor_get(mdb, &mdb_key, &old, MDB_SET);
+    }
+    if (code == 0) {
+        delete_at(txn, table, mdb, key, bytes_of_val(&old));
+    } else if (code != MDB_NOTFOUND) {
+        table_failed(txn, table, code);
+    }
+    mdb_cursor_close(mdb);
+    return code == 0 ? OK : ERROR_NOT_FOUND;
 }
 
 enum error table_filler_put(struct table_filler *filler, enum table table, struct bytes key,
@@ -469,6 +481,22 @@ bool table_first_key(struct table_cursor cursor, struct table_key *out)
     }
     table_cursor_close(&cursor);
     return is_found;
+}
+
+bool table_take_first(struct catalog_txn *txn, enum table table, struct bytes prefix,
+                      struct table_key *key, struct buffer *value)
+{
+    PRE(txn->is_write);
+    ROW_FOR_EACH (row, table_cursor_under(txn, table, prefix)) {
+        table_key_init(key);
+        table_key_add(key, row.key);
+        buffer_clear(value);
+        buffer_append(value, row.value);
+        CHECK(buffer_status(value) == OK);
+        delete_at(txn, table, row.mdb, row.key, row.value);
+        return true;
+    }
+    return false;
 }
 
 void table_delete_under(struct catalog_txn *txn, enum table table, struct bytes prefix)

@@ -181,6 +181,10 @@ void table_put(struct catalog_txn *txn, enum table table, struct bytes key, stru
 /* Returns ERROR_NOT_FOUND if the key does not exist. */
 enum error table_delete(struct catalog_txn *txn, enum table table, struct bytes key);
 
+/* Deletes the first record whose key begins with prefix, and copies it to key and value, whose
+ * limit must be large enough. Returns false if there is no such record. */
+bool table_take_first(struct catalog_txn *txn, enum table table, struct bytes prefix,
+                      struct table_key *key, struct buffer *value);
 /* Deletes all keys that begin with prefix. BYTES_NONE empties the whole table. */
 void table_delete_under(struct catalog_txn *txn, enum table table, struct bytes prefix);
 

@@ -216,19 +216,6 @@ static void order_move(struct catalog_txn *txn, enum table order, uint64_t time_
     buffer_release(&copy);
 }
 
-/* Copy the first record under a prefix, so that it survives changes. False: there is none. */
-static bool first_record(struct catalog_txn *txn, enum table table, struct bytes prefix,
-                         struct table_key *key, struct buffer *value)
-{
-    ROW_FOR_EACH (row, table_cursor_under(txn, table, prefix)) {
-        *key = key_of_name(row.key);
-        buffer_clear(value);
-        buffer_append(value, row.value);
-        return true;
-    }
-    return false;
-}
-
 static void records_move(struct catalog_txn *txn, const struct moved *table, struct bytes from,
                          struct bytes to)
 {
@@ -236,12 +223,10 @@ static void records_move(struct catalog_txn *txn, const struct moved *table, str
     struct buffer value;
 
     buffer_init(&value, (size_t)1 << 40);
-    while (first_record(txn, table->table, table_key_view(&prefix), &old, &value)) {
+    while (table_take_first(txn, table->table, table_key_view(&prefix), &old, &value)) {
         struct bytes rest = bytes_slice(table_key_view(&old), prefix.size, old.size);
         struct table_key key = key_of_names(to, rest);
-        enum error error = table_delete(txn, table->table, table_key_view(&old));
 
-        CHECK(error == OK);
         table_put(txn, table->table, table_key_view(&key), buffer_view(&value));
         if (table->order != TABLE_META) {
             order_move(txn, table->order, number_read(table->table, buffer_view(&value)), from, to,
