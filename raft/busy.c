@@ -67,9 +67,45 @@ void consensus_note_progress(struct consensus *consensus)
     busy->sign_ms = now;
 }
 
+/* If the member id was heard in the busy turn, moves *heard_ms to when its bytes were last read. */
+static void correct_time(const struct consensus *consensus, uint64_t id, uint64_t *heard_ms)
+{
+    uint64_t now = core_now(consensus);
+    struct transport_peer peer;
+
+    if (*heard_ms >= consensus->busy.since_ms &&
+        transport_peer(consensus->io.transport, id, &peer) && peer.heard_ms > *heard_ms) {
+        *heard_ms = peer.heard_ms < now ? peer.heard_ms : now;
+    }
+}
+
+/* The loop's time stands still within a turn, so messages that were read after the long work were
+ * noted with the time before it. The next poll may find no newer ones. */
+static void correct_times(struct consensus *consensus)
+{
+    struct raft *raft = &consensus->raft;
+    uint64_t heard_ms = consensus->guard.heard;
+
+    for (size_t i = 0; i < GOSSIP_STATES_MAX; i++) {
+        struct gossip_state *state = &consensus->gossip.members[i];
+
+        correct_time(consensus, state->id, &state->heard_ms);
+    }
+    if (raft->state == RAFT_FOLLOWER) {
+        correct_time(consensus, raft->follower_state.current_leader.id, &heard_ms);
+        consensus->guard.heard = heard_ms;
+        if (heard_ms > raft->election_timer_start) {
+            raft->election_timer_start = heard_ms;
+        }
+    }
+}
+
 bool busy_puts_off_tick(struct consensus *consensus)
 {
     consensus->busy.is_tick_due = consensus->busy.since_ms != 0;
+    if (consensus->busy.is_tick_due && consensus->life == LIFE_RUNNING) {
+        correct_times(consensus);
+    }
     return consensus->busy.is_tick_due;
 }
 

@@ -316,6 +316,7 @@ bool transport_peer(const struct transport *transport, uint64_t id, struct trans
     }
     out->up = peer->link != NULL && peer->link->up;
     out->round_trip_us = peer->round_trip_us;
+    out->heard_ms = peer->heard_ms;
     out->heard_ms_ago = age_of(peer->heard_ms, now);
     out->giving_ms_ago = age_of(peer->giving_ms, now);
     out->taking_ms_ago = age_of(peer->taking_ms, now);

@@ -3,12 +3,17 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "raft/busy.h"
 #include "raft/consensus.h"
 #include "raft/core.h"
+#include "raft/gossip.h"
 #include "raft/leader_lost.h"
+#include "raft/links/transport_peers.h"
+#include "raft/links/transport_state.h"
 #include "tests/lib/raft_cluster.h"
 #include "tests/lib/test.h"
 
+#include <inttypes.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <sys/mman.h>
@@ -62,13 +67,28 @@ static bool all_are_well(const struct consensus_status *status)
     return n == N_MEMBERS && status->leader == 1 && status->has_quorum;
 }
 
+static void print_status(const struct consensus_status *status)
+{
+    fprintf(stderr, "node %" PRIu64 " is unsettled: leader %" PRIu64 ", quorum %d", status->id,
+            status->leader, status->has_quorum);
+    for (size_t i = 0; i < status->n_members; i++) {
+        const struct member_status *member = &status->members[i];
+
+        fprintf(stderr, "; node %" PRIu64 ": connected %d, health %s", member->member.id,
+                member->connected, health_name(member->health));
+    }
+    fputc('\n', stderr);
+}
+
 static void look_at_status(void)
 {
     struct consensus_status status;
 
     consensus_status(self->consensus, &status);
     if (is_settled && !all_are_well(&status)) {
-        board->was_unsettled = true;
+        if (!atomic_exchange(&board->was_unsettled, true)) {
+            print_status(&status);
+        }
     } else if (!is_settled && all_are_well(&status)) {
         is_settled = true;
         board->n_settled++;
@@ -231,6 +251,44 @@ static void test_busy__a_leader_in_an_endless_entry_is_replaced(void **state)
     check_replaced_after(1500);
 }
 
+static bool follows(void *data)
+{
+    const struct consensus *consensus = data;
+    const struct gossip_state *state = gossip_of(consensus, core_leader(consensus));
+
+    return core_leader(consensus) != 0 && state != NULL && state->heard_ms != 0;
+}
+
+/* The test plays a turn in which a heartbeat and a report are read after the long work. Its members
+ * share one loop, so the leader sends nothing newer. */
+static void test_busy__what_is_read_after_the_work_is_not_old(void **state)
+{
+    struct consensus *follower;
+    struct cluster cluster;
+    struct gossip_state *report;
+    uint64_t read_ms;
+
+    (void)state;
+    cluster_open(&cluster);
+    cluster.election_timeout_ms = WAIT_MS;
+    cluster_form(&cluster, 2);
+    follower = cluster.nodes[1].consensus;
+    assert_true(cluster_wait(&cluster, follows, follower, WAIT_MS));
+    report = (struct gossip_state *)(uintptr_t)gossip_of(follower, 1);
+    uv_sleep(2 * cluster.heartbeat_ms);
+    consensus_note_progress(follower);
+    read_ms = transport_find(follower->io.transport, 1)->heard_ms = clock_monotonic_ms();
+    report->heard_ms = core_now(follower);
+    leader_on_busy(follower, 1, follower->raft.current_term);
+    busy_end_turn(follower);
+    uv_sleep(2); /* The loop's clock may be a millisecond behind. */
+    uv_update_time(&cluster.loop);
+    assert_true(busy_puts_off_tick(follower));
+    assert_int_equal(follower->raft.election_timer_start, read_ms);
+    assert_int_equal(report->heard_ms, read_ms);
+    cluster_close(&cluster);
+}
+
 static void test_busy__only_the_leader_of_the_current_term_counts(void **state)
 {
     struct consensus consensus = {.raft = {.state = RAFT_FOLLOWER, .current_term = 7}};
@@ -257,6 +315,7 @@ int main(void)
         cmocka_unit_test(test_busy__followers_in_a_long_entry_keep_their_leader),
         cmocka_unit_test(test_busy__a_leader_that_hangs_in_an_entry_is_replaced),
         cmocka_unit_test(test_busy__a_leader_in_an_endless_entry_is_replaced),
+        cmocka_unit_test(test_busy__what_is_read_after_the_work_is_not_old),
         cmocka_unit_test(test_busy__only_the_leader_of_the_current_term_counts),
     };
 
