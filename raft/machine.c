@@ -17,6 +17,7 @@
 #include "raft/envelope.h"
 #include "raft/guard_configuration.h"
 #include "raft/io_snapshot.h"
+#include "raft/membership.h"
 #include "raft/pace.h"
 #include "raft/replay.h"
 
@@ -217,6 +218,8 @@ static int restore(struct raft_fsm *fsm, struct raft_buffer *buf)
         consensus->n_commands += COMMANDS_REMEMBERED;
         consensus->n_unsaved = 0;
     }
+    /* The snapshot's configuration has the addresses as its sender has corrected them. */
+    membership_check_links(consensus);
     raft_free(buf->base);
     return 0;
 }

@@ -272,6 +272,11 @@ static void reconcile(struct consensus *consensus)
     }
 }
 
+void membership_check_links(struct consensus *consensus)
+{
+    consensus->membership.linked_n = 0;
+}
+
 /* Followers open links too: the first message that libraft sends from them is an answer, which
  * needs an open link. */
 static void link_members(struct consensus *consensus)
@@ -459,7 +464,7 @@ static void correct_address(struct consensus *consensus, const struct member *me
                      io_plain_address(server->address), member->address);
             raft_free(server->address);
             server->address = memory_string(address);
-            consensus->membership.linked_n = 0; /* Check the links again. */
+            membership_check_links(consensus);
         }
     }
 }

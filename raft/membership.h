@@ -43,5 +43,8 @@ bool membership_sees_majority(const struct consensus *consensus);
 bool membership_is_reachable(const struct consensus *consensus, uint64_t id);
 /* It is another member and reachable, and this node's link to it is up. */
 bool membership_is_linked(const struct consensus *consensus, uint64_t id);
+/* Compares the links with the configuration at the next tick. Call it when an address may have
+ * changed although the configuration's index has not. */
+void membership_check_links(struct consensus *consensus);
 
 #endif
