@@ -258,7 +258,7 @@ int mdb_cursor_get(MDB_cursor *cursor, MDB_val *key, MDB_val *value, MDB_cursor_
     if (real == NULL) {
         real = (typeof(&mdb_cursor_get))dlsym(RTLD_NEXT, "mdb_cursor_get");
     }
-    reads++;
+    reads += operation != MDB_SET; /* That is how a deletion finds its one key. */
     return real(cursor, key, value, operation);
 }
 
