@@ -39,6 +39,8 @@ class Node:
         return self.ask(*arguments, **more)[0]
 
     def is_ready(self):
+        if os.readlink(f"/proc/{self.process.pid}/ns/net") == os.readlink("/proc/self/ns/net"):
+            return False  # Until unshare has run, the request would reach any server of this machine.
         done = subprocess.run(["nsenter", f"--target={self.process.pid}", "--net", "curl", "--silent",
                                "--fail", "--noproxy", "*", "http://127.0.0.1:5000/readyz"],
                               capture_output=True, timeout=60, check=False)
