@@ -8,6 +8,7 @@
 #include "base/text/document.h"
 #include "node/api/pattern_matches.h"
 #include "node/api/setting_patterns.h"
+#include "node/core/control/batch_pause.h"
 #include "node/core/control/control.h"
 #include "node/core/worker.h"
 #include "node/http/background.h"
@@ -392,7 +393,7 @@ static unsigned rest_and_change(struct exchange *exchange, bool is_over)
 
 static void next_batch(struct run *run)
 {
-    unsigned pause_ms = control_batch_pause_ms(&run->propose);
+    unsigned pause_ms = batch_pause_ms(&run->propose);
 
     /* Many changes have two commands, and need no pause. */
     if (++run->n_batches == 1 || pause_ms < PAUSE_MIN_MS) {

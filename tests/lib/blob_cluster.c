@@ -42,6 +42,7 @@ void control_propose(struct worker *worker, struct control_propose *request, con
 
     buffer_init(&result, 1024u * 1024);
     request->worker = worker;
+    request->begun_ms = uv_now(&worker->loop);
     request->cb = cb;
     request->status = cluster_apply(buffer_view(&request->bytes), &result);
     buffer_release(&request->bytes);

@@ -14,6 +14,7 @@
 #include "base/memory.h"
 #include "node/content/upkeep/retainer.h"
 #include "node/content/upkeep/upkeep.h"
+#include "node/core/control/batch_pause.h"
 #include "node/core/control/control.h"
 #include "node/core/periodic.h"
 #include "node/core/self.h"
@@ -66,7 +67,7 @@ static void proposed_cb(struct control_propose *propose, enum error error,
         pass_end(cutter, RETRY_MS);
     }
     cutter->n_cut += n_cut;
-    periodic_after(&cutter->job, PAUSE_MS + control_batch_pause_ms(propose));
+    periodic_after(&cutter->job, PAUSE_MS + batch_pause_ms(propose));
 }
 
 static void propose(struct cutter *cutter, uint64_t by_ms)

@@ -26,6 +26,7 @@
 #include "node/content/copy_time.h"
 #include "node/content/repair.h"
 #include "node/content/wanted_copies.h"
+#include "node/core/control/batch_pause.h"
 #include "node/core/control/control.h"
 #include "node/core/peers/peers.h"
 #include "node/core/periodic.h"
@@ -234,7 +235,7 @@ static void told_cb(struct control_propose *propose, enum error error,
     if (!is_told) {
         periodic_after(&releaser->job, RELEASE_POLL_MS);
     } else { /* Without a batch of copies, it was a step of propose_step(). */
-        periodic_after(&releaser->job, releaser->n == 0 ? control_batch_pause_ms(propose) : 0);
+        periodic_after(&releaser->job, releaser->n == 0 ? batch_pause_ms(propose) : 0);
     }
 }
 

@@ -18,6 +18,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "node/content/upkeep/jump_safe_time.h"
+#include "node/core/control/batch_pause.h"
 #include "node/core/control/control.h"
 #include "node/core/log_time.h"
 #include "node/core/periodic.h"
@@ -223,8 +224,7 @@ static void proposed_cb(struct control_propose *propose, enum error error,
     } else if (retainer->is_passing) {
         pass_end(retainer, false);
     }
-    periodic_after(&retainer->job,
-                   removed > 0 ? PAUSE_MS + control_batch_pause_ms(propose) : TICK_MS);
+    periodic_after(&retainer->job, removed > 0 ? PAUSE_MS + batch_pause_ms(propose) : TICK_MS);
 }
 
 /* Copies everything that the sweep borrows. */

@@ -40,8 +40,6 @@
 #define MEMBERS_TICK_MS 100
 /* Longer than the log's timeouts, so that these decide as long as the control thread runs. */
 #define CALL_LIMIT_MS (CONTROL_ELECTION_MS + CONTROL_APPLIED_MS + 1000)
-/* A command that was slow for another reason, such as an election, must not delay the next much. */
-#define BATCH_PAUSE_MAX_MS 250u
 
 _Static_assert(CATALOG_RESULTS_KEPT >= COMMANDS_REMEMBERED, "retries happen once");
 
@@ -451,14 +449,6 @@ void control_propose(struct worker *worker, struct control_propose *request, con
     request->is_dry_run = false;
     request->flags = 0;
     control_propose_authorized(worker, request, &(const struct buffer){0}, cb);
-}
-
-unsigned control_batch_pause_ms(const struct control_propose *request)
-{
-    /* The followers apply the command during the first half of the pause. */
-    uint64_t pause_ms = 2 * (uv_now(&request->worker->loop) - request->begun_ms);
-
-    return pause_ms < BATCH_PAUSE_MAX_MS ? (unsigned)pause_ms : BATCH_PAUSE_MAX_MS;
 }
 
 /* --- reading ---------------------------------------------------------------------------------- */

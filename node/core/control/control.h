@@ -78,7 +78,7 @@ struct control_propose {
     struct task task;
     struct worker *worker;
     struct log_origin request;
-    uint64_t begun_ms; /* By the clock of the worker's loop. */
+    uint64_t begun_ms; /* By the clock of the worker's loop, for batch_pause_ms(). */
     enum error status;
     control_propose_cb cb;
 };
@@ -96,10 +96,6 @@ void control_propose(struct worker *worker, struct control_propose *request, con
 /* For exchange_propose(): the same with a packed auth context, which may be empty. */
 void control_propose_authorized(struct worker *worker, struct control_propose *request,
                                 const struct buffer *auth, control_propose_cb cb);
-/* For long work that is split into many commands: how many milliseconds to wait before the next
- * one. Call it in the callback of the last one. Reads by tag wait while the leader applies a
- * command, and again while the followers do. Without a pause, these reads would pile up. */
-unsigned control_batch_pause_ms(const struct control_propose *request);
 
 typedef void (*control_read_cb)(struct control_read *request, enum error error);
 
