@@ -84,9 +84,11 @@ void exchange_go_on(struct exchange *exchange)
 
 static void fail_changed(struct exchange *exchange, struct bytes name)
 {
-    exchange_fail_as(exchange, 503, "UNAVAILABLE", NULL,
-                     "the name " BYTES_FMT " was just assigned to another repository: try again",
-                     BYTES_ARG(name));
+    exchange_fail_as(
+        exchange, 503, "UNAVAILABLE", NULL,
+        "the name " BYTES_FMT
+        " was just assigned to another repository, or its repository was renamed: try again",
+        BYTES_ARG(name));
 }
 
 void exchange_start_over(struct exchange *exchange)
