@@ -104,7 +104,8 @@ static bool may_be_refused(const struct background_job *job)
     return !job->is_required && !job->is_for_write && job->client != BACKGROUND_NODE;
 }
 
-/* Returns false, and counts the refusal, if the queue has no room for another job of the client. */
+/* Returns false, and counts the refusal, if the queue has no room for another job of the client.
+ * There is always room for a client's first job, so that others cannot lock it out. */
 static bool admit(struct queue *queue, uint64_t client)
 {
     bool is_visitor = client == BACKGROUND_VISITORS;
@@ -128,7 +129,7 @@ static bool admit(struct queue *queue, uint64_t client)
         refusals.refused_visitors++;
     } else if (n_own >= BACKGROUND_CLIENT_JOBS) {
         refusals.refused_client++;
-    } else if (n_all >= BACKGROUND_JOBS) {
+    } else if (n_all >= BACKGROUND_JOBS && n_own > 0) {
         refusals.refused_total++;
     } else {
         return true;

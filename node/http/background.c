@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/background.h"
 #include "base/bytes.h"
+#include "base/clock.h"
 #include "base/hash.h"
 #include "base/memory.h"
 #include "node/core/route.h"
@@ -15,13 +16,21 @@
 #include "node/http/settled.h"
 #include "store/catalog/shared_view.h"
 
+#include <stdatomic.h>
 #include <stdlib.h>
+
+/* A client that has closed its connection looks like one that has only finished sending, as netcat
+ * does. So its request is dropped only if it has waited this long in the queue. */
+#define ABANDONED_MS 1000u
 
 struct exchange_job {
     struct background_job job;
     struct exchange *exchange;
     void (*run)(struct exchange *exchange);
     void (*done)(struct exchange *exchange);
+    uint64_t queued_ms;      /* By the monotonic clock. */
+    atomic_bool has_hung_up; /* The client sends no more. */
+    bool is_abandoned;       /* It has probably left, so `run` was not called. */
     bool has_other_name; /* The route's name has changed its meaning, so `run` was not called. */
 };
 
@@ -39,23 +48,28 @@ uint64_t exchange_background_client(const struct exchange *exchange)
     return hash > BACKGROUND_NODE ? hash : ~hash;
 }
 
-static void run_alone(struct background_job *job)
+static void run_in_view(struct exchange_job *self)
 {
-    const struct exchange_job *self = container_of(job, struct exchange_job, job);
-
-    self->run(self->exchange);
-}
-
-static void run_in_view(struct background_job *job)
-{
-    struct exchange_job *self = container_of(job, struct exchange_job, job);
-
     shared_view_begin(self->exchange->worker->catalog);
     self->has_other_name = !remote_name_is_current(self->exchange);
     if (!self->has_other_name) {
         self->run(self->exchange);
     }
     shared_view_end();
+}
+
+static void run_cb(struct background_job *job)
+{
+    struct exchange_job *self = container_of(job, struct exchange_job, job);
+
+    if (!job->is_required && !job->is_for_write && atomic_load(&self->has_hung_up) &&
+        clock_monotonic_ms() - self->queued_ms >= ABANDONED_MS) {
+        self->is_abandoned = true;
+    } else if (self->exchange->has_background_view) {
+        run_in_view(self);
+    } else {
+        self->run(self->exchange);
+    }
 }
 
 static void done_cb(struct background_job *job)
@@ -67,6 +81,8 @@ static void done_cb(struct background_job *job)
     exchange->has_background_view = false;
     if (exchange_is_gone(exchange)) {
         exchange_record(exchange, false); /* exchange_detach() could not read the headers. */
+    } else if (self->is_abandoned) {
+        exchange_fail_busy(exchange);
     } else if (self->has_other_name) {
         exchange_start_over(exchange);
     } else {
@@ -99,11 +115,13 @@ static void start(struct exchange *exchange, bool has_view, void (*run)(struct e
     *self = (struct exchange_job){.job = {.client = exchange_background_client(exchange),
                                           .is_required = must_be_answered(exchange),
                                           .is_for_write = !is_read,
-                                          .run = has_view ? run_in_view : run_alone,
+                                          .run = run_cb,
                                           .done = done_cb},
                                   .exchange = exchange,
                                   .run = run,
-                                  .done = done};
+                                  .done = done,
+                                  .queued_ms = clock_monotonic_ms(),
+                                  .has_hung_up = exchange->connection->has_ended};
     exchange->background = &self->job;
     exchange->has_background_view = has_view;
     if (background_start(&exchange->worker->mailbox, &self->job)) {
@@ -114,6 +132,14 @@ static void start(struct exchange *exchange, bool has_view, void (*run)(struct e
     exchange->has_background_view = false;
     free(self);
     exchange_fail_busy(exchange);
+}
+
+void exchange_note_hang_up(struct exchange *exchange)
+{
+    if (exchange->background != NULL) {
+        atomic_store(&container_of(exchange->background, struct exchange_job, job)->has_hung_up,
+                     true);
+    }
 }
 
 void exchange_fail_busy(struct exchange *exchange)

@@ -18,7 +18,10 @@
  *
  * Only a GET or HEAD under /api can be refused, because only its clients try again. Other methods
  * use the queue of writes. The lists for Helm and for OCI clients wait for their turn. Only the
- * number of connections limits those, so their handlers must hold little memory meanwhile. */
+ * number of connections limits those, so their handlers must hold little memory meanwhile.
+ *
+ * A request that can be refused also gets 429 if it has waited for a second and its client has
+ * closed its sending half. Otherwise clients that give up and retry would keep the queue full. */
 
 struct exchange;
 
@@ -34,5 +37,8 @@ void exchange_view_in_background(struct exchange *exchange, void (*run)(struct e
  * there, and the response to a full queue. */
 uint64_t exchange_background_client(const struct exchange *exchange);
 void exchange_fail_busy(struct exchange *exchange);
+
+/* For the connection: the client has closed its sending half, or the whole connection. */
+void exchange_note_hang_up(struct exchange *exchange);
 
 #endif

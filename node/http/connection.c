@@ -9,6 +9,7 @@
 #include "base/stream/stream.h"
 #include "base/stream/stream_file.h"
 #include "base/stream/stream_write.h"
+#include "node/http/background.h"
 #include "node/http/certificate.h"
 #include "node/http/dispatch.h"
 #include "node/http/exchange.h"
@@ -440,6 +441,9 @@ static void ended_cb(struct stream *stream)
     struct connection *c = stream->data;
 
     c->has_ended = true;
+    if (c->exchange != NULL) {
+        exchange_note_hang_up(c->exchange);
+    }
     connection_advance(c);
     close_when_flushed(c);
 }

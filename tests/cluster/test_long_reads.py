@@ -152,6 +152,30 @@ def test_a_full_queue_stops_no_write_and_refuses_no_helm_or_oci_client(failpoint
 
 
 @pytest.mark.long
+def test_a_request_that_has_waited_is_dropped_if_its_client_has_hung_up(failpoints, fresh_cluster):
+    cluster = fresh_cluster(nodes=1, extra="log_level: debug\n")
+    grant(cluster, "anonymous", "grant", ["pull"], "public/**")
+    with contextlib.ExitStack() as clients:
+        def send(hangs_up):
+            client = clients.enter_context(Client(cluster, 1))
+            client.head("GET", "/api/v1/repositories", False)
+            if hangs_up:
+                client.sock.shutdown(socket.SHUT_WR)
+            return client
+
+        assert send(hangs_up=True).answer("GET").status == 200
+        clients.callback(failpoints.write_text, "")
+        failpoints.write_text("api.long_view errors\n")
+        running = send(hangs_up=True)
+        caisson.wait_until(lambda: "failpoint api.long_view" in cluster.log(1), 30, "the view runs")
+        waiting = [send(hangs_up=True), send(hangs_up=False)]
+        caisson.wait_until(lambda: b'{queue="reads"} 2' in cluster.call(1, "/metrics").body, 30, "both wait")
+        caisson.let_pass(1)
+        failpoints.write_text("")
+        assert [client.answer("GET").status for client in (running, *waiting)] == [200, 429, 200]
+
+
+@pytest.mark.long
 def test_a_view_that_needs_the_nodes_address_survives_the_loss_of_its_connection(failpoints, fresh_cluster):
     cluster = fresh_cluster(nodes=1, extra="log_level: debug\n")
     push_chart(cluster, 1, "charts/shop", "1.0.0")

@@ -17,7 +17,7 @@ struct item {
 static uv_loop_t loop;
 static struct mailbox home;
 static sem_t has_started;
-static struct item items[BACKGROUND_JOBS + 2];
+static struct item items[BACKGROUND_JOBS + 4];
 
 static void run(struct background_job *job)
 {
@@ -131,7 +131,7 @@ static void test_background_start__limits_the_queue(void **state)
         n++;
     }
     assert_int_equal(n, BACKGROUND_THREADS + BACKGROUND_VISITOR_JOBS + BACKGROUND_CLIENT_JOBS);
-    while (start(n, 100 + n)) {
+    while (start(n, 100 + n % 8)) {
         n++;
     }
     assert_int_equal(n, BACKGROUND_JOBS);
@@ -141,10 +141,12 @@ static void test_background_start__limits_the_queue(void **state)
                 counts.refused_total == 1);
     background_cancel(&items[n - 1].job);
     end(n - 1);
-    assert_true(start(n - 1, 30) && start(n, BACKGROUND_NODE));
+    assert_true(start(n - 1, 100) && start(n, BACKGROUND_NODE));
     prepare(n + 1, 20)->is_required = true;
     assert_true(background_start(&home, &items[n + 1].job));
-    cancel_all(n + 2);
+    assert_true(start(n + 2, 30)); /* A client's first job. */
+    assert_false(start(n + 3, 30));
+    cancel_all(n + 3);
 }
 
 static void test_background_start__required_jobs_leave_room_for_others(void **state)
