@@ -1,9 +1,15 @@
 #include "node/core/periodic.h"
 
 #include "base/assert.h"
+#include "base/clock.h"
 #include "base/turn_cause.h"
 
 #include <string.h>
+
+#define NS_PER_MS 1000000u
+/* The limits of the pause after a long tick. A shorter one is left out. */
+#define PAUSE_MIN_MS 4u
+#define PAUSE_MAX_MS 100u
 
 void periodic_init_in(const char *file, struct periodic *job, uv_loop_t *loop,
                       void (*tick)(struct periodic *job), void (*release)(struct periodic *job))
@@ -20,11 +26,24 @@ void periodic_init_in(const char *file, struct periodic *job, uv_loop_t *loop,
 static void timer_cb(uv_timer_t *timer)
 {
     struct periodic *job = container_of(timer, struct periodic, timer);
+    uint64_t now_ms = uv_now(timer->loop), began_ns, pause_ms;
 
     PRE(job->state == PERIODIC_RUNNING);
+    if (now_ms < job->paused_until_ms) {
+        CHECK(uv_timer_start(timer, timer_cb, job->paused_until_ms - now_ms,
+                             uv_timer_get_repeat(timer)) == 0);
+        return;
+    }
+    began_ns = clock_monotonic_ns();
     (void)turn_set_cause(TURN_CAUSE("job", job->name));
     job->tick(job);
     (void)turn_set_cause(TURN_OTHER);
+    pause_ms = 2 * ((clock_monotonic_ns() - began_ns) / NS_PER_MS);
+    if (pause_ms >= PAUSE_MIN_MS) {
+        uv_update_time(timer->loop);
+        job->paused_until_ms = uv_now(timer->loop) +
+                               (pause_ms < PAUSE_MAX_MS ? pause_ms : PAUSE_MAX_MS);
+    }
 }
 
 static void plan(struct periodic *job, uint64_t ms, uint64_t repeat_ms)

@@ -12,7 +12,10 @@
  *                                                                           and closed_cb()
  *
  * tick() runs only while it is RUNNING, whether or not work is in flight. The last step is taken by
- * the loop, so the owner outlives every callback that calls one of these functions. */
+ * the loop, so the owner outlives every callback that calls one of these functions.
+ *
+ * Jobs share their loop with clients. After a tick of 2 ms or more, the next one therefore waits
+ * for twice as long, up to 100 ms, even if it was planned sooner. */
 
 enum periodic_state { PERIODIC_RUNNING, PERIODIC_DRAINING, PERIODIC_CLOSING };
 
@@ -22,6 +25,7 @@ struct periodic {
     enum periodic_state state;
     const char *name;
     unsigned n_work;
+    uint64_t paused_until_ms; /* By the loop's clock. */
     void (*tick)(struct periodic *job);
     void (*release)(struct periodic *job);
     void (*closed_cb)(void *data);

@@ -100,10 +100,38 @@ static void test_periodic__a_close_waits_for_all_work_and_ends_the_ticks(void **
     assert_int_equal(owner.ticks, 0);
 }
 
+#define LONG_TICK_MS 10u
+
+static void long_tick(struct periodic *job)
+{
+    if (container_of(job, struct owner, job)->ticks++ == 0) {
+        periodic_after(job, 0);
+        uv_sleep(LONG_TICK_MS);
+    }
+}
+
+static void test_periodic__leaves_the_loop_to_others_after_a_long_tick(void **state)
+{
+    struct owner owner = {.ticks = 0};
+    uint64_t began_ms;
+
+    (void)state;
+    assert_int_equal(uv_loop_init(&owner.loop), 0);
+    periodic_init(&owner.job, &owner.loop, long_tick, release);
+    periodic_after(&owner.job, 0);
+    began_ms = uv_now(&owner.loop);
+    run(&owner);
+    assert_int_equal(owner.ticks, 2);
+    assert_true(uv_now(&owner.loop) - began_ms >= 5 * LONG_TICK_MS / 2);
+    periodic_close(&owner.job, closed_cb, &owner);
+    assert_closes(&owner);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_periodic__ticks_as_planned),
+        cmocka_unit_test(test_periodic__leaves_the_loop_to_others_after_a_long_tick),
         cmocka_unit_test(test_periodic__a_close_waits_for_all_work_and_ends_the_ticks),
     };
 
