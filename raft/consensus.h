@@ -229,6 +229,7 @@ enum member_role { MEMBER_LEARNER, MEMBER_VOTER };
 struct member {
     uint64_t id;
     char address[MEMBER_ADDRESS_MAX];
+    bool is_nonvoting; /* For consensus_want_members(): it is to be a learner for good. */
 };
 
 /* Sets the desired members. The leader changes the Raft configuration one step at a time: it

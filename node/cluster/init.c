@@ -62,7 +62,7 @@ void cluster_pack_create(const struct cluster_files *files, struct bytes ca_key,
 
     command_id_make(&id);
     if (password == NULL) {
-        command_cluster_create(command, &id, &cluster, &first, NULL);
+        command_cluster_create(command, &id, &cluster, &first, NULL, NULL);
         return;
     }
     random_bytes(salt, sizeof salt);
@@ -75,7 +75,7 @@ void cluster_pack_create(const struct cluster_files *files, struct bytes ca_key,
     pack_text(&bindings, "**");
     pack_uint(&bindings, ACTION_PULL | ACTION_PUSH | ACTION_APPROVE | ACTION_ADMIN);
     admin.bindings = buffer_view(&bindings);
-    command_cluster_create(command, &id, &cluster, &first, &admin);
+    command_cluster_create(command, &id, &cluster, &first, &admin, NULL);
     buffer_release(&bindings);
 }
 

@@ -76,7 +76,8 @@ struct copies {
     struct pool_work save; /* The pool uses only the next two fields; slots continue meanwhile. */
     enum error save_status;
     struct reason save_why;
-    size_t needed, wanted, in_flight;
+    struct placement placement; /* At the start of the job. */
+    size_t needed, zones_needed, wanted, in_flight;
     size_t n_hedged;  /* Further members to ask if the first ones are slow. */
     uv_timer_t hedge; /* Runs until then. */
     bool is_hedged;
@@ -240,6 +241,39 @@ static size_t copies_count(const struct copies *job)
     return job->is_upload && job->n_holders == 0 ? 0 : job->n_holders + job->n_known;
 }
 
+/* The members that have a durable copy, and with is_coming those that are getting one. */
+static size_t copies_list(const struct copies *job, bool is_coming, uint64_t out[PEERS_MAX + 1])
+{
+    size_t n = 0;
+
+    if (job->is_local_done || (is_coming && job->is_local_pending)) {
+        out[n++] = peers_self(job->worker->peers);
+    }
+    for (size_t i = 0; i < job->n_slots; i++) {
+        enum slot_state state = job->slots[i].state;
+
+        if (state == SLOT_DONE ||
+            (is_coming && (state == SLOT_COMMITTING || state == SLOT_SENDING))) {
+            out[n++] = job->slots[i].member;
+        }
+    }
+    return n;
+}
+
+static bool copies_lack_zone(const struct copies *job, bool is_coming)
+{
+    uint64_t members[PEERS_MAX + 1];
+
+    return job->zones_needed > 1 &&
+           placement_zones_of(&job->placement, members, copies_list(job, is_coming, members)) <
+               job->zones_needed;
+}
+
+static bool copies_are_enough(const struct copies *job)
+{
+    return copies_count(job) >= job->needed && !copies_lack_zone(job, false);
+}
+
 /* Copies that the log knows need not be sent again, whether or not their bytes were compared yet.
  * If no comparison is in progress, one more member must make it. */
 static bool copies_are_missing(const struct copies *job)
@@ -250,16 +284,32 @@ static bool copies_are_missing(const struct copies *job)
            (coming == 0 && copies_count(job) == 0);
 }
 
+/* The member to send to next, or NULL if no further copy would help. Members that are up come
+ * first, and among them one in a second zone. */
 static struct slot *copies_candidate(struct copies *job)
 {
-    for (int down = 0; down <= 1; down++) {
-        for (size_t i = 0; i < job->n_slots; i++) {
-            if (job->slots[i].state == SLOT_IDLE && job->slots[i].is_down == (down == 1)) {
-                return &job->slots[i];
-            }
+    bool is_any_useful = copies_are_missing(job);
+    uint64_t covered[PEERS_MAX + 1];
+    struct slot *best = NULL;
+    unsigned best_merit = 0;
+    size_t n_covered;
+
+    if (!is_any_useful && !copies_lack_zone(job, true)) {
+        return NULL;
+    }
+    n_covered = copies_list(job, true, covered);
+    for (size_t i = 0; i < job->n_slots; i++) {
+        struct slot *slot = &job->slots[i];
+        bool is_preferred =
+            placement_prefers(&job->placement, covered, n_covered, job->zones_needed, slot->member);
+        unsigned merit = 1 + (slot->is_down ? 0 : 2) + (is_preferred && job->needed > 1);
+
+        if (slot->state == SLOT_IDLE && (is_any_useful || is_preferred) && merit > best_merit) {
+            best = slot;
+            best_merit = merit;
         }
     }
-    return NULL;
+    return best;
 }
 
 /* Send to further members, once this node has the content in memory or durably. */
@@ -270,7 +320,7 @@ static void copies_send_missing(struct copies *job)
     if (!job->has_content && !job->is_local_done) {
         return;
     }
-    while (copies_are_missing(job) && (slot = copies_candidate(job)) != NULL) {
+    while ((slot = copies_candidate(job)) != NULL) {
         slot_send(slot);
     }
 }
@@ -280,7 +330,7 @@ static void copies_report(struct copies *job)
     enum error error = OK;
     struct reason why = {""};
 
-    if (copies_count(job) < job->needed || job->local_status == ERROR_DIGEST) {
+    if (!copies_are_enough(job) || job->local_status == ERROR_DIGEST) {
         char last[300];
 
         snprintf(last, sizeof last, "%.299s", job->why.text);
@@ -288,7 +338,12 @@ static void copies_report(struct copies *job)
                 : job->is_full                    ? ERROR_FULL
                                                   : ERROR_UNAVAILABLE;
         why = job->why;
-        if (error != ERROR_DIGEST) {
+        if (error != ERROR_DIGEST && copies_count(job) >= job->needed) {
+            fail(&why, error,
+                 "copies could be stored in only one zone, but a push requires two zones; try "
+                 "again when nodes of another zone %s (%s)",
+                 job->is_full ? "have room" : "are up", last);
+        } else if (error != ERROR_DIGEST) {
             fail(&why, error,
                  "only %zu of the %zu required copies could be stored; try again when more nodes "
                  "%s (%s)",
@@ -351,7 +406,7 @@ static void copies_next(struct copies *job)
     bool is_wrong = job->local_status == ERROR_DIGEST;
 
     if (job->spared != NULL && !job->is_reported && job->in_flight == 0 &&
-        copies_count(job) < job->needed) {
+        !copies_are_enough(job)) {
         struct upload *upload = job->spared;
 
         job->spared = NULL; /* A member failed: store the content here, and send it from here. */
@@ -362,7 +417,7 @@ static void copies_next(struct copies *job)
         copies_send_missing(job);
     }
     if (!job->is_reported && !job->is_local_pending &&
-        (is_wrong || copies_count(job) >= job->needed || job->in_flight == 0)) {
+        (is_wrong || copies_are_enough(job) || job->in_flight == 0)) {
         copies_report(job);
         if (job->has_content && job->in_flight > 0) {
             copies_bound_late(job);
@@ -421,16 +476,16 @@ static void copies_plan(struct copies *job, const struct copies_options *options
     const struct replication_setting setting =
         replication_setting_of(job->worker, options->repository);
     struct blob_record known;
-    struct placement placement;
     uint64_t ids[MEMBERS_MAX];
     size_t n, n_staged = 0; /* Only current members. */
     uint64_t now = clock_monotonic_ms();
 
-    placement_now(job->worker, &placement);
-    n = placement_rank(&placement, copies_place(job, options, &known), ids);
+    placement_now(job->worker, &job->placement);
+    n = placement_rank(&job->placement, copies_place(job, options, &known), ids);
     job->needed = setting.write_quorum;
+    job->zones_needed = placement_zones_needed(&job->placement, setting.write_quorum);
     job->wanted = job->has_content ? setting.copies : job->needed;
-    if (job->has_content && placement.n_witnesses > 0 && setting.copies == job->needed) {
+    if (job->has_content && job->placement.n_witnesses > 0 && setting.copies == job->needed) {
         copies_hedge(job, 1, HEDGE_WITNESS_MS);
     } else if (job->is_upload && options->content.size > COPIES_AT_ONCE) {
         copies_hedge(job, setting.copies - job->needed, HEDGE_MS);

@@ -80,24 +80,55 @@ static size_t choose_one(struct worker *worker, const uint64_t *ids, size_t n)
     return found;
 }
 
+/* Like choose_one(), but a member in a second zone comes first. covered lists the members that
+ * already count. A second zone that is only preferred is not worth a member that has just failed. */
+static size_t choose_next(struct worker *worker, const struct placement *placement,
+                          size_t zones_needed, const uint64_t *covered, size_t n_covered,
+                          const uint64_t *ids, size_t n)
+{
+    uint64_t preferred[MEMBERS_MAX], now = clock_monotonic_ms();
+    size_t found;
+
+    for (size_t i = 0; i < n; i++) {
+        bool is_preferred =
+            placement_prefers(placement, covered, n_covered, zones_needed, ids[i]) &&
+            (zones_needed > 1 || slow_members_rate(&worker->content->slow, ids[i], now) > 0);
+
+        preferred[i] = is_preferred ? ids[i] : 0;
+    }
+    found = choose_one(worker, preferred, n);
+    return found < n ? found : choose_one(worker, ids, n);
+}
+
 void relay_choose(struct worker *worker, struct session *session, bool is_for_all)
 {
     const struct replication_setting setting =
         replication_setting_of(worker, bytes_of_string(session->repository));
     unsigned slot = placement_slot(bytes_of_string(session->uuid));
-    uint64_t ids[MEMBERS_MAX];
-    size_t wanted = is_for_all ? setting.copies : setting.write_quorum, chosen;
-    size_t n = members_for(worker, slot, ids);
+    uint64_t ids[MEMBERS_MAX], covered[UPLOAD_TARGETS_MAX + 1], self = peers_self(worker->peers);
+    size_t wanted = is_for_all ? setting.copies : setting.write_quorum;
+    size_t n, n_covered = 0, zones_needed;
+    struct placement placement;
 
-    session->is_own =
-        members_contain(ids, n < setting.copies ? n : setting.copies, peers_self(worker->peers));
+    placement_now(worker, &placement);
+    zones_needed = placement_zones_needed(&placement, setting.write_quorum);
+    n = placement_rank(&placement, slot, ids);
+    session->is_own = members_contain(ids, n < setting.copies ? n : setting.copies, self);
     /* This node's own copy counts. If one copy is enough and belongs elsewhere, store it there. */
-    wanted -= session->is_own || (!is_for_all && wanted > 1);
+    if (session->is_own || (!is_for_all && wanted > 1)) {
+        covered[n_covered++] = self;
+        wanted--;
+    }
     wanted = wanted < UPLOAD_TARGETS_MAX ? wanted : UPLOAD_TARGETS_MAX;
     n = members_beside(worker, slot, setting.copies, 1, ids);
-    session->n_targets = 0;
-    while (session->n_targets < wanted && (chosen = choose_one(worker, ids, n)) < n) {
+    for (session->n_targets = 0; session->n_targets < wanted;) {
+        size_t chosen = choose_next(worker, &placement, zones_needed, covered, n_covered, ids, n);
+
+        if (chosen == n) {
+            break;
+        }
         session->targets[session->n_targets++] = (struct session_target){ids[chosen], true};
+        covered[n_covered++] = ids[chosen];
         ids[chosen] = 0;
     }
 }

@@ -22,7 +22,7 @@ struct worker;
 /* Choose the targets of a new session: as many members as a write quorum needs in addition to this
  * node, so that it sends only one stream while a client waits. The other copies follow after the
  * answer. is_for_all: all members that should have the content. Members that are down are left out;
- * those that recently delayed uploads come last. */
+ * one in a second zone comes first, and those that recently delayed uploads come last. */
 void relay_choose(struct worker *worker, struct session *session, bool is_for_all);
 
 struct relay_events {

@@ -173,11 +173,10 @@ static void held_start(struct worker *worker)
 static bool is_held(struct worker *worker, struct replicate *request, struct bytes repository,
                     const struct digest *digest, size_t size)
 {
-    uint64_t live[HOLDERS_MAX], self = peers_self(worker->peers);
-    size_t quorum = replication_setting_of(worker, repository).write_quorum;
+    uint64_t live[HOLDERS_MAX], others[HOLDERS_MAX], self = peers_self(worker->peers);
     struct blob_record record;
     struct catalog_txn txn;
-    size_t n = 0;
+    size_t n = 0, n_others = 0;
 
     catalog_read(worker->catalog, &txn);
     if (catalog_blob(&txn, digest, &record) == OK && record.size == size) {
@@ -188,10 +187,12 @@ static bool is_held(struct worker *worker, struct replicate *request, struct byt
     for (size_t i = 0; i < n; i++) {
         if (live[i] == self) {
             request->holders[request->n_holders++] = self;
+        } else {
+            others[n_others++] = live[i];
         }
     }
-    request->is_known = n - request->n_holders >= quorum;
-    return n >= quorum;
+    request->is_known = holders_are_enough(worker, repository, others, n_others);
+    return request->is_known || holders_are_enough(worker, repository, live, n);
 }
 
 void replicate_start(struct worker *worker, struct replicate *request, struct bytes repository,

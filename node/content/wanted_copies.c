@@ -41,6 +41,20 @@ struct replication_setting replication_setting_of(struct worker *worker, struct 
     return setting;
 }
 
+bool holders_are_enough(struct worker *worker, struct bytes repository, const uint64_t *holders,
+                        size_t n)
+{
+    unsigned quorum = replication_setting_of(worker, repository).write_quorum;
+    struct placement placement;
+
+    if (n < quorum) {
+        return false;
+    }
+    placement_now(worker, &placement);
+    return placement_zones_needed(&placement, quorum) == 1 ||
+           placement_zones_of(&placement, holders, n) > 1;
+}
+
 size_t members_for(struct worker *worker, unsigned slot, uint64_t out[MEMBERS_MAX])
 {
     struct placement placement;

@@ -16,6 +16,10 @@ void placement_now(struct worker *worker, struct placement *out);
  * members. Witnesses count only for the write quorum, and newcomers (store/catalog/newcomers.h)
  * only for the copies. Both numbers are at least one. */
 struct replication_setting replication_setting_of(struct worker *worker, struct bytes repository);
+/* Would copies on these current members be enough for a push to the repository, in number and in
+ * zones? write_quorum_check() decides the same for the log. */
+bool holders_are_enough(struct worker *worker, struct bytes repository, const uint64_t *holders,
+                        size_t n);
 /* All current members, first those that should have the slot. Returns their number. */
 size_t members_for(struct worker *worker, unsigned slot, uint64_t out[MEMBERS_MAX]);
 /* The same without this node, in the order for passing content on. The members that should have the

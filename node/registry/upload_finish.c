@@ -229,7 +229,7 @@ static void finish_copies(struct upload_request *request)
 static bool finish_is_known(struct worker *worker, const struct session *session,
                             const struct digest *digest)
 {
-    uint64_t live[HOLDERS_MAX], self = peers_self(worker->peers);
+    uint64_t live[HOLDERS_MAX + 1], self = peers_self(worker->peers);
     struct blob_record record;
     struct catalog_txn txn;
     size_t n = 0, n_others = 0;
@@ -240,11 +240,13 @@ static bool finish_is_known(struct worker *worker, const struct session *session
     }
     catalog_read_end(&txn);
     for (size_t i = 0; i < n; i++) {
-        n_others += live[i] != self;
+        if (live[i] != self) {
+            live[n_others++] = live[i];
+        }
     }
+    live[n_others] = self;
     return n_others > 0 &&
-           n_others + 1 >=
-               replication_setting_of(worker, bytes_of_string(session->repository)).write_quorum;
+           holders_are_enough(worker, bytes_of_string(session->repository), live, n_others + 1);
 }
 
 static void finish_kept_cb(struct lease_keep *keep)

@@ -17,6 +17,7 @@ struct unpacker;
 APPLY(cluster_create);
 APPLY(member_put);
 APPLY(member_remove);
+APPLY(member_update);
 APPLY(join_token_put);
 APPLY(join_token_delete);
 APPLY(member_announce);

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/pack.h"
 #include "store/catalog/command.h"
+#include "store/catalog/member_labels.h"
 #include "store/catalog/table.h"
 
 #include <stdlib.h>
@@ -46,7 +47,7 @@ void member_unpack(struct unpacker *in, struct member_record *out)
 }
 
 /* TABLE_MEMBERS: id -> [joined_index, [id, name, raft, data, client]], and then true for a
- * witness. */
+ * witness. A member with labels has both further fields: [..., is_witness, labels]. */
 void member_record_unpack(struct bytes value, struct member_record *out)
 {
     struct unpacker in;
@@ -58,6 +59,9 @@ void member_record_unpack(struct bytes value, struct member_record *out)
     joined_index = unpack_uint(&in);
     member_unpack(&in, out);
     out->is_witness = n_fields > 2 && unpack_bool(&in);
+    if (n_fields > 3) {
+        member_labels_unpack(&in, &out->labels);
+    }
     record_check(&in, TABLE_MEMBERS);
     out->joined_index = joined_index;
 }
@@ -65,14 +69,18 @@ void member_record_unpack(struct bytes value, struct member_record *out)
 void member_store(struct catalog_txn *txn, const struct member_record *member)
 {
     struct table_key key = member_key(member->id);
+    bool has_labels = !member_labels_are_default(&member->labels);
     struct buffer value;
 
     buffer_init(&value, 1024);
-    pack_array(&value, member->is_witness ? 3 : 2);
+    pack_array(&value, has_labels ? 4 : member->is_witness ? 3 : 2);
     pack_uint(&value, member->joined_index);
     member_pack(&value, member);
-    if (member->is_witness) {
-        pack_bool(&value, true);
+    if (member->is_witness || has_labels) {
+        pack_bool(&value, member->is_witness);
+    }
+    if (has_labels) {
+        member_labels_pack(&value, &member->labels);
     }
     CHECK(buffer_status(&value) == OK);
     table_put(txn, TABLE_MEMBERS, table_key_view(&key), buffer_view(&value));

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "store/catalog/member_labels.h"
 
 /* The cluster and its members; store/catalog/access/joining.h has the commands. */
 
@@ -20,6 +21,7 @@ struct member_record {
     /* It votes, and has content only while others cannot: store/catalog/placement.h. From
      * LEVEL_GUARANTEES on; a member keeps what it joined as. */
     bool is_witness;
+    struct member_labels labels; /* Commands carry a struct label_change instead. */
 };
 
 #define MEMBERS_MAX       16
@@ -36,9 +38,9 @@ struct cluster_record {
     for (struct member_walk walk_of_##member = member_walk(txn);                                   \
          member_walk_next(&walk_of_##member, &(member));)
 struct member_walk {
-    /* Private. */
     struct member_record members[MEMBERS_MAX];
-    size_t n, next;
+    size_t n;
+    size_t next; /* Private. */
 };
 struct member_walk member_walk(struct catalog_txn *txn);
 bool member_walk_next(struct member_walk *walk, struct member_record *out);

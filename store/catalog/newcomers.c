@@ -61,6 +61,30 @@ size_t catalog_established_members(struct catalog_txn *txn)
     return n > newcomers.n || n == 0 ? n - newcomers.n : 1;
 }
 
+size_t catalog_established_voters(struct catalog_txn *txn, uint64_t out[MEMBERS_MAX])
+{
+    struct member_record member;
+    struct newcomers newcomers;
+    size_t n = 0;
+
+    newcomers_read(txn, &newcomers);
+    MEMBER_FOR_EACH (member, txn) {
+        if (!member.labels.is_nonvoting && !members_contain(newcomers.ids, newcomers.n, member.id)) {
+            out[n++] = member.id;
+        }
+    }
+    return n;
+}
+
+size_t catalog_newcomers(struct catalog_txn *txn, uint64_t out[MEMBERS_MAX])
+{
+    struct newcomers newcomers;
+
+    newcomers_read(txn, &newcomers);
+    memcpy(out, newcomers.ids, newcomers.n * sizeof out[0]);
+    return newcomers.n;
+}
+
 bool newcomer_is(struct catalog_txn *txn, uint64_t id)
 {
     struct newcomers newcomers;

@@ -1,9 +1,7 @@
 #ifndef STORE_CATALOG_NEWCOMERS_H
 #define STORE_CATALOG_NEWCOMERS_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "store/catalog/members.h"
 
 /* From LEVEL_VERIFIED on, a member that enlarges the cluster is a newcomer until it first announces
  * its level, which it does once it has applied the log up to its own join. A newcomer does not
@@ -16,6 +14,10 @@ struct catalog_txn;
 
 /* The number of members that are not newcomers, but at least 1 if there is any member. */
 size_t catalog_established_members(struct catalog_txn *txn);
+/* Writes the ids of the members that vote and are not newcomers, and returns their number. */
+size_t catalog_established_voters(struct catalog_txn *txn, uint64_t out[MEMBERS_MAX]);
+/* Writes the ids of the newcomers, and returns their number. */
+size_t catalog_newcomers(struct catalog_txn *txn, uint64_t out[MEMBERS_MAX]);
 
 /* --- for the catalog's own files -------------------------------------------------------------- */
 

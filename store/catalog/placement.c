@@ -3,7 +3,11 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/digest.h"
+#include "store/catalog/member_labels.h"
 #include "store/catalog/members.h"
+#include "store/catalog/newcomers.h"
+
+#include <string.h>
 
 /* Every bit of the result depends on every bit of number (the finalizer of SplitMix64). It must
  * never change: another function would move all content. */
@@ -35,19 +39,64 @@ unsigned placement_slot_of_digest(const struct digest *digest)
     return placement_slot(bytes_of(digest->raw, digest->size));
 }
 
-void placement_add(struct placement *placement, uint64_t id, struct bytes name)
+/* --- the members ------------------------------------------------------------------------------ */
+
+static size_t count_bits(unsigned set)
 {
-    PRE(placement->n < MEMBERS_MAX);
-    placement->ids[placement->n] = id;
-    placement->is_witness[placement->n] = false;
-    placement->keys[placement->n++] = hash_of(name);
+    return (size_t)__builtin_popcount(set);
 }
 
-void placement_add_witness(struct placement *placement, uint64_t id, struct bytes name)
+static uint8_t first_in_zone(const struct member_record *members, size_t index)
 {
-    placement_add(placement, id, name);
-    placement->is_witness[placement->n - 1] = true;
-    placement->n_witnesses++;
+    struct bytes zone = members[index].labels.zone;
+    size_t first = zone.size > 0 ? 0 : index;
+
+    while (!bytes_equal(members[first].labels.zone, zone)) {
+        first++;
+    }
+    return (uint8_t)first;
+}
+
+void placement_make(const struct member_record *members, size_t n, const uint64_t *newcomers,
+                    size_t n_newcomers, struct placement *out)
+{
+    unsigned zones = 0, storing_zones = 0; /* Sets of bits, without the newcomers. */
+
+    PRE(n <= MEMBERS_MAX);
+    *out = (struct placement){.n = n};
+    for (size_t i = 0; i < n; i++) {
+        out->ids[i] = members[i].id;
+        out->keys[i] = hash_of(members[i].name);
+        out->is_witness[i] = members[i].is_witness;
+        out->weights[i] = (uint8_t)member_weight(&members[i].labels);
+        out->zones[i] = first_in_zone(members, i);
+        out->n_witnesses += members[i].is_witness;
+        out->has_shared_zone |= out->zones[i] != i;
+        if (!members_contain(newcomers, n_newcomers, members[i].id)) {
+            zones |= 1u << out->zones[i];
+            storing_zones |= members[i].is_witness ? 0 : 1u << out->zones[i];
+        }
+    }
+    /* Without a shared zone, any two copies are in two zones. With one zone that stores content,
+     * each copy in a second zone would be released again. */
+    out->needs_two_zones = out->has_shared_zone && count_bits(zones) >= ZONES_FOR_PROMISE &&
+                           count_bits(storing_zones) >= 2;
+}
+
+void catalog_placement(struct catalog_txn *txn, struct placement *out)
+{
+    const struct member_walk walk = member_walk(txn);
+    uint64_t newcomers[MEMBERS_MAX];
+    size_t n_newcomers = 0;
+    bool has_zones = false;
+
+    for (size_t i = 0; i < walk.n; i++) {
+        has_zones |= walk.members[i].labels.zone.size > 0;
+    }
+    if (has_zones) {
+        n_newcomers = catalog_newcomers(txn, newcomers);
+    }
+    placement_make(walk.members, walk.n, newcomers, n_newcomers, out);
 }
 
 bool placement_is_witness(const struct placement *placement, uint64_t member)
@@ -68,44 +117,122 @@ size_t placement_wanted(const struct placement *placement, unsigned copies)
     return copies < n ? copies : n;
 }
 
-void catalog_placement(struct catalog_txn *txn, struct placement *out)
-{
-    struct member_record member;
+/* --- zones ------------------------------------------------------------------------------------ */
 
-    out->n = out->n_witnesses = 0;
-    MEMBER_FOR_EACH (member, txn) {
-        if (member.is_witness) {
-            placement_add_witness(out, member.id, member.name);
-        } else {
-            placement_add(out, member.id, member.name);
+/* The zones of the listed members, as a set of bits. */
+static unsigned zone_set(const struct placement *placement, const uint64_t *members, size_t n)
+{
+    unsigned zones = 0;
+
+    for (size_t i = 0; i < placement->n; i++) {
+        if (members_contain(members, n, placement->ids[i])) {
+            zones |= 1u << placement->zones[i];
         }
     }
+    return zones;
 }
 
-/* Append the witnesses, or the other members, in the slot's order. Returns their number. */
-static size_t rank_some(const struct placement *placement, unsigned slot, bool witnesses,
-                        uint64_t *out)
+size_t placement_zones_of(const struct placement *placement, const uint64_t *members, size_t n)
 {
-    const uint64_t salt = mix(slot + 1);
+    return count_bits(zone_set(placement, members, n));
+}
+
+bool placement_prefers(const struct placement *placement, const uint64_t *members, size_t n,
+                       size_t zones_needed, uint64_t member)
+{
+    unsigned zones;
+
+    if (!placement->has_shared_zone) {
+        return false;
+    }
+    zones = zone_set(placement, members, n);
+    return count_bits(zones) == 1 && (zone_set(placement, &member, 1) & ~zones) != 0 &&
+           (zones_needed > 1 || !placement_is_witness(placement, member));
+}
+
+size_t placement_zones_needed(const struct placement *placement, unsigned write_quorum)
+{
+    return placement->needs_two_zones && write_quorum >= 2 ? 2 : 1;
+}
+
+bool placement_majorities_span_zones(const struct placement *placement, const uint64_t *voters,
+                                     size_t n)
+{
+    size_t in_zone[MEMBERS_MAX] = {0}, most = 0, n_known = 0;
+
+    for (size_t i = 0; i < placement->n; i++) {
+        if (members_contain(voters, n, placement->ids[i])) {
+            size_t count = ++in_zone[placement->zones[i]];
+
+            most = count > most ? count : most;
+            n_known++;
+        }
+    }
+    /* A voter that has left the catalog may be in any zone. */
+    return n > 0 && most + (n - n_known) <= n / 2;
+}
+
+/* --- the order of a slot ---------------------------------------------------------------------- */
+
+/* The first draw is the whole score of a member without a weight, and must never change. */
+static uint64_t score_of(const struct placement *placement, size_t index, unsigned slot)
+{
+    uint64_t best = 0;
+
+    for (unsigned draw = 0; draw < placement->weights[index]; draw++) {
+        uint64_t score = mix(placement->keys[index] ^ mix(slot + 1 + draw * PLACEMENT_SLOTS));
+
+        best = score > best ? score : best;
+    }
+    return best;
+}
+
+/* Writes the indexes of the witnesses, or of the other members, by falling score. Returns their
+ * number. */
+static size_t sort_by_score(const struct placement *placement, unsigned slot, bool witnesses,
+                            uint8_t order[MEMBERS_MAX])
+{
     uint64_t scores[MEMBERS_MAX];
     size_t n = 0;
 
     for (size_t i = 0; i < placement->n; i++) {
-        uint64_t score = mix(placement->keys[i] ^ salt);
+        uint64_t score;
         size_t at = n;
 
         if (placement->is_witness[i] != witnesses) {
             continue;
         }
+        score = score_of(placement, i, slot);
         for (; at > 0 && (scores[at - 1] < score ||
-                          (scores[at - 1] == score && out[at - 1] > placement->ids[i]));
+                          (scores[at - 1] == score &&
+                           placement->ids[order[at - 1]] > placement->ids[i]));
              at--) {
             scores[at] = scores[at - 1];
-            out[at] = out[at - 1];
+            order[at] = order[at - 1];
         }
         scores[at] = score;
-        out[at] = placement->ids[i];
+        order[at] = (uint8_t)i;
         n++;
+    }
+    return n;
+}
+
+/* Appends the witnesses, or the other members, in the slot's order. Returns their number. */
+static size_t rank_some(const struct placement *placement, unsigned slot, bool witnesses,
+                        uint64_t *out)
+{
+    uint8_t order[MEMBERS_MAX], turns[MEMBERS_MAX], in_zone[MEMBERS_MAX] = {0};
+    size_t n = sort_by_score(placement, slot, witnesses, order), n_out = 0;
+
+    for (size_t i = 0; i < n; i++) {
+        turns[i] = in_zone[placement->zones[order[i]]]++;
+    }
+    for (unsigned turn = 0; n_out < n; turn++) {
+        for (size_t i = 0; i < n; i++) {
+            if (turns[i] == turn) {
+                out[n_out++] = placement->ids[order[i]];
+            }
+        }
     }
     return n;
 }
@@ -118,6 +245,23 @@ size_t placement_rank(const struct placement *placement, unsigned slot, uint64_t
     n = rank_some(placement, slot, false, out);
     return n == placement->n ? n : n + rank_some(placement, slot, true, out + n);
 }
+
+void placement_count_slots(const struct placement *placement, unsigned copies,
+                           unsigned out[MEMBERS_MAX])
+{
+    size_t wanted = placement_wanted(placement, copies);
+    uint64_t rank[MEMBERS_MAX];
+
+    memset(out, 0, MEMBERS_MAX * sizeof out[0]);
+    for (unsigned slot = 0; slot < PLACEMENT_SLOTS; slot++) {
+        (void)placement_rank(placement, slot, rank);
+        for (size_t i = 0; i < placement->n; i++) {
+            out[i] += members_contain(rank, wanted, placement->ids[i]);
+        }
+    }
+}
+
+/* --- content and its holders ------------------------------------------------------------------ */
 
 bool members_contain(const uint64_t *members, size_t n, uint64_t member)
 {
@@ -151,6 +295,7 @@ void placement_evaluate(const struct placement *placement, unsigned slot, unsign
         out->live += is_held;
         out->right += is_held && i < out->wanted;
     }
+    out->zones = placement->has_shared_zone ? placement_zones_of(placement, holders, n_holders) : out->live;
 }
 
 enum placement_duty placement_duty(const struct placement *placement, unsigned slot,

@@ -10,6 +10,11 @@
  * content. A member that joins or leaves does not change the order of the others, so only its own
  * share moves.
  *
+ * A member with a weight draws that many scores for a slot and keeps the highest, so it is first
+ * in proportion to its weight. If members have zones, the order takes the best member of each zone,
+ * then the second best of each, and so on. A member without a zone is a zone of its own, so a
+ * cluster without labels has the plain order of the scores.
+ *
  * A witness is last in the order of every slot, and should hold nothing. So it gets a copy only in
  * place of a member that is away, and releases it when that member has the content.
  *
@@ -29,15 +34,25 @@ struct placement {
     uint64_t keys[MEMBERS_MAX]; /* From the name, so a node that returns with an empty disk keeps
                                  * its place. */
     bool is_witness[MEMBERS_MAX];
+    uint8_t weights[MEMBERS_MAX];
+    uint8_t zones[MEMBERS_MAX]; /* The index of the first member in the same zone. */
     size_t n, n_witnesses;
+    bool has_shared_zone; /* Some zone has more than one member. */
+    /* Content that needs two copies needs them in two zones: see placement_zones_needed(). */
+    bool needs_two_zones;
 };
+
+/* With so many zones, one can be lost and a push still finds two. */
+#define ZONES_FOR_PROMISE 3u
 
 /* The slot of new content: from its upload, or from its digest if that is already known. */
 unsigned placement_slot(struct bytes upload);
 unsigned placement_slot_of_digest(const struct digest *digest);
 
-void placement_add(struct placement *placement, uint64_t id, struct bytes name);
-void placement_add_witness(struct placement *placement, uint64_t id, struct bytes name);
+/* The placement of n members. Newcomers (store/catalog/newcomers.h) do not count for
+ * needs_two_zones, so that a join that is never finished stops no push. newcomers may be NULL. */
+void placement_make(const struct member_record *members, size_t n, const uint64_t *newcomers,
+                    size_t n_newcomers, struct placement *out);
 bool placement_is_witness(const struct placement *placement, uint64_t member);
 /* The number of members that should hold content: copies, or all but the witnesses if these are
  * fewer. Witnesses count if there is nobody else. */
@@ -51,12 +66,32 @@ size_t placement_rank(const struct placement *placement, unsigned slot, uint64_t
 bool placement_wants(const struct placement *placement, unsigned slot, unsigned copies,
                      uint64_t member);
 
+/* The number of zones of the listed members. Ids that are no members do not count. */
+size_t placement_zones_of(const struct placement *placement, const uint64_t *members, size_t n);
+/* Should a push that has copies on the listed members prefer this member for the next one, because
+ * it would be the first in a second zone? A witness is preferred only if zones_needed is 2. Always
+ * false in a cluster where no members share a zone. */
+bool placement_prefers(const struct placement *placement, const uint64_t *members, size_t n,
+                       size_t zones_needed, uint64_t member);
+/* The number of zones that must have a push before it is acknowledged: 2 if the write quorum is at
+ * least 2 and the cluster has ZONES_FOR_PROMISE zones, including that of a witness. Otherwise 1. */
+size_t placement_zones_needed(const struct placement *placement, unsigned write_quorum);
+/* Does every majority of these voters have members in two zones? */
+bool placement_majorities_span_zones(const struct placement *placement, const uint64_t *voters,
+                                     size_t n);
+
+/* Counts for each member, in the order of ids[], how many of the PLACEMENT_SLOTS slots it should
+ * hold. This ranks every slot, which takes up to some milliseconds. */
+void placement_count_slots(const struct placement *placement, unsigned copies,
+                           unsigned out[MEMBERS_MAX]);
+
 /* The state of content in a slot, from its holders in the log, in any order; holders that are not
  * members do not count. */
 struct placement_state {
     size_t wanted; /* Members that should hold it: see placement_wanted(). */
     size_t right;  /* Members among them that do. */
     size_t live;   /* All members that hold it. */
+    size_t zones;  /* Their zones. */
 };
 void placement_evaluate(const struct placement *placement, unsigned slot, unsigned copies,
                         const uint64_t *holders, size_t n_holders, struct placement_state *out);

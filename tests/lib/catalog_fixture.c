@@ -191,7 +191,7 @@ void fixture_set_level(struct catalog_fixture *fixture, unsigned level)
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
 
-    command_member_put(&command, &id, text_of("node/x"), &member, BYTES_NONE);
+    command_member_put(&command, &id, text_of("node/x"), &member, BYTES_NONE, NULL);
     assert_int_equal(fixture_apply(fixture, &command), OK);
     command = fixture_command();
     id = fixture_id(fixture);

@@ -281,7 +281,7 @@ static void fuzz_member(struct fuzz *fuzz, struct buffer *out, const struct comm
                                                         : UINT64_MAX);
         return;
     default:
-        command_member_put(out, id, text_of("joining"), &member, token);
+        command_member_put(out, id, text_of("joining"), &member, token, NULL);
         return;
     }
 }

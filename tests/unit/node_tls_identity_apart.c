@@ -59,7 +59,7 @@ static void create(struct world *world)
     assert_int_equal(tls_make_ca(CLUSTER, &certificate, &key, NULL), OK);
     cluster.ca_certificate = buffer_view(&certificate);
     cluster.ca_key = buffer_view(&key);
-    command_cluster_create(&command, &id, &cluster, &first, NULL);
+    command_cluster_create(&command, &id, &cluster, &first, NULL, NULL);
     assert_int_equal(fixture_apply(&world->catalog, &command), OK);
     buffer_release(&key);
     buffer_release(&certificate);
@@ -74,7 +74,7 @@ static void add_member(struct world *world, unsigned number)
         .id = number, .name = bytes_of(name, 6), .raft_address = text_of("127.0.0.1:1")};
 
     snprintf(name, sizeof name, "node-%u", number);
-    command_member_put(&command, &id, text_of("node/x"), &member, BYTES_NONE);
+    command_member_put(&command, &id, text_of("node/x"), &member, BYTES_NONE, NULL);
     assert_int_equal(fixture_apply(&world->catalog, &command), OK);
     command = fixture_command();
     id = fixture_id(&world->catalog);

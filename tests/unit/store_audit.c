@@ -265,12 +265,12 @@ static void test_members__tokens_and_keys_have_no_secrets(void **state)
            "{\"expires\":\"1970-01-01T01:00:00.000Z\",\"uses\":2}");
     command = fixture_command();
     id = fixture_id(&fixture);
-    command_member_put(&command, &id, text_of("join"), &member, bytes_of(SECRET, 32));
+    command_member_put(&command, &id, text_of("join"), &member, bytes_of(SECRET, 32), NULL);
     assert_int_equal(fixture_apply(&fixture, &command), OK);
     n = newest(&fixture).n;
     command = fixture_command();
     id = fixture_id(&fixture);
-    command_member_put(&command, &id, text_of("node/7"), &member, BYTES_NONE);
+    command_member_put(&command, &id, text_of("node/7"), &member, BYTES_NONE, NULL);
     assert_int_equal(fixture_apply(&fixture, &command), OK);
     assert_int_equal(newest(&fixture).n, n); /* It started again. */
     command = fixture_command();

@@ -19,7 +19,7 @@ static void create(struct catalog_fixture *fixture)
 
     fixture_init(fixture);
     id = fixture_id(fixture);
-    command_cluster_create(&command, &id, &cluster, &first, NULL);
+    command_cluster_create(&command, &id, &cluster, &first, NULL, NULL);
     assert_int_equal(fixture_apply(fixture, &command), OK);
 }
 
@@ -136,7 +136,7 @@ static void test_ca_forget__waits_for_every_member(void **state)
     assert_int_equal(replace(&fixture, "ca 0", 1), OK);
     command = fixture_command();
     id = fixture_id(&fixture);
-    command_member_put(&command, &id, text_of("node/x"), &second, BYTES_NONE);
+    command_member_put(&command, &id, text_of("node/x"), &second, BYTES_NONE, NULL);
     assert_int_equal(fixture_apply(&fixture, &command), OK);
     assert_int_equal(forget(&fixture, false), ERROR_BUSY);
     assert_non_null(strstr(fixture.result.why.text, "node-1, node-2."));
@@ -177,7 +177,7 @@ static void test_member_certificates__go_with_the_member(void **state)
     /* The node comes back with an empty disk. */
     command = fixture_command();
     id = fixture_id(&fixture);
-    command_member_put(&command, &id, text_of("node/x"), &again, BYTES_NONE);
+    command_member_put(&command, &id, text_of("node/x"), &again, BYTES_NONE, NULL);
     assert_int_equal(fixture_apply(&fixture, &command), OK);
     catalog_read(fixture.catalog, &txn);
     assert_int_equal(catalog_member_certificates(&txn, 1, &told), ERROR_NOT_FOUND);

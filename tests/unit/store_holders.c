@@ -35,7 +35,7 @@ static enum error add_member(struct catalog_fixture *fixture, uint64_t id, const
     struct buffer command = fixture_command();
     struct command_id command_id = fixture_id(fixture);
 
-    command_member_put(&command, &command_id, text_of("node/1"), &member, BYTES_LITERAL(""));
+    command_member_put(&command, &command_id, text_of("node/1"), &member, BYTES_LITERAL(""), NULL);
     return fixture_apply(fixture, &command);
 }
 

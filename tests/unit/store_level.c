@@ -62,7 +62,7 @@ static void add_member(struct catalog_fixture *fixture, uint64_t id, const char 
                                    .data_address = text_of("127.0.0.1:2"),
                                    .client_address = text_of("127.0.0.1:3")};
 
-    command_member_put(&command, &command_id, text_of("node/x"), &member, BYTES_NONE);
+    command_member_put(&command, &command_id, text_of("node/x"), &member, BYTES_NONE, NULL);
     assert_int_equal(fixture_apply(fixture, &command), OK);
 }
 

@@ -72,7 +72,7 @@ static enum error join(struct catalog_fixture *fixture, uint64_t id, const char 
     struct member_record member = member_of(id, name);
 
     command_member_put(&command, &command_id, text_of("joining"), &member,
-                       bytes_of(secret, secret != NULL ? 32 : 0));
+                       bytes_of(secret, secret != NULL ? 32 : 0), NULL);
     return fixture_apply(fixture, &command);
 }
 
@@ -108,7 +108,7 @@ static enum error create(struct catalog_fixture *fixture)
 
     bindings_init(&bindings, "**", ACTION_ADMIN);
     admin.bindings = buffer_view(&bindings);
-    command_cluster_create(&command, &id, &cluster, &first, &admin);
+    command_cluster_create(&command, &id, &cluster, &first, &admin, NULL);
     buffer_release(&bindings);
     return fixture_apply(fixture, &command);
 }

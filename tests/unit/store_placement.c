@@ -7,17 +7,33 @@
 
 #include <stdio.h>
 
+/* Member i is called node-i, and has the id 100 + i. */
+static struct member_record member_of(size_t i)
+{
+    static char names[MEMBERS_MAX + 1][16];
+
+    snprintf(names[i], sizeof names[i], "node-%zu", i);
+    return (struct member_record){.id = 100 + i, .name = bytes_of_string(names[i])};
+}
+
+static struct placement members_and(size_t n, const struct member_record *last)
+{
+    struct member_record records[MEMBERS_MAX];
+    struct placement placement;
+
+    for (size_t i = 0; i < n; i++) {
+        records[i] = member_of(i + 1);
+    }
+    if (last != NULL) {
+        records[n++] = *last;
+    }
+    placement_make(records, n, NULL, 0, &placement);
+    return placement;
+}
+
 static struct placement members(size_t n)
 {
-    struct placement placement = {.n = 0};
-
-    for (size_t i = 1; i <= n; i++) {
-        char name[16];
-
-        snprintf(name, sizeof name, "node-%zu", i);
-        placement_add(&placement, 100 + i, bytes_of_string(name));
-    }
-    return placement;
+    return members_and(n, NULL);
 }
 
 static bool holds(const struct placement *placement, unsigned slot, unsigned copies,
@@ -88,15 +104,15 @@ static void test_placement__only_one_share_moves(void **state)
  * has its old place. */
 static void test_placement__place_goes_with_the_name(void **state)
 {
-    struct placement before = members(5), after = {.n = 0};
+    struct placement before = members(5), after;
+    struct member_record records[5];
 
     (void)state;
-    for (size_t i = 5; i >= 1; i--) {
-        char name[16];
-
-        snprintf(name, sizeof name, "node-%zu", i);
-        placement_add(&after, i == 2 ? 999 : 100 + i, bytes_of_string(name));
+    for (size_t i = 0; i < 5; i++) {
+        records[i] = member_of(5 - i);
     }
+    records[3].id = 999;
+    placement_make(records, 5, NULL, 0, &after);
     for (unsigned slot = 0; slot < PLACEMENT_SLOTS; slot++) {
         uint64_t old[MEMBERS_MAX], new[MEMBERS_MAX];
 
@@ -178,10 +194,9 @@ static void test_placement__small_clusters_hold_all(void **state)
 
 static struct placement with_witness(size_t n_others)
 {
-    struct placement placement = members(n_others);
+    const struct member_record witness = {.id = 7, .name = BYTES_LITERAL("small"), .is_witness = true};
 
-    placement_add_witness(&placement, 7, BYTES_LITERAL("small"));
-    return placement;
+    return members_and(n_others, &witness);
 }
 
 static void test_placement__a_witness_only_stands_in(void **state)

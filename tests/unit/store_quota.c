@@ -177,7 +177,7 @@ static void raise_level(struct catalog_fixture *fixture)
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
 
-    command_member_put(&command, &id, text_of("node/1"), &member, BYTES_NONE);
+    command_member_put(&command, &id, text_of("node/1"), &member, BYTES_NONE, NULL);
     assert_int_equal(fixture_apply(fixture, &command), OK);
     command = fixture_command();
     id = fixture_id(fixture);

@@ -39,7 +39,7 @@ static void join(struct world *world, uint64_t id, const char *name)
     struct buffer command = fixture_command();
     struct command_id command_id = fixture_id(&world->fixture);
 
-    command_member_put(&command, &command_id, text_of("node/1"), &member, BYTES_LITERAL(""));
+    command_member_put(&command, &command_id, text_of("node/1"), &member, BYTES_LITERAL(""), NULL);
     assert_int_equal(fixture_apply(&world->fixture, &command), OK);
     world->members[world->n_members++] = id;
 }

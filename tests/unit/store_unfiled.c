@@ -34,7 +34,7 @@ static void form_with(struct catalog_fixture *fixture, unsigned level, unsigned 
 
         snprintf(name, sizeof name, "node-%u", i);
         member.name = text_of(name);
-        command_member_put(&command, &id, text_of("node/1"), &member, BYTES_NONE);
+        command_member_put(&command, &id, text_of("node/1"), &member, BYTES_NONE, NULL);
         assert_int_equal(fixture_apply(fixture, &command), OK);
     }
 }

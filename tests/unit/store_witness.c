@@ -21,7 +21,7 @@ static enum error put(struct catalog_fixture *fixture, uint64_t id, const char *
                                          .raft_address = text_of("127.0.0.1:1"),
                                          .is_witness = is_witness};
 
-    command_member_put(&command, &command_id, text_of("node/x"), &member, BYTES_NONE);
+    command_member_put(&command, &command_id, text_of("node/x"), &member, BYTES_NONE, NULL);
     return fixture_apply(fixture, &command);
 }
 

@@ -247,7 +247,7 @@ static void propose_member(struct joining *joining)
     joining->propose.data = joining;
     buffer_init(&joining->propose.bytes, COMMAND_SIZE_MAX);
     command_member_put(&joining->propose.bytes, &joining->id, bytes_of_string(actor), &member,
-                       token);
+                       token, NULL);
     exchange_hold(joining->exchange);
     exchange_propose(joining->exchange, &joining->propose, propose_cb);
 }

@@ -89,7 +89,7 @@ static void propose(struct announcer *announcer, const struct member_record *mem
         announcer_pack(&command, announcer->catalog, member->id, member->name);
     } else {
         command_id_make(&id);
-        command_member_put(&command, &id, actor_of(member->name, actor), member, BYTES_NONE);
+        command_member_put(&command, &id, actor_of(member->name, actor), member, BYTES_NONE, NULL);
     }
     announcer->is_proposing = true;
     announcer->proposal.data = announcer;

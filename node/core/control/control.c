@@ -75,7 +75,7 @@ static size_t list_members(struct catalog *catalog, struct member out[CONSENSUS_
                       (unsigned long long)record.id);
             continue;
         }
-        out[n] = (struct member){.id = record.id};
+        out[n] = (struct member){.id = record.id, .is_nonvoting = record.labels.is_nonvoting};
         memcpy(out[n++].address, record.raft_address.data, record.raft_address.size);
     }
     catalog_read_end(&txn);

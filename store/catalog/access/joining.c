@@ -12,6 +12,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"
+#include "store/catalog/member_labels.h"
 #include "store/catalog/members.h"
 #include "store/catalog/newcomers.h"
 #include "store/catalog/table.h"
@@ -36,6 +37,28 @@ void member_retire(const struct command_context *context, uint64_t id)
     newcomer_remove(context->txn, id);
     member_certificates_left(context, id);
     level_member_left(context, id);
+}
+
+/* Call it after a change of the members. A failure undoes that change. */
+static void votes_check(struct catalog_txn *txn, struct outcome *outcome)
+{
+    struct member_record member;
+    bool has_voter = false;
+
+    MEMBER_FOR_EACH (member, txn) {
+        if (member.is_witness && member.labels.is_nonvoting) {
+            (void)outcome_fail(outcome, ERROR_DENIED,
+                               BYTES_FMT " is a witness, and a witness must vote",
+                               BYTES_ARG(member.name));
+            return;
+        }
+        has_voter |= !member.labels.is_nonvoting;
+    }
+    if (!has_voter) {
+        (void)outcome_fail(outcome, ERROR_DENIED,
+                           "a cluster needs a node that votes: first give another node a vote "
+                           "with `caisson node update NAME --votes yes`");
+    }
 }
 
 /* Another member with this one's name; 0: none. */
@@ -80,16 +103,19 @@ void member_join(const struct command_context *context, struct member_record *me
     if (namesake != 0) {
         member_retire(context, namesake);
     }
+    votes_check(context->txn, outcome);
 }
 
-/* --- cluster.create: [[id, certificate, key], member, user or nil] --------------------------- */
+/* --- cluster.create: [[id, certificate, key], member, user or nil], and then any labels ------- */
 
 void command_cluster_create(struct buffer *out, const struct command_id *id,
                             const struct cluster_record *cluster, const struct member_record *first,
-                            const struct user_record *admin)
+                            const struct user_record *admin, const struct label_change *labels)
 {
+    bool has_labels = !label_change_is_empty(labels);
+
     command_begin(out, COMMAND_CLUSTER_CREATE, id, BYTES_LITERAL("cluster"));
-    pack_array(out, 3);
+    pack_array(out, has_labels ? 4 : 3);
     cluster_pack(out, cluster);
     member_pack(out, first);
     if (admin == NULL || admin->name.size == 0) {
@@ -100,6 +126,9 @@ void command_cluster_create(struct buffer *out, const struct command_id *id,
 
         user_fields_pack(out, &user);
     }
+    if (has_labels) {
+        label_change_pack(out, labels);
+    }
 }
 
 void apply_cluster_create(const struct command_context *context, struct unpacker *body,
@@ -108,12 +137,20 @@ void apply_cluster_create(const struct command_context *context, struct unpacker
     struct cluster_record cluster, present;
     struct member_record first;
     struct user_fields admin = {.name = BYTES_NONE};
+    struct unpacker ahead = *body;
+    /* No level is known yet. The first member announces its own before another one can join. */
+    bool has_labels = unpack_array(&ahead) == 4;
+    struct label_change labels;
 
-    unpack_array_of(body, 3);
+    unpack_array_of(body, has_labels ? 4 : 3);
     cluster_unpack(body, &cluster);
     member_unpack(body, &first);
     if (!unpack_nil(body)) {
         user_fields_unpack(body, &admin);
+    }
+    if (has_labels) {
+        label_change_unpack(body, &labels);
+        label_change_apply(&labels, &first.labels);
     }
     if (!body_check(body, outcome) || !member_check(&first, outcome) ||
         (admin.name.size > 0 && !user_fields_check(&admin, LEVEL_FIRST, outcome))) {
@@ -278,17 +315,22 @@ void apply_join_token_delete(const struct command_context *context, struct unpac
     }
 }
 
-/* --- member.put: [member, sha256 of the join token], and then true for a witness ------------- */
+/* --- member.put: [member, sha256 of the join token], and then any is_witness and labels ------- */
 
 void command_member_put(struct buffer *out, const struct command_id *id, struct bytes actor,
-                        const struct member_record *member, struct bytes join_token_sha256)
+                        const struct member_record *member, struct bytes join_token_sha256, const struct label_change *labels)
 {
+    bool has_labels = !label_change_is_empty(labels);
+
     command_begin(out, COMMAND_MEMBER_PUT, id, actor);
-    pack_array(out, member->is_witness ? 3 : 2);
+    pack_array(out, has_labels ? 4 : member->is_witness ? 3 : 2);
     member_pack(out, member);
     pack_bin(out, join_token_sha256);
-    if (member->is_witness) {
-        pack_bool(out, true);
+    if (member->is_witness || has_labels) {
+        pack_bool(out, member->is_witness);
+    }
+    if (has_labels) {
+        label_change_pack(out, labels);
     }
 }
 
@@ -329,6 +371,24 @@ static bool will_be_witness(struct catalog_txn *txn, const struct member_record 
            (catalog_member(txn, find_namesake(txn, member), &old) == OK && old.is_witness);
 }
 
+/* A machine that joins again with an empty disk is still where it was. The zone is borrowed. */
+static struct member_labels future_labels(struct catalog_txn *txn,
+                                          const struct member_record *member,
+                                          const struct label_change *change)
+{
+    struct member_labels labels = {.zone = BYTES_NONE};
+    struct member_record old;
+
+    if (catalog_member(txn, member->id, &old) == OK) {
+        return old.labels;
+    }
+    if (catalog_member(txn, find_namesake(txn, member), &old) == OK) {
+        labels = old.labels;
+    }
+    label_change_apply(change, &labels);
+    return labels;
+}
+
 /* The successor of an established member is established at once: a wiped node must not lower the
  * copies that a push needs. */
 static bool will_be_newcomer(struct catalog_txn *txn, const struct member_record *member)
@@ -346,13 +406,20 @@ void apply_member_put(const struct command_context *context, struct unpacker *bo
     struct member_record member, old;
     bool is_newcomer;
     struct unpacker ahead = *body;
-    bool has_kind = unpack_array(&ahead) == 3 && catalog_level(context->txn) >= LEVEL_GUARANTEES;
+    size_t n_fields = unpack_array(&ahead);
+    unsigned level = catalog_level(context->txn);
+    bool has_labels = n_fields == 4 && level >= LEVEL_VERIFIED;
+    bool has_kind = has_labels || (n_fields == 3 && level >= LEVEL_GUARANTEES);
+    struct label_change labels = {.votes = VOTES_KEEP};
     struct bytes sha256;
 
-    unpack_array_of(body, has_kind ? 3 : 2);
+    unpack_array_of(body, has_kind ? n_fields : 2);
     member_unpack(body, &member);
     sha256 = unpack_bin(body, JOIN_TOKEN_SHA256_SIZE);
     member.is_witness = has_kind && unpack_bool(body);
+    if (has_labels) {
+        label_change_unpack(body, &labels);
+    }
     if (!body_check(body, outcome) || !member_check(&member, outcome)) {
         return;
     }
@@ -371,11 +438,46 @@ void apply_member_put(const struct command_context *context, struct unpacker *bo
         return;
     }
     member.is_witness = will_be_witness(context->txn, &member);
+    member.labels = future_labels(context->txn, &member, &labels);
     is_newcomer = will_be_newcomer(context->txn, &member);
     member_join(context, &member, outcome);
     if (is_newcomer && catalog_member(context->txn, member.id, &old) == OK) {
         newcomer_add(context->txn, member.id);
     }
+}
+
+/* --- member.update: [id, labels] -------------------------------------------------------------- */
+
+void command_member_update(struct buffer *out, const struct command_id *id, struct bytes actor,
+                           uint64_t member, const struct label_change *labels)
+{
+    command_begin(out, COMMAND_MEMBER_UPDATE, id, actor);
+    pack_array(out, 2);
+    pack_uint(out, member);
+    label_change_pack(out, labels);
+}
+
+void apply_member_update(const struct command_context *context, struct unpacker *body,
+                         struct outcome *outcome)
+{
+    struct member_record member;
+    struct label_change labels;
+    uint64_t id;
+
+    unpack_array_of(body, 2);
+    id = unpack_uint(body);
+    label_change_unpack(body, &labels);
+    if (!body_check(body, outcome)) {
+        return;
+    }
+    if (catalog_member(context->txn, id, &member) != OK) {
+        (void)outcome_fail(outcome, ERROR_NOT_FOUND, "there is no node %llu",
+                           (unsigned long long)id);
+        return;
+    }
+    label_change_apply(&labels, &member.labels);
+    member_store(context->txn, &member);
+    votes_check(context->txn, outcome);
 }
 
 /* --- member.remove: [id, n_left] ------------------------------------------------------------- */
@@ -413,5 +515,6 @@ void apply_member_remove(const struct command_context *context, struct unpacker 
                            BYTES_ARG(member.name));
     } else {
         member_retire(context, id);
+        votes_check(context->txn, outcome);
     }
 }

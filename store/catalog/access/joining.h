@@ -17,10 +17,19 @@ struct user_record;
  * for the node that answers a join; apply decides. Takes the same time for any wrong token. */
 bool catalog_join_token_is_good(struct catalog_txn *txn, const uint8_t sha256[32], uint64_t now_ms);
 
+/* A new member gets the labels of the member that it replaces, changed by labels. A present member
+ * keeps its own. labels may be NULL, and must be empty below LEVEL_VERIFIED. The result may have
+ * the errors of member.update. */
 void command_member_put(struct buffer *out, const struct command_id *id, struct bytes actor,
-                        const struct member_record *member, struct bytes join_token_sha256);
+                        const struct member_record *member, struct bytes join_token_sha256,
+                        const struct label_change *labels);
+/* The result has ERROR_NOT_FOUND for an unknown member, and ERROR_DENIED if a witness or the last
+ * voter would lose its vote. */
+void command_member_update(struct buffer *out, const struct command_id *id, struct bytes actor,
+                           uint64_t member, const struct label_change *labels);
 /* n_left: catalog_members_left() at the time when the member was found dispensable. ERROR_BUSY if
- * more have left since: two members may each be dispensable, but not both. */
+ * more have left since: two members may each be dispensable, but not both. ERROR_DENIED for
+ * the last voter. */
 void command_member_remove(struct buffer *out, const struct command_id *id, struct bytes actor,
                            uint64_t member, uint64_t n_left);
 void command_join_token_put(struct buffer *out, const struct command_id *id, struct bytes actor,
@@ -28,9 +37,10 @@ void command_join_token_put(struct buffer *out, const struct command_id *id, str
 /* ERROR_NOT_FOUND. */
 void command_join_token_delete(struct buffer *out, const struct command_id *id, struct bytes actor,
                                struct bytes token_sha256);
+/* labels may be NULL. The first member must vote. */
 void command_cluster_create(struct buffer *out, const struct command_id *id,
                             const struct cluster_record *cluster, const struct member_record *first,
-                            const struct user_record *admin);
+                            const struct user_record *admin, const struct label_change *labels);
 
 struct join_token_record {
     uint64_t expires_ms, uses; /* uses: the remaining ones. */

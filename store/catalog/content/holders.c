@@ -21,7 +21,7 @@
 #include "store/catalog/content/settings.h"
 #include "store/catalog/content/unfiled.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/newcomers.h"
+#include "store/catalog/placement.h"
 #include "store/catalog/table.h"
 
 /* TABLE_BLOBS: digest -> [size, generation, created_ms, slot, traits, [holder, ...],
@@ -246,6 +246,17 @@ static bool is_in_bucket(struct catalog_txn *txn, const struct blob_record *blob
     return blob->has_object && catalog_has_bucket(txn);
 }
 
+static bool is_in_enough_zones(struct catalog_txn *txn, const struct blob_record *blob,
+                               unsigned write_quorum)
+{
+    struct placement placement;
+
+    catalog_placement(txn, &placement);
+    return placement_zones_needed(&placement, write_quorum) == 1 ||
+           placement_zones_of(&placement, blob->holders, blob->n_holders) > 1 ||
+           (blob->is_unfiled && catalog_log_spans_zones(txn, &placement));
+}
+
 bool write_quorum_check(struct catalog_txn *txn, struct bytes repository,
                         const struct digest *digest, const struct claim *claim,
                         struct outcome *outcome)
@@ -265,14 +276,20 @@ bool write_quorum_check(struct catalog_txn *txn, struct bytes repository,
     n = catalog_durable_copies(txn, &blob);
     catalog_setting(txn, repository, &setting);
     setting.write_quorum = catalog_write_quorum(txn, &setting);
-    if (n >= setting.write_quorum) {
-        return true;
+    if (n < setting.write_quorum) {
+        (void)outcome_fail(
+            outcome, ERROR_UNAVAILABLE,
+            "the content is on %zu of the nodes, but a push requires %u copies: push it again", n,
+            setting.write_quorum);
+        return false;
     }
-    (void)outcome_fail(
-        outcome, ERROR_UNAVAILABLE,
-        "the content is on %zu of the nodes, but a push requires %u copies: push it again", n,
-        setting.write_quorum);
-    return false;
+    if (!is_in_enough_zones(txn, &blob, setting.write_quorum)) {
+        (void)outcome_fail(outcome, ERROR_UNAVAILABLE,
+                           "the content is in only one zone, but a push requires copies in two "
+                           "zones: push it again");
+        return false;
+    }
+    return true;
 }
 
 void blob_register(struct catalog_txn *txn, const struct digest *digest, uint64_t size,
@@ -437,7 +454,7 @@ size_t catalog_durable_copies(struct catalog_txn *txn, const struct blob_record 
     size_t n = catalog_live_holders(txn, blob, live);
 
     if (blob->is_unfiled && n < UNFILED_COPIES) {
-        return catalog_established_members(txn) > 1 ? UNFILED_COPIES : 1;
+        return catalog_log_copies(txn);
     }
     return n;
 }

@@ -87,7 +87,9 @@ static uint64_t waits_over(const struct blob_record *blob, uint64_t now_ms)
 /* Do files keep the promise that the log has kept so far? */
 static bool has_safe_files(const struct placement *placement, const struct placement_state *state)
 {
-    return state->live >= UNFILED_COPIES || (state->live == 1 && placement->n == 1);
+    return (state->live >= UNFILED_COPIES &&
+            state->zones >= placement_zones_needed(placement, UNFILED_COPIES)) ||
+           (state->live == 1 && placement->n == 1);
 }
 
 static bool is_filed(const struct placement *placement, const struct placement_state *state,
@@ -162,6 +164,7 @@ void catalog_count_replication(struct catalog_txn *txn, unsigned copies,
         if (needs_holders(&group)) {
             out->lost += state.live == 0 ? group.blobs : 0;
             out->single += state.live == 1 && placement.n > 1 ? group.blobs : 0;
+            out->in_one_zone += state.zones == 1 ? group.blobs : 0;
         }
     }
 }
@@ -210,22 +213,20 @@ unsigned other_copies_wanted(unsigned copies, unsigned others_min)
 
 uint64_t catalog_count_depending(struct catalog_txn *txn, uint64_t member, unsigned others_min)
 {
-    struct placement others = {.n = 0};
-    struct member_record other;
+    struct placement placement;
     struct holder_group group;
     uint64_t count = 0;
 
-    MEMBER_FOR_EACH (other, txn) {
-        if (other.id != member) {
-            placement_add(&others, other.id, other.name);
-        }
-    }
+    catalog_placement(txn, &placement);
     HOLDER_GROUP_FOR_EACH (group, txn) {
-        struct placement_state state;
+        size_t n_others = 0;
 
-        placement_evaluate(&others, group.slot, 1, group.holders, group.n_holders, &state);
+        for (size_t i = 0; i < group.n_holders; i++) {
+            n_others += group.holders[i] != member &&
+                        members_contain(placement.ids, placement.n, group.holders[i]);
+        }
         if (needs_holders(&group) && members_contain(group.holders, group.n_holders, member) &&
-            state.live < other_copies_wanted(group.copies, others_min)) {
+            n_others < other_copies_wanted(group.copies, others_min)) {
             count += group.blobs;
         }
     }

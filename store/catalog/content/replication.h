@@ -90,6 +90,7 @@ struct replication_count {
     uint64_t misplaced;        /* On enough members, but some must still copy or drop it. */
     uint64_t lost;             /* On no member. */
     uint64_t single;           /* On one member, though there are others. */
+    uint64_t in_one_zone;      /* On members of only one zone, however many zones there are. */
 };
 
 void catalog_count_replication(struct catalog_txn *txn, unsigned copies,

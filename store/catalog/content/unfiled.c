@@ -7,6 +7,9 @@
 #include "base/pack.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"
+#include "store/catalog/members.h"
+#include "store/catalog/newcomers.h"
+#include "store/catalog/placement.h"
 #include "store/catalog/table.h"
 
 /* TABLE_UNFILED: digest -> the content.
@@ -42,6 +45,21 @@ bool catalog_unfiled_read(struct catalog_txn *txn, const struct digest *digest, 
 bool catalog_unfiled_has_room(struct catalog_txn *txn)
 {
     return number_get(txn, TABLE_META, WEIGHT_KEY) < WEIGHT_MAX;
+}
+
+size_t catalog_log_copies(struct catalog_txn *txn)
+{
+    uint64_t voters[MEMBERS_MAX];
+
+    return catalog_established_voters(txn, voters) > 1 ? UNFILED_COPIES : 1;
+}
+
+bool catalog_log_spans_zones(struct catalog_txn *txn, const struct placement *placement)
+{
+    uint64_t voters[MEMBERS_MAX];
+
+    return placement_majorities_span_zones(placement, voters,
+                                           catalog_established_voters(txn, voters));
 }
 
 bool catalog_has_unfiled(struct catalog_txn *txn)

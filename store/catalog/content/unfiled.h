@@ -10,6 +10,7 @@
  * files and become holders (node/content/filer.h), and the bytes leave the catalog. */
 
 struct digest;
+struct placement;
 struct unpacker;
 
 #define UNFILED_SIZE_MAX (64u * 1024)
@@ -24,6 +25,10 @@ bool catalog_unfiled_read(struct catalog_txn *txn, const struct digest *digest, 
  * it. */
 bool catalog_unfiled_has_room(struct catalog_txn *txn);
 bool catalog_has_unfiled(struct catalog_txn *txn);
+/* The copies that the log makes of an entry: UNFILED_COPIES, or 1 if only one member votes. */
+size_t catalog_log_copies(struct catalog_txn *txn);
+/* Does the log store each entry in two zones? It does not if a zone has a majority of the votes. */
+bool catalog_log_spans_zones(struct catalog_txn *txn, const struct placement *placement);
 
 #define UNFILED_FOR_EACH(digest, txn)                                                              \
     RECORD_FOR_EACH (digest, table_cursor_under(txn, TABLE_UNFILED, BYTES_NONE), unfiled_next)

@@ -9,6 +9,7 @@ const struct command_row catalog_commands[] = {
     /* LEVEL_OPERATIONS for host names in addresses. */
     {COMMAND_MEMBER_PUT, "member.put", apply_member_put, .body_level = level_of_operations},
     {COMMAND_MEMBER_REMOVE, "member.remove", apply_member_remove},
+    {COMMAND_MEMBER_UPDATE, "member.update", apply_member_update, LEVEL_VERIFIED},
     {COMMAND_JOIN_TOKEN_PUT, "join-token.put", apply_join_token_put},
     {COMMAND_JOIN_TOKEN_DELETE, "join-token.delete", apply_join_token_delete, LEVEL_GUARANTEES},
     {COMMAND_MEMBER_ANNOUNCE, "member.announce", apply_member_announce},

@@ -58,6 +58,11 @@ static void recover(const struct command_context *context, struct recovery *reco
             member_retire(context, member.id);
         }
     }
+    /* It keeps its zone and its weight, but as the only member it must vote. */
+    if (catalog_member(context->txn, recovery->first.id, &member) == OK) {
+        recovery->first.labels = member.labels;
+        recovery->first.labels.is_nonvoting = false;
+    }
     member_join(context, &recovery->first, outcome);
     join_tokens_clear(context);
     if (recovery->token_sha256.size > 0) {

@@ -63,7 +63,7 @@ static void build_cluster(struct operation *operation)
 
     tls_identity_first_ca(&cluster.ca_certificate, &cluster.ca_key);
     member_of(&world_current()->hosts[0], memory, &member);
-    command_cluster_create(&operation->command, &operation->id, &cluster, &member, NULL);
+    command_cluster_create(&operation->command, &operation->id, &cluster, &member, NULL, NULL);
 }
 
 static void token_of(uint64_t number, uint8_t token[32])
@@ -90,7 +90,7 @@ static void build_member(struct operation *operation)
     token_of(1, token);
     member_of(&world_current()->hosts[operation->argument], memory, &member);
     command_member_put(&operation->command, &operation->id, ACTOR, &member,
-                       bytes_of(token, sizeof token));
+                       bytes_of(token, sizeof token), NULL);
 }
 
 static void build_level(struct operation *operation)

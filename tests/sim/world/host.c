@@ -113,7 +113,7 @@ static void announce(struct host *host, struct catalog_txn *txn)
     member.raft_address = bytes_of_string(address);
     command_id_make(&id);
     buffer_init(&command, COMMAND_SIZE_MAX);
-    command_member_put(&command, &id, BYTES_LITERAL("node/moved"), &member, BYTES_NONE);
+    command_member_put(&command, &id, BYTES_LITERAL("node/moved"), &member, BYTES_NONE, NULL);
     host->announcement.data = host;
     host->is_announcing = true;
     consensus_propose(host->consensus, &host->announcement, buffer_view(&command), ANNOUNCE_MS,

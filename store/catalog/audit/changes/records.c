@@ -228,6 +228,12 @@ static void show_member(struct shown *out, struct bytes key, struct bytes value,
     if (member.is_witness) {
         json_object_set_new(out->fields, "witness", json_true());
     }
+    if (!member_labels_are_default(&member.labels)) {
+        json_object_update_new(out->fields,
+                               json_pack("{s:o, s:i, s:b}", "zone", record_text(member.labels.zone),
+                                         "weight", (int)member_weight(&member.labels), "votes",
+                                         (int)!member.labels.is_nonvoting));
+    }
 }
 
 static json_t *time_of(uint64_t time_ms)
