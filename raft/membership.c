@@ -220,7 +220,8 @@ static bool raise_wanted(struct consensus *consensus, const struct member *membe
         assign(consensus, member->id, RAFT_STANDBY);
         return true;
     }
-    if (server->role != RAFT_STANDBY || member->is_nonvoting || !has_caught_up(consensus, member->id)) {
+    if (server->role != RAFT_STANDBY || member->is_nonvoting ||
+        !has_caught_up(consensus, member->id)) {
         return false;
     }
     if (!keeps_quorum(consensus, member->id, 0)) {

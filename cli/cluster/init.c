@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "cli/cli.h"
+#include "cli/cluster/label_options.h"
 #include "cli/cluster/local_change.h"
 #include "cli/input.h"
 #include "cli/installed.h"
@@ -13,7 +14,10 @@
 #include "cli/place.h"
 #include "cli/report.h"
 #include "node/cluster/files.h"
+#include "node/cluster/label_json.h"
+#include "node/core/config.h"
 #include "node/serve/addresses.h"
+#include "store/catalog/member_labels.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -29,6 +33,7 @@
 
 static struct {
     struct cli_place place;
+    struct cli_labels labels;
     const char *password_file, *ttl, *address, *config;
 } given;
 
@@ -42,6 +47,11 @@ static const char *const init_usage =
     "                           address that it listens on)\n"
     "  --token-ttl DURATION     lifetime of the join token, such as 30m or 7d; 0\n"
     "                           never expires (default 24h)\n"
+    "  --zone ZONE              the rack or availability zone of the machine; copies\n"
+    "                           go to different zones (default: a zone of its own)\n"
+    "  --weight N               its disk size relative to the other nodes, from 1 to\n"
+    "                           100 (default 1)\n"
+    "  --votes yes              the first node always votes\n"
     "\n"
     "The first form lets other nodes join the registry that is installed on this\n"
     "machine, and keeps its content. It restarts the service and prints the command\n"
@@ -155,6 +165,7 @@ struct relocation {
     bool is_move; /* Create no token. */
     bool is_dry_run;
     uint64_t token_ttl_ms;
+    struct label_change labels;
     char token[JOIN_TOKEN_MAX]; /* Result. */
 };
 
@@ -205,6 +216,10 @@ static enum error add_token(struct relocation *relocation, struct reason *why)
 
     installed_as_owner(&relocation->node);
     error = cluster_files_open(relocation->node.config.data_dir, &files, why);
+    if (error == OK) {
+        files.labels = relocation->labels;
+        error = cluster_add_labels(&files, why);
+    }
     if (error == OK) {
         error = cluster_add_token(&files, relocation->token_ttl_ms, relocation->token, why);
     }
@@ -354,15 +369,20 @@ static int run_installed(struct relocation *relocation, const char *config, cons
     }
     if (error == OK && !relocation->is_move) {
         error = check_is_alone(&relocation->node, &why);
+        error = error != OK ? error
+                            : config_labels(&relocation->node.config, &relocation->labels, &why);
+        error = error != OK ? error : cli_labels_read(&given.labels, &relocation->labels, &why);
     }
     if (error == OK) {
         error = find_host(relocation, address, &why);
     }
     if (error == OK && relocation->is_dry_run) {
-        return cli_show_local_dry_run(
-            "node", relocation->identity.name, json_pack("{s:s}", "host", relocation->old_host),
-            json_pack("{s:s, s:s*}", "host", relocation->host, "join-token",
-                      relocation->is_move ? NULL : "(new)"));
+        json_t *after = json_pack("{s:s, s:s*}", "host", relocation->host, "join-token",
+                                  relocation->is_move ? NULL : "(new)");
+
+        json_object_update_new(after, label_change_json(&relocation->labels));
+        return cli_show_local_dry_run("node", relocation->identity.name,
+                                      json_pack("{s:s}", "host", relocation->old_host), after);
     }
     return error == OK ? relocate(relocation, &why) : cli_fail_with(error, &why);
 }
@@ -391,6 +411,7 @@ static int run_new(const struct cli_place *place, const char *password_file, con
     int code;
 
     if (cli_place_files(place, &init.files, &why) != OK ||
+        cli_labels_read(&given.labels, &init.files.labels, &why) != OK ||
         cli_parse_duration(ttl == NULL ? "24h" : ttl, &init.token_ttl_ms, &why) != OK) {
         return cli_fail(CLI_USAGE, "%s", why.text);
     }
@@ -410,9 +431,13 @@ static int run_new(const struct cli_place *place, const char *password_file, con
 }
 
 static const struct cli_option init_options[] = {
-    CLI_PLACE_OPTIONS(given.place),       CLI_OPTION("--admin-password-file", given.password_file),
-    CLI_OPTION("--token-ttl", given.ttl), CLI_OPTION("--address", given.address),
-    CLI_OPTION("--config", given.config), {0},
+    CLI_PLACE_OPTIONS(given.place),
+    CLI_OPTION("--admin-password-file", given.password_file),
+    CLI_OPTION("--token-ttl", given.ttl),
+    CLI_OPTION("--address", given.address),
+    CLI_OPTION("--config", given.config),
+    CLI_LABEL_OPTIONS(given.labels),
+    {0},
 };
 
 static int run_init(const struct cli_args *args)
@@ -420,6 +445,13 @@ static int run_init(const struct cli_args *args)
     struct relocation relocation = {.is_dry_run = args->is_dry_run};
     struct reason why = {""};
 
+    if (cli_labels_read(&given.labels, &relocation.labels, &why) != OK) {
+        return cli_fail(CLI_USAGE, "%s", why.text);
+    }
+    if (relocation.labels.votes == VOTES_NO) {
+        return cli_fail(CLI_USAGE, "the first node of a cluster must vote: omit --votes, and run "
+                                   "`caisson node update` when other nodes have joined");
+    }
     if (given.password_file == NULL && cli_place_is_empty(&given.place)) {
         return cli_parse_duration(given.ttl == NULL ? "24h" : given.ttl, &relocation.token_ttl_ms,
                                   &why) == OK

@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "cli/cli.h"
+#include "cli/cluster/label_options.h"
 #include "cli/cluster/local_change.h"
 #include "cli/input.h"
 #include "cli/installed.h"
@@ -15,6 +16,7 @@
 #include "node/cluster/files.h"
 #include "node/cluster/join_token.h"
 #include "node/core/config.h"
+#include "store/catalog/member_labels.h"
 
 #include <errno.h>
 #include <ftw.h>
@@ -31,6 +33,7 @@
 
 static struct {
     struct cli_place place;
+    struct cli_labels labels;
     struct cli_list peers;
     const char *token, *token_file, *secret_file, *timeout;
     const char *address, *config_file; /* For the installed node. */
@@ -56,6 +59,11 @@ static const char *const join_usage =
     "  --name NAME            the name of the node (default: the host name)\n"
     "  --witness              join as a witness: a small node that votes, and stores\n"
     "                         content only while another node is down\n"
+    "  --zone ZONE            the rack or availability zone of the machine; copies go\n"
+    "                         to different zones (default: a zone of its own)\n"
+    "  --weight N             its disk size relative to the other nodes, from 1 to\n"
+    "                         100 (default 1)\n"
+    "  --votes yes|no         no: store content without enlarging the quorum\n"
     "\n"
     "The first form joins the node that is installed on this machine to the cluster,\n"
     "and restarts the service. Its registry must be unused, with no content and no\n"
@@ -73,9 +81,10 @@ static const char *const join_usage =
     "  --data-listen ADDRESS  host:port for content transfers between nodes (default:\n"
     "                         port 5200)\n"
     "\n"
-    "The node becomes a voter once it has caught up. It replaces an existing node\n"
-    "with the same name. A dry run checks only this machine, not whether the cluster\n"
-    "would accept it.\n"
+    "The node gets its vote once it has caught up. It replaces an existing node with\n"
+    "the same name, and keeps that node's zone, weight and vote unless you specify\n"
+    "them. A dry run checks only this machine, not whether the cluster would accept\n"
+    "it.\n"
     "\n"
     "Examples:\n"
     "  caisson cluster join --peer 10.0.0.1:5200 --token-file token\n"
@@ -149,6 +158,12 @@ static enum error check_request(struct join_request *request, struct reason *why
     error = join_peers(&given.peers, &request->config, why);
     if (error == OK && !is_installed()) {
         error = find_place(request, why);
+    }
+    if (error == OK) {
+        error = cli_labels_read(&given.labels, &request->files.labels, why);
+    }
+    if (error == OK && given.is_witness && request->files.labels.votes == VOTES_NO) {
+        error = fail(why, ERROR_INVALID, "a witness must vote: omit --witness or --votes");
     }
     if (error == OK) {
         error = cli_parse_duration(given.timeout == NULL ? "30s" : given.timeout,
@@ -233,7 +248,7 @@ static void listen_at(const char *host, const char *configured, const char *addr
     }
 }
 
-/* Fill in name, directory and addresses of the new member. */
+/* Fill in name, directory, addresses and labels of the new member. */
 static enum error fill_identity(struct join_request *request, const struct installed *node,
                                 char host[HOST_MAX], struct reason *why)
 {
@@ -265,7 +280,8 @@ static enum error fill_identity(struct join_request *request, const struct insta
     address_at(host, node->config.listen, identity->client_address);
     listen_at(host, raft, identity->raft_address, identity->raft_listen);
     listen_at(host, data, identity->data_address, identity->data_listen);
-    return OK;
+    error = config_labels(&node->config, &request->files.labels, why);
+    return error == OK ? cli_labels_read(&given.labels, &request->files.labels, why) : error;
 }
 
 /* The password of the old registry is removed with it. Rename its file before the join, so that a
@@ -458,6 +474,7 @@ static int join_with(struct join_request *request, const char *text, struct reas
 
 static const struct cli_option options[] = {
     CLI_PLACE_OPTIONS(given.place),
+    CLI_LABEL_OPTIONS(given.labels),
     CLI_OPTION("--token", given.token),
     CLI_OPTION("--token-file", given.token_file),
     CLI_OPTION("--secret-file", given.secret_file),

@@ -6,6 +6,7 @@
 #include "cli/preview.h"
 #include "cli/report.h"
 #include "node/cluster/files.h"
+#include "node/cluster/label_json.h"
 
 #include <inttypes.h>
 
@@ -42,6 +43,7 @@ int cli_show_new_node(const struct cluster_files *files)
     }
     node = addresses_of(&files->identity);
     json_object_set_new(node, "data_dir", json_string(files->directory));
+    json_object_update_new(node, label_change_json(&files->labels));
     return cli_show_local_dry_run("node", files->identity.name, NULL, node);
 }
 

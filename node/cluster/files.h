@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/error.h"
+#include "store/catalog/member_labels.h"
 
 #include <stdbool.h>
 
@@ -58,6 +59,8 @@ struct cluster_files {
     bool gives_up;
     /* For cluster_files_create(): a restore has already filled the directory. */
     bool is_restored;
+    /* The labels that a new member asks for. They are stored in the log, not in the directory. */
+    struct label_change labels;
 };
 
 enum cluster_files_state {

@@ -15,6 +15,7 @@
 #include "store/catalog/access/joining.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/command.h"
+#include "store/catalog/member_labels.h"
 #include "store/catalog/members.h"
 
 #include <string.h>
@@ -62,7 +63,7 @@ void cluster_pack_create(const struct cluster_files *files, struct bytes ca_key,
 
     command_id_make(&id);
     if (password == NULL) {
-        command_cluster_create(command, &id, &cluster, &first, NULL, NULL);
+        command_cluster_create(command, &id, &cluster, &first, NULL);
         return;
     }
     random_bytes(salt, sizeof salt);
@@ -75,7 +76,7 @@ void cluster_pack_create(const struct cluster_files *files, struct bytes ca_key,
     pack_text(&bindings, "**");
     pack_uint(&bindings, ACTION_PULL | ACTION_PUSH | ACTION_APPROVE | ACTION_ADMIN);
     admin.bindings = buffer_view(&bindings);
-    command_cluster_create(command, &id, &cluster, &first, &admin, NULL);
+    command_cluster_create(command, &id, &cluster, &first, &admin);
     buffer_release(&bindings);
 }
 
@@ -90,18 +91,40 @@ static void pack_token(const char *secret, uint64_t ttl_ms, struct buffer *comma
                            clock_wall_ms() + (ttl_ms == 0 ? TOKEN_TTL_MAX_MS : ttl_ms), UINT32_MAX);
 }
 
+/* A first member has the only vote, whatever its configuration says. False: it has no labels. */
+static bool pack_labels(const struct cluster_files *files, struct buffer *command)
+{
+    struct label_change labels = files->labels;
+    struct command_id id;
+
+    labels.votes = VOTES_KEEP;
+    if (label_change_is_empty(&labels)) {
+        return false;
+    }
+    command_id_make(&id);
+    command_member_update(command, &id, BYTES_LITERAL("cluster"), files->identity.member, &labels);
+    return true;
+}
+
 static void pack_bootstrap(const struct cluster_init *init, struct bytes ca_key, const char *secret,
                            struct buffer *out)
 {
     const char *password = init->admin_password != NULL ? init->admin_password : init->password;
-    struct buffer command;
+    struct buffer command, labels;
+    bool has_labels;
 
     buffer_init(&command, BOOTSTRAP_MAX);
-    pack_array(out, 2);
+    buffer_init(&labels, BOOTSTRAP_MAX);
+    has_labels = pack_labels(&init->files, &labels);
+    pack_array(out, has_labels ? 3 : 2);
     cluster_pack_create(&init->files, ca_key, password, &command);
     pack_command(out, &command);
+    if (has_labels) {
+        pack_command(out, &labels);
+    }
     pack_token(secret, init->token_ttl_ms, &command);
     pack_command(out, &command);
+    buffer_release(&labels);
     buffer_release(&command);
 }
 
@@ -164,6 +187,19 @@ enum error cluster_add_token(const struct cluster_files *files, uint64_t ttl_ms,
         buffer_release(&command);
     }
     memory_wipe(&token, sizeof token);
+    return error;
+}
+
+enum error cluster_add_labels(const struct cluster_files *files, struct reason *why)
+{
+    struct buffer command;
+    enum error error = OK;
+
+    buffer_init(&command, BOOTSTRAP_MAX);
+    if (pack_labels(files, &command)) {
+        error = cluster_files_add_bootstrap(files, buffer_view(&command), why);
+    }
+    buffer_release(&command);
     return error;
 }
 

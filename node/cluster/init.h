@@ -13,7 +13,7 @@
 #define PASSWORD_MADE_MAX 33
 
 struct cluster_init {
-    struct cluster_files files;       /* In: directory and the identity's name and addresses. */
+    struct cluster_files files;       /* In: directory, labels, name and addresses. */
     const char *admin_password;       /* NULL: generate one. */
     uint64_t token_ttl_ms;            /* 0: it does not expire. */
     char password[PASSWORD_MADE_MAX]; /* Out: the generated password, or "". */
@@ -35,6 +35,8 @@ enum error cluster_make_token(const struct cluster_files *files, struct join_tok
  * and applied bootstrap.msgpack. ttl_ms as above. */
 enum error cluster_add_token(const struct cluster_files *files, uint64_t ttl_ms,
                              char token[JOIN_TOKEN_MAX], struct reason *why) MUST_USE;
+/* Likewise, gives the only member of a cluster the zone and the weight of files->labels. */
+enum error cluster_add_labels(const struct cluster_files *files, struct reason *why) MUST_USE;
 
 /* --- for a restore (node/cluster/restore.h) --------------------------------------------------- */
 

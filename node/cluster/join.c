@@ -18,9 +18,11 @@
 #include "node/cluster/files.h"
 #include "node/cluster/join_request.h"
 #include "node/cluster/join_token.h"
+#include "node/cluster/label_json.h"
 #include "node/core/control/command_tables.h"
 #include "node/core/peers/blocking.h"
 #include "store/catalog/level.h"
+#include "store/catalog/member_labels.h"
 
 #include <curl/curl.h>
 #include <stdio.h>
@@ -144,6 +146,11 @@ static enum error discover(struct join *join, const char *address, struct reason
     return error;
 }
 
+static bool has_labels(const struct join *join)
+{
+    return !label_change_is_empty(&join->files->labels);
+}
+
 /* The caller wipes and frees it. */
 static char *write_body(const struct join *join)
 {
@@ -159,6 +166,10 @@ static char *write_body(const struct join *join)
     char *body;
 
     CHECK(object != NULL);
+    if (has_labels(join)) {
+        json_object_set_new(object, "labels", label_change_json(&join->files->labels));
+        json_object_set_new(object, "witness", json_boolean(join->options->is_witness));
+    }
     body = json_dumps(object, JSON_COMPACT);
     CHECK(body != NULL);
     json_decref(object);
@@ -227,7 +238,9 @@ static enum error post(struct join *join, const char *address, long *status, str
     enum error error;
 
     snprintf(url, sizeof url, "https://%s/internal/v1/join%s", address,
-             join->options->is_witness ? "/witness" : "");
+             has_labels(join)            ? "/labels"
+             : join->options->is_witness ? "/witness"
+                                         : "");
     blocking_begin(http, &request);
     blocking_method(http, "POST", &body);
     blocking_header(http, "Content-Type: application/json");
@@ -256,7 +269,11 @@ static enum error ask_peer(struct join *join, const char *address, struct reason
     if (error == OK && json_parse(buffer_view(&answer), ANSWER_MAX, &body, NULL) != OK) {
         body = NULL;
     }
-    if (error == OK && status == 404 && join->options->is_witness) {
+    if (error == OK && status == 404 && has_labels(join)) {
+        error = fail(why, ERROR_INVALID,
+                     "its version does not support zones, weights or nodes without a vote: upgrade "
+                     "all nodes first");
+    } else if (error == OK && status == 404 && join->options->is_witness) {
         error = fail(why, ERROR_INVALID,
                      "its version does not support witnesses: upgrade all nodes first");
     } else if (error == OK && status == 403 && has_secret) {

@@ -14,9 +14,10 @@
  *                           "client_address", "level"}
  *   201 {"cluster", "member", "certificate", "ca"}, and perhaps a "warning" to log
  * A witness uses /internal/v1/join/witness instead, because an older member would ignore a new
- * field.
+ * field. For the same reason, a node with labels uses /internal/v1/join/labels, and adds "labels"
+ * (node/cluster/label_json.h) and "witness".
  *
- * The new member starts as a learner, and becomes a voter once it has caught up. It replaces any
+ * The new member starts as a learner, and gets any vote once it has caught up. It replaces any
  * member of the same name, which is how a wiped node returns under a new member id. If the
  * response is lost or the node restarts, the node repeats the request
  * (node/cluster/join_request.h). Until the new member has run, a repeated request gets the same
@@ -41,8 +42,8 @@ struct join_options {
 };
 
 /* Joins a cluster, and blocks until that is done. This is the new node's side, and
- * node/api/cluster/join.c is the member's side. On entry, files must contain the directory and
- * the identity's name and addresses. Afterwards files is open and locked. Call
+ * node/api/cluster/join.c is the member's side. On entry, files must contain the directory, any
+ * labels, and the identity's name and addresses. Afterwards files is open and locked. Call
  * cluster_files_release() even after one of these errors:
  * - ERROR_BUSY: another process is joining or running in the directory.
  * - ERROR_UNAVAILABLE: no peer responded, or none knew the shared secret.

@@ -11,6 +11,7 @@
 #include "base/tls/tls_authority.h"
 #include "node/cluster/damaged_member.h"
 #include "node/cluster/files.h"
+#include "store/catalog/member_labels.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -42,6 +43,18 @@ static enum error add_resident(struct hasher *hasher, const char *directory, str
     return OK;
 }
 
+static void add_labels(struct hasher *hasher, const struct label_change *labels)
+{
+    struct buffer packed;
+
+    if (!label_change_is_empty(labels)) {
+        buffer_init(&packed, FILE_MAX);
+        label_change_pack(&packed, labels);
+        hasher_update(hasher, buffer_view(&packed));
+        buffer_release(&packed);
+    }
+}
+
 /* A hash of everything that the request is valid for. */
 static enum error purpose_of(const struct cluster_files *files, const char *token,
                              char text[DIGEST_TEXT_MAX], struct reason *why)
@@ -57,6 +70,7 @@ static enum error purpose_of(const struct cluster_files *files, const char *toke
     add_text(&hasher, identity->raft_address);
     add_text(&hasher, identity->data_address);
     add_text(&hasher, identity->client_address);
+    add_labels(&hasher, &files->labels);
     error = add_resident(&hasher, files->directory, why);
     hasher_peek(&hasher, &digest);
     hasher_release(&hasher);

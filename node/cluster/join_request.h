@@ -12,8 +12,8 @@
  *
  * Once a member has run, its request must never be repeated: the node would return with its old id
  * and an empty log, and vote. Therefore a request is only valid for the join that it was made for:
- * the same token, name and addresses, and the same member in the directory, damaged or not. Members
- * also refuse a request for an id that has run.
+ * the same token, name, addresses and labels, and the same member in the directory, damaged or not.
+ * Members also refuse a request for an id that has run.
  *
  * Blocking; the caller holds the directory's lock. */
 

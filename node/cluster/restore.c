@@ -344,6 +344,9 @@ enum error cluster_restore_finish(struct cluster_restore *restore, uint64_t *n_m
         error = cluster_files_create(&restore->files, BYTES_NONE, why);
     }
     if (error == OK) {
+        error = cluster_add_labels(&restore->files, why);
+    }
+    if (error == OK) {
         error = cluster_add_token(&restore->files, restore->token_ttl_ms, restore->token, why);
     }
     return error == OK ? remove_mark(restore, why) : error;

@@ -6,9 +6,9 @@
 #include "base/error.h"
 
 /* Creates durable copies of one blob or manifest, in parallel on this node and on as many other
- * members as an acknowledgment requires, in as many zones as it requires. Members that already have the bytes
- * (node/content/relay.h) are asked to commit them. If too few of them do, the whole content is
- * sent to other members.
+ * members as an acknowledgment requires, in as many zones as it requires. Members that already have
+ * the bytes (node/content/relay.h) are asked to commit them. If too few of them do, the whole
+ * content is sent to other members.
  *
  * A job frees itself. It calls its callback once, and continues until the last member has
  * responded. Copies that finish after the callback are reported to node/content/repair.h. After

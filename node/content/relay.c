@@ -81,7 +81,8 @@ static size_t choose_one(struct worker *worker, const uint64_t *ids, size_t n)
 }
 
 /* Like choose_one(), but a member in a second zone comes first. covered lists the members that
- * already count. A second zone that is only preferred is not worth a member that has just failed. */
+ * already count. A second zone that is only preferred is not worth a member that has just failed.
+ */
 static size_t choose_next(struct worker *worker, const struct placement *placement,
                           size_t zones_needed, const uint64_t *covered, size_t n_covered,
                           const uint64_t *ids, size_t n)

@@ -82,5 +82,6 @@ bool small_content_goes_in_log(struct worker *worker, struct bytes repository,
         return false;
     }
     control_status(worker->control, &log);
-    return log_takes(&log, &placement) && uploads_check_last_space(worker->content->uploads, &why) == OK;
+    return log_takes(&log, &placement) &&
+           uploads_check_last_space(worker->content->uploads, &why) == OK;
 }

@@ -12,6 +12,7 @@
 #include "node/core/config_tls.h"
 #include "node/core/cpus.h"
 #include "node/core/yaml_tree.h"
+#include "store/catalog/member_labels.h"
 
 #include <errno.h>
 #include <stddef.h>
@@ -298,10 +299,29 @@ static enum error check_bucket_role(const struct config *config, struct reason *
     return OK;
 }
 
+enum error config_labels(const struct config *config, struct label_change *out, struct reason *why)
+{
+    *out = (struct label_change){.weight = config->join_weight,
+                                 .votes = config->join_votes ? VOTES_KEEP : VOTES_NO};
+    if (config->join_witness && !config->join_votes) {
+        return fail(why, ERROR_INVALID, "a witness must vote: remove join.witness or join.votes");
+    }
+    if (config->join_zone[0] != '\0' &&
+        label_change_set_zone(out, bytes_of_string(config->join_zone), why) != OK) {
+        reason_prefix(why, "join.zone");
+        return ERROR_INVALID;
+    }
+    return OK;
+}
+
 enum error config_check(struct config *config, struct reason *why)
 {
     enum error error = config_tls_check(config, why);
+    struct label_change labels;
 
+    if (error == OK) {
+        error = config_labels(config, &labels, why);
+    }
     if (error == OK) {
         error = check_bucket_role(config, why);
     }

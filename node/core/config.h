@@ -69,6 +69,8 @@ struct config {
                       registry. */
 };
 
+struct label_change;
+
 /* Set all defaults. */
 void config_init(struct config *config);
 /* Reads the file and overrides the current values. Returns ERROR_NOT_FOUND if the file is
@@ -77,6 +79,10 @@ enum error config_load(struct config *config, const char *path, struct reason *w
 /* Set one scalar by its name in the file ("tls.certificate"), for the command line. */
 enum error config_set(struct config *config, const char *key, const char *value,
                       struct reason *why) MUST_USE;
+/* The labels that the join keys give a new member. Returns ERROR_INVALID if they cannot be used,
+ * which config_check() has ruled out. why may be NULL. */
+enum error config_labels(const struct config *config, struct label_change *out,
+                         struct reason *why) MUST_USE;
 /* Check that the values are consistent, and set the defaults that depend on others or on the
  * machine; call after all sources were read. */
 enum error config_check(struct config *config, struct reason *why) MUST_USE;

@@ -32,6 +32,23 @@ struct bootstrap {
 
 static void propose_next(struct bootstrap *bootstrap);
 
+/* The announcement is last, unless the member's labels need the level that it brings. */
+static void insert_announcement(struct bootstrap *bootstrap)
+{
+    struct bytes *commands = bootstrap->commands;
+    enum command_kind kind;
+    size_t at = 0;
+
+    while (at < bootstrap->n &&
+           (command_kind_of(commands[at], &kind) != OK || kind != COMMAND_MEMBER_UPDATE)) {
+        at++;
+    }
+    for (size_t i = bootstrap->n++; i > at; i--) {
+        commands[i] = commands[i - 1];
+    }
+    commands[at] = buffer_view(&bootstrap->announcement);
+}
+
 enum error bootstrap_open(const struct cluster_files *files, struct consensus *consensus,
                           const struct catalog *catalog, struct bootstrap **out, struct reason *why)
 {
@@ -56,7 +73,7 @@ enum error bootstrap_open(const struct cluster_files *files, struct consensus *c
     buffer_init(&bootstrap->announcement, COMMAND_SIZE_MAX);
     announcer_pack(&bootstrap->announcement, catalog, files->identity.member,
                    bytes_of_string(files->identity.name));
-    bootstrap->commands[bootstrap->n++] = buffer_view(&bootstrap->announcement);
+    insert_announcement(bootstrap);
     *out = bootstrap;
     return OK;
 }

@@ -1,6 +1,7 @@
 #include "node/serve/identity.h"
 
 #include "base/address.h"
+#include "base/assert.h"
 #include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
@@ -30,6 +31,7 @@ void cluster_files_of(const struct config *config, struct cluster_files *files)
     snprintf(identity->name, sizeof identity->name, "%s",
              config->name[0] != '\0' ? config->name : "node-1");
     addresses_first(config, identity);
+    CHECK(config_labels(config, &files->labels, NULL) == OK);
 }
 
 enum error cluster_check_joining(const struct config *config, struct reason *why)

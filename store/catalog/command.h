@@ -51,7 +51,7 @@ struct unpacker;
     X(COMMAND_CLUSTER_CREATE, 1, "cluster.create")                                                 \
     X(COMMAND_MEMBER_PUT, 2, "member.put")                                                         \
     X(COMMAND_MEMBER_REMOVE, 3, "member.remove")                                                   \
-    X(COMMAND_MEMBER_UPDATE, 250, "member.update") \
+    X(COMMAND_MEMBER_UPDATE, 250, "member.update")                                                 \
     X(COMMAND_JOIN_TOKEN_PUT, 4, "join-token.put")                                                 \
     X(COMMAND_JOIN_TOKEN_DELETE, 199, "join-token.delete")                                         \
     X(COMMAND_MEMBER_ANNOUNCE, 5, "member.announce")                                               \

@@ -69,7 +69,8 @@ size_t catalog_established_voters(struct catalog_txn *txn, uint64_t out[MEMBERS_
 
     newcomers_read(txn, &newcomers);
     MEMBER_FOR_EACH (member, txn) {
-        if (!member.labels.is_nonvoting && !members_contain(newcomers.ids, newcomers.n, member.id)) {
+        if (!member.labels.is_nonvoting &&
+            !members_contain(newcomers.ids, newcomers.n, member.id)) {
             out[n++] = member.id;
         }
     }

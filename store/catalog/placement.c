@@ -203,9 +203,9 @@ static size_t sort_by_score(const struct placement *placement, unsigned slot, bo
             continue;
         }
         score = score_of(placement, i, slot);
-        for (; at > 0 && (scores[at - 1] < score ||
-                          (scores[at - 1] == score &&
-                           placement->ids[order[at - 1]] > placement->ids[i]));
+        for (; at > 0 &&
+               (scores[at - 1] < score ||
+                (scores[at - 1] == score && placement->ids[order[at - 1]] > placement->ids[i]));
              at--) {
             scores[at] = scores[at - 1];
             order[at] = order[at - 1];
@@ -295,7 +295,8 @@ void placement_evaluate(const struct placement *placement, unsigned slot, unsign
         out->live += is_held;
         out->right += is_held && i < out->wanted;
     }
-    out->zones = placement->has_shared_zone ? placement_zones_of(placement, holders, n_holders) : out->live;
+    out->zones = placement->has_shared_zone ? placement_zones_of(placement, holders, n_holders)
+                                            : out->live;
 }
 
 enum placement_duty placement_duty(const struct placement *placement, unsigned slot,

@@ -209,7 +209,8 @@ class Cluster:
 
     environment = {}  # More variables for the nodes.
 
-    def __init__(self, nodes=3, extra="", is_open=False, witness=False, environment=None):
+    def __init__(self, nodes=3, extra="", is_open=False, witness=False, environment=None, zones="", weights="",
+                 voters=0):
         self.nodes = nodes
         self.environment = environment or {}
         self.dir = pathlib.Path(tempfile.mkdtemp(prefix="caisson-test.", dir=CLUSTERS))
@@ -220,6 +221,8 @@ class Cluster:
             arguments.append("--open")
         if witness:
             arguments.append("--witness")
+        for option, value in (("--zones", zones), ("--weights", weights), ("--voters", voters)):
+            arguments += [option, str(value)] if value else []
         path = self.dir / "extra-given.yaml"
         path.write_text(quick(extra))
         arguments += ["--config-extra", str(path)]

@@ -338,14 +338,15 @@ static void cluster_members(void)
 
             record.ca_certificate = buffer_view(&cluster.ca);
             record.ca_key = buffer_view(&cluster.ca_key);
-            command_cluster_create(&command, &id, &record, &member, NULL, NULL);
+            command_cluster_create(&command, &id, &record, &member, NULL);
             cluster_command(&command);
             buffer_init(&command, COMMAND_SIZE_MAX);
             command_id_make(&id);
             command_join_token_put(&command, &id, BYTES_LITERAL("admin"), bytes_of(token, 32),
                                    UINT64_MAX / 2, 100);
         } else {
-            command_member_put(&command, &id, BYTES_LITERAL("admin"), &member, bytes_of(token, 32), NULL);
+            command_member_put(&command, &id, BYTES_LITERAL("admin"), &member, bytes_of(token, 32),
+                               NULL);
         }
         cluster_command(&command);
     }

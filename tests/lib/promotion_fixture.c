@@ -44,7 +44,7 @@ static void shop_cluster(struct catalog_fixture *fixture)
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
 
-    command_cluster_create(&command, &id, &cluster, &member, NULL, NULL);
+    command_cluster_create(&command, &id, &cluster, &member, NULL);
     assert_int_equal(fixture_apply(fixture, &command), OK);
 }
 
@@ -65,7 +65,8 @@ static void shop_member(struct catalog_fixture *fixture, uint64_t number)
     assert_int_equal(fixture_apply(fixture, &command), OK);
     command = fixture_command();
     id = fixture_id(fixture);
-    command_member_put(&command, &id, text_of("admin"), &member, bytes_of(token, sizeof token), NULL);
+    command_member_put(&command, &id, text_of("admin"), &member, bytes_of(token, sizeof token),
+                       NULL);
     assert_int_equal(fixture_apply(fixture, &command), OK);
 }
 

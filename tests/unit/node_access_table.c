@@ -280,6 +280,7 @@ static const struct expected {
     {GET, "/internal/v1/discovery/successor", ACCESS_JOIN},
     {POST, "/internal/v1/join", ACCESS_JOIN},
     {POST, "/internal/v1/join/witness", ACCESS_JOIN},
+    {POST, "/internal/v1/join/labels", ACCESS_JOIN},
 };
 
 /* With HEAD where there is GET, as the router does it. */

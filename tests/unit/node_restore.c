@@ -66,7 +66,7 @@ static void make_backup(struct backup *backup)
     fixture_init(&fixture);
     command = fixture_command();
     id = fixture_id(&fixture);
-    command_cluster_create(&command, &id, &cluster, &first, NULL, NULL);
+    command_cluster_create(&command, &id, &cluster, &first, NULL);
     assert_int_equal(fixture_apply(&fixture, &command), OK);
     assert_int_equal(fixture_put_user(&fixture, &ann), OK);
     (void)fixture_image(&fixture, "dev/a", "image", "1.0");

@@ -59,7 +59,7 @@ static void create(struct world *world)
     assert_int_equal(tls_make_ca(CLUSTER, &certificate, &key, NULL), OK);
     cluster.ca_certificate = buffer_view(&certificate);
     cluster.ca_key = buffer_view(&key);
-    command_cluster_create(&command, &id, &cluster, &first, NULL, NULL);
+    command_cluster_create(&command, &id, &cluster, &first, NULL);
     assert_int_equal(fixture_apply(&world->catalog, &command), OK);
     buffer_release(&key);
     buffer_release(&certificate);

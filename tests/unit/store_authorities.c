@@ -19,7 +19,7 @@ static void create(struct catalog_fixture *fixture)
 
     fixture_init(fixture);
     id = fixture_id(fixture);
-    command_cluster_create(&command, &id, &cluster, &first, NULL, NULL);
+    command_cluster_create(&command, &id, &cluster, &first, NULL);
     assert_int_equal(fixture_apply(fixture, &command), OK);
 }
 

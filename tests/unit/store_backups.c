@@ -151,7 +151,7 @@ static enum error create(struct catalog_fixture *fixture, const char *id_text, c
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
 
-    command_cluster_create(&command, &id, &cluster, &first, admin, NULL);
+    command_cluster_create(&command, &id, &cluster, &first, admin);
     return fixture_apply(fixture, &command);
 }
 

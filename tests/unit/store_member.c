@@ -108,7 +108,7 @@ static enum error create(struct catalog_fixture *fixture)
 
     bindings_init(&bindings, "**", ACTION_ADMIN);
     admin.bindings = buffer_view(&bindings);
-    command_cluster_create(&command, &id, &cluster, &first, &admin, NULL);
+    command_cluster_create(&command, &id, &cluster, &first, &admin);
     buffer_release(&bindings);
     return fixture_apply(fixture, &command);
 }

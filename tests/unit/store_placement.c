@@ -194,7 +194,8 @@ static void test_placement__small_clusters_hold_all(void **state)
 
 static struct placement with_witness(size_t n_others)
 {
-    const struct member_record witness = {.id = 7, .name = BYTES_LITERAL("small"), .is_witness = true};
+    const struct member_record witness = {
+        .id = 7, .name = BYTES_LITERAL("small"), .is_witness = true};
 
     return members_and(n_others, &witness);
 }

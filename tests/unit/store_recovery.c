@@ -31,7 +31,8 @@ static void join(struct catalog_fixture *fixture, uint64_t id, const char *name)
     struct command_id command_id = fixture_id(fixture);
     struct member_record member = member_of(id, name, "127.0.0.1:1");
 
-    command_member_put(&command, &command_id, text_of("joining"), &member, bytes_of(old_token, 32), NULL);
+    command_member_put(&command, &command_id, text_of("joining"), &member, bytes_of(old_token, 32),
+                       NULL);
     assert_int_equal(fixture_apply(fixture, &command), OK);
 }
 
@@ -49,7 +50,7 @@ static void form(struct catalog_fixture *fixture)
     catalog_close(fixture->catalog);
     fixture_open(fixture);
     id = fixture_id(fixture);
-    command_cluster_create(&command, &id, &cluster, &first, NULL, NULL);
+    command_cluster_create(&command, &id, &cluster, &first, NULL);
     assert_int_equal(fixture_apply(fixture, &command), OK);
     command = fixture_command();
     id = fixture_id(fixture);

@@ -91,7 +91,11 @@ static void add_member(struct cluster_view *view, const struct member_record *re
     struct member_view *member = &view->members[view->n_members];
     const struct member_status *in_log = view_status(view, record->id);
 
-    *member = (struct member_view){.id = record->id, .is_witness = record->is_witness};
+    *member = (struct member_view){.id = record->id,
+                                   .is_witness = record->is_witness,
+                                   .weight = member_weight(&record->labels),
+                                   .is_nonvoting = record->labels.is_nonvoting};
+    copy_text(member->zone, sizeof member->zone, record->labels.zone);
     copy_text(member->name, sizeof member->name, record->name);
     copy_text(member->client_address, sizeof member->client_address, record->client_address);
     copy_text(member->data_address, sizeof member->data_address, record->data_address);
@@ -330,6 +334,10 @@ static json_t *member_json(const struct cluster_view *view, const struct member_
     if (member->url[0] != '\0') {
         json_object_set_new(object, "url", json_string(member->url));
     }
+    json_object_update_new(object,
+                           json_pack("{s:b, s:i, s:s*}", "votes", (int)!member->is_nonvoting,
+                                     "weight", (int)member->weight, "zone",
+                                     member->zone[0] != '\0' ? member->zone : NULL));
     if (member->is_witness) {
         json_object_update_new(object, json_pack("{s:b, s:I, s:I}", "witness", 1, "held_blobs",
                                                  (json_int_t)member->held_blobs, "held_bytes",

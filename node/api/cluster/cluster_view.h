@@ -11,6 +11,7 @@
 #include "store/catalog/backup/backups.h"
 #include "store/catalog/content/collection.h"
 #include "store/catalog/history_lifetimes.h"
+#include "store/catalog/member_labels.h"
 
 #include <jansson.h>
 
@@ -35,6 +36,9 @@ struct member_view {
     char version[VIEW_NAME_MAX];
     char build[VIEW_NAME_MAX]; /* The commit, as in node/core/build.h; "": unknown. */
     bool is_witness;
+    char zone[ZONE_NAME_MAX + 1]; /* "": it is a zone of its own. */
+    unsigned weight;
+    bool is_nonvoting; /* As the operator wants it. role shows whether it has a vote now. */
     uint64_t held_blobs, held_bytes; /* Of a witness, without its cache of the bucket. */
     uint64_t match_index;
     uint64_t round_trip_us;

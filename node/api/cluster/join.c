@@ -12,6 +12,7 @@
 #include "node/access/access.h"
 #include "node/api/cluster/own_secret.h"
 #include "node/cluster/join_token.h"
+#include "node/cluster/label_json.h"
 #include "node/cluster/shared_secret.h"
 #include "node/cluster/tls_identity.h"
 #include "node/core/config.h"
@@ -29,6 +30,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/replication.h"
 #include "store/catalog/level.h"
+#include "store/catalog/member_labels.h"
 #include "store/catalog/members.h"
 #include "store/catalog/table.h"
 
@@ -67,6 +69,7 @@ struct joining {
     struct command_id id;
     uint64_t member;
     bool is_witness;
+    struct label_change labels;
     bool has_shared_secret;
     struct reason warning; /* "": none. */
     struct buffer certificate, ca;
@@ -247,7 +250,7 @@ static void propose_member(struct joining *joining)
     joining->propose.data = joining;
     buffer_init(&joining->propose.bytes, COMMAND_SIZE_MAX);
     command_member_put(&joining->propose.bytes, &joining->id, bytes_of_string(actor), &member,
-                       token, NULL);
+                       token, &joining->labels);
     exchange_hold(joining->exchange);
     exchange_propose(joining->exchange, &joining->propose, propose_cb);
 }
@@ -273,10 +276,15 @@ static void derive_ids(struct joining *joining, const char *csr)
 static enum error read_request(struct joining *joining, struct reason *why)
 {
     const char *secret = json_member_string(joining->body, "secret");
+    const json_t *labels = json_object_get(joining->body, "labels");
 
     if (secret == NULL || json_member_string(joining->body, "csr") == NULL) {
         return fail(why, ERROR_INVALID, "secret and csr are required");
     }
+    if (labels != NULL && label_change_read(labels, &joining->labels, why) != OK) {
+        return ERROR_INVALID;
+    }
+    joining->is_witness |= json_is_true(json_object_get(joining->body, "witness"));
     join_token_hash(secret, joining->token_sha256);
     derive_ids(joining, json_member_string(joining->body, "csr"));
     return read_identity(joining, joining->body, why);
@@ -308,6 +316,12 @@ static enum error check_level(struct joining *joining, struct reason *why)
             why, ERROR_UNAVAILABLE,
             "some nodes run a version that does not support witnesses (%s): upgrade them first",
             versions);
+    }
+    if (wanted < LEVEL_VERIFIED && !label_change_is_empty(&joining->labels)) {
+        return fail(why, ERROR_UNAVAILABLE,
+                    "some nodes run a version that does not support zones, weights or nodes "
+                    "without a vote (%s): upgrade them first",
+                    versions);
     }
     if (level >= (int64_t)wanted) {
         return OK;
@@ -520,5 +534,6 @@ static void post_witness(struct exchange *exchange)
 const struct route routes_join[] = {
     {HTTP_POST_, "/internal/v1/join", ACCESS_JOIN, post_join},
     {HTTP_POST_, "/internal/v1/join/witness", ACCESS_JOIN, post_witness},
+    {HTTP_POST_, "/internal/v1/join/labels", ACCESS_JOIN, post_join},
     {0},
 };

@@ -106,16 +106,14 @@ void member_join(const struct command_context *context, struct member_record *me
     votes_check(context->txn, outcome);
 }
 
-/* --- cluster.create: [[id, certificate, key], member, user or nil], and then any labels ------- */
+/* --- cluster.create: [[id, certificate, key], member, user or nil] --------------------------- */
 
 void command_cluster_create(struct buffer *out, const struct command_id *id,
                             const struct cluster_record *cluster, const struct member_record *first,
-                            const struct user_record *admin, const struct label_change *labels)
+                            const struct user_record *admin)
 {
-    bool has_labels = !label_change_is_empty(labels);
-
     command_begin(out, COMMAND_CLUSTER_CREATE, id, BYTES_LITERAL("cluster"));
-    pack_array(out, has_labels ? 4 : 3);
+    pack_array(out, 3);
     cluster_pack(out, cluster);
     member_pack(out, first);
     if (admin == NULL || admin->name.size == 0) {
@@ -126,9 +124,6 @@ void command_cluster_create(struct buffer *out, const struct command_id *id,
 
         user_fields_pack(out, &user);
     }
-    if (has_labels) {
-        label_change_pack(out, labels);
-    }
 }
 
 void apply_cluster_create(const struct command_context *context, struct unpacker *body,
@@ -137,20 +132,12 @@ void apply_cluster_create(const struct command_context *context, struct unpacker
     struct cluster_record cluster, present;
     struct member_record first;
     struct user_fields admin = {.name = BYTES_NONE};
-    struct unpacker ahead = *body;
-    /* No level is known yet. The first member announces its own before another one can join. */
-    bool has_labels = unpack_array(&ahead) == 4;
-    struct label_change labels;
 
-    unpack_array_of(body, has_labels ? 4 : 3);
+    unpack_array_of(body, 3);
     cluster_unpack(body, &cluster);
     member_unpack(body, &first);
     if (!unpack_nil(body)) {
         user_fields_unpack(body, &admin);
-    }
-    if (has_labels) {
-        label_change_unpack(body, &labels);
-        label_change_apply(&labels, &first.labels);
     }
     if (!body_check(body, outcome) || !member_check(&first, outcome) ||
         (admin.name.size > 0 && !user_fields_check(&admin, LEVEL_FIRST, outcome))) {
@@ -318,7 +305,8 @@ void apply_join_token_delete(const struct command_context *context, struct unpac
 /* --- member.put: [member, sha256 of the join token], and then any is_witness and labels ------- */
 
 void command_member_put(struct buffer *out, const struct command_id *id, struct bytes actor,
-                        const struct member_record *member, struct bytes join_token_sha256, const struct label_change *labels)
+                        const struct member_record *member, struct bytes join_token_sha256,
+                        const struct label_change *labels)
 {
     bool has_labels = !label_change_is_empty(labels);
 

@@ -37,10 +37,9 @@ void command_join_token_put(struct buffer *out, const struct command_id *id, str
 /* ERROR_NOT_FOUND. */
 void command_join_token_delete(struct buffer *out, const struct command_id *id, struct bytes actor,
                                struct bytes token_sha256);
-/* labels may be NULL. The first member must vote. */
 void command_cluster_create(struct buffer *out, const struct command_id *id,
                             const struct cluster_record *cluster, const struct member_record *first,
-                            const struct user_record *admin, const struct label_change *labels);
+                            const struct user_record *admin);
 
 struct join_token_record {
     uint64_t expires_ms, uses; /* uses: the remaining ones. */

@@ -110,8 +110,9 @@ void catalog_note_proof(struct catalog_txn *txn, const struct digest *digest, ui
                         uint64_t time_ms);
 
 /* Do enough current members hold the content, including the claim's, and in enough zones, for a
- * push to the repository? Fails the outcome if not. The proposing node's catalog may be behind, and count former members or
- * released copies. An object in the bucket is enough; an upload first calls blob_renew_object(). */
+ * push to the repository? Fails the outcome if not. The proposing node's catalog may be behind, and
+ * count former members or released copies. An object in the bucket is enough; an upload first calls
+ * blob_renew_object(). */
 bool write_quorum_check(struct catalog_txn *txn, struct bytes repository,
                         const struct digest *digest, const struct claim *claim,
                         struct outcome *outcome);
