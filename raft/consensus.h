@@ -229,12 +229,16 @@ enum member_role { MEMBER_LEARNER, MEMBER_VOTER };
 struct member {
     uint64_t id;
     char address[MEMBER_ADDRESS_MAX];
-    bool is_nonvoting; /* For consensus_want_members(): it is to be a learner for good. */
+    bool is_nonvoting; /* It is to be a learner for good; its role may still be another. */
 };
 
 /* Sets the desired members. The leader changes the Raft configuration one step at a time: it
  * adds desired members as learners, promotes learners that have caught up to voters, and removes
  * all other members. It never makes a removal that would leave no quorum of reachable voters.
+ *
+ * Last, it makes learners of the voters with is_nonvoting, after handing over if it is one of them.
+ * That waits until a majority of the desired voters vote and are healthy, and the rest of them vote
+ * too or have been unreachable for ten seconds.
  *
  * Every member calls this repeatedly with the members in its applied state. Only the leader
  * acts, and only on a call made after it has applied everything from before its term.
@@ -250,8 +254,9 @@ void consensus_name_members(struct consensus *consensus,
                             bool (*find)(void *data, uint64_t id, char *name, size_t size),
                             void *data);
 /* Starts to transfer leadership to the voter id, which must be caught up and not sick (see
- * health_is_sick()). An id of 0 selects any such voter. May return ERROR_NOT_FOUND or
- * ERROR_UNAVAILABLE. The transfer is asynchronous, and consensus_status() shows its outcome. */
+ * health_is_sick()). An id of 0 prefers a voter that is to keep its vote. May return
+ * ERROR_NOT_FOUND or ERROR_UNAVAILABLE. The transfer is asynchronous, and consensus_status() shows
+ * its outcome. */
 enum error consensus_transfer(struct consensus *consensus, uint64_t id,
                               struct reason *why) MUST_USE;
 /* Like consensus_transfer(), for a request by an operator. If the other member does not take

@@ -106,6 +106,13 @@ size_t core_voters(const struct consensus *consensus)
     return n;
 }
 
+bool core_is_voter(const struct consensus *consensus, uint64_t id)
+{
+    const struct raft_server *server = core_server(consensus, id);
+
+    return server != NULL && server->role == RAFT_VOTER;
+}
+
 static void barrier_cb(struct raft_barrier *request, int status)
 {
     (void)status;

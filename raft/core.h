@@ -135,5 +135,6 @@ void core_flush(struct consensus *consensus);
 /* The member's entry in the current configuration, or NULL. */
 const struct raft_server *core_server(const struct consensus *consensus, uint64_t id);
 size_t core_voters(const struct consensus *consensus);
+bool core_is_voter(const struct consensus *consensus, uint64_t id);
 
 #endif

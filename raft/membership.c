@@ -33,6 +33,8 @@
 #define HANDOVER_TIMEOUTS 16u
 /* Writes wait for at most five seconds while a successor stores its vote. */
 #define SUCCESSOR_TIMEOUTS 8u
+/* Votes are taken away after ten seconds without contact to the learners that are to get one. */
+#define ABSENT_TIMEOUTS 16u
 
 struct membership_change {
     struct raft_change request;
@@ -42,14 +44,29 @@ struct membership_change {
 
 /* --- the current configuration --------------------------------------------------------------- */
 
-static bool is_wanted(const struct membership *membership, uint64_t id)
+/* NULL: the member is not wanted. */
+static const struct member *find_wanted(const struct membership *membership, uint64_t id)
 {
     for (size_t i = 0; i < membership->n_wanted; i++) {
         if (membership->wanted[i].id == id) {
-            return true;
+            return &membership->wanted[i];
         }
     }
-    return false;
+    return NULL;
+}
+
+static bool is_wanted_voter(const struct membership *membership, uint64_t id)
+{
+    const struct member *member = find_wanted(membership, id);
+
+    return member != NULL && !member->is_nonvoting;
+}
+
+bool membership_is_nonvoting(const struct consensus *consensus, uint64_t id)
+{
+    const struct member *member = find_wanted(&consensus->membership, id);
+
+    return member != NULL && member->is_nonvoting;
 }
 
 bool membership_address_fits(uint64_t id, const char *address)
@@ -82,22 +99,39 @@ bool membership_is_linked(const struct consensus *consensus, uint64_t id)
            transport_peer(consensus->io.transport, id, &peer) && peer.up;
 }
 
-/* True if a majority of the voters would be reachable with plus as a voter and without minus (0: no
- * member). */
-static bool keeps_quorum(const struct consensus *consensus, uint64_t plus, uint64_t minus)
+static bool can_take_over(const struct consensus *consensus, uint64_t id)
+{
+    return membership_is_linked(consensus, id) && !health_is_sick(health_of(consensus, id));
+}
+
+/* The leader can count on this member to store entries. */
+static bool is_working(const struct consensus *consensus, uint64_t id)
+{
+    return id == consensus->id || can_take_over(consensus, id);
+}
+
+/* True if counts() would hold for a majority of the voters, with plus as a voter and without minus
+ * (0: no member). */
+static bool has_majority(const struct consensus *consensus, uint64_t plus, uint64_t minus,
+                         bool (*counts)(const struct consensus *consensus, uint64_t id))
 {
     const struct raft_configuration *configuration = &consensus->raft.configuration;
-    size_t n_voters = 0, n_reachable = 0;
+    size_t n_voters = 0, n_counted = 0;
 
     for (unsigned i = 0; i < configuration->n; i++) {
         const struct raft_server *server = &configuration->servers[i];
 
         if (server->id != minus && (server->role == RAFT_VOTER || server->id == plus)) {
             n_voters++;
-            n_reachable += membership_is_reachable(consensus, server->id);
+            n_counted += counts(consensus, server->id);
         }
     }
-    return n_reachable > n_voters / 2;
+    return n_counted > n_voters / 2;
+}
+
+static bool keeps_quorum(const struct consensus *consensus, uint64_t plus, uint64_t minus)
+{
+    return has_majority(consensus, plus, minus, membership_is_reachable);
 }
 
 bool membership_sees_majority(const struct consensus *consensus)
@@ -189,6 +223,18 @@ static void assign(struct consensus *consensus, uint64_t id, int role)
                    raft_assign(&consensus->raft, &change->request, id, role, change_cb));
 }
 
+/* The member first becomes a spare, which gets no entries; raise_wanted() then makes it a learner.
+ * If it were the only one to receive this entry before the leader fails, it would not stand for
+ * election, and would refuse its vote to the others, who have shorter logs and may still need it.
+ */
+static void take_vote(struct consensus *consensus, uint64_t id)
+{
+    struct membership_change *change = change_make(consensus, "take the vote of", id, "");
+
+    change_started(consensus, change,
+                   raft_assign(&consensus->raft, &change->request, id, RAFT_SPARE, change_cb));
+}
+
 static void take_out(struct consensus *consensus, uint64_t id)
 {
     struct membership_change *change = change_make(consensus, "remove", id, "");
@@ -220,7 +266,8 @@ static bool raise_wanted(struct consensus *consensus, const struct member *membe
         assign(consensus, member->id, RAFT_STANDBY);
         return true;
     }
-    if (server->role != RAFT_STANDBY || member->is_nonvoting || !has_caught_up(consensus, member->id)) {
+    if (server->role != RAFT_STANDBY || member->is_nonvoting ||
+        !has_caught_up(consensus, member->id)) {
         return false;
     }
     if (!keeps_quorum(consensus, member->id, 0)) {
@@ -235,7 +282,7 @@ static bool raise_wanted(struct consensus *consensus, const struct member *membe
 
 static bool remove_unwanted(struct consensus *consensus, const struct raft_server *server)
 {
-    if (is_wanted(&consensus->membership, server->id)) {
+    if (find_wanted(&consensus->membership, server->id) != NULL) {
         return false;
     }
     if (server->role == RAFT_VOTER && !keeps_quorum(consensus, 0, server->id)) {
@@ -255,6 +302,80 @@ static bool remove_unwanted(struct consensus *consensus, const struct raft_serve
     return true;
 }
 
+/* True if the wanted voters can do without the others: a majority of them votes and works, and the
+ * rest has been away for a while. So votes never leave for members that are cut off. */
+static bool are_wanted_voters_ready(struct consensus *consensus)
+{
+    struct membership *membership = &consensus->membership;
+    size_t n_wanted = 0, n_working = 0, n_missing = 0;
+    uint64_t now = core_now(consensus);
+
+    for (size_t i = 0; i < membership->n_wanted; i++) {
+        uint64_t id = membership->wanted[i].id;
+
+        if (membership->wanted[i].is_nonvoting) {
+            continue;
+        }
+        n_wanted++;
+        if (core_is_voter(consensus, id)) {
+            n_working += is_working(consensus, id);
+            continue;
+        }
+        n_missing++;
+        if (membership_is_linked(consensus, id) && !health_has_bad_disk(health_of(consensus, id))) {
+            membership->awaited_ms = now; /* It is catching up. */
+        }
+    }
+    return n_working > n_wanted / 2 &&
+           (n_missing == 0 || now - membership->awaited_ms >=
+                                  (uint64_t)ABSENT_TIMEOUTS * consensus->election_timeout_ms);
+}
+
+/* The next other voter to lose its vote; 0: none. Those that do not work come first, because the
+ * quorum only gains by that. */
+static uint64_t next_to_lower(const struct consensus *consensus)
+{
+    const struct raft_configuration *configuration = &consensus->raft.configuration;
+    uint64_t next = 0;
+
+    for (unsigned i = 0; i < configuration->n; i++) {
+        uint64_t id = configuration->servers[i].id;
+
+        if (configuration->servers[i].role == RAFT_VOTER && id != consensus->id &&
+            membership_is_nonvoting(consensus, id) && (next == 0 || !is_working(consensus, id))) {
+            next = id;
+        }
+    }
+    return next;
+}
+
+static void lower_nonvoting(struct consensus *consensus)
+{
+    struct membership *membership = &consensus->membership;
+    bool is_own_vote = membership_is_nonvoting(consensus, consensus->id);
+    uint64_t id = next_to_lower(consensus);
+    struct reason why;
+
+    if (!is_own_vote && id == 0) {
+        return;
+    }
+    if (!are_wanted_voters_ready(consensus)) {
+        log_refusal(consensus, "a node keeps its vote until the nodes that are to vote are "
+                               "reachable and have caught up");
+    } else if (is_own_vote) {
+        /* A hand-over repeats itself, with pauses for writes. */
+        if (membership->handover_until_ms == 0 && consensus_hand_over(consensus, 0, &why) != OK) {
+            log_refusal(consensus,
+                        "this leader is to give up its vote, and no other node can take over");
+        }
+    } else if (!has_majority(consensus, 0, id, is_working)) {
+        log_refusal(consensus,
+                    "a node is to give up its vote, but without it no quorum would be reachable");
+    } else {
+        take_vote(consensus, id);
+    }
+}
+
 static void reconcile(struct consensus *consensus)
 {
     const struct membership *membership = &consensus->membership;
@@ -270,6 +391,7 @@ static void reconcile(struct consensus *consensus)
             return;
         }
     }
+    lower_nonvoting(consensus);
 }
 
 void membership_check_links(struct consensus *consensus)
@@ -319,14 +441,9 @@ static void transfer_cb(struct raft_transfer *request)
     core_schedule(consensus);
 }
 
-static bool can_take_over(const struct consensus *consensus, uint64_t id)
-{
-    return membership_is_linked(consensus, id) && !health_is_sick(health_of(consensus, id));
-}
-
 /* The voter that can take over and has the longest log; among equals, the one heard last; 0: none.
  * libraft's own choice may be down. */
-static uint64_t successor(const struct consensus *consensus)
+static uint64_t best_voter(const struct consensus *consensus, bool must_be_wanted)
 {
     const struct raft *raft = &consensus->raft;
     uint64_t best = 0, heard_ms_ago = UINT64_MAX;
@@ -338,6 +455,7 @@ static uint64_t successor(const struct consensus *consensus)
         struct transport_peer peer;
 
         if (server->role == RAFT_VOTER && server->id != consensus->id &&
+            (!must_be_wanted || is_wanted_voter(&consensus->membership, server->id)) &&
             can_take_over(consensus, server->id) &&
             transport_peer(consensus->io.transport, server->id, &peer) &&
             (best == 0 || its_match > match ||
@@ -348,6 +466,14 @@ static uint64_t successor(const struct consensus *consensus)
         }
     }
     return best;
+}
+
+/* A voter that is about to lose its vote would have to hand over again. */
+static uint64_t successor(const struct consensus *consensus)
+{
+    uint64_t id = best_voter(consensus, true);
+
+    return id != 0 ? id : best_voter(consensus, false);
 }
 
 enum error consensus_transfer(struct consensus *consensus, uint64_t id, struct reason *why)
@@ -471,27 +597,31 @@ static void correct_address(struct consensus *consensus, const struct member *me
 
 static bool has_moved(const struct membership *membership, const struct member *member)
 {
-    for (size_t i = 0; i < membership->n_wanted; i++) {
-        if (membership->wanted[i].id == member->id) {
-            return strcmp(membership->wanted[i].address, member->address) != 0;
-        }
-    }
-    return false;
+    const struct member *before = find_wanted(membership, member->id);
+
+    return before != NULL && strcmp(before->address, member->address) != 0;
 }
 
 void consensus_want_members(struct consensus *consensus, const struct member *members, size_t n)
 {
     struct membership *membership = &consensus->membership;
+    bool has_changed = n != membership->n_wanted;
 
     PRE(n <= CONSENSUS_MEMBERS_MAX);
     for (size_t i = 0; i < n; i++) {
+        const struct member *before = find_wanted(membership, members[i].id);
+
+        has_changed |= before == NULL || before->is_nonvoting != members[i].is_nonvoting;
         correct_address(consensus, &members[i]);
         membership->has_moved |= has_moved(membership, &members[i]);
     }
     memcpy(membership->wanted, members, n * sizeof *members);
     membership->n_wanted = n;
     membership->wanted_at = pace_published(consensus);
-    membership->refused = NULL;
+    if (has_changed) {
+        membership->refused = NULL;
+        membership->awaited_ms = core_now(consensus);
+    }
 }
 
 void consensus_name_members(struct consensus *consensus,
@@ -550,8 +680,11 @@ static void save_moves(struct consensus *consensus)
 
 void membership_tick(struct consensus *consensus)
 {
-    const struct membership *membership = &consensus->membership;
+    struct membership *membership = &consensus->membership;
 
+    if (consensus->raft.state != RAFT_LEADER) {
+        membership->awaited_ms = core_now(consensus);
+    }
     link_members(consensus);
     save_moves(consensus);
     wait_for_successor(consensus);

@@ -8,8 +8,8 @@
 
 /* Changes Raft's configuration to the wanted members, on the leader only, one committed change at a
  * time: add as spare, make a learner, make a voter once it has caught up, remove unwanted members.
- * Every step requires that a majority of the resulting voters is reachable. A leader that is not
- * wanted hands over first. */
+ * Votes are taken from non-voting members last. Every step requires that a majority of the
+ * resulting voters is reachable. A leader that is not wanted as a voter hands over first. */
 
 struct consensus;
 
@@ -19,6 +19,7 @@ struct membership {
     size_t n_wanted;                  /* 0: not set yet. */
     raft_index wanted_at;             /* Applied index when they were set. */
     bool has_moved;                   /* One has a new address: a snapshot is due. */
+    uint64_t awaited_ms;              /* Since then, no future voter has been catching up. */
     struct membership_change *change; /* Under way. */
     struct raft_transfer transfer;
     bool is_transferring;
@@ -35,6 +36,8 @@ struct membership {
 
 /* Link to the members of the configuration, then, as leader, make the next change. */
 void membership_tick(struct consensus *consensus);
+/* The member is wanted, but without a vote. It may still have one. */
+bool membership_is_nonvoting(const struct consensus *consensus, uint64_t id);
 /* True if "<id>@<address>" fits in a configuration and its frames. */
 bool membership_address_fits(uint64_t id, const char *address);
 /* This node hears a majority of the voters (including itself), or knows none yet. */

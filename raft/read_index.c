@@ -12,9 +12,10 @@
 #include "raft/core.h"
 #include "raft/guard.h"
 #include "raft/links/frame.h"
+#include "raft/links/transport.h"
 #include "raft/peer_message.h"
 
-#define ANSWER_MS 250u /* Ask again if there is no answer. */
+#define ANSWER_MS 250u /* Ask again if there is no answer; see answer_ms(). */
 #define RETRY_MS  50u  /* The leader had no answer: pause before the next try. */
 
 void reads_init(struct reads *reads)
@@ -84,27 +85,20 @@ static bool has_confirmed(const struct reads *reads, uint64_t id)
     return false;
 }
 
-static bool is_voter(const struct consensus *consensus, uint64_t id)
-{
-    const struct raft_server *server = core_server(consensus, id);
-
-    return server != NULL && server->role == RAFT_VOTER;
-}
-
 /* Are this member and that one a majority by themselves? */
 static bool is_majority(const struct consensus *consensus, uint64_t id)
 {
-    return is_voter(consensus, consensus->id) && is_voter(consensus, id) &&
+    return core_is_voter(consensus, consensus->id) && core_is_voter(consensus, id) &&
            core_voters(consensus) <= 3;
 }
 
 static void try_to_end_round(struct consensus *consensus)
 {
     struct reads *reads = &consensus->reads;
-    size_t votes = is_voter(consensus, consensus->id) ? 1 : 0;
+    size_t votes = core_is_voter(consensus, consensus->id) ? 1 : 0;
 
     for (size_t i = 0; i < reads->n_confirmed; i++) {
-        votes += is_voter(consensus, reads->confirmed[i]);
+        votes += core_is_voter(consensus, reads->confirmed[i]);
     }
     if (votes <= core_voters(consensus) / 2) {
         return;
@@ -189,7 +183,7 @@ void reads_confirmed(struct consensus *consensus, uint64_t from, const struct pe
     if (!reads->has_round || message->number != reads->nonce ||
         message->term != reads->round_term || consensus->raft.current_term != reads->round_term ||
         consensus->raft.state != RAFT_LEADER || has_confirmed(reads, from) ||
-        reads->n_confirmed == CONSENSUS_MEMBERS_MAX || !is_voter(consensus, from)) {
+        reads->n_confirmed == CONSENSUS_MEMBERS_MAX || !core_is_voter(consensus, from)) {
         return;
     }
     reads->confirmed[reads->n_confirmed++] = from;
@@ -318,6 +312,17 @@ static void expire(struct list *list, uint64_t now, enum error error)
     }
 }
 
+/* Only the answer to the newest question counts, so a far member must wait long enough for it: one
+ * round trip to the leader, and one from there to voters that may be as far away. */
+static uint64_t answer_ms(const struct consensus *consensus)
+{
+    struct transport_peer peer;
+
+    return transport_peer(consensus->io.transport, consensus->leader, &peer)
+               ? ANSWER_MS + 2 * (uint64_t)peer.round_trip_us / 1000
+               : ANSWER_MS;
+}
+
 void reads_tick(struct consensus *consensus)
 {
     struct reads *reads = &consensus->reads;
@@ -328,10 +333,15 @@ void reads_tick(struct consensus *consensus)
     expire(&reads->asked, now, ERROR_UNAVAILABLE);
     expire(&reads->settled, now, ERROR_UNAVAILABLE);
     expire(&reads->applied, now, ERROR_TIMEOUT);
+    /* The round may be waiting for a member that has lost its vote since. */
+    if (reads->has_round && guard_is_ready(&consensus->guard) &&
+        reads->round_term == consensus->raft.current_term) {
+        try_to_end_round(consensus);
+    }
     if (reads->has_round && now - reads->round_ms >= consensus->heartbeat_ms) {
         ask_all(consensus);
     }
-    if (reads->question != 0 && now - reads->question_ms >= ANSWER_MS) {
+    if (reads->question != 0 && now - reads->question_ms >= answer_ms(consensus)) {
         forget_question(reads);
     }
     core_schedule(consensus);

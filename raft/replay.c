@@ -63,12 +63,18 @@ bool replay_is_behind(const struct consensus *consensus)
            consensus->raft.last_applied + BEHIND_ENTRIES;
 }
 
+/* Such a member leads from its start, and commits its whole log at once. */
+static bool is_only_voter(const struct consensus *consensus)
+{
+    return core_voters(consensus) == 1 && core_is_voter(consensus, consensus->id);
+}
+
 void replay_limit(struct consensus *consensus, uint64_t index)
 {
     struct raft *raft = &consensus->raft;
 
     /* A ready leader has applied all entries of earlier terms. */
-    if (index >= raft->commit_index || core_voters(consensus) < 2 ||
+    if (index >= raft->commit_index || is_only_voter(consensus) ||
         guard_is_ready(&consensus->guard) || clock_monotonic_ms() < core_now(consensus) + TURN_MS) {
         return;
     }
@@ -141,8 +147,7 @@ void replay_begin(struct consensus *consensus)
         machine_term_of(consensus, index) == term) {
         known = index;
     }
-    /* A single voter already leads, and commits its whole log. */
-    if (core_voters(consensus) > 1 && known > raft->commit_index) {
+    if (!is_only_voter(consensus) && known > raft->commit_index) {
         consensus->replay.committed = known;
         core_schedule(consensus);
     }

@@ -13,7 +13,7 @@
  * all but so many of the entries up to it from memory. */
 void logSnapshot(struct raft_log *log, raft_index last_index, unsigned trailing);
 
-static bool has_everybody_applied(struct consensus *consensus)
+static bool has_everybody_applied(struct consensus *consensus, uint64_t idle_ms)
 {
     struct raft *raft = &consensus->raft;
     raft_index last = raft_last_index(raft);
@@ -22,6 +22,9 @@ static bool has_everybody_applied(struct consensus *consensus)
         raft_id id = raft->configuration.servers[i].id;
         const struct gossip_state *state = gossip_of(consensus, id);
 
+        if (idle_ms >= SHRINK_LEARNERS_MS && !core_is_voter(consensus, id)) {
+            continue;
+        }
         if (id != consensus->id && (state == NULL || state->progress.applied_index < last)) {
             return false;
         }
@@ -51,7 +54,8 @@ void shrink_tick(struct consensus *consensus)
     }
     /* put.data: a snapshot is being written or installed. */
     if (shrink->is_done || now - shrink->since_ms < SHRINK_AFTER_MS ||
-        consensus->raft.snapshot.put.data != NULL || !has_everybody_applied(consensus)) {
+        consensus->raft.snapshot.put.data != NULL ||
+        !has_everybody_applied(consensus, now - shrink->since_ms)) {
         return;
     }
     if (consensus->unsaved_bytes >= SHRINK_BYTES && !consensus->is_low_space) {

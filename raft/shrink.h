@@ -7,11 +7,14 @@
 /* libraft keeps its log in memory: up to 48 MiB after a burst of large entries. Once no command has
  * come for SHRINK_AFTER_MS, a member gives that back. It takes a snapshot if that frees enough, and
  * drops from memory what the snapshot contains. The files of the log stay as they are. Nothing is
- * dropped while another member still lacks entries. */
+ * dropped while another voter still lacks entries. */
 
 struct consensus;
 
 #define SHRINK_AFTER_MS 3000u
+/* A member without a vote may be away for good. But a short cut of its link should not cost it a
+ * whole snapshot, so its entries are kept for this long. */
+#define SHRINK_LEARNERS_MS 600000u
 /* An idle member keeps less than this after its snapshot, and about as much before it. */
 #define SHRINK_BYTES (1024u * 1024)
 

@@ -102,6 +102,7 @@ static void fill_member(const struct consensus *consensus, unsigned i, struct me
     out->member.id = server->id;
     snprintf(out->member.address, sizeof out->member.address, "%s",
              io_plain_address(server->address));
+    out->member.is_nonvoting = membership_is_nonvoting(consensus, server->id);
     out->role = server->role == RAFT_VOTER ? MEMBER_VOTER : MEMBER_LEARNER;
     if (raft->state == RAFT_LEADER) {
         out->match_index = raft->leader_state.progress[i].match_index;

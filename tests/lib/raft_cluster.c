@@ -243,7 +243,7 @@ bool has_leader(void *data)
     return cluster_leader(data) != NULL;
 }
 
-/* Every running node has this list of members, all voters, committed. */
+/* The leader has this list of members, in the wanted roles. */
 struct members_wanted {
     struct cluster *cluster;
     struct member members[CONSENSUS_MEMBERS_MAX];
@@ -255,7 +255,7 @@ static bool members_are(void *data)
     struct members_wanted *wanted = data;
     struct node *leader = cluster_leader(wanted->cluster);
     struct consensus_status status;
-    size_t n_voters = 0;
+    size_t n_right = 0;
 
     if (leader == NULL) {
         return false;
@@ -264,17 +264,22 @@ static bool members_are(void *data)
     consensus_status(leader->consensus, &status);
     for (size_t i = 0; i < status.n_members; i++) {
         for (size_t k = 0; k < wanted->n; k++) {
-            n_voters += status.members[i].member.id == wanted->members[k].id &&
-                        status.members[i].role == MEMBER_VOTER;
+            const struct member *member = &wanted->members[k];
+
+            n_right += status.members[i].member.id == member->id &&
+                       core_server(leader->consensus, member->id) != NULL &&
+                       core_server(leader->consensus, member->id)->role ==
+                           (member->is_nonvoting ? RAFT_STANDBY : RAFT_VOTER) &&
+                       (status.members[i].role == MEMBER_LEARNER) == member->is_nonvoting;
         }
     }
-    return status.n_members == wanted->n && n_voters == wanted->n;
+    return status.n_members == wanted->n && n_right == wanted->n;
 }
 
 void members_of(struct node *const *nodes, size_t n, struct member *out)
 {
     for (size_t i = 0; i < n; i++) {
-        out[i] = (struct member){.id = nodes[i]->id};
+        out[i] = (struct member){.id = nodes[i]->id, .is_nonvoting = nodes[i]->is_nonvoting};
         snprintf(out[i].address, sizeof out[i].address, "%s", nodes[i]->address);
     }
 }

@@ -24,7 +24,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define NODES_MAX   5
+#define NODES_MAX   6
 #define NUMBERS_MAX 65536
 #define WAIT_MS     60000u /* Only ends tests that hang. */
 
@@ -49,6 +49,7 @@ struct node {
     struct tls_context *tls;
     struct counter *counter;
     bool is_closed;
+    bool is_nonvoting; /* For cluster_want(). */
 };
 
 struct cluster {
