@@ -18,6 +18,7 @@
 #include "base/memory.h"
 #include "raft/announce.h"
 #include "raft/busy.h"
+#include "raft/catch_up.h"
 #include "raft/contradiction.h"
 #include "raft/core.h"
 #include "raft/disk/storage.h"
@@ -39,22 +40,22 @@
 #include "raft/read_index.h"
 #include "raft/shrink.h"
 #include "raft/slow_disk.h"
-#include "raft/snapshot_retry.h"
 #include "raft/status.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#define ELECTION_TIMEOUT_MS         600u
-#define HEARTBEAT_MS                80u
-#define SNAPSHOT_THRESHOLD          16384u
-#define SNAPSHOT_TRAILING           16384u
-#define INSTALL_SNAPSHOT_TIMEOUT_MS 120000u
-#define CUT_OFF_MS                  500u /* In addition to the limit of membership_is_reachable(). */
-#define ALONE_MS                    10000u
-#define CATCH_UP_ROUNDS             100u
-#define CATCH_UP_ROUND_MS           5000u /* Only a member close to the end becomes a voter. */
+#define ELECTION_TIMEOUT_MS 600u
+#define HEARTBEAT_MS        80u
+#define SNAPSHOT_THRESHOLD  16384u
+#define SNAPSHOT_TRAILING   16384u
+#define INSTALL_SNAPSHOT_TIMEOUT_MS                                                                \
+    120000u                    /* raft/catch_up.h restarts it while there is progress. */
+#define CUT_OFF_MS        500u /* In addition to the limit of membership_is_reachable(). */
+#define ALONE_MS          10000u
+#define CATCH_UP_ROUNDS   100u
+#define CATCH_UP_ROUND_MS 5000u /* Only a member close to the end becomes a voter. */
 
 /* --- role and leader ------------------------------------------------------------------------- */
 
@@ -265,6 +266,9 @@ static void check_cb(uv_check_t *check)
         announce_commit(consensus);
     }
     reads_turn(consensus);
+    if (consensus->life == LIFE_RUNNING || consensus->life == LIFE_HANDOVER) {
+        catch_up_turn(consensus);
+    }
     if (consensus->life == LIFE_HANDOVER) {
         finish_handover(consensus);
     }
@@ -290,7 +294,7 @@ static void check_majority(struct consensus *consensus)
 /* A new member knows no others: it has to wait for the leader. */
 static void look_for_first_leader(struct consensus *consensus)
 {
-    if (core_voters(consensus) > 0) {
+    if (core_voters(consensus) > 0 || consensus->leader != 0) {
         consensus->alone_ms = 0;
     } else if (consensus->alone_ms != 0 && core_now(consensus) - consensus->alone_ms >= ALONE_MS) {
         LOG_WARN("no leader has contacted this new node: the other nodes must reach it at %s, and "
@@ -316,7 +320,6 @@ static void tick(struct consensus *consensus)
     leader_check_timeout(consensus);
     election_check_pre_vote(consensus);
     slow_disk_tick(consensus);
-    snapshot_retry(consensus);
     shrink_tick(consensus);
     status_publish_with(consensus, &consensus->gossip.told);
 }
@@ -453,6 +456,7 @@ enum error consensus_open(const struct consensus_options *options, struct consen
     consensus->directory = memory_string(options->directory);
     consensus->state = RAFT_UNAVAILABLE;
     consensus->busy.limit_ms = BUSY_LIMIT_MS;
+    consensus->catch_up.kept_bytes_max = CATCH_UP_KEPT_BYTES;
     error = open_disk_and_network(consensus, options, &storage, &transport, why);
     if (error != OK) {
         return error;

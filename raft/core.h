@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "raft/busy.h"
+#include "raft/catch_up.h"
 #include "raft/consensus.h"
 #include "raft/divergence.h"
 #include "raft/envelope.h"
@@ -33,11 +34,6 @@ enum consensus_life {
     LIFE_HANDOVER, /* Stopping: another member is taking over leadership. */
     LIFE_CLOSING,  /* raft_close() was called, */
     LIFE_CLOSED    /* and is done; handles close. */
-};
-
-/* The start of the wait for a peer to confirm its snapshot (raft/snapshot_retry.h). */
-struct snapshot_wait {
-    uint64_t id, since_ms;
 };
 
 struct consensus {
@@ -87,6 +83,7 @@ struct consensus {
     struct pace pace;
     struct busy busy;
     struct shrink shrink;
+    struct catch_up catch_up;
     char *directory;
     uint64_t low_space_ms; /* When is_low_space changed. */
     uint64_t cut_off_ms;   /* When the majority became unreachable; 0: it is reachable. */
@@ -102,7 +99,6 @@ struct consensus {
     struct announced {
         uint64_t id, index;
     } announced[CONSENSUS_MEMBERS_MAX];
-    struct snapshot_wait snapshot_waits[CONSENSUS_MEMBERS_MAX];
     bool has_moved; /* Role, leader or term changed; handled in the next turn. */
 
     uv_mutex_t status_lock; /* Guards the rest. */

@@ -125,6 +125,7 @@ struct io_send {
     raft_io_send_cb cb;
     raft_id to;
     raft_index index;
+    raft_term term; /* The sender's. */
 };
 
 static void send_cb(struct snapshot_send *send, enum error error)
@@ -155,6 +156,7 @@ void io_send_snapshot(struct io *io, struct raft_io_send *request,
     transfer->cb = cb;
     transfer->to = message->server_id;
     transfer->index = message->install_snapshot.last_index;
+    transfer->term = message->install_snapshot.term;
     list_append(&io->sends, &transfer->link);
     LOG_INFO("snapshot %llu is being sent to %s", transfer->index,
              member_name(&io->names, transfer->to).text);
@@ -166,14 +168,16 @@ bool io_snapshot_is_backing_off(const struct io *io, uint64_t id)
     return io->refused_by == id && uv_now(io->loop) - io->refused_ms < REFUSED_REST_MS;
 }
 
-bool io_snapshot_is_in_flight(const struct io *io, uint64_t id)
+uint64_t io_snapshot_in_flight(const struct io *io, uint64_t id, uint64_t term)
 {
     LIST_FOR_EACH (link, &io->sends) {
-        if (container_of(link, struct io_send, link)->to == id) {
-            return true;
+        const struct io_send *transfer = container_of(link, struct io_send, link);
+
+        if (transfer->to == id && transfer->term == term) {
+            return transfer->index;
         }
     }
-    return false;
+    return 0;
 }
 
 struct io_reader {

@@ -22,8 +22,8 @@ void io_send_snapshot(struct io *io, struct raft_io_send *request,
  * full disk there is still full, and libraft would try again at each heartbeat. */
 bool io_snapshot_is_backing_off(const struct io *io, uint64_t id);
 
-/* A snapshot is on its way to this peer. */
-bool io_snapshot_is_in_flight(const struct io *io, uint64_t id);
+/* The index of the snapshot that the leader of this term is sending to this peer; 0: none. */
+uint64_t io_snapshot_in_flight(const struct io *io, uint64_t id, uint64_t term);
 
 /* The transport's access to snapshot files; the data of its callbacks is the io. */
 struct transport_snapshots io_transport_snapshots(void);

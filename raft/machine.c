@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/failpoint.h"
 #include "base/log.h"
+#include "raft/catch_up.h"
 #include "raft/consensus.h"
 #include "raft/core.h"
 #include "raft/disk/snapshot_file.h"
@@ -34,6 +35,11 @@ static const struct raft_entry *entry_at(const struct raft_log *log, raft_index 
 
     PRE(index > log->offset && log->size > 0);
     return &log->entries[(log->front + i) % log->size];
+}
+
+const struct raft_entry *machine_entry(const struct consensus *consensus, uint64_t index)
+{
+    return entry_at(&consensus->raft.log, index);
 }
 
 uint64_t machine_term_of(const struct consensus *consensus, uint64_t index)
@@ -119,13 +125,14 @@ static int apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void **res
 unsigned machine_trailing(const struct consensus *consensus, uint64_t index, uint64_t bytes_max)
 {
     const struct raft_log *log = &consensus->raft.log;
+    unsigned n = 0, needed = catch_up_trailing(consensus, index);
     uint64_t bytes = 0;
-    unsigned n = 0;
 
     while (n < consensus->snapshot_trailing && index > log->offset && bytes < bytes_max) {
         bytes += entry_at(log, index--)->buf.len;
         n++;
     }
+    n = n > needed ? n : needed;
     return n > 0 ? n : 1;
 }
 

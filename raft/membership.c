@@ -21,11 +21,12 @@
 #include "raft/links/transport.h"
 #include "raft/links/transport_peers.h"
 #include "raft/pace.h"
+#include "raft/replay.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
-/* A learner this close to the commit index may become a voter. */
+/* A learner this close to a recent commit index may become a voter. */
 #define CAUGHT_UP_ENTRIES 64u
 /* Minimum time between two hand-overs for a full disk. */
 #define FULL_AGAIN_MS 10000u
@@ -146,7 +147,7 @@ static bool has_caught_up(const struct consensus *consensus, uint64_t id)
     for (unsigned i = 0; i < raft->configuration.n; i++) {
         if (raft->configuration.servers[i].id == id) {
             return raft->leader_state.progress[i].match_index + CAUGHT_UP_ENTRIES >=
-                       raft->commit_index &&
+                       consensus->membership.committed[0] &&
                    membership_is_reachable(consensus, id);
         }
     }
@@ -678,6 +679,20 @@ static void save_moves(struct consensus *consensus)
     }
 }
 
+/* Under load, a far learner is always a round trip behind. So it is measured against the commit
+ * index of half an election time-out to a whole one ago. */
+static void note_commit_index(struct consensus *consensus)
+{
+    struct membership *membership = &consensus->membership;
+    uint64_t now = core_now(consensus);
+
+    if (now - membership->committed_ms >= consensus->election_timeout_ms / 2) {
+        membership->committed[0] = membership->committed[1];
+        membership->committed[1] = replay_committed(consensus);
+        membership->committed_ms = now;
+    }
+}
+
 void membership_tick(struct consensus *consensus)
 {
     struct membership *membership = &consensus->membership;
@@ -685,6 +700,7 @@ void membership_tick(struct consensus *consensus)
     if (consensus->raft.state != RAFT_LEADER) {
         membership->awaited_ms = core_now(consensus);
     }
+    note_commit_index(consensus);
     link_members(consensus);
     save_moves(consensus);
     wait_for_successor(consensus);

@@ -20,6 +20,8 @@ struct membership {
     raft_index wanted_at;             /* Applied index when they were set. */
     bool has_moved;                   /* One has a new address: a snapshot is due. */
     uint64_t awaited_ms;              /* Since then, no future voter has been catching up. */
+    raft_index committed[2];          /* Two recent commit indexes, the older one first, */
+    uint64_t committed_ms;            /* and when the newer one was noted. */
     struct membership_change *change; /* Under way. */
     struct raft_transfer transfer;
     bool is_transferring;

@@ -98,8 +98,9 @@ enum error frame_decode_number(struct bytes body, uint64_t *number, struct reaso
 
 #define SNAPSHOT_PIECE_MAX (256u * 1024)
 
-/* A piece of the snapshot file that an install snapshot frame announced; an ack has no data and
- * confirms everything before offset (last: the snapshot was delivered). */
+/* A piece of the snapshot file that an install snapshot frame announced; an ack confirms
+ * everything before offset (last: the snapshot was delivered). The first byte of an ack's data is
+ * the number of pieces that may be on their way. Earlier versions send no data, and ignore it. */
 struct snapshot_piece {
     uint64_t number; /* Of the transfer: from the announcement. */
     uint64_t offset;

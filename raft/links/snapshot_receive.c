@@ -70,7 +70,9 @@ static void receive_free(struct snapshot_receive *receive, bool delivered)
 
 static void acknowledge(struct link *link, uint64_t number, uint64_t offset, bool last)
 {
-    struct snapshot_piece ack = {.number = number, .offset = offset, .last = last};
+    const uint8_t window = SNAPSHOT_WINDOW_MAX / SNAPSHOT_PIECE_MAX;
+    struct snapshot_piece ack = {
+        .number = number, .offset = offset, .last = last, .data = bytes_of(&window, sizeof window)};
     struct buffer out;
 
     buffer_init(&out, 256);
@@ -230,7 +232,7 @@ enum error snapshot_receive_piece(struct link *link, const struct frame *frame, 
         piece.last != (piece.offset + piece.data.size == receive->offer.size)) {
         return fail(why, ERROR_INVALID, "a snapshot piece does not follow the one before");
     }
-    if (piece.offset + piece.data.size - receive->written > (uint64_t)2 * SNAPSHOT_WINDOW) {
+    if (piece.offset + piece.data.size - receive->written > (uint64_t)2 * SNAPSHOT_WINDOW_MAX) {
         return fail(why, ERROR_INVALID,
                     "snapshot pieces are arriving faster than they were requested");
     }

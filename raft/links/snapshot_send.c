@@ -4,13 +4,15 @@
  *     offer -> (read piece -> send piece)* -> ack of the last -> callback
  *
  * Every failure ends in the callback too: no link, another snapshot on its way to the peer, a
- * missing or unreadable file, a full queue, a refusal by the peer, a lost link. A pool thread that
- * is reading finishes first. The owner keeps struct snapshot_send until the callback. */
+ * missing or unreadable file, a full queue, a refusal by the peer, a lost link, a long time without
+ * progress. A pool thread that is reading finishes first. The owner keeps struct snapshot_send
+ * until the callback. */
 
 #include "raft/links/snapshot_send.h"
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/clock.h"
 #include "base/error.h"
 #include "base/list.h"
 #include "base/memory.h"
@@ -21,6 +23,11 @@
 #include "raft/links/transport_state.h"
 
 #include <stdlib.h>
+
+#define WINDOW_MS 400u
+#define STALL_MS  120000u
+/* After the last piece the peer syncs and checks the whole file, at least this fast. */
+#define CHECKED_BYTES_PER_MS (8u * 1024)
 
 static void read_next(struct snapshot_send *send);
 
@@ -116,13 +123,42 @@ static void read_next(struct snapshot_send *send)
 {
     int rv;
 
-    if (send->reading || send->sent == send->size || send->sent - send->acked >= SNAPSHOT_WINDOW) {
+    if (send->reading || send->sent == send->size || send->sent - send->acked >= send->window) {
         return;
     }
     send->reading = true;
     send->transport->n_works++;
     rv = uv_queue_work(send->transport->options.loop, &send->work, on_pool_read, on_read);
     CHECK(rv == 0);
+}
+
+/* The window is what the peer has lately written in WINDOW_MS. So it grows until it fills a link
+ * with a shorter round trip, and other frames wait for about that long behind the pieces. */
+static void fit_window(struct snapshot_send *send, const struct snapshot_piece *ack)
+{
+    uint64_t took_ms = send->acked_ms - send->period_ms, window;
+    uint64_t offered = ack->data.size > 0 ? (uint64_t)ack->data.data[0] * SNAPSHOT_PIECE_MAX : 0;
+
+    if (took_ms < WINDOW_MS) {
+        return;
+    }
+    window = (send->acked - send->period_acked) * WINDOW_MS / took_ms;
+    window = window < offered ? window : offered;
+    window = window < SNAPSHOT_WINDOW_MAX ? window : SNAPSHOT_WINDOW_MAX;
+    send->window = window > SNAPSHOT_WINDOW_MIN ? window : SNAPSHOT_WINDOW_MIN;
+    send->period_ms = send->acked_ms;
+    send->period_acked = send->acked;
+}
+
+void snapshot_send_check(struct peer *peer, uint64_t now_ms)
+{
+    const struct snapshot_send *send = peer->sending;
+
+    if (send != NULL &&
+        now_ms > send->acked_ms + STALL_MS +
+                     (send->acked == send->size ? send->size / CHECKED_BYTES_PER_MS : 0)) {
+        snapshot_send_abort(peer, ERROR_TIMEOUT);
+    }
 }
 
 void snapshot_send_ack(struct peer *peer, const struct snapshot_piece *ack)
@@ -140,6 +176,8 @@ void snapshot_send_ack(struct peer *peer, const struct snapshot_piece *ack)
         finish(send, OK);
     } else {
         send->acked = ack->offset;
+        send->acked_ms = clock_monotonic_ms();
+        fit_window(send, ack);
         read_next(send);
     }
     snapshot_send_flush(transport);
@@ -189,6 +227,8 @@ static enum error begin(struct snapshot_send *send, const struct raft_message *m
         return ERROR_UNAVAILABLE;
     }
     send->number = offer.number;
+    send->window = SNAPSHOT_WINDOW_MIN;
+    send->acked_ms = send->period_ms = clock_monotonic_ms();
     send->peer = peer;
     send->piece = memory_alloc(SNAPSHOT_PIECE_MAX);
     peer->sending = send;

@@ -21,5 +21,8 @@ void snapshot_send_ack(struct peer *peer, const struct snapshot_piece *ack);
 void snapshot_send_abort(struct peer *peer, enum error error);
 /* Run due callbacks. */
 void snapshot_send_flush(struct transport *transport);
+/* Aborts the peer's transfer with ERROR_TIMEOUT if it has made no progress for two minutes. now_ms
+ * is a time of the monotonic clock. */
+void snapshot_send_check(struct peer *peer, uint64_t now_ms);
 
 #endif

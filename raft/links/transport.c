@@ -393,6 +393,7 @@ static void tick_peer(struct transport *transport, struct peer *peer, uint64_t n
         peer_connect(transport, peer);
     } else if (peer->link != NULL) {
         close_if_silent(transport, peer->link);
+        snapshot_send_check(peer, read_until_ms(transport));
         if (ping) {
             send_ping(transport, peer, clock_monotonic_ns());
         }

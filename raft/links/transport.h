@@ -130,6 +130,9 @@ struct snapshot_send {
     void *reader;
     uv_work_t work;
     uint64_t number, size, sent, acked;
+    uint64_t window;                  /* Bytes. */
+    uint64_t period_ms, period_acked; /* The start of the measurement for the next window. */
+    uint64_t acked_ms;                /* The last progress. */
     enum error status, read_error;
     struct reason why;
     uint8_t *piece;

@@ -18,7 +18,11 @@
  * have the lower limit, to leave room for votes, heartbeats and results. */
 #define TRANSPORT_BULK_MAX  (8u * 1024 * 1024)
 #define TRANSPORT_SMALL_MAX (12u * 1024 * 1024)
-#define SNAPSHOT_WINDOW     (4u * SNAPSHOT_PIECE_MAX)
+/* The bytes of a snapshot that may be sent and not yet written. Every version accepts the first
+ * window. A receiver names a larger one in its acks; ours leaves room for other frames on the link.
+ */
+#define SNAPSHOT_WINDOW_MIN (4u * SNAPSHOT_PIECE_MAX)
+#define SNAPSHOT_WINDOW_MAX (24u * SNAPSHOT_PIECE_MAX)
 /* The number in a pong that answers no ping, but says that bytes are arriving. Earlier versions
  * take it as a sign of life, too. */
 #define PONG_PROGRESS UINT64_MAX

@@ -146,6 +146,7 @@ void member_start(struct node *node, bool bootstraps, bool keeps)
         .id = node->id,
         .cluster = CLUSTER_ID,
         .address = node->address,
+        .listen = node->listen[0] != '\0' ? node->listen : NULL,
         .tls = node->tls,
         .machine = {.data = node->counter,
                     .applied_index = counter_applied_index,
@@ -163,6 +164,9 @@ void member_start(struct node *node, bool bootstraps, bool keeps)
     };
     struct reason why = {""};
 
+    if (cluster->adapt != NULL) {
+        cluster->adapt(&options.machine);
+    }
     if (!keeps) {
         memset(node->counter, 0, sizeof *node->counter);
     }

@@ -46,6 +46,7 @@ struct node {
     uint64_t id;
     char directory[160];
     char address[32];
+    char listen[32]; /* "": at its address. */
     struct tls_context *tls;
     struct counter *counter;
     bool is_closed;
@@ -62,6 +63,8 @@ struct cluster {
     unsigned election_timeout_ms, heartbeat_ms, snapshot_threshold, snapshot_trailing;
     size_t (*weigh)(void *data, struct bytes command);
     void (*apply)(void *data, const struct entry *entry, struct buffer *results); /* May be NULL. */
+    /* May change the machine of a node that starts. May be NULL. */
+    void (*adapt)(struct machine *machine);
 };
 
 /* --- the machine ----------------------------------------------------------------------------- */
