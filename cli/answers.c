@@ -160,6 +160,8 @@ static const struct answer_form forms[] = {
     ONE("retention-runs", "done"),
     {"POST", "/api/v1/retention-runs", "run", false, NULL, NULL},
     ONE("retention-why", "stays"),
+    LIST("sites", "sites"),
+    ONE("sites/*", "name"),
     PAGES("robots", "robots", by_name),
     ONE("robots/*", "keys"),
     {"PUT", "/api/v1/robots/*", "key", false, NULL, NULL},

@@ -3485,6 +3485,96 @@ paths:
       responses:
         '204': {description: Deleted}
         default: {$ref: '#/components/responses/Errors'}
+  /api/v1/sites:
+    get:
+      summary: List the sites as this node sees them, the active one first
+      description: Works without a quorum. Needs a login at nodes with `metrics_login`.
+      operationId: listSites
+      tags: [Cluster]
+      x-caisson-right: none
+      security: []
+      responses:
+        '200':
+          description: The sites
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [sites, has_quorum]
+                properties:
+                  sites: {type: array, items: {$ref: '#/components/schemas/Site'}}
+                  has_quorum: {type: boolean, description: 'If it is false, the list may be out of date'}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/sites/{site}:
+    parameters: [{name: site, in: path, required: true, schema: {type: string}}]
+    get:
+      summary: Get a site
+      description: Works without a quorum. Needs a login at nodes with `metrics_login`.
+      operationId: getSite
+      tags: [Cluster]
+      x-caisson-right: none
+      security: []
+      responses:
+        '200':
+          description: The site
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Site'}
+        default: {$ref: '#/components/responses/Errors'}
+    put:
+      summary: Replace the settings of a site, or create the standby site
+      description: A cluster can have one standby site; a third name gets 409.
+      operationId: putSite
+      tags: [Cluster]
+      x-caisson-right: admin
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                copies: {type: integer, minimum: 1, maximum: 9}
+                stale_for: {type: string, description: A duration of at most 30d}
+      responses:
+        '200':
+          description: The site
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Site'}
+        default: {$ref: '#/components/responses/Errors'}
+    delete:
+      summary: Delete the standby site
+      description: A site that has nodes gets 409.
+      operationId: deleteSite
+      tags: [Cluster]
+      x-caisson-right: admin
+      responses:
+        '204': {description: It was deleted}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/sites/{site}/switch-over:
+    parameters: [{name: site, in: path, required: true, schema: {type: string}}]
+    post:
+      summary: Make the standby site the active one
+      description: >-
+        The move is complete when the site has its `wanted_voters` and no `unsafe_blobs`, and the other site has no
+        `voters`. A site that is too small, too far behind or has a node down gets 409.
+      operationId: switchOver
+      tags: [Cluster]
+      x-caisson-right: admin
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                max_lag: {type: string, description: 'The longest lag that is accepted; 10s by default'}
+      responses:
+        '202':
+          description: The site is active, and the votes are moving
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Site'}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/join-tokens:
     get:
       summary: List the valid join tokens, without their secrets
@@ -5840,6 +5930,26 @@ components:
         buckets: {type: array, items: {type: object}, description: 'At most one, as PUT /api/v1/bucket; never pruned'}
         signing-keys: {type: array, items: {type: object}, description: 'Of other clusters, as PUT /api/v1/signing-keys/{cluster}'}
         webhooks: {type: array, items: {type: object}, description: 'As PUT /api/v1/webhooks/{webhook}, with name; URLs are hidden'}
+    Site:
+      type: object
+      required: [name, role, nodes, nodes_up, voters, wanted_voters, missing_blobs, missing_bytes, unsafe_blobs]
+      properties:
+        name: {type: string}
+        role: {type: string, enum: [active, standby]}
+        copies: {type: integer, description: The most copies of a blob that it keeps as the standby site}
+        stale_for: {type: string, description: How long it serves pulls as a standby site that is cut off}
+        nodes: {type: integer}
+        nodes_up: {type: integer, description: Nodes that are reachable and report good health}
+        voters: {type: integer, description: Nodes that have a vote now}
+        wanted_voters: {type: integer}
+        missing_blobs: {type: integer, description: Blobs that only the other site or the bucket has}
+        missing_bytes: {type: integer}
+        unsafe_blobs: {type: integer, description: 'Blobs with fewer than two copies here, or none if one is wanted'}
+        lag_ms: {type: integer, nullable: true, description: 'Only for the standby site; null if it is unknown'}
+        lag_entries: {type: integer}
+        is_behind: {type: boolean, description: The lag is unknown or more than a minute}
+        bucket_only_blobs: {type: integer, description: Content that is kept in the bucket and not copied to the site}
+        bucket_only_bytes: {type: integer}
     Exception:
       type: object
       required: [vulnerability, repositories, until, reason]

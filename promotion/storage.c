@@ -130,7 +130,8 @@ static void tally_item(struct catalog_txn *txn, const struct target_rule *rule, 
         }
         if (is_verified && need.is_in_bucket) {
             lack = &tally->in_bucket;
-        } else if (is_verified && need.copies == 0) {
+        } else if (is_verified && need.copies == 0 &&
+                   catalog_site_copies(txn, &need.blob, true, NULL) == 0) {
             lack = &tally->lost;
         }
         lack->n++;

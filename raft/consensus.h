@@ -339,6 +339,9 @@ struct member_status {
     uint64_t note;         /* The value that it passed to consensus_note(). */
     /* The value that it passed to consensus_signs(), or 0 from an old version. */
     uint64_t signs;
+    /* The age of the last moment that it passed to consensus_note_current(). It keeps growing
+     * without reports. UINT64_MAX means that there is none. */
+    uint64_t current_ms_ago;
     bool is_leaving; /* Its last report said that it had called consensus_say_leaving(). */
     /* The time since it last announced a stop, even if it is running again. UINT64_MAX means
      * never. */
@@ -376,6 +379,9 @@ struct consensus_status {
 void consensus_note(struct consensus *consensus, uint64_t note);
 /* Like consensus_note(), for a second number. */
 void consensus_signs(struct consensus *consensus, uint64_t signs);
+/* Like consensus_note(), for the statement that this member's machine has everything that was
+ * acknowledged more than age_ms ago. */
+void consensus_note_current(struct consensus *consensus, uint64_t age_ms);
 /* Like consensus_note(), for a report, which is copied. The other members see its age, so repeat
  * the call while the report is true. */
 void consensus_report(struct consensus *consensus, const struct member_report *report);

@@ -24,9 +24,9 @@
  * bytes: [commit, applied, snapshot, log bytes, snapshot bytes, free, total, [id, mark, ...],
  * [index, state hash, ...], note, is leaving, time of a slow sync, kept free, signs, wants a
  * snapshot, [health, disk's wait, [heard id, ...], has a report, its age, troubles, [reached id,
- * ...]]]. Later versions append to the outer array; early ones end before the hashes, or any later
- * field. */
-#define STATE_FIELDS         16u
+ * ...]], age of its state]. Later versions append to the outer array; early ones end before the
+ * hashes, or any later field. */
+#define STATE_FIELDS         17u
 #define STATE_FIELDS_MIN     8u
 #define STATE_FIELDS_HASH    9u
 #define STATE_FIELDS_NOTE    10u
@@ -35,6 +35,7 @@
 #define STATE_FIELDS_KEPT    13u
 #define STATE_FIELDS_SIGNS   14u
 #define STATE_FIELDS_WISH    15u
+#define STATE_FIELDS_HEALTH  16u
 #define HEALTH_FIELDS        7u
 #define STATE_SIZE           4096u
 
@@ -150,6 +151,18 @@ void gossip_own_links(struct consensus *consensus, struct gossip_links *out)
     uv_mutex_unlock(&consensus->status_lock);
 }
 
+uint64_t gossip_own_current(const struct consensus *consensus)
+{
+    const struct gossip *gossip = &consensus->gossip;
+    int64_t at_ms;
+
+    if (!__atomic_load_n(&gossip->has_current, __ATOMIC_ACQUIRE)) {
+        return UINT64_MAX;
+    }
+    at_ms = __atomic_load_n(&gossip->current_ms, __ATOMIC_RELAXED);
+    return (uint64_t)((int64_t)clock_monotonic_ms() - at_ms);
+}
+
 static void pack_ids(struct buffer *out, const uint64_t *ids, size_t n)
 {
     pack_array(out, n);
@@ -200,6 +213,7 @@ static void send_state(struct consensus *consensus, uint64_t to, const struct go
     pack_uint(&bytes, __atomic_load_n(&gossip->signs, __ATOMIC_RELAXED));
     pack_bool(&bytes, consensus->wants_snapshot);
     pack_health(consensus, links, &bytes);
+    pack_uint(&bytes, gossip_own_current(consensus));
     CHECK(buffer_status(&bytes) == OK);
     message.bytes = buffer_view(&bytes);
     (void)core_send(consensus, to, FRAME_STATE, &message);
@@ -351,6 +365,13 @@ void consensus_signs(struct consensus *consensus, uint64_t signs)
     __atomic_store_n(&consensus->gossip.signs, signs, __ATOMIC_RELAXED);
 }
 
+void consensus_note_current(struct consensus *consensus, uint64_t age_ms)
+{
+    __atomic_store_n(&consensus->gossip.current_ms, (int64_t)clock_monotonic_ms() - (int64_t)age_ms,
+                     __ATOMIC_RELAXED);
+    __atomic_store_n(&consensus->gossip.has_current, true, __ATOMIC_RELEASE);
+}
+
 void consensus_say_leaving(struct consensus *consensus)
 {
     consensus->gossip.is_leaving = true;
@@ -439,7 +460,11 @@ void gossip_heard(struct consensus *consensus, uint64_t from, const struct peer_
     heard.kept_free = n_fields > STATE_FIELDS_SYNC ? unpack_uint(&in) : consensus->gossip.kept_free;
     heard.signs = n_fields > STATE_FIELDS_KEPT ? unpack_uint(&in) : 0;
     heard.wants_snapshot = n_fields > STATE_FIELDS_SIGNS && unpack_bool(&in);
-    if ((n_fields > STATE_FIELDS_WISH && !take_health(&in, &heard)) || unpack_status(&in) != OK) {
+    if (n_fields > STATE_FIELDS_WISH && !take_health(&in, &heard)) {
+        return;
+    }
+    heard.current_ms_ago = n_fields > STATE_FIELDS_HEALTH ? unpack_uint(&in) : UINT64_MAX;
+    if (unpack_status(&in) != OK) {
         return;
     }
     heard.mark = state->mark;

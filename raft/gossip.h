@@ -40,7 +40,8 @@ struct gossip_state {
     uint64_t free_bytes, total_bytes, kept_free;
     uint64_t fsync_p99_us;
     uint64_t note, signs;
-    bool wants_snapshot; /* It can only begin one when an entry comes. */
+    uint64_t current_ms_ago; /* At heard_ms; UINT64_MAX: none. */
+    bool wants_snapshot;     /* It can only begin one when an entry comes. */
     bool is_leaving;
     uint64_t left_ms; /* heard_ms when is_leaving was last true. */
     int64_t clock_skew_ms;
@@ -58,7 +59,10 @@ struct gossip {
     uint64_t due_ms;
     struct gossip_links told; /* This member's own at the last tick; all were told of changes. */
     uint64_t free_bytes, total_bytes, kept_free;
-    uint64_t note, signs;    /* Atomic: consensus_note(), consensus_signs(). */
+    uint64_t note, signs; /* Atomic: consensus_note(), consensus_signs(). */
+    /* Atomic: the moment of consensus_note_current() by the monotonic clock, if has_current. */
+    int64_t current_ms;
+    bool has_current;
     bool is_leaving;         /* consensus_say_leaving() */
     int64_t clock_offset_ms; /* This member's own, sampled as often as the others'. */
 };
@@ -74,6 +78,8 @@ void gossip_while_busy(struct consensus *consensus);
 void gossip_hurry(struct consensus *consensus);
 /* This member's own, as it would tell them now. */
 void gossip_own_links(struct consensus *consensus, struct gossip_links *out);
+/* The age of this member's last consensus_note_current(); UINT64_MAX: there is none. */
+uint64_t gossip_own_current(const struct consensus *consensus);
 /* A link to the member is up. */
 void gossip_on_link_up(struct consensus *consensus, uint64_t id);
 /* FRAME_STATE. */

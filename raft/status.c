@@ -88,6 +88,10 @@ static void fill_told(const struct consensus *consensus, struct member_status *o
     out->clock_skew_ms = state->clock_skew_ms;
     out->note = state->note;
     out->signs = state->signs;
+    if (state->current_ms_ago < INT64_MAX) {
+        /* The report itself was under way for up to a round trip. */
+        out->current_ms_ago = state->current_ms_ago + out->told_ms_ago + out->round_trip_us / 1000;
+    }
     out->is_leaving = state->is_leaving;
     out->left_ms_ago = state->left_ms > 0 ? core_now(consensus) - state->left_ms : UINT64_MAX;
 }
@@ -98,7 +102,8 @@ static void fill_member(const struct consensus *consensus, unsigned i, struct me
     const struct raft_server *server = &raft->configuration.servers[i];
     struct transport_peer peer;
 
-    *out = (struct member_status){.heard_ms_ago = UINT64_MAX, .left_ms_ago = UINT64_MAX};
+    *out = (struct member_status){
+        .heard_ms_ago = UINT64_MAX, .left_ms_ago = UINT64_MAX, .current_ms_ago = UINT64_MAX};
     out->member.id = server->id;
     snprintf(out->member.address, sizeof out->member.address, "%s",
              io_plain_address(server->address));
@@ -135,6 +140,7 @@ static void fill_self(const struct consensus *consensus, struct consensus_status
             self->fsync_p99_us = status->fsync_p99_us;
             self->note = __atomic_load_n(&consensus->gossip.note, __ATOMIC_RELAXED);
             self->signs = __atomic_load_n(&consensus->gossip.signs, __ATOMIC_RELAXED);
+            self->current_ms_ago = gossip_own_current(consensus);
             self->is_leaving = consensus->gossip.is_leaving;
         }
     }

@@ -47,6 +47,7 @@ static const char *const init_usage =
     "                           address that it listens on)\n"
     "  --token-ttl DURATION     lifetime of the join token, such as 30m or 7d; 0\n"
     "                           never expires (default 24h)\n"
+    "  --site SITE              the name of the active site (default 'main')\n"
     "  --zone ZONE              the rack or availability zone of the machine; copies\n"
     "                           go to different zones (default: a zone of its own)\n"
     "  --weight N               its disk size relative to the other nodes, from 1 to\n"
@@ -437,6 +438,7 @@ static const struct cli_option init_options[] = {
     CLI_OPTION("--address", given.address),
     CLI_OPTION("--config", given.config),
     CLI_LABEL_OPTIONS(given.labels),
+    CLI_OPTION("--site", given.labels.site),
     {0},
 };
 

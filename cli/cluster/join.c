@@ -59,6 +59,8 @@ static const char *const join_usage =
     "  --name NAME            the name of the node (default: the host name)\n"
     "  --witness              join as a witness: a small node that votes, and stores\n"
     "                         content only while another node is down\n"
+    "  --site SITE            a site of `caisson site list` (default: the only site,\n"
+    "                         or else 'main')\n"
     "  --zone ZONE            the rack or availability zone of the machine; copies go\n"
     "                         to different zones (default: a zone of its own)\n"
     "  --weight N             its disk size relative to the other nodes, from 1 to\n"
@@ -82,9 +84,9 @@ static const char *const join_usage =
     "                         port 5200)\n"
     "\n"
     "The node gets its vote once it has caught up. It replaces an existing node with\n"
-    "the same name, and keeps that node's zone, weight and vote unless you specify\n"
-    "them. A dry run checks only this machine, not whether the cluster would accept\n"
-    "it.\n"
+    "the same name, and keeps that node's site, zone, weight and vote unless you\n"
+    "specify them. A dry run checks only this machine, not whether the cluster would\n"
+    "accept it.\n"
     "\n"
     "Examples:\n"
     "  caisson cluster join --peer 10.0.0.1:5200 --token-file token\n"
@@ -475,6 +477,7 @@ static int join_with(struct join_request *request, const char *text, struct reas
 static const struct cli_option options[] = {
     CLI_PLACE_OPTIONS(given.place),
     CLI_LABEL_OPTIONS(given.labels),
+    CLI_OPTION("--site", given.labels.site),
     CLI_OPTION("--token", given.token),
     CLI_OPTION("--token-file", given.token_file),
     CLI_OPTION("--secret-file", given.secret_file),

@@ -16,6 +16,11 @@ enum error cli_labels_read(const struct cli_labels *given, struct label_change *
         reason_prefix(why, "--zone");
         return ERROR_INVALID;
     }
+    if (given->site != NULL &&
+        label_change_set_site(change, bytes_of_string(given->site), why) != OK) {
+        reason_prefix(why, "--site");
+        return ERROR_INVALID;
+    }
     if (given->weight != NULL) {
         if (bytes_to_uint(bytes_of_string(given->weight), &weight) != OK) {
             weight = 0;

@@ -10,6 +10,7 @@ struct label_change;
 
 struct cli_labels {
     const char *zone, *weight, *votes;
+    const char *site; /* Only for a new node, whose command has the option --site itself. */
 };
 
 #define CLI_LABEL_OPTIONS(labels)                                                                  \

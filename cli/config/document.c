@@ -47,11 +47,9 @@ static const struct source {
     const char *noun, *path;
     const char *list; /* The member of the answer; NULL: PATH/NAME is the object. */
 } sources[] = {
-    {"pipeline", "/api/v1/pipelines"},
-    {"exception", "/api/v1/exceptions", "exceptions"},
-    {"quota", "/api/v1/quotas", "quotas"},
-    {"replication", "/api/v1/settings", "repositories"},
-    {"signing-key", "/api/v1/signing-keys", "keys"},
+    {"pipeline", "/api/v1/pipelines"},     {"exception", "/api/v1/exceptions", "exceptions"},
+    {"quota", "/api/v1/quotas", "quotas"}, {"replication", "/api/v1/settings", "repositories"},
+    {"site", "/api/v1/sites", "sites"},    {"signing-key", "/api/v1/signing-keys", "keys"},
 };
 
 /* Such routes add what is no setting, such as the usage of a quota. */

@@ -62,6 +62,7 @@ const struct cli_word cli_nouns[] = {
     {"Storage", "scrub", "an integrity check of all blobs on a node"},
     {"Cluster", "cluster", "the nodes that form one registry"},
     {"Cluster", "node", "one server in the cluster"},
+    {"Cluster", "site", "a group of nodes in one place, active or on standby"},
     {"Cluster", "join-token", "a token that lets a node join the cluster"},
     {"Cluster", "ca", "the certificate authority for TLS between nodes"},
     {"Cluster", "backup", "a copy of the cluster's data, stored elsewhere"},

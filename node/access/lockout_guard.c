@@ -215,7 +215,7 @@ static void list_members(struct worker *worker, struct guess_vote *vote)
     vote->self = vote->n_members = vote->n_listed = 0;
     if (worker->peers != NULL) { /* Unit tests have none. */
         vote->self = peers_self(worker->peers);
-        vote->n_members = peers_members(worker->peers, vote->members);
+        vote->n_members = peers_of_site(worker->peers, vote->members);
     }
     for (size_t i = 0; i < vote->n_members; i++) {
         uint64_t member = vote->members[i];

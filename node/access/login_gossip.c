@@ -78,7 +78,7 @@ static void send_to_members(struct login_gossip *gossip, const char *target)
     static const struct peer_events events = {.done = sent_cb};
     struct peers *peers = gossip->worker->peers;
     uint64_t members[PEERS_MAX];
-    size_t n = peers_members(peers, members);
+    size_t n = peers_of_site(peers, members);
 
     for (size_t i = 0; i < n; i++) {
         if (members[i] != peers_self(peers) && !peers_is_down(peers, members[i])) {

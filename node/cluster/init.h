@@ -35,7 +35,7 @@ enum error cluster_make_token(const struct cluster_files *files, struct join_tok
  * and applied bootstrap.msgpack. ttl_ms as above. */
 enum error cluster_add_token(const struct cluster_files *files, uint64_t ttl_ms,
                              char token[JOIN_TOKEN_MAX], struct reason *why) MUST_USE;
-/* Likewise, gives the only member of a cluster the zone and the weight of files->labels. */
+/* Likewise, gives the only member of a cluster the site, zone and weight of files->labels. */
 enum error cluster_add_labels(const struct cluster_files *files, struct reason *why) MUST_USE;
 
 /* --- for a restore (node/cluster/restore.h) --------------------------------------------------- */

@@ -9,15 +9,17 @@
 
 json_t *label_change_json(const struct label_change *change)
 {
-    return json_pack("{s:s*, s:o*, s:o*}", "zone", change->has_zone ? change->zone : NULL, "weight",
+    return json_pack("{s:s*, s:s*, s:o*, s:o*}", "site",
+                     change->site[0] != '\0' ? change->site : NULL, "zone",
+                     change->has_zone ? change->zone : NULL, "weight",
                      change->weight > 0 ? json_integer(change->weight) : NULL, "votes",
                      change->votes != VOTES_KEEP ? json_boolean(change->votes == VOTES_YES) : NULL);
 }
 
 enum error label_change_read(const json_t *object, struct label_change *out, struct reason *why)
 {
-    static const char *const allowed[] = {"zone", "weight", "votes", NULL};
-    struct bytes zone = BYTES_NONE;
+    static const char *const allowed[] = {"site", "zone", "weight", "votes", NULL};
+    struct bytes site = BYTES_NONE, zone = BYTES_NONE;
     uint64_t weight = 0;
     bool votes = true;
     enum error error;
@@ -32,6 +34,10 @@ enum error label_change_read(const json_t *object, struct label_change *out, str
                 ? error
                 : document_number(object, PLACE, "weight", 1, MEMBER_WEIGHT_MAX, &weight, why);
     error = error != OK ? error : document_bool(object, PLACE, "votes", &votes, why);
+    error = error != OK ? error : document_text(object, PLACE, "site", &site, why);
+    if (error == OK && site.size > 0) {
+        error = label_change_set_site(out, site, why);
+    }
     if (error != OK) {
         return error;
     }

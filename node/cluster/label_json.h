@@ -5,8 +5,8 @@
 
 #include <jansson.h>
 
-/* The labels of a member in requests: {"zone": "a", "weight": 4, "votes": false}. A field that is
- * absent keeps its label, and the zone "" removes the zone. */
+/* The labels of a member in requests: {"site": "main", "zone": "a", "weight": 4, "votes": false}. A
+ * field that is absent keeps its label, and the zone "" removes the zone. */
 
 struct label_change;
 

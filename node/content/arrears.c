@@ -50,7 +50,7 @@ static bool find_start(struct arrears *arrears, const struct consensus_status *l
 static uint64_t count(const struct arrears *arrears, const uint64_t *away, size_t n_away)
 {
     struct worker *worker = arrears->worker;
-    unsigned copies = replication_setting_of(worker, BYTES_NONE).copies;
+    unsigned copies = cluster_copies(worker);
     struct blob_record blob;
     struct catalog_txn txn;
     struct digest digest;

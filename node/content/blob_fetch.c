@@ -323,6 +323,7 @@ void blob_fetch_start(struct blob_answer *answer)
         fetch->has_hasher = true;
         hasher_init(&fetch->hasher, answer->digest.algorithm);
     }
+    peers_near_first(answer->worker->peers, answer->record.holders, answer->record.n_holders);
     fetch_order(fetch, 0);
     answer->work = fetch;
     exchange_set_data(answer->exchange, answer, NULL);

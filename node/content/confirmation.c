@@ -456,6 +456,7 @@ static void find_copies(const struct confirmation_options *options, struct catal
         break;
     case CONFIRM_FILE:
         all->n_holders = catalog_live_holders(txn, blob, all->holders);
+        peers_near_first(options->worker->peers, all->holders, all->n_holders);
         for (size_t i = 1; i < all->n_holders; i++) {
             if (all->holders[i] == self) {
                 all->holders[i] = all->holders[0];

@@ -76,7 +76,8 @@ struct copies {
     struct pool_work save; /* The pool uses only the next two fields; slots continue meanwhile. */
     enum error save_status;
     struct reason save_why;
-    struct placement placement; /* At the start of the job. */
+    struct placement placement; /* Of the active site, at the start of the job. */
+    bool is_local_counted;      /* This node is not in the standby site. */
     size_t needed, zones_needed, wanted, in_flight;
     size_t n_hedged;  /* Further members to ask if the first ones are slow. */
     uv_timer_t hedge; /* Runs until then. */
@@ -234,11 +235,16 @@ static void local_save_cb(struct pool_work *work)
 
 /* --- all members ------------------------------------------------------------------------------ */
 
+static size_t copies_made(const struct copies *job)
+{
+    return job->n_holders + job->n_known - (job->is_local_done && !job->is_local_counted);
+}
+
 /* In an upload, earlier holders count only once a member has confirmed that the bytes are the same:
  * a client must not get access to content that it does not have by naming its digest. */
 static size_t copies_count(const struct copies *job)
 {
-    return job->is_upload && job->n_holders == 0 ? 0 : job->n_holders + job->n_known;
+    return job->is_upload && job->n_holders == 0 ? 0 : copies_made(job);
 }
 
 /* The members that have a durable copy, and with is_coming those that are getting one. */
@@ -278,10 +284,10 @@ static bool copies_are_enough(const struct copies *job)
  * If no comparison is in progress, one more member must make it. */
 static bool copies_are_missing(const struct copies *job)
 {
-    size_t coming = job->in_flight + job->is_local_pending;
+    size_t coming = job->in_flight + (job->is_local_pending && job->is_local_counted);
 
-    return job->n_holders + job->n_known + coming < job->wanted ||
-           (coming == 0 && copies_count(job) == 0);
+    return copies_made(job) + coming < job->wanted ||
+           (job->in_flight == 0 && !job->is_local_pending && copies_count(job) == 0);
 }
 
 /* The member to send to next, or NULL if no further copy would help. Members that are up come
@@ -478,9 +484,10 @@ static void copies_plan(struct copies *job, const struct copies_options *options
     struct blob_record known;
     uint64_t ids[MEMBERS_MAX];
     size_t n, n_staged = 0; /* Only current members. */
-    uint64_t now = clock_monotonic_ms();
+    uint64_t now = clock_monotonic_ms(), self = peers_self(job->worker->peers);
 
     placement_now(job->worker, &job->placement);
+    job->is_local_counted = placement_count_far(&job->placement, &self, 1) == 0;
     n = placement_rank(&job->placement, copies_place(job, options, &known), ids);
     job->needed = setting.write_quorum;
     job->zones_needed = placement_zones_needed(&job->placement, setting.write_quorum);
@@ -497,7 +504,7 @@ static void copies_plan(struct copies *job, const struct copies_options *options
     for (size_t i = 0; i < n; i++) {
         struct slot *slot = &job->slots[job->n_slots];
 
-        if (ids[i] == peers_self(job->worker->peers)) {
+        if (ids[i] == self) {
             job->spared = i >= setting.copies ? job->spared : NULL;
             /* One more, since this node need not store it. */
             job->wanted += job->has_content && i >= setting.copies;

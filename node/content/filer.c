@@ -94,7 +94,7 @@ static void round_choose(struct round *round, struct catalog_txn *txn, uint64_t 
     struct digest digest;
 
     catalog_setting(txn, BYTES_NONE, &setting);
-    catalog_placement(txn, &placement);
+    catalog_placement_of(txn, self, &placement);
     UNFILED_FOR_EACH(digest, txn)
     {
         enum error error = catalog_blob(txn, &digest, &blob);

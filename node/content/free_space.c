@@ -12,15 +12,16 @@
 #include "raft/consensus.h"
 #include "store/catalog/placement.h"
 
-/* Count the members that reported a full disk. */
-static size_t count_full(const struct consensus_status *log)
+/* Count the other members of the site that reported a full disk. */
+static size_t count_full(const struct consensus_status *log, const struct placement *members)
 {
     size_t n = 0;
 
     for (size_t i = 0; i < log->n_members; i++) {
         const struct member_status *member = &log->members[i];
 
-        n += member->member.id != log->id && member_is_full(member);
+        n += member->member.id != log->id && member_is_full(member) &&
+             placement_count_far(members, &member->member.id, 1) == 0;
     }
     return n;
 }
@@ -41,7 +42,15 @@ enum error upload_pick_member(struct worker *worker, struct bytes repository, ui
                     "this node has just started and does not know the cluster's nodes yet");
     }
     control_status(worker->control, &log);
-    n_full = count_full(&log) + (error != OK);
+    if (placement_count_far(&members, &log.id, 1) == 1) {
+        *member = member_with_most_space(&log, &members, false);
+        return *member != 0
+                   ? OK
+                   : fail(why, ERROR_UNAVAILABLE,
+                          "this node is in the standby site, and cannot reach a node of the active "
+                          "site that has room for a push: see `caisson status`");
+    }
+    n_full = count_full(&log, &members) + (error != OK);
     if (error != OK || self_is_stopping(worker->self) || health_has_bad_disk(log.health) ||
         placement_is_witness(&members, log.id)) {
         *member = member_with_most_space(&log, &members, false);

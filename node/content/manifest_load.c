@@ -229,6 +229,7 @@ static void fetch_start(struct manifest_load *load)
         load_over(load, ERROR_UNAVAILABLE);
         return;
     }
+    peers_near_first(worker->peers, load->holders, load->n_holders);
     fetch_next(load);
 }
 

@@ -121,7 +121,7 @@ void relay_choose(struct worker *worker, struct session *session, bool is_for_al
         wanted--;
     }
     wanted = wanted < UPLOAD_TARGETS_MAX ? wanted : UPLOAD_TARGETS_MAX;
-    n = members_beside(worker, slot, setting.copies, 1, ids);
+    n = members_beside(worker, &placement, slot, setting.copies, 1, ids);
     for (session->n_targets = 0; session->n_targets < wanted;) {
         size_t chosen = choose_next(worker, &placement, zones_needed, covered, n_covered, ids, n);
 

@@ -22,6 +22,7 @@
 #include "base/memory.h"
 #include "node/content/content.h"
 #include "node/content/damage_report.h"
+#include "node/content/far_fetch.h"
 #include "node/content/fetch_call.h"
 #include "node/content/holder_updates.h"
 #include "node/content/repair_fetch.h"
@@ -266,7 +267,7 @@ static uint64_t repair_move_rate(const struct repair *repair, bool lacks_copies)
 /* Update the catalog's counts, if they may have changed. */
 static void count_catalog(struct repair *repair)
 {
-    unsigned copies = replication_setting_of(repair->worker, BYTES_NONE).copies;
+    unsigned copies = cluster_copies(repair->worker);
     uint64_t stamp = catalog_replication_stamp(repair->worker->catalog);
     struct catalog_txn txn;
 
@@ -299,7 +300,7 @@ static void report_fetch_failure(struct repair *repair, const struct repair_fetc
 /* Will the filer or the repair try to write the content again? */
 static bool is_still_due(struct worker *worker, const struct digest *digest)
 {
-    unsigned copies = replication_setting_of(worker, BYTES_NONE).copies;
+    unsigned copies = cluster_copies(worker);
     uint64_t self = peers_self(worker->peers);
     struct placement placement;
     struct blob_record blob;
@@ -309,7 +310,7 @@ static bool is_still_due(struct worker *worker, const struct digest *digest)
     catalog_read(worker->catalog, &txn);
     if (catalog_blob(&txn, digest, &blob) == OK &&
         !members_contain(blob.holders, blob.n_holders, self)) {
-        catalog_placement(&txn, &placement);
+        catalog_placement_of(&txn, self, &placement);
         is_due = blob.is_unfiled || blob_duty(&placement, &blob, copies, self) != DUTY_NONE;
     }
     catalog_read_end(&txn);
@@ -402,7 +403,7 @@ static void repair_walk_for(struct repair *repair, enum placement_duty duty, uns
  * unchanged. Content that could not be fetched is still found. */
 static void repair_walk(struct repair *repair, uint64_t now)
 {
-    unsigned copies = replication_setting_of(repair->worker, BYTES_NONE).copies;
+    unsigned copies = cluster_copies(repair->worker);
     bool is_whole = repair->cursor.size == 0 && repair->move_cursor.size == 0;
     uint64_t stamp = catalog_replication_stamp(repair->worker->catalog);
 
@@ -476,11 +477,11 @@ static bool is_due(struct repair *repair, struct catalog_txn *txn, const struct 
                    const struct blob_record *record)
 {
     uint64_t self = peers_self(repair->worker->peers);
-    unsigned copies = replication_setting_of(repair->worker, BYTES_NONE).copies;
+    unsigned copies = cluster_copies(repair->worker);
     struct placement placement;
     enum placement_duty duty;
 
-    catalog_placement(txn, &placement);
+    catalog_placement_of(txn, self, &placement);
     if (want->is_urgent) {
         return placement_wants(&placement, record->slot, blob_copies(record, copies), self);
     }
@@ -488,14 +489,15 @@ static bool is_due(struct repair *repair, struct catalog_txn *txn, const struct 
     return duty == DUTY_REPAIR || duty == DUTY_MOVE;
 }
 
-/* The other current holders in the order of members_beside(), but those that seem down last.
- * Content that is not due has neither holders nor an object. */
+/* The other current holders in the order of members_beside(), then those of the other site, but
+ * those that seem down last. Content that is not due has neither holders nor an object. */
 static size_t want_holders(struct repair *repair, const struct want *want,
                            uint64_t out[HOLDERS_MAX], struct blob_record *blob)
 {
-    unsigned copies = replication_setting_of(repair->worker, BYTES_NONE).copies;
+    unsigned copies = cluster_copies(repair->worker);
     uint64_t live[HOLDERS_MAX], others[MEMBERS_MAX];
     struct blob_record record = {0};
+    struct placement placement;
     struct catalog_txn txn;
     size_t n = 0, n_live = 0, n_others;
 
@@ -507,8 +509,14 @@ static size_t want_holders(struct repair *repair, const struct want *want,
     }
     catalog_read_end(&txn);
     *blob = record;
-    n_others =
-        members_beside(repair->worker, record.slot, blob_copies(&record, copies), -1, others);
+    placement_here(repair->worker, &placement);
+    n_others = members_beside(repair->worker, &placement, record.slot,
+                              (unsigned)placement_wanted(&placement, blob_copies(&record, copies)),
+                              -1, others);
+    /* The slot spreads the fetches over the holders in the other site. */
+    for (size_t i = 0; i < placement.n_far; i++) {
+        others[n_others++] = placement.far[(record.slot + i) % placement.n_far];
+    }
     for (int down = 0; down <= 1; down++) {
         for (size_t i = 0; i < n_others; i++) {
             if (members_contain(live, n_live, others[i]) &&
@@ -560,7 +568,7 @@ static void repair_begin(struct repair *repair, const struct want *want)
     bool has_object = blob.has_object && repair->worker->content->cold != NULL;
     bool can_wait = !want->is_urgent && fetch_can_wait(repair->worker, &blob, holders, n);
 
-    if (n == 0 && !has_object) {
+    if ((n == 0 && !has_object) || far_fetch_is_left_to_another(repair->worker, &blob)) {
         return;
     }
     if (can_wait && uploads_are_streaming(repair->worker->content->uploads)) {

@@ -50,7 +50,8 @@ static bool log_takes(const struct consensus_status *log, const struct placement
     size_t n_voters = 0;
 
     for (size_t i = 0; i < log->n_members; i++) {
-        if (member_is_full(&log->members[i])) {
+        if (member_is_full(&log->members[i]) &&
+            placement_count_far(placement, &log->members[i].member.id, 1) == 0) {
             return false;
         }
         if (log->members[i].role == MEMBER_VOTER) {

@@ -19,6 +19,26 @@ void placement_now(struct worker *worker, struct placement *out)
     catalog_read_end(&txn);
 }
 
+void placement_here(struct worker *worker, struct placement *out)
+{
+    struct catalog_txn txn;
+
+    catalog_read(worker->catalog, &txn);
+    catalog_placement_of(&txn, peers_self(worker->peers), out);
+    catalog_read_end(&txn);
+}
+
+unsigned cluster_copies(struct worker *worker)
+{
+    struct replication_setting setting;
+    struct catalog_txn txn;
+
+    catalog_read(worker->catalog, &txn);
+    catalog_setting(&txn, BYTES_NONE, &setting);
+    catalog_read_end(&txn);
+    return setting.copies;
+}
+
 struct replication_setting replication_setting_of(struct worker *worker, struct bytes repository)
 {
     struct replication_setting setting;
@@ -51,8 +71,7 @@ bool holders_are_enough(struct worker *worker, struct bytes repository, const ui
         return false;
     }
     placement_now(worker, &placement);
-    return placement_zones_needed(&placement, quorum) == 1 ||
-           placement_zones_of(&placement, holders, n) > 1;
+    return placement_has_quorum(&placement, holders, n, quorum);
 }
 
 size_t members_for(struct worker *worker, unsigned slot, uint64_t out[MEMBERS_MAX])
@@ -63,11 +82,12 @@ size_t members_for(struct worker *worker, unsigned slot, uint64_t out[MEMBERS_MA
     return placement_rank(&placement, slot, out);
 }
 
-size_t members_beside(struct worker *worker, unsigned slot, unsigned copies, int direction,
-                      uint64_t out[MEMBERS_MAX])
+size_t members_beside(struct worker *worker, const struct placement *placement, unsigned slot,
+                      unsigned copies, int direction, uint64_t out[MEMBERS_MAX])
 {
     uint64_t ids[MEMBERS_MAX], self = peers_self(worker->peers);
-    size_t n = members_for(worker, slot, ids), ring = copies < n ? copies : n, own = 0, n_out = 0;
+    size_t n = placement_rank(placement, slot, ids), ring = copies < n ? copies : n, own = 0,
+           n_out = 0;
 
     for (size_t i = 0; i < ring; i++) {
         own = ids[i] == self ? i : own;

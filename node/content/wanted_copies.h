@@ -11,7 +11,10 @@ struct digest;
 struct placement;
 struct worker;
 
+/* The placement of the active site, where pushes go. */
 void placement_now(struct worker *worker, struct placement *out);
+/* The placement of this node's site. */
+void placement_here(struct worker *worker, struct placement *out);
 /* The replication setting of a repository (empty: of the cluster), limited to the current number of
  * members. Witnesses count only for the write quorum, and newcomers (store/catalog/newcomers.h)
  * only for the copies. Both numbers are at least one. */
@@ -20,14 +23,17 @@ struct replication_setting replication_setting_of(struct worker *worker, struct 
  * zones? write_quorum_check() decides the same for the log. */
 bool holders_are_enough(struct worker *worker, struct bytes repository, const uint64_t *holders,
                         size_t n);
-/* All current members, first those that should have the slot. Returns their number. */
+/* All members of the active site, first those that should have the slot. Returns their number. */
 size_t members_for(struct worker *worker, unsigned slot, uint64_t out[MEMBERS_MAX]);
-/* The same without this node, in the order for passing content on. The members that should have the
- * slot form a ring: direction +1 starts with the member after this node, to send to; -1 with the
- * one before it, to fetch from. This way, a third copy is not fetched from the node that the client
- * pushes through. */
-size_t members_beside(struct worker *worker, unsigned slot, unsigned copies, int direction,
-                      uint64_t out[MEMBERS_MAX]);
+/* The members of a placement without this node, in the order for passing content on. The members
+ * that should have the slot form a ring: direction +1 starts with the member after this node, to
+ * send to; -1 with the one before it, to fetch from. This way, a third copy is not fetched from the
+ * node that the client pushes through. */
+size_t members_beside(struct worker *worker, const struct placement *placement, unsigned slot,
+                      unsigned copies, int direction, uint64_t out[MEMBERS_MAX]);
+/* The cluster's number of copies, as the functions of store/catalog/content/replication.h take it.
+ */
+unsigned cluster_copies(struct worker *worker);
 /* Does the log list this node as a holder of the content? */
 bool is_held_here(struct worker *worker, const struct digest *digest);
 

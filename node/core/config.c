@@ -306,6 +306,11 @@ enum error config_labels(const struct config *config, struct label_change *out, 
     if (config->join_witness && !config->join_votes) {
         return fail(why, ERROR_INVALID, "a witness must vote: remove join.witness or join.votes");
     }
+    if (config->join_site[0] != '\0' &&
+        label_change_set_site(out, bytes_of_string(config->join_site), why) != OK) {
+        reason_prefix(why, "join.site");
+        return ERROR_INVALID;
+    }
     if (config->join_zone[0] != '\0' &&
         label_change_set_zone(out, bytes_of_string(config->join_zone), why) != OK) {
         reason_prefix(why, "join.zone");

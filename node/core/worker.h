@@ -26,6 +26,7 @@ struct issuers;      /* node/access/issuers/keys.h; one per node. */
 struct outbound;     /* node/core/peers/outbound.h; one per worker, for directories and issuers. */
 struct peers;        /* node/core/peers/peers.h; one per worker. */
 struct remotes;      /* node/remotes/remotes.h; one per node. */
+struct site_link;    /* node/core/control/site_link.h; one per node. */
 struct traffic;      /* node/core/traffic/traffic.h; one per node. */
 struct upkeep;       /* node/content/upkeep/upkeep.h; one per node. */
 struct upstream;     /* node/remotes/upstream/upstream.h; one per node, on its first worker. */
@@ -58,7 +59,8 @@ struct worker {
     struct outbound *outbound;
     struct peers *peers;
     struct remotes *remotes;
-    struct traffic *traffic; /* NULL in unit tests. */
+    struct site_link *site_link; /* NULL in unit tests. */
+    struct traffic *traffic;     /* NULL in unit tests. */
     const struct upkeep *upkeep;
     struct upstream *upstream; /* NULL except on the first worker. */
     size_t body_bytes;         /* Memory for request bodies that are collected as a whole. */

@@ -51,8 +51,14 @@ bool keeps_repository(struct worker *worker, const struct consensus_status *log,
                       struct bytes repository)
 {
     uint64_t ids[MEMBERS_MAX], self = peers_self(worker->peers);
-    size_t n = members_for(worker, placement_slot(repository), ids);
+    struct placement placement;
+    size_t n;
 
+    placement_now(worker, &placement);
+    if (placement_count_far(&placement, &self, 1) == 1) {
+        return false;
+    }
+    n = placement_rank(&placement, placement_slot(repository), ids);
     for (size_t i = 0; i < n && ids[i] != self; i++) {
         if (consensus_is_connected(log, ids[i])) {
             return false;

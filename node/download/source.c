@@ -253,6 +253,7 @@ static void add_holders(struct source *source)
         n = catalog_live_holders(&txn, &record, live);
     }
     catalog_read_end(&txn);
+    peers_near_first(home->peers, live, n);
     for (size_t i = 0; i < n; i++) {
         if (live[i] != peers_self(home->peers) && !member_is_away(home, live[i])) {
             source->members[source->n++] = live[i];

@@ -160,6 +160,7 @@ struct exchange {
     enum freshness freshness; /* That this request has waited for... */
     uint64_t reached_index;   /* ...and the index. */
     bool accepts_stale;
+    bool is_cut_off; /* It is answered from an old state, which the client has not asked for. */
     void (*view_cb)(struct exchange *exchange);
     exchange_body_cb fresh_body_cb;
     struct identity identity;

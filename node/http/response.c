@@ -386,9 +386,19 @@ void exchange_answer_json(struct exchange *exchange, unsigned status, json_t *va
 void exchange_fail_with(struct exchange *exchange, const struct oci_error *answer,
                         json_t *detail_taken, const char *text)
 {
-    unsigned status = answer->status;
+    const struct oci_error unknown = {503, "UNAVAILABLE", REASON_NO_QUORUM};
     char message[MESSAGE_SIZE];
+    unsigned status;
 
+    /* It may have been pushed since, and clients act on a 404, for example by building it again. */
+    if (answer->status == 404 && exchange->is_cut_off) {
+        json_decref(detail_taken);
+        detail_taken = NULL;
+        answer = &unknown;
+        text = "this site does not have it, and cannot reach the active site to ask whether it "
+               "exists; try again, and check `caisson site list`";
+    }
+    status = answer->status;
     /* The refusal may be about a repository that the request no longer means. */
     if (status < 429 && status != 401 && exchange_refuses_old_names(exchange)) {
         json_decref(detail_taken);

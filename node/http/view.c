@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "node/core/control/control.h"
+#include "node/core/control/site_link.h"
 #include "node/core/worker.h"
 #include "node/http/caller.h"
 #include "node/http/exchange.h"
@@ -77,6 +78,31 @@ static void go_on(struct exchange *exchange, void (*cb)(struct exchange *exchang
     exchange_open_view(exchange, check_name);
 }
 
+/* --- a standby site that has lost the active one ---------------------------------------------- */
+
+/* Returns true if the request can go on with this node's state, because its site has a stale_for.
+ * That applies to pulls, and to what takes any state without a quorum, such as tokens. */
+static bool settle_for_old_state(struct exchange *exchange, enum freshness freshness)
+{
+    bool is_pull = exchange_is_v2(exchange) &&
+                   (exchange_method(exchange) & (HTTP_GET_ | HTTP_HEAD_)) != 0;
+    uint64_t age_ms;
+
+    if (!site_link_allows_stale(exchange->worker->site_link, &age_ms)) {
+        return false;
+    }
+    if (freshness == FRESH_IF_POSSIBLE) {
+        exchange->freshness = FRESH_IF_POSSIBLE;
+        return true;
+    }
+    if (is_pull) {
+        exchange_accept_stale(exchange);
+        exchange_set_header(exchange, "Age", "%llu", (unsigned long long)(age_ms + 999) / 1000);
+        exchange->is_cut_off = true;
+    }
+    return is_pull;
+}
+
 /* --- waiting ---------------------------------------------------------------------------------- */
 
 struct wait {
@@ -121,6 +147,8 @@ static void waited_cb(struct control_read *read, enum error error)
     } else if (error == OK || (wait->index == 0 && wait->freshness == FRESH_IF_POSSIBLE)) {
         exchange->freshness = error == OK ? FRESH_LATEST : FRESH_IF_POSSIBLE;
         go_on(exchange, wait->cb);
+    } else if (wait->index == 0 && settle_for_old_state(exchange, wait->freshness)) {
+        go_on(exchange, wait->cb);
     } else {
         fail_wait(wait);
     }
@@ -135,7 +163,9 @@ void exchange_wait_for_view(struct exchange *exchange, uint64_t index, enum fres
                     exchange_view_is(exchange, freshness);
     struct wait *wait;
 
-    if (index <= exchange->reached_index && is_fresh) {
+    if (index <= exchange->reached_index &&
+        (is_fresh || (site_link_serves_stale(exchange->worker->site_link) &&
+                      settle_for_old_state(exchange, freshness)))) {
         go_on(exchange, cb);
         return;
     }

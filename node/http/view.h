@@ -23,7 +23,8 @@ enum freshness {
 };
 
 /* Wait until this node has applied index (0: any) and is that fresh, then continue as above,
- * perhaps before this returns. If a wait fails, 503 is answered. The exchange is held meanwhile. */
+ * perhaps before this returns. If a wait fails, 503 is answered, except for pulls at a standby site
+ * with a stale_for (node/core/control/site_link.h). The exchange is held meanwhile. */
 void exchange_wait_for_view(struct exchange *exchange, uint64_t index, enum freshness freshness,
                             void (*cb)(struct exchange *exchange));
 /* Like exchange_read_body(), for a body that names repositories: cb runs in the latest view. */

@@ -363,7 +363,9 @@ static bool manifest_look_up(struct upstream_fetch *fetch, const struct digest *
 
     answer->digest = *digest;
     catalog_read(remotes->home->catalog, &txn);
-    is_held = catalog_blob(&txn, digest, &blob) == OK && catalog_durable_copies(&txn, &blob) > 0;
+    is_held = catalog_blob(&txn, digest, &blob) == OK &&
+              catalog_durable_copies(&txn, &blob) + catalog_site_copies(&txn, &blob, true, NULL) >
+                  0;
     catalog_read_end(&txn);
     if (!is_held || !complete_from_catalog(remotes, lookup, answer)) {
         remote_answer_release(answer);

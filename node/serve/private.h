@@ -68,9 +68,10 @@ struct node {
     struct uploads *uploads;
     struct filer *filer;
     struct repair *repair;
-    struct remotes *remotes; /* node/remotes/remotes.h */
-    struct bucket *bucket;   /* node/bucket/bucket.h */
-    struct cold *cold;       /* node/bucket/cold.h */
+    struct remotes *remotes;     /* node/remotes/remotes.h */
+    struct bucket *bucket;       /* node/bucket/bucket.h */
+    struct site_link *site_link; /* node/core/control/site_link.h */
+    struct cold *cold;           /* node/bucket/cold.h */
     struct upkeep upkeep;
     struct traffic *traffic; /* node/core/traffic/traffic.h */
     struct log_time log_time;

@@ -18,6 +18,7 @@
 #include "node/api/certificates/certificates.h"
 #include "node/api/cluster/cluster.h"
 #include "node/api/cluster/reach.h"
+#include "node/api/cluster/sites.h"
 #include "node/api/config/config.h"
 #include "node/api/content/content.h"
 #include "node/api/content/gc.h"
@@ -93,6 +94,7 @@
     routes_join_tokens, \
     routes_leader, \
     routes_members, \
+    routes_sites, \
     routes_ca, \
     routes_challenge, \
     routes_drill, \

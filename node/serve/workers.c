@@ -34,6 +34,7 @@
 #include "node/content/upkeep/upkeep.h"
 #include "node/content/uploads.h"
 #include "node/core/config.h"
+#include "node/core/control/site_link.h"
 #include "node/core/log_time.h"
 #include "node/core/peers/outbound.h"
 #include "node/core/peers/outbound_rules.h"
@@ -60,9 +61,9 @@
 
 /* The worker threads, and the tasks of worker 0. These close one after the other:
  *
- *   survey --> lookout --> readiness --> remotes --> cold --> bucket --> recheck --> releaser -->
- *   prover --> sweep --> retainer --> collector --> scrub --> filer --> repair --> mirrors -->
- *   promoter --> acme --> uploads */
+ *   survey --> lookout --> readiness --> site link --> remotes --> cold --> bucket --> recheck -->
+ *   releaser --> prover --> sweep --> retainer --> collector --> scrub --> filer --> repair -->
+ *   mirrors --> promoter --> acme --> uploads */
 
 #define AUTHORITIES_MAX 64u /* Connections for each worker. */
 
@@ -156,7 +157,9 @@ static void open_tasks(struct node *node)
     node->verifier = stage_verifier_open(&node->workers[0]);
     node->bucket = bucket_open(&node->workers[0]);
     node->cold = cold_open(&node->workers[0]);
+    node->site_link = site_link_open(&node->workers[0], node->config->data_dir);
     for (i = 0; i < node->n_workers; i++) {
+        node->workers[i].site_link = node->site_link;
         node->contents[i].repair = node->repair;
         node->contents[i].cold = node->cold;
         node->workers[i].bucket = node->bucket;
@@ -429,11 +432,18 @@ static void remotes_closed_cb(void *data)
     cold_close(worker->node->cold, cold_closed_cb, worker);
 }
 
-static void readiness_closed_cb(void *data)
+static void site_link_closed_cb(void *data)
 {
     struct worker *worker = data;
 
     remotes_close(worker->node->remotes, remotes_closed_cb, worker);
+}
+
+static void readiness_closed_cb(void *data)
+{
+    struct worker *worker = data;
+
+    site_link_close(worker->node->site_link, site_link_closed_cb, worker);
 }
 
 static void lookout_closed_cb(void *data)
@@ -497,6 +507,7 @@ void node_workers_close(struct node *node)
     }
     stage_survey_release(node->upkeep.survey);
     readiness_release(node->upkeep.readiness);
+    site_link_release(node->site_link);
     access_cache_close(node->access);
     issuers_close(node->issuers);
     directories_close(node->directories);

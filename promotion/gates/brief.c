@@ -67,6 +67,7 @@ static const struct {
     {"PROVENANCE_MISSING", "its provenance is missing"},
     {"REPLICAS_MISSING", "copies are missing"},
     {"REPLICAS_UNPROVEN", "copies are not proven"},
+    {"SITE_BEHIND", "not yet at the site"},
     {"REQUESTER_NOT_ELIGIBLE", "its requester lost the permission"},
     {"REQUESTER_UNCONFIRMED", "its requester's directory is unreachable"},
     {"RESOURCE_DENIED", "verified for another resource"},

@@ -1,6 +1,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/memory.h"
 #include "base/text/document.h"
 #include "base/text/duration.h"
@@ -11,19 +12,30 @@
 #include "promotion/record/promotion.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/level.h"
+#include "store/catalog/member_labels.h"
+#include "store/catalog/placement.h"
+#include "store/catalog/sites.h"
 
 #include <stdio.h>
 
 /* "replicated": all promoted content is on enough current members. Every promotion needs two copies
  * anyway; this gate is for stages that need more, such as a copy on every node before prod. With
  * "verify": "rehash", a copy counts only if its member has read and proved it within
- * "verifiedWithin" (promotion/record/proof.h). */
+ * "verifiedWithin" (promotion/record/proof.h).
+ *
+ * Only the active site counts, unless "sites" names sites, each of which must then have that many
+ * files. The entries that record those files precede the promotion's, so whatever part of the log a
+ * site has, a promoted image is whole there. */
 
 #define VERIFIED_WITHIN_MS ((uint64_t)7 * 24 * 3600 * 1000)
+#define SITES_MAX          2 /* The active site and the standby site. */
 
 struct replicated_settings {
     uint64_t nodes;
     uint64_t within_ms; /* 0: no proof needed. */
+    bool is_for_all_sites;
+    char sites[SITES_MAX][SITE_NAME_MAX + 1];
+    size_t n_sites;
 };
 
 static enum error parse_verify(const struct gate_document *document,
@@ -48,12 +60,45 @@ static enum error parse_verify(const struct gate_document *document,
     return error == ERROR_NOT_FOUND ? OK : error;
 }
 
+static enum error parse_sites(const struct gate_document *document, struct gate *gate,
+                              struct reason *why)
+{
+    const json_t *sites = json_object_get(document->object, "sites"), *name;
+    struct replicated_settings *settings = gate->settings;
+    size_t i;
+
+    if (sites == NULL) {
+        return OK;
+    }
+    gate->level = LEVEL_VERIFIED;
+    settings->nodes = 1;
+    settings->is_for_all_sites = bytes_equal_string(json_bytes(sites), "all");
+    if (!settings->is_for_all_sites &&
+        (json_array_size(sites) == 0 || json_array_size(sites) > SITES_MAX)) {
+        return fail(why, ERROR_INVALID, "%s: sites must be \"all\", or a list of one or two sites",
+                    document->place);
+    }
+    json_array_foreach(sites, i, name)
+    {
+        if (site_name_check(json_bytes(name), why) != OK) {
+            reason_prefix(why, "%s", document->place);
+            return ERROR_INVALID;
+        }
+        snprintf(settings->sites[settings->n_sites++], sizeof settings->sites[0], "%s",
+                 json_string_value(name));
+    }
+    return OK;
+}
+
 static enum error parse(const struct gate_document *document, struct gate *gate, struct reason *why)
 {
     struct replicated_settings *settings = gate->settings = memory_zero(sizeof *settings);
-    enum error error = document_number(document->object, document->place, "nodes", 1, HOLDERS_MAX,
-                                       &settings->nodes, why);
+    enum error error = parse_sites(document, gate, why);
 
+    if (error == OK) {
+        error = document_number(document->object, document->place, "nodes", 1, HOLDERS_MAX,
+                                &settings->nodes, why);
+    }
     if (error == OK && settings->nodes == 0) {
         return fail(why, ERROR_INVALID,
                     "%s: nodes is missing: specify how many nodes must have a copy, such as 3",
@@ -69,21 +114,25 @@ struct copies_count {
     const struct promotion_item *item; /* The image that it belongs to. */
 };
 
-static void count_closure(const struct gate_input *input, const struct promotion_item *item,
-                          struct copies_count *count)
+/* site NULL: the gate names no site. */
+static void count_closure(const struct gate_input *input, const struct site_record *site,
+                          const struct promotion_item *item, struct copies_count *count)
 {
     const struct replicated_settings *settings = input->gate->settings;
-    struct blob_record blob;
-    size_t i;
+    uint64_t since_ms = input->now_ms > settings->within_ms ? input->now_ms - settings->within_ms
+                                                            : 0;
+    bool is_standby = site != NULL && site->is_standby;
 
-    for (i = 0; i < item->closure.n; i++) {
+    for (size_t i = 0; i < item->closure.n; i++) {
         const struct digest *digest = &item->closure.entries[i].digest;
+        struct blob_record blob;
         bool is_known = catalog_blob(input->txn, digest, &blob) == OK;
-        size_t copies = is_known ? catalog_durable_copies(input->txn, &blob) : 0;
-        uint64_t since_ms =
-            input->now_ms > settings->within_ms ? input->now_ms - settings->within_ms : 0;
+        size_t copies = !is_known      ? 0
+                        : site != NULL ? catalog_site_copies(input->txn, &blob, is_standby, NULL)
+                                       : catalog_durable_copies(input->txn, &blob);
         bool is_unproven = settings->within_ms > 0 &&
-                           catalog_proven_copies(input->txn, digest, since_ms) < settings->nodes;
+                           (!is_known || catalog_site_copies(input->txn, &blob, is_standby,
+                                                             &since_ms) < settings->nodes);
 
         count->digests++;
         if (count->first == NULL && (copies < settings->nodes || is_unproven)) {
@@ -94,6 +143,17 @@ static void count_closure(const struct gate_input *input, const struct promotion
         count->cold += is_known && copies < settings->nodes && blob_is_cold(&blob);
         count->unproven += is_unproven;
     }
+}
+
+static struct copies_count count_copies(const struct gate_input *input,
+                                        const struct site_record *site)
+{
+    struct copies_count count = {0};
+
+    for (size_t i = 0; i < input->promotion->n_items; i++) {
+        count_closure(input, site, &input->promotion->items[i], &count);
+    }
+    return count;
 }
 
 static void refuse_unproven(const struct gate_input *input, const struct copies_count *count,
@@ -113,16 +173,93 @@ static void refuse_unproven(const struct gate_input *input, const struct copies_
              (unsigned)settings->nodes, BYTES_ARG(count->item->source), digest);
 }
 
+/* --- with sites ------------------------------------------------------------------------------- */
+
+/* Returns false after setting a refusal. */
+static bool check_site(const struct gate_input *input, const struct site_record *site,
+                       struct gate_outcome *out)
+{
+    const struct replicated_settings *settings = input->gate->settings;
+    const struct copies_count count = count_copies(input, site);
+    char digest[DIGEST_TEXT_MAX];
+
+    if (count.lacking == 0) {
+        if (count.unproven > 0) {
+            refuse_unproven(input, &count, out);
+        }
+        return count.unproven == 0;
+    }
+    digest_format(count.first, digest);
+    gate_refuse(out, GATE_PENDING, "SITE_BEHIND");
+    snprintf(out->text, sizeof out->text,
+             "%zu of %zu digests are not yet on %u %s of the site " BYTES_FMT ": %.19s",
+             count.lacking, count.digests, (unsigned)settings->nodes,
+             settings->nodes == 1 ? "node" : "nodes", BYTES_ARG(site->name), digest);
+    snprintf(out->next, sizeof out->next,
+             "it continues by itself once they are copied, if the site has that many nodes and "
+             "copies; see `caisson site show " BYTES_FMT "`",
+             BYTES_ARG(site->name));
+    return false;
+}
+
+/* Returns the number of sites, or 0 after setting a refusal. */
+static size_t find_sites(const struct gate_input *input, struct site_record sites[SITES_MAX],
+                         struct gate_outcome *out)
+{
+    const struct replicated_settings *settings = input->gate->settings;
+    struct placement active;
+
+    if (settings->is_for_all_sites) {
+        catalog_active_site(input->txn, &sites[0]);
+        catalog_placement(input->txn, &active);
+        return active.n_far > 0 && catalog_standby_site(input->txn, &sites[1]) ? 2 : 1;
+    }
+    for (size_t i = 0; i < settings->n_sites; i++) {
+        if (catalog_site(input->txn, bytes_of_string(settings->sites[i]), &sites[i]) != OK) {
+            gate_refuse(out, GATE_PENDING, "SITE_BEHIND");
+            snprintf(out->text, sizeof out->text, "the cluster has no site %s", settings->sites[i]);
+            snprintf(out->next, sizeof out->next,
+                     "create the site, or correct the pipeline; see `caisson site list`");
+            return 0;
+        }
+    }
+    return settings->n_sites;
+}
+
+static void decide_for_sites(const struct gate_input *input, struct gate_outcome *out)
+{
+    const struct replicated_settings *settings = input->gate->settings;
+    struct site_record sites[SITES_MAX] = {{.name = BYTES_LITERAL("")},
+                                           {.name = BYTES_LITERAL("")}};
+    size_t n = find_sites(input, sites, out);
+
+    for (size_t i = 0; i < n; i++) {
+        if (!check_site(input, &sites[i], out)) {
+            return;
+        }
+    }
+    if (n > 0) {
+        snprintf(out->text, sizeof out->text,
+                 "all content is on %u %s or more in " BYTES_FMT "%s" BYTES_FMT "%s",
+                 (unsigned)settings->nodes, settings->nodes == 1 ? "node" : "nodes",
+                 BYTES_ARG(sites[0].name), n > 1 ? " and in " : "", BYTES_ARG(sites[1].name),
+                 settings->within_ms > 0 ? ", that proved it" : "");
+    }
+}
+
+/* --- the decision ----------------------------------------------------------------------------- */
+
 static void decide(const struct gate_input *input, struct gate_outcome *out)
 {
     const struct replicated_settings *settings = input->gate->settings;
-    struct copies_count count = {0};
     char digest[DIGEST_TEXT_MAX];
-    size_t i;
+    struct copies_count count;
 
-    for (i = 0; i < input->promotion->n_items; i++) {
-        count_closure(input, &input->promotion->items[i], &count);
+    if (settings->is_for_all_sites || settings->n_sites > 0) {
+        decide_for_sites(input, out);
+        return;
     }
+    count = count_copies(input, NULL);
     if (count.lacking == 0 && count.unproven == 0) {
         snprintf(
             out->text, sizeof out->text, "%zu %s on %u %s or more%s", count.digests,
@@ -148,7 +285,7 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
                    "`caisson cluster status`");
 }
 
-static const char *const members[] = {"nodes", "verify", "verifiedWithin", NULL};
+static const char *const members[] = {"nodes", "sites", "verify", "verifiedWithin", NULL};
 
 const struct gate_kind gate_kind_replicated = {
     .name = "replicated", .members = members, .parse = parse, .decide = decide};

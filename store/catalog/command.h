@@ -52,6 +52,9 @@ struct unpacker;
     X(COMMAND_MEMBER_PUT, 2, "member.put")                                                         \
     X(COMMAND_MEMBER_REMOVE, 3, "member.remove")                                                   \
     X(COMMAND_MEMBER_UPDATE, 250, "member.update")                                                 \
+    X(COMMAND_SITE_PUT, 251, "site.put")                                                           \
+    X(COMMAND_SITE_DELETE, 252, "site.delete")                                                     \
+    X(COMMAND_SITE_SWITCH_OVER, 253, "site.switch-over")                                           \
     X(COMMAND_JOIN_TOKEN_PUT, 4, "join-token.put")                                                 \
     X(COMMAND_JOIN_TOKEN_DELETE, 199, "join-token.delete")                                         \
     X(COMMAND_MEMBER_ANNOUNCE, 5, "member.announce")                                               \

@@ -11,14 +11,25 @@ unsigned member_weight(const struct member_labels *labels)
     return labels->weight > 0 ? labels->weight : 1;
 }
 
+struct bytes member_site(const struct member_labels *labels)
+{
+    return labels->site.size > 0 ? labels->site : BYTES_LITERAL(SITE_DEFAULT);
+}
+
+bool member_should_vote(const struct member_labels *labels)
+{
+    return !labels->is_nonvoting && !labels->is_standby;
+}
+
 bool member_labels_are_default(const struct member_labels *labels)
 {
-    return labels->zone.size == 0 && member_weight(labels) == 1 && !labels->is_nonvoting;
+    return labels->zone.size == 0 && member_weight(labels) == 1 && member_should_vote(labels) &&
+           bytes_equal_string(member_site(labels), SITE_DEFAULT);
 }
 
 /* --- changes ---------------------------------------------------------------------------------- */
 
-static bool is_zone_name(struct bytes name)
+static bool is_place_name(struct bytes name)
 {
     for (size_t i = 0; i < name.size; i++) {
         uint8_t c = name.data[i];
@@ -33,7 +44,7 @@ static bool is_zone_name(struct bytes name)
 
 enum error label_change_set_zone(struct label_change *change, struct bytes name, struct reason *why)
 {
-    if (!is_zone_name(name)) {
+    if (!is_place_name(name)) {
         return fail(why, ERROR_INVALID,
                     "the name of a zone must have at most %d letters, digits, '-', '_' and '.', "
                     "and begin with a letter or a digit",
@@ -45,6 +56,29 @@ enum error label_change_set_zone(struct label_change *change, struct bytes name,
     }
     change->zone[name.size] = '\0';
     return OK;
+}
+
+enum error site_name_check(struct bytes name, struct reason *why)
+{
+    /* The replicated gate takes "all" for all sites. */
+    if (name.size == 0 || !is_place_name(name) || bytes_equal_string(name, "all")) {
+        return fail(why, ERROR_INVALID,
+                    "the name of a site must have 1 to %d letters, digits, '-', '_' and '.', begin "
+                    "with a letter or a digit, and not be 'all'",
+                    SITE_NAME_MAX);
+    }
+    return OK;
+}
+
+enum error label_change_set_site(struct label_change *change, struct bytes name, struct reason *why)
+{
+    enum error error = site_name_check(name, why);
+
+    if (error == OK) {
+        memcpy(change->site, name.data, name.size);
+        change->site[name.size] = '\0';
+    }
+    return error;
 }
 
 enum error label_change_set_weight(struct label_change *change, uint64_t weight, struct reason *why)
@@ -59,8 +93,8 @@ enum error label_change_set_weight(struct label_change *change, uint64_t weight,
 
 bool label_change_is_empty(const struct label_change *change)
 {
-    return change == NULL ||
-           (!change->has_zone && change->weight == 0 && change->votes == VOTES_KEEP);
+    return change == NULL || (!change->has_zone && change->weight == 0 &&
+                              change->votes == VOTES_KEEP && change->site[0] == '\0');
 }
 
 void label_change_apply(const struct label_change *change, struct member_labels *labels)
@@ -76,10 +110,10 @@ void label_change_apply(const struct label_change *change, struct member_labels 
     }
 }
 
-/* [zone, weight, votes], with nil for a label that is kept. */
+/* [zone, weight, votes, site], with nil for a label that is kept. */
 void label_change_pack(struct buffer *out, const struct label_change *change)
 {
-    pack_array(out, 3);
+    pack_array(out, 4);
     if (change->has_zone) {
         pack_text(out, change->zone);
     } else {
@@ -95,6 +129,11 @@ void label_change_pack(struct buffer *out, const struct label_change *change)
     } else {
         pack_nil(out);
     }
+    if (change->site[0] != '\0') {
+        pack_text(out, change->site);
+    } else {
+        pack_nil(out);
+    }
 }
 
 void label_change_unpack(struct unpacker *in, struct label_change *out)
@@ -102,7 +141,7 @@ void label_change_unpack(struct unpacker *in, struct label_change *out)
     struct reason why;
 
     *out = (struct label_change){.votes = VOTES_KEEP};
-    unpack_array_of(in, 3);
+    unpack_array_of(in, 4);
     if (!unpack_nil(in) &&
         label_change_set_zone(out, unpack_string(in, ZONE_NAME_MAX), &why) != OK) {
         in->error = ERROR_INVALID;
@@ -113,22 +152,30 @@ void label_change_unpack(struct unpacker *in, struct label_change *out)
     if (!unpack_nil(in)) {
         out->votes = unpack_bool(in) ? VOTES_YES : VOTES_NO;
     }
+    if (!unpack_nil(in) &&
+        label_change_set_site(out, unpack_string(in, SITE_NAME_MAX), &why) != OK) {
+        in->error = ERROR_INVALID;
+    }
 }
 
-/* --- in a member's record: [zone, weight, votes] ---------------------------------------------- */
+/* --- in a member's record: [zone, weight, votes, site, is_standby] ---------------------------- */
 
 void member_labels_pack(struct buffer *out, const struct member_labels *labels)
 {
-    pack_array(out, 3);
+    pack_array(out, 5);
     pack_string(out, labels->zone);
     pack_uint(out, member_weight(labels));
     pack_bool(out, !labels->is_nonvoting);
+    pack_string(out, member_site(labels));
+    pack_bool(out, labels->is_standby);
 }
 
 void member_labels_unpack(struct unpacker *in, struct member_labels *out)
 {
-    unpack_array_of(in, 3);
+    unpack_array_of(in, 5);
     out->zone = unpack_string(in, ZONE_NAME_MAX);
     out->weight = (unsigned)unpack_uint(in);
     out->is_nonvoting = !unpack_bool(in);
+    out->site = unpack_string(in, SITE_NAME_MAX);
+    out->is_standby = unpack_bool(in);
 }

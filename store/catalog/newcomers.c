@@ -54,11 +54,19 @@ static void newcomers_store(struct catalog_txn *txn, const struct newcomers *new
 
 size_t catalog_established_members(struct catalog_txn *txn)
 {
-    size_t n = table_count(txn, TABLE_MEMBERS);
+    size_t n = table_count(txn, TABLE_MEMBERS), n_left_out;
+    struct member_record member;
     struct newcomers newcomers;
 
     newcomers_read(txn, &newcomers);
-    return n > newcomers.n || n == 0 ? n - newcomers.n : 1;
+    n_left_out = newcomers.n;
+    if (table_count(txn, TABLE_SITES) > 0) {
+        MEMBER_FOR_EACH (member, txn) {
+            n_left_out += member.labels.is_standby &&
+                          !members_contain(newcomers.ids, newcomers.n, member.id);
+        }
+    }
+    return n > n_left_out || n == 0 ? n - n_left_out : 1;
 }
 
 size_t catalog_established_voters(struct catalog_txn *txn, uint64_t out[MEMBERS_MAX])
@@ -69,7 +77,7 @@ size_t catalog_established_voters(struct catalog_txn *txn, uint64_t out[MEMBERS_
 
     newcomers_read(txn, &newcomers);
     MEMBER_FOR_EACH (member, txn) {
-        if (!member.labels.is_nonvoting &&
+        if (member_should_vote(&member.labels) &&
             !members_contain(newcomers.ids, newcomers.n, member.id)) {
             out[n++] = member.id;
         }

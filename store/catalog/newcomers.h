@@ -12,9 +12,11 @@
 
 struct catalog_txn;
 
-/* The number of members that are not newcomers, but at least 1 if there is any member. */
+/* The number of members of the active site that are not newcomers, but at least 1 if there is any
+ * member. */
 size_t catalog_established_members(struct catalog_txn *txn);
-/* Writes the ids of the members that vote and are not newcomers, and returns their number. */
+/* Writes the ids of the members that should vote and are not newcomers, and returns their number.
+ */
 size_t catalog_established_voters(struct catalog_txn *txn, uint64_t out[MEMBERS_MAX]);
 /* Writes the ids of the newcomers, and returns their number. */
 size_t catalog_newcomers(struct catalog_txn *txn, uint64_t out[MEMBERS_MAX]);

@@ -6,6 +6,7 @@
 #include "store/catalog/member_labels.h"
 #include "store/catalog/members.h"
 #include "store/catalog/newcomers.h"
+#include "store/catalog/sites.h"
 
 #include <string.h>
 
@@ -83,20 +84,62 @@ void placement_make(const struct member_record *members, size_t n, const uint64_
                            count_bits(storing_zones) >= 2;
 }
 
-void catalog_placement(struct catalog_txn *txn, struct placement *out)
+void catalog_site_placement(struct catalog_txn *txn, bool is_standby, struct placement *out)
 {
-    const struct member_walk walk = member_walk(txn);
-    uint64_t newcomers[MEMBERS_MAX];
-    size_t n_newcomers = 0;
+    struct member_walk walk = member_walk(txn);
+    uint64_t newcomers[MEMBERS_MAX], far[MEMBERS_MAX];
+    size_t n = 0, n_newcomers = 0, n_far = 0;
+    struct site_record site;
     bool has_zones = false;
 
     for (size_t i = 0; i < walk.n; i++) {
+        if (walk.members[i].labels.is_standby != is_standby) {
+            far[n_far++] = walk.members[i].id;
+            continue;
+        }
         has_zones |= walk.members[i].labels.zone.size > 0;
+        walk.members[n++] = walk.members[i];
     }
     if (has_zones) {
         n_newcomers = catalog_newcomers(txn, newcomers);
     }
-    placement_make(walk.members, walk.n, newcomers, n_newcomers, out);
+    placement_make(walk.members, n, newcomers, n_newcomers, out);
+    memcpy(out->far, far, n_far * sizeof far[0]);
+    out->n_far = n_far;
+    out->is_standby = is_standby;
+    if (is_standby && catalog_standby_site(txn, &site)) {
+        out->copies_max = site.copies;
+    }
+}
+
+void catalog_placement(struct catalog_txn *txn, struct placement *out)
+{
+    catalog_site_placement(txn, false, out);
+}
+
+void catalog_placement_of(struct catalog_txn *txn, uint64_t member, struct placement *out)
+{
+    catalog_site_placement(txn, catalog_member_is_standby(txn, member), out);
+}
+
+static size_t count_common(const uint64_t *a, size_t n_a, const uint64_t *b, size_t n_b)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < n_a; i++) {
+        n += members_contain(b, n_b, a[i]);
+    }
+    return n;
+}
+
+size_t placement_count_members(const struct placement *placement, const uint64_t *ids, size_t n)
+{
+    return count_common(placement->ids, placement->n, ids, n);
+}
+
+size_t placement_count_far(const struct placement *placement, const uint64_t *ids, size_t n)
+{
+    return count_common(placement->far, placement->n_far, ids, n);
 }
 
 bool placement_is_witness(const struct placement *placement, uint64_t member)
@@ -114,6 +157,9 @@ size_t placement_wanted(const struct placement *placement, unsigned copies)
     size_t n_others = placement->n - placement->n_witnesses;
     size_t n = n_others > 0 ? n_others : placement->n;
 
+    if (placement->copies_max > 0 && placement->copies_max < n) {
+        n = placement->copies_max;
+    }
     return copies < n ? copies : n;
 }
 
@@ -155,6 +201,14 @@ size_t placement_zones_needed(const struct placement *placement, unsigned write_
     return placement->needs_two_zones && write_quorum >= 2 ? 2 : 1;
 }
 
+bool placement_has_quorum(const struct placement *placement, const uint64_t *holders, size_t n,
+                          unsigned write_quorum)
+{
+    return placement_count_members(placement, holders, n) >= write_quorum &&
+           placement_zones_of(placement, holders, n) >=
+               placement_zones_needed(placement, write_quorum);
+}
+
 bool placement_majorities_span_zones(const struct placement *placement, const uint64_t *voters,
                                      size_t n)
 {
@@ -168,7 +222,7 @@ bool placement_majorities_span_zones(const struct placement *placement, const ui
             n_known++;
         }
     }
-    /* A voter that has left the catalog may be in any zone. */
+    /* A voter that has left the catalog or the site may be in any zone. */
     return n > 0 && most + (n - n_known) <= n / 2;
 }
 
@@ -288,7 +342,8 @@ void placement_evaluate(const struct placement *placement, unsigned slot, unsign
     uint64_t rank[MEMBERS_MAX];
     size_t n = placement_rank(placement, slot, rank);
 
-    *out = (struct placement_state){.wanted = placement_wanted(placement, copies)};
+    *out = (struct placement_state){.wanted = placement_wanted(placement, copies),
+                                    .far = placement_count_far(placement, holders, n_holders)};
     for (size_t i = 0; i < n; i++) {
         bool is_held = members_contain(holders, n_holders, rank[i]);
 
@@ -316,7 +371,7 @@ enum placement_duty placement_duty(const struct placement *placement, unsigned s
         return !should && state.wanted > 0 && state.right == state.wanted ? DUTY_RELEASE
                                                                           : DUTY_NONE;
     }
-    if (!should || state.live == 0) {
+    if (!should || state.live + state.far == 0) {
         return DUTY_NONE;
     }
     return state.live < state.wanted ? DUTY_REPAIR : DUTY_MOVE;

@@ -15,6 +15,8 @@
  * then the second best of each, and so on. A member without a zone is a zone of its own, so a
  * cluster without labels has the plain order of the scores.
  *
+ * Each site (store/catalog/sites.h) has a placement of its own, with only its own members.
+ *
  * A witness is last in the order of every slot, and should hold nothing. So it gets a copy only in
  * place of a member that is away, and releases it when that member has the content.
  *
@@ -28,7 +30,7 @@ struct digest;
 #define PLACEMENT_SLOTS 4096u
 #define COPIES_MAX      9u
 
-/* The members at one moment. */
+/* The members of one site at one moment. */
 struct placement {
     uint64_t ids[MEMBERS_MAX];
     uint64_t keys[MEMBERS_MAX]; /* From the name, so a node that returns with an empty disk keeps
@@ -40,6 +42,10 @@ struct placement {
     bool has_shared_zone; /* Some zone has more than one member. */
     /* Content that needs two copies needs them in two zones: see placement_zones_needed(). */
     bool needs_two_zones;
+    bool is_standby;
+    unsigned copies_max;       /* The standby site's limit; 0: none. */
+    uint64_t far[MEMBERS_MAX]; /* The members of the other site. */
+    size_t n_far;
 };
 
 /* With so many zones, one can be lost and a push still finds two. */
@@ -55,10 +61,22 @@ void placement_make(const struct member_record *members, size_t n, const uint64_
                     size_t n_newcomers, struct placement *out);
 bool placement_is_witness(const struct placement *placement, uint64_t member);
 /* The number of members that should hold content: copies, or all but the witnesses if these are
- * fewer. Witnesses count if there is nobody else. */
+ * fewer, and at most copies_max. Witnesses count if there is nobody else. */
 size_t placement_wanted(const struct placement *placement, unsigned copies);
-/* The placement of the members in the catalog. */
+/* The placement of the active site, which alone counts for pushes, gates and the cluster's status.
+ */
 void catalog_placement(struct catalog_txn *txn, struct placement *out);
+/* The placement of either site. That of a standby site that does not exist has no members. */
+void catalog_site_placement(struct catalog_txn *txn, bool is_standby, struct placement *out);
+/* The placement of the member's own site, which decides what it should hold. */
+void catalog_placement_of(struct catalog_txn *txn, uint64_t member, struct placement *out);
+/* How many of the listed ids are members of this site, and how many of the other one. */
+size_t placement_count_members(const struct placement *placement, const uint64_t *ids, size_t n);
+size_t placement_count_far(const struct placement *placement, const uint64_t *ids, size_t n);
+/* Are copies on the listed members enough for a push with this write quorum, in number and in
+ * zones? */
+bool placement_has_quorum(const struct placement *placement, const uint64_t *holders, size_t n,
+                          unsigned write_quorum);
 /* Rank all members; those that should hold the slot come first. Returns their number. */
 size_t placement_rank(const struct placement *placement, unsigned slot, uint64_t out[MEMBERS_MAX]);
 
@@ -90,8 +108,9 @@ void placement_count_slots(const struct placement *placement, unsigned copies,
 struct placement_state {
     size_t wanted; /* Members that should hold it: see placement_wanted(). */
     size_t right;  /* Members among them that do. */
-    size_t live;   /* All members that hold it. */
+    size_t live;   /* All members of the site that hold it. */
     size_t zones;  /* Their zones. */
+    size_t far;    /* The holders in the other site. */
 };
 void placement_evaluate(const struct placement *placement, unsigned slot, unsigned copies,
                         const uint64_t *holders, size_t n_holders, struct placement_state *out);

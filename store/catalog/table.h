@@ -132,7 +132,8 @@ struct unpacker;
     X(TABLE_BUCKET, "bucket")                                                                      \
     X(TABLE_OBJECTS, "objects")                                                                    \
     X(TABLE_UNFILED, "unfiled")                                                                    \
-    X(TABLE_EXCEPTIONS, "exceptions")
+    X(TABLE_EXCEPTIONS, "exceptions")                                                              \
+    X(TABLE_SITES, "sites")
 
 enum table {
 #define X(id, name) id,

@@ -210,18 +210,19 @@ class Cluster:
     environment = {}  # More variables for the nodes.
 
     def __init__(self, nodes=3, extra="", is_open=False, witness=False, environment=None, zones="", weights="",
-                 voters=0):
-        self.nodes = nodes
+                 voters=0, standby=0):
+        """standby: so many further nodes are in the site `standby`."""
+        self.nodes = nodes + standby
         self.environment = environment or {}
         self.dir = pathlib.Path(tempfile.mkdtemp(prefix="caisson-test.", dir=CLUSTERS))
-        self.base_port = free_base_port(nodes)
-        self.urls = [f"http://127.0.0.1:{self.base_port + i}" for i in range(1, nodes + 1)]
+        self.base_port = free_base_port(self.nodes)
+        self.urls = [f"http://127.0.0.1:{self.base_port + i}" for i in range(1, self.nodes + 1)]
         arguments = ["start", "--nodes", str(nodes), "--base-port", str(self.base_port)]
         if is_open:
             arguments.append("--open")
         if witness:
             arguments.append("--witness")
-        for option, value in (("--zones", zones), ("--weights", weights), ("--voters", voters)):
+        for option, value in (("--zones", zones), ("--weights", weights), ("--voters", voters), ("--standby", standby)):
             arguments += [option, str(value)] if value else []
         path = self.dir / "extra-given.yaml"
         path.write_text(quick(extra))

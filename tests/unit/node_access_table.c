@@ -194,6 +194,10 @@ static const struct expected {
     {GET, "/api/v1/quotas", ACCESS_LOGIN}, /* Those that count where the caller may push. */
     {PUT | DELETE, "/api/v1/quotas", ACCESS_ADMIN},
     {GET | POST, "/api/v1/config", ACCESS_ADMIN},
+    {GET, "/api/v1/sites", ACCESS_STATUS},
+    {GET, "/api/v1/sites/{site}", ACCESS_STATUS},
+    {PUT | DELETE, "/api/v1/sites/{site}", ACCESS_ADMIN},
+    {POST, "/api/v1/sites/{site}/switch-over", ACCESS_ADMIN},
     {GET, "/api/v1/read-only", ACCESS_LOGIN},
     {PUT | DELETE, "/api/v1/read-only", ACCESS_ADMIN},
     {GET | POST, "/api/v1/gc", ACCESS_ADMIN},

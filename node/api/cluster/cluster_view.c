@@ -5,7 +5,6 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "node/api/cluster/certificate_view.h"
-#include "node/api/cluster/troubles.h"
 #include "node/api/cluster/verdict.h"
 #include "node/content/content.h"
 #include "node/content/repair.h"
@@ -14,6 +13,7 @@
 #include "node/content/upkeep/upkeep.h"
 #include "node/content/uploads.h"
 #include "node/core/control/control.h"
+#include "node/core/control/troubles.h"
 #include "node/core/log_time.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
@@ -94,7 +94,7 @@ static void add_member(struct cluster_view *view, const struct member_record *re
     *member = (struct member_view){.id = record->id,
                                    .is_witness = record->is_witness,
                                    .weight = member_weight(&record->labels),
-                                   .is_nonvoting = record->labels.is_nonvoting};
+                                   .is_nonvoting = !member_should_vote(&record->labels)};
     copy_text(member->zone, sizeof member->zone, record->labels.zone);
     copy_text(member->name, sizeof member->name, record->name);
     copy_text(member->client_address, sizeof member->client_address, record->client_address);

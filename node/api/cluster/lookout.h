@@ -2,7 +2,7 @@
 #define NODE_API_CLUSTER_LOOKOUT_H
 
 /* Makes this node's report for the verdict (node/api/cluster/verdict.h): which members it reaches
- * on their ports for content, and its own troubles (node/api/cluster/troubles.h).
+ * on their ports for content, and its own troubles (node/core/control/troubles.h).
  *
  * One per node: a job of the first worker. If that worker's loop is blocked, the report grows old,
  * and the verdict at every node becomes "unknown". */

@@ -60,7 +60,7 @@ void roll_call_start(struct roll_call *call, const char *target)
     }
     call->is_started = true;
     call->n = 0;
-    n = peers_members(call->worker->peers, members);
+    n = peers_of_site(call->worker->peers, members);
     for (size_t i = 0; i < n; i++) {
         if (members[i] == peers_self(call->worker->peers)) {
             call->n_senior = i;

@@ -6,8 +6,8 @@
 #include "node/api/cluster/verdict.h"
 
 #include "node/api/cluster/cluster_view.h"
-#include "node/api/cluster/troubles.h"
 #include "node/core/control/leader_space.h"
+#include "node/core/control/troubles.h"
 #include "raft/consensus.h"
 
 #include <inttypes.h>

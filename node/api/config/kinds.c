@@ -10,6 +10,7 @@
 #include "node/api/access/trust.h"
 #include "node/api/access/users.h"
 #include "node/api/bucket/bucket.h"
+#include "node/api/cluster/sites.h"
 #include "node/api/content/gc.h"
 #include "node/api/content/settings.h"
 #include "node/api/events/webhooks.h"
@@ -100,6 +101,13 @@ const struct setting_kind setting_kinds[] = {
      .put = virtual_put,
      .remove = virtual_delete,
      .has_more = virtual_delete_has_more},
+    {.name = "sites",
+     .one = "site",
+     .key = "name",
+     .list = sites_export,
+     .hidden = site_find_active,
+     .put = site_put,
+     .remove = site_remove},
     {.name = "pipelines",
      .one = "pipeline",
      .key = "pipeline",

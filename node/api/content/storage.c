@@ -74,7 +74,7 @@ static json_t *scrub_json(struct worker *worker)
     unsigned copies;
 
     scrub_status(worker->upkeep->scrub, &status);
-    copies = replication_setting_of(worker, BYTES_NONE).copies;
+    copies = cluster_copies(worker);
     catalog_read(worker->catalog, &txn);
     catalog_count_share(&txn, peers_self(worker->peers), copies, &share);
     catalog_read_end(&txn);

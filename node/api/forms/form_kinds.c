@@ -211,6 +211,13 @@ static const struct form_field quota[] = {
     {0},
 };
 
+static const struct form_field site[] = {
+    NAME,
+    {"copies", FORM_NUMBER, "The most copies of a blob that it keeps as the standby site"},
+    {"stale_for", FORM_DURATION, "How long it serves pulls as a standby site that is cut off"},
+    {0},
+};
+
 static const struct form_field cache[] = {
     PATTERN,
     {"max_bytes", FORM_SIZE, "The size above which images are evicted: 20GiB"},
@@ -320,6 +327,7 @@ const struct form_kind form_kinds[] = {
      .always = "{\"name\": \"anonymous\"}"},
     {"remote", "remotes", "Another registry, whose images are served and cached", remote},
     {"virtual", "virtuals", "One name for the repositories of several members", virtual},
+    {"site", "sites", "The standby site, or settings for the active site", site},
     {"pipeline", "pipelines", "Stages, and the gates between them", form_pipeline_fields,
      .is_verbatim = true},
     {"bucket", "buckets", "An S3-compatible bucket for content; a cluster has at most one", bucket},

@@ -103,6 +103,7 @@ const struct form_field form_gate_fields[] = {
      .api = "noForeignLayers"},
     {"max_layers", FORM_NUMBER, "The maximum number of layers", .api = "maxLayers"},
     {"nodes", FORM_NUMBER, "How many nodes must have the content"},
+    {"sites", FORM_ANY, "The sites in each of which that many nodes must have it, or all"},
     {"verify", FORM_TEXT, "Make the nodes read and verify their copies", .words = "rehash"},
     {"verified_within", FORM_DURATION, "How long that verification is valid",
      .api = "verifiedWithin"},

@@ -60,6 +60,7 @@ static const unsigned char kinds[TABLE_N] = {[TABLE_PROMOTIONS] = 1 + ABOUT_PROM
                                              [TABLE_PINS] = 1 + ABOUT_LEASES,
                                              [TABLE_MEMBERS] = 1 + ABOUT_MEMBERS,
                                              [TABLE_MEMBER_LEVELS] = 1 + ABOUT_MEMBERS,
+                                             [TABLE_SITES] = 1 + ABOUT_MEMBERS,
                                              [TABLE_QUOTAS] = 1 + ABOUT_QUOTAS,
                                              [TABLE_USERS] = 1 + ABOUT_ACCESS,
                                              [TABLE_GROUPS] = 1 + ABOUT_ACCESS,

@@ -416,7 +416,7 @@ static void poll_due(struct releaser *releaser)
 {
     bool is_from_start = releaser->place.size == 0, is_at_end = true;
     uint64_t stamp = catalog_replication_stamp(releaser->worker->catalog);
-    unsigned copies = replication_setting_of(releaser->worker, BYTES_NONE).copies;
+    unsigned copies = cluster_copies(releaser->worker);
     struct catalog_txn txn;
     struct digest digest;
     size_t n_due = 0;

@@ -75,7 +75,8 @@ static size_t list_members(struct catalog *catalog, struct member out[CONSENSUS_
                       (unsigned long long)record.id);
             continue;
         }
-        out[n] = (struct member){.id = record.id, .is_nonvoting = record.labels.is_nonvoting};
+        out[n] =
+            (struct member){.id = record.id, .is_nonvoting = !member_should_vote(&record.labels)};
         memcpy(out[n++].address, record.raft_address.data, record.raft_address.size);
     }
     catalog_read_end(&txn);
@@ -199,6 +200,11 @@ void control_signs(struct control *control, uint64_t signs)
 {
     PRE(control->consensus != NULL);
     consensus_signs(control->consensus, signs);
+}
+
+void control_note_current(struct control *control, uint64_t age_ms)
+{
+    consensus_note_current(control->consensus, age_ms);
 }
 
 void control_report(struct control *control, const struct member_report *report)

@@ -41,6 +41,8 @@ void control_release(struct control *control);
 void control_note(struct control *control, uint64_t waits_ms);
 /* Tell the other members how the bucket treats this one: enum bucket_sign. */
 void control_signs(struct control *control, uint64_t signs);
+/* Tell the other members the age of this one's state; see consensus_note_current(). */
+void control_note_current(struct control *control, uint64_t age_ms);
 /* Tell the other members this one's troubles and whom it reaches; see consensus_report(). */
 void control_report(struct control *control, const struct member_report *report);
 /* The newest status of the log. */

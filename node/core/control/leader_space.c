@@ -42,6 +42,7 @@ uint64_t member_with_most_space(const struct consensus_status *log, const struct
             !member->is_leaving && !member_is_full(member) &&
             member->free_bytes - member->kept_free > most &&
             !placement_is_witness(members, member->member.id) &&
+            placement_count_far(members, &member->member.id, 1) == 0 &&
             (!to_lead || could_lead(log, member, is_witness))) {
             best = member->member.id;
             most = member->free_bytes - member->kept_free;

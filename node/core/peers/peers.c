@@ -22,6 +22,7 @@
 #include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/members.h"
+#include "store/catalog/sites.h"
 #include "store/catalog/table.h"
 
 #include <curl/curl.h>
@@ -252,20 +253,61 @@ void peers_mark(struct peers *peers, uint64_t member, bool is_down)
     }
 }
 
-size_t peers_members(struct peers *peers, uint64_t ids[PEERS_MAX])
+enum scope { ALL_MEMBERS, OWN_SITE, OWN_AND_ACTIVE_SITE };
+
+static size_t list_members(struct peers *peers, enum scope scope, uint64_t ids[PEERS_MAX])
 {
     struct member_record member;
     struct catalog_txn txn;
+    bool is_standby;
     size_t n = 0;
 
     catalog_read(peers->catalog, &txn);
+    is_standby = catalog_member_is_standby(&txn, peers->self);
     MEMBER_FOR_EACH (member, &txn) {
-        if (n < PEERS_MAX) {
+        if (n < PEERS_MAX && (scope == ALL_MEMBERS || member.labels.is_standby == is_standby ||
+                              (scope == OWN_AND_ACTIVE_SITE && is_standby))) {
             ids[n++] = member.id;
         }
     }
     catalog_read_end(&txn);
     return n;
+}
+
+size_t peers_members(struct peers *peers, uint64_t ids[PEERS_MAX])
+{
+    return list_members(peers, ALL_MEMBERS, ids);
+}
+
+size_t peers_of_site(struct peers *peers, uint64_t ids[PEERS_MAX])
+{
+    return list_members(peers, OWN_SITE, ids);
+}
+
+size_t peers_to_wait_for(struct peers *peers, uint64_t ids[PEERS_MAX])
+{
+    return list_members(peers, OWN_AND_ACTIVE_SITE, ids);
+}
+
+void peers_near_first(struct peers *peers, uint64_t *ids, size_t n)
+{
+    size_t n_near = 0, n_far = 0;
+    uint64_t far[PEERS_MAX];
+    struct catalog_txn txn;
+    bool is_standby;
+
+    PRE(n <= PEERS_MAX);
+    catalog_read(peers->catalog, &txn);
+    is_standby = catalog_member_is_standby(&txn, peers->self);
+    for (size_t i = 0; i < n; i++) {
+        if (catalog_member_is_standby(&txn, ids[i]) == is_standby) {
+            ids[n_near++] = ids[i];
+        } else {
+            far[n_far++] = ids[i];
+        }
+    }
+    catalog_read_end(&txn);
+    memcpy(ids + n_near, far, n_far * sizeof far[0]);
 }
 
 struct peer_name peers_name(const struct peers *peers, uint64_t member)

@@ -64,6 +64,14 @@ struct peer_name peers_name(const struct peers *peers, uint64_t member);
 /* Ids of the catalog's members in the order in which they joined, this one included; returns their
  * number. */
 size_t peers_members(struct peers *peers, uint64_t ids[PEERS_MAX]);
+/* The same for the members of this node's site. */
+size_t peers_of_site(struct peers *peers, uint64_t ids[PEERS_MAX]);
+/* The same for the members that this node may wait for: the active site never waits for the standby
+ * site. */
+size_t peers_to_wait_for(struct peers *peers, uint64_t ids[PEERS_MAX]);
+/* Moves the members of this node's site to the front of a list of at most PEERS_MAX, and otherwise
+ * keeps its order. */
+void peers_near_first(struct peers *peers, uint64_t *ids, size_t n);
 
 #define PEER_CONNECT_MS 2000
 /* A member that moves nothing for this long is probed. If it does not answer within

@@ -46,7 +46,7 @@ void applied_wait_start(struct worker *worker, uint64_t index, void (*cb)(void *
     static const struct peer_events events = {.done = asked_cb};
     struct applied_wait *wait = memory_zero(sizeof *wait);
     uint64_t members[PEERS_MAX];
-    size_t n = peers_members(worker->peers, members);
+    size_t n = peers_to_wait_for(worker->peers, members);
     char target[64];
 
     wait->cb = cb;

@@ -5,7 +5,8 @@
 
 /* Waits until all live members have applied an entry. Reads by digest use the entries that their
  * node has applied, without a round in the log. A delete therefore waits before its 202, so that no
- * node serves the content afterwards. */
+ * node serves the content afterwards. The standby site is not waited for, and follows with its lag.
+ */
 
 struct worker;
 

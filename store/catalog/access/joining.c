@@ -15,6 +15,7 @@
 #include "store/catalog/member_labels.h"
 #include "store/catalog/members.h"
 #include "store/catalog/newcomers.h"
+#include "store/catalog/sites.h"
 #include "store/catalog/table.h"
 
 #define TOKENS_MAX 100
@@ -52,12 +53,12 @@ static void votes_check(struct catalog_txn *txn, struct outcome *outcome)
                                BYTES_ARG(member.name));
             return;
         }
-        has_voter |= !member.labels.is_nonvoting;
+        has_voter |= member_should_vote(&member.labels);
     }
     if (!has_voter) {
         (void)outcome_fail(outcome, ERROR_DENIED,
-                           "a cluster needs a node that votes: first give another node a vote "
-                           "with `caisson node update NAME --votes yes`");
+                           "the active site needs a node that votes: first give another node a "
+                           "vote with `caisson node update NAME --votes yes`");
     }
 }
 
@@ -359,22 +360,24 @@ static bool will_be_witness(struct catalog_txn *txn, const struct member_record 
            (catalog_member(txn, find_namesake(txn, member), &old) == OK && old.is_witness);
 }
 
-/* A machine that joins again with an empty disk is still where it was. The zone is borrowed. */
-static struct member_labels future_labels(struct catalog_txn *txn,
-                                          const struct member_record *member,
-                                          const struct label_change *change)
+/* Sets the member's labels, whose names are borrowed, or fails the outcome. A machine that joins
+ * again with an empty disk is still where it was. */
+static bool settle_labels(struct catalog_txn *txn, struct member_record *member,
+                          const struct label_change *change, struct outcome *outcome)
 {
-    struct member_labels labels = {.zone = BYTES_NONE};
+    struct bytes site = bytes_of_string(change->site);
     struct member_record old;
 
     if (catalog_member(txn, member->id, &old) == OK) {
-        return old.labels;
+        member->labels = old.labels;
+        return true;
     }
     if (catalog_member(txn, find_namesake(txn, member), &old) == OK) {
-        labels = old.labels;
+        member->labels = old.labels;
+        site = site.size > 0 ? site : member_site(&old.labels);
     }
-    label_change_apply(change, &labels);
-    return labels;
+    label_change_apply(change, &member->labels);
+    return site_admit(txn, site, &member->labels, outcome);
 }
 
 /* The successor of an established member is established at once: a wiped node must not lower the
@@ -426,7 +429,9 @@ void apply_member_put(const struct command_context *context, struct unpacker *bo
         return;
     }
     member.is_witness = will_be_witness(context->txn, &member);
-    member.labels = future_labels(context->txn, &member, &labels);
+    if (!settle_labels(context->txn, &member, &labels, outcome)) {
+        return;
+    }
     is_newcomer = will_be_newcomer(context->txn, &member);
     member_join(context, &member, outcome);
     if (is_newcomer && catalog_member(context->txn, member.id, &old) == OK) {
@@ -462,6 +467,17 @@ void apply_member_update(const struct command_context *context, struct unpacker 
         (void)outcome_fail(outcome, ERROR_NOT_FOUND, "there is no node %llu",
                            (unsigned long long)id);
         return;
+    }
+    if (labels.site[0] != '\0' && !bytes_equal_string(member_site(&member.labels), labels.site)) {
+        /* This is how the first member names its site. */
+        if (table_count(context->txn, TABLE_MEMBERS) > 1 ||
+            table_count(context->txn, TABLE_SITES) > 0) {
+            (void)outcome_fail(outcome, ERROR_DENIED,
+                               "a node cannot change its site: delete it, and let it join the "
+                               "other site with an empty data directory");
+            return;
+        }
+        member.labels.site = bytes_of_string(labels.site);
     }
     label_change_apply(&labels, &member.labels);
     member_store(context->txn, &member);

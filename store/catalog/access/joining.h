@@ -24,7 +24,7 @@ void command_member_put(struct buffer *out, const struct command_id *id, struct 
                         const struct member_record *member, struct bytes join_token_sha256,
                         const struct label_change *labels);
 /* The result has ERROR_NOT_FOUND for an unknown member, and ERROR_DENIED if a witness or the last
- * voter would lose its vote. */
+ * voter would lose its vote. Only the member of a cluster of one can rename its site. */
 void command_member_update(struct buffer *out, const struct command_id *id, struct bytes actor,
                            uint64_t member, const struct label_change *labels);
 /* n_left: catalog_members_left() at the time when the member was found dispensable. ERROR_BUSY if

@@ -78,6 +78,9 @@ static const struct {
     {COMMAND_KNOWN_KEY_PUT, true},
     {COMMAND_WEBHOOK_PUT, true},
     {COMMAND_WEBHOOK_DELETE, true},
+    {COMMAND_SITE_PUT, true},
+    {COMMAND_SITE_DELETE, true},
+    {COMMAND_SITE_SWITCH_OVER, false},
     {COMMAND_SETTINGS_BUNDLE, false},
 };
 

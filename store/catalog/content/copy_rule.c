@@ -12,7 +12,8 @@
 #include "store/catalog/placement.h"
 #include "store/catalog/table.h"
 
-/* Nothing is copied to a witness, so waiting for it would not help. */
+/* Nothing is copied to a witness, so waiting for it would not help. The standby site is never
+ * waited for. */
 unsigned catalog_others_needed(struct catalog_txn *txn, uint64_t leaving)
 {
     struct replication_setting setting;
@@ -21,7 +22,7 @@ unsigned catalog_others_needed(struct catalog_txn *txn, uint64_t leaving)
     unsigned n;
 
     MEMBER_FOR_EACH (member, txn) {
-        n_others += member.id != leaving && !member.is_witness;
+        n_others += member.id != leaving && !member.is_witness && !member.labels.is_standby;
     }
     catalog_setting(txn, BYTES_NONE, &setting);
     n = setting.write_quorum < setting.copies ? setting.write_quorum : setting.copies - 1;
@@ -49,12 +50,16 @@ static struct blob_record confirmed_part(const struct blob_record *blob, uint64_
 static bool survives_removal(struct catalog_txn *txn, const struct blob_record *confirmed,
                              uint64_t member, unsigned others_min)
 {
-    uint64_t live[HOLDERS_MAX];
-    size_t n = catalog_live_holders(txn, confirmed, live);
+    struct placement placement;
 
-    return confirmed->is_replaceable || blob_needs_no_holder(confirmed) ||
-           !members_contain(live, n, member) ||
-           n - 1 >= other_copies_wanted(confirmed->copies, others_min);
+    if (confirmed->is_replaceable || blob_needs_no_holder(confirmed) ||
+        !members_contain(confirmed->holders, confirmed->n_holders, member) ||
+        !catalog_holder_is_live(txn, member)) {
+        return true;
+    }
+    catalog_placement_of(txn, member, &placement);
+    return copies_without(&placement, confirmed->holders, confirmed->n_holders, member) >=
+           other_copies_wanted(confirmed->copies, others_min);
 }
 
 bool copy_may_go(struct catalog_txn *txn, const struct blob_record *blob, uint64_t member,
@@ -72,7 +77,7 @@ bool copy_may_go(struct catalog_txn *txn, const struct blob_record *blob, uint64
         return confirmed.has_object && catalog_owns_bucket(txn) &&
                members_contain(blob->holders, blob->n_holders, member);
     }
-    catalog_placement(txn, &placement);
+    catalog_placement_of(txn, member, &placement);
     catalog_setting(txn, BYTES_NONE, &setting);
     return blob_duty(&placement, &confirmed, setting.copies, member) == DUTY_RELEASE;
 }
@@ -89,10 +94,10 @@ void copies_to_confirm(struct catalog_txn *txn, const struct blob_record *blob, 
     if (exit != COPY_RELEASE ? blob->has_object : blob_is_cold(blob)) {
         out->object = blob->object;
     }
-    catalog_placement(txn, &placement);
+    catalog_placement_of(txn, member, &placement);
     catalog_setting(txn, BYTES_NONE, &setting);
     for (size_t i = 0; i < n; i++) {
-        if (live[i] != member &&
+        if (copies_without(&placement, &live[i], 1, member) == 1 &&
             (exit != COPY_RELEASE ||
              placement_wants(&placement, blob->slot, blob_copies(blob, setting.copies), live[i]))) {
             out->holders[out->n_holders++] = live[i];

@@ -23,7 +23,7 @@ struct copy_evidence {
 
 /* May the member's copy go?
  * - A release of cold content needs its object.
- * - Any other release needs all members that should hold the content.
+ * - Any other release needs all members of its site that should hold the content.
  * - A removal needs the object, or catalog_others_needed() holders. It needs nothing for content
  *   that can be fetched again, that is still in the log, or that the member does not hold.
  * - A write-off is a removal for which one holder is enough. A member that is down keeps its share,

@@ -22,6 +22,7 @@
 #include "store/catalog/content/unfiled.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/placement.h"
+#include "store/catalog/sites.h"
 #include "store/catalog/table.h"
 
 /* TABLE_BLOBS: digest -> [size, generation, created_ms, slot, traits, [holder, ...],
@@ -257,6 +258,17 @@ static bool is_in_enough_zones(struct catalog_txn *txn, const struct blob_record
            (blob->is_unfiled && catalog_log_spans_zones(txn, &placement));
 }
 
+/* A push that began before a switch-over has made its copies in what is now the standby site. No
+ * other push names enough holders there. */
+static bool is_from_before_switch_over(struct catalog_txn *txn, const struct claim *claim,
+                                       unsigned write_quorum)
+{
+    struct placement standby;
+
+    catalog_site_placement(txn, true, &standby);
+    return placement_has_quorum(&standby, claim->holders, claim->n_holders, write_quorum);
+}
+
 bool write_quorum_check(struct catalog_txn *txn, struct bytes repository,
                         const struct digest *digest, const struct claim *claim,
                         struct outcome *outcome)
@@ -276,6 +288,9 @@ bool write_quorum_check(struct catalog_txn *txn, struct bytes repository,
     n = catalog_durable_copies(txn, &blob);
     catalog_setting(txn, repository, &setting);
     setting.write_quorum = catalog_write_quorum(txn, &setting);
+    if (n < setting.write_quorum && is_from_before_switch_over(txn, claim, setting.write_quorum)) {
+        return true;
+    }
     if (n < setting.write_quorum) {
         (void)outcome_fail(
             outcome, ERROR_UNAVAILABLE,
@@ -448,36 +463,44 @@ size_t catalog_live_holders(struct catalog_txn *txn, const struct blob_record *b
     return n;
 }
 
-size_t catalog_durable_copies(struct catalog_txn *txn, const struct blob_record *blob)
+size_t catalog_site_copies(struct catalog_txn *txn, const struct blob_record *blob, bool is_standby,
+                           const uint64_t *proven_since_ms)
 {
-    uint64_t live[HOLDERS_MAX];
-    size_t n = catalog_live_holders(txn, blob, live);
+    size_t n = 0;
 
-    if (blob->is_unfiled && n < UNFILED_COPIES) {
-        return catalog_log_copies(txn);
+    for (size_t i = 0; i < blob->n_holders; i++) {
+        bool is_proven = proven_since_ms == NULL ||
+                         (blob->proven_ms[i] > 0 && blob->proven_ms[i] >= *proven_since_ms);
+
+        n += is_proven && catalog_holder_is_live(txn, blob->holders[i]) &&
+             catalog_member_is_standby(txn, blob->holders[i]) == is_standby;
     }
     return n;
 }
 
+size_t catalog_durable_copies(struct catalog_txn *txn, const struct blob_record *blob)
+{
+    size_t n = catalog_site_copies(txn, blob, false, NULL);
+
+    return blob->is_unfiled && n < UNFILED_COPIES ? catalog_log_copies(txn) : n;
+}
+
 bool catalog_blob_is_lost(struct catalog_txn *txn, const struct blob_record *blob)
 {
-    return !is_in_bucket(txn, blob) && catalog_durable_copies(txn, blob) == 0;
+    uint64_t live[HOLDERS_MAX];
+
+    return !is_in_bucket(txn, blob) && !blob->is_unfiled &&
+           catalog_live_holders(txn, blob, live) == 0;
 }
 
 size_t catalog_proven_copies(struct catalog_txn *txn, const struct digest *digest,
                              uint64_t since_ms)
 {
     struct blob_record blob;
-    size_t n = 0;
 
-    if (catalog_blob(txn, digest, &blob) != OK) {
-        return 0;
-    }
-    for (size_t i = 0; i < blob.n_holders; i++) {
-        n += blob.proven_ms[i] > 0 && blob.proven_ms[i] >= since_ms &&
-             catalog_holder_is_live(txn, blob.holders[i]);
-    }
-    return n;
+    return catalog_blob(txn, digest, &blob) == OK
+               ? catalog_site_copies(txn, &blob, false, &since_ms)
+               : 0;
 }
 
 struct table_cursor blob_cursor(struct catalog_txn *txn, const struct digest *after)

@@ -94,14 +94,19 @@ bool catalog_holder_is_live(struct catalog_txn *txn, uint64_t node);
 size_t catalog_live_holders(struct catalog_txn *txn, const struct blob_record *blob,
                             uint64_t out[HOLDERS_MAX]);
 
-/* The number of members that have the content durably, as a file or in their log. */
+/* The number of members of one site that have a file with the content. Unless proven_since_ms is
+ * NULL, only those count that have proved their copy since then. */
+size_t catalog_site_copies(struct catalog_txn *txn, const struct blob_record *blob, bool is_standby,
+                           const uint64_t *proven_since_ms);
+/* The number of members of the active site that have the content durably, as a file or in their
+ * log. */
 size_t catalog_durable_copies(struct catalog_txn *txn, const struct blob_record *blob);
 /* Can it be read without a holder: from the catalog, or from its object? */
 bool blob_needs_no_holder(const struct blob_record *blob);
-/* Is the content on no member's disk, and not in the bucket either? */
+/* Is the content on no member's disk in any site, and not in the bucket either? */
 bool catalog_blob_is_lost(struct catalog_txn *txn, const struct blob_record *blob);
 
-/* Number of current members that have proved their copy since since_ms. */
+/* The number of members of the active site that have proved their copy since since_ms. */
 size_t catalog_proven_copies(struct catalog_txn *txn, const struct digest *digest,
                              uint64_t since_ms);
 

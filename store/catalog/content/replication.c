@@ -15,7 +15,7 @@
 uint64_t catalog_replication_stamp(struct catalog *catalog)
 {
     return 1 + catalog_last_change(catalog, TABLE_HOLDER_SETS) +
-           catalog_last_change(catalog, TABLE_MEMBERS);
+           catalog_last_change(catalog, TABLE_MEMBERS) + catalog_last_change(catalog, TABLE_SITES);
 }
 
 unsigned blob_copies(const struct blob_record *blob, unsigned copies)
@@ -109,11 +109,12 @@ bool blob_is_due_for_filing(const struct placement *placement, const struct blob
 
     placement_evaluate(placement, blob->slot, blob_copies(blob, copies), blob->holders,
                        blob->n_holders, &state);
+    /* The files of the active site alone decide when the catalog drops the bytes. */
     if (members_contain(blob->holders, blob->n_holders, member)) {
-        return is_filed(placement, &state, n_waits);
+        return !placement->is_standby && is_filed(placement, &state, n_waits);
     }
     n_asked = state.wanted;
-    if (!has_safe_files(placement, &state)) {
+    if (!placement->is_standby && !has_safe_files(placement, &state)) {
         n_asked = (n_asked > UNFILED_COPIES ? n_asked : UNFILED_COPIES) + n_waits;
     }
     return members_contain(rank, n_asked < n ? (size_t)n_asked : n, member);
@@ -125,7 +126,8 @@ bool catalog_blob_is_filed(struct catalog_txn *txn, const struct blob_record *bl
     struct placement_state state;
     struct placement placement;
 
-    if (blob->n_holders < UNFILED_COPIES && table_count(txn, TABLE_MEMBERS) > 1) {
+    if (blob->n_holders < UNFILED_COPIES && table_count(txn, TABLE_MEMBERS) > 1 &&
+        table_count(txn, TABLE_SITES) == 0) {
         return false; /* Most calls end here, before the dearer part. */
     }
     catalog_placement(txn, &placement);
@@ -162,7 +164,7 @@ void catalog_count_replication(struct catalog_txn *txn, unsigned copies,
             out->misplaced += group.blobs;
         }
         if (needs_holders(&group)) {
-            out->lost += state.live == 0 ? group.blobs : 0;
+            out->lost += state.live + state.far == 0 ? group.blobs : 0;
             out->single += state.live == 1 && placement.n > 1 ? group.blobs : 0;
             out->in_one_zone += state.zones == 1 ? group.blobs : 0;
         }
@@ -182,7 +184,7 @@ void catalog_count_share(struct catalog_txn *txn, uint64_t member, unsigned copi
     struct holder_group group;
 
     *out = (struct member_share){.held = {0}};
-    catalog_placement(txn, &placement);
+    catalog_placement_of(txn, member, &placement);
     HOLDER_GROUP_FOR_EACH (group, txn) {
         if (members_contain(group.holders, group.n_holders, member)) {
             count_add(&out->held, &group);
@@ -211,22 +213,29 @@ unsigned other_copies_wanted(unsigned copies, unsigned others_min)
     return copies > 1 ? copies - 1 : 1;
 }
 
+size_t copies_without(const struct placement *placement, const uint64_t *holders, size_t n,
+                      uint64_t member)
+{
+    size_t count = placement_count_members(placement, holders, n);
+
+    if (placement->is_standby) {
+        count += placement_count_far(placement, holders, n);
+    }
+    return count - (members_contain(holders, n, member) &&
+                    placement_count_members(placement, &member, 1) == 1);
+}
+
 uint64_t catalog_count_depending(struct catalog_txn *txn, uint64_t member, unsigned others_min)
 {
     struct placement placement;
     struct holder_group group;
     uint64_t count = 0;
 
-    catalog_placement(txn, &placement);
+    catalog_placement_of(txn, member, &placement);
     HOLDER_GROUP_FOR_EACH (group, txn) {
-        size_t n_others = 0;
-
-        for (size_t i = 0; i < group.n_holders; i++) {
-            n_others += group.holders[i] != member &&
-                        members_contain(placement.ids, placement.n, group.holders[i]);
-        }
         if (needs_holders(&group) && members_contain(group.holders, group.n_holders, member) &&
-            n_others < other_copies_wanted(group.copies, others_min)) {
+            copies_without(&placement, group.holders, group.n_holders, member) <
+                other_copies_wanted(group.copies, others_min)) {
             count += group.blobs;
         }
     }
@@ -242,7 +251,7 @@ static bool is_lacking(const struct group_walk *walk, const struct holder_group 
     placement_evaluate(&walk->placement, group->slot, group_copies(group, walk->copies),
                        group->holders, group->n_holders, &state);
     return walk->copies > 0 ? !group->is_replaceable && state.live < state.wanted
-                            : needs_holders(group) && state.live == 0;
+                            : needs_holders(group) && state.live + state.far == 0;
 }
 
 static bool is_due(const struct group_walk *walk, const struct holder_group *group)
@@ -311,6 +320,7 @@ struct group_walk group_walk_due(struct catalog_txn *txn, uint64_t member, enum 
     struct group_walk walk = group_walk_lacking(txn, copies);
 
     PRE(place != NULL);
+    catalog_placement_of(txn, member, &walk.placement);
     walk.member = member;
     walk.duty = duty;
     walk.place = place;
@@ -323,6 +333,7 @@ struct group_walk group_walk_owed(struct catalog_txn *txn, uint64_t member, unsi
 {
     struct group_walk walk = group_walk_lacking(txn, copies);
 
+    catalog_placement_of(txn, member, &walk.placement);
     walk.member = member;
     walk.duty = DUTY_REPAIR;
     walk.away = away;

@@ -13,15 +13,17 @@ struct blob_record;
 struct digest;
 struct holder_group;
 
-/* A number above 0 that changes whenever holders or members change, which is all that the counts
- * and walks below depend on, besides `copies`. Read it before you open the transaction. Any thread.
+/* A number above 0 that changes whenever holders, members or sites change, which is all that the
+ * counts and walks below depend on, besides `copies`. Read it before you open the transaction. Any
+ * thread.
  */
 uint64_t catalog_replication_stamp(struct catalog *catalog);
 
 /* The number of members that should hold the blob; copies: the cluster's setting. 0 for cold
  * content (blob_is_cold()). */
 unsigned blob_copies(const struct blob_record *blob, unsigned copies);
-/* placement_duty() for the blob. If no member holds it, it is repaired from its object. */
+/* placement_duty() for the blob; placement is that of the member's site. If no member holds it, it
+ * is repaired from its object. */
 enum placement_duty blob_duty(const struct placement *placement, const struct blob_record *blob,
                               unsigned copies, uint64_t member);
 
@@ -119,5 +121,10 @@ unsigned other_copies_wanted(unsigned copies, unsigned others_min);
  * that only remotes use or that have an object. If a repository's setting wants fewer copies, one
  * less than that is enough, but at least one. */
 uint64_t catalog_count_depending(struct catalog_txn *txn, uint64_t member, unsigned others_min);
+/* The holders that would count without the member, which is in the site of placement. The active
+ * site never relies on copies in the standby site, but the standby site may rely on the active one.
+ */
+size_t copies_without(const struct placement *placement, const uint64_t *holders, size_t n,
+                      uint64_t member);
 
 #endif

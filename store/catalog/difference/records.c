@@ -406,6 +406,7 @@ static const struct noun {
     [TABLE_TRUST] = {"trust", .show = show_trust},
     [TABLE_PROVIDERS] = {"issuer", refine_provider},
     [TABLE_MEMBERS] = {"node"},
+    [TABLE_SITES] = {"site"},
     [TABLE_JOIN_TOKENS] = {"join-token", refine_join_token},
     [TABLE_FORMER_CAS] = {"ca", refine_ca},
     [TABLE_KNOWN_KEYS] = {"signing-key"},

@@ -48,6 +48,7 @@ static void apply_adopt(const struct command_context *context, struct unpacker *
     /* Do this first, because fewer members could raise the cluster's level. */
     table_delete_under(txn, TABLE_MEMBER_LEVELS, BYTES_NONE);
     table_delete_under(txn, TABLE_JOIN_TOKENS, BYTES_NONE);
+    table_delete_under(txn, TABLE_SITES, BYTES_NONE);
     backups_forget(txn);
     webhooks_pause_recovered(context);
     MEMBER_FOR_EACH (member, txn) {

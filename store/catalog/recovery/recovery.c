@@ -12,6 +12,7 @@
 #include "store/catalog/events/webhooks.h"
 #include "store/catalog/members.h"
 #include "store/catalog/recovery/note.h"
+#include "store/catalog/sites.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -47,6 +48,9 @@ static void recover(const struct command_context *context, struct recovery *reco
     certificates_clear(context->txn);
     backups_forget(context->txn);
     webhooks_pause_recovered(context);
+    if (catalog_member_is_standby(context->txn, recovery->first.id)) {
+        sites_exchange_roles(context);
+    }
     MEMBER_FOR_EACH (member, context->txn) {
         if (member.id != recovery->first.id) {
             json_array_append_new(leaving,
@@ -58,7 +62,7 @@ static void recover(const struct command_context *context, struct recovery *reco
             member_retire(context, member.id);
         }
     }
-    /* It keeps its zone and its weight, but as the only member it must vote. */
+    /* It keeps its site, zone and weight, but as the only member it must vote. */
     if (catalog_member(context->txn, recovery->first.id, &member) == OK) {
         recovery->first.labels = member.labels;
         recovery->first.labels.is_nonvoting = false;

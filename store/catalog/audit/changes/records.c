@@ -9,6 +9,7 @@
 #include "base/json.h"
 #include "base/pack.h"
 #include "base/sha256.h"
+#include "base/text/duration.h"
 #include "store/catalog/access/authorities.h"
 #include "store/catalog/access/external_identities.h"
 #include "store/catalog/access/groups.h"
@@ -33,7 +34,9 @@
 #include "store/catalog/content/renames.h"
 #include "store/catalog/content/settings.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/member_labels.h"
 #include "store/catalog/members.h"
+#include "store/catalog/sites.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -234,6 +237,26 @@ static void show_member(struct shown *out, struct bytes key, struct bytes value,
                                          "weight", (int)member_weight(&member.labels), "votes",
                                          (int)!member.labels.is_nonvoting));
     }
+    if (member.labels.is_standby ||
+        !bytes_equal_string(member_site(&member.labels), SITE_DEFAULT)) {
+        json_object_update_new(out->fields, json_pack("{s:o, s:b}", "site",
+                                                      record_text(member_site(&member.labels)),
+                                                      "standby", (int)member.labels.is_standby));
+    }
+}
+
+static void show_site(struct shown *out, struct bytes key, struct bytes value, struct bytes other)
+{
+    char stale_for[DURATION_TEXT_MAX];
+    struct site_record site;
+
+    (void)other;
+    site_record_unpack(key, value, &site);
+    duration_format_exact(site.stale_for_ms, stale_for);
+    buffer_append(&out->object, key);
+    out->fields = json_pack("{s:s, s:o*, s:s*}", "role", site.is_standby ? "standby" : "active",
+                            "copies", site.copies > 0 ? json_integer(site.copies) : NULL,
+                            "stale_for", site.stale_for_ms > 0 ? stale_for : NULL);
 }
 
 static json_t *time_of(uint64_t time_ms)
@@ -566,6 +589,7 @@ const struct audited audited_tables[TABLE_N] = {
     [TABLE_USERS] = {show_user, "user.added", "user.changed", "user.removed"},
     [TABLE_GROUPS] = {show_group, "group.added", "group.changed", "group.removed"},
     [TABLE_MEMBERS] = {show_member, "member.added", "member.changed", "member.removed"},
+    [TABLE_SITES] = {show_site, "site.added", "site.changed", "site.removed"},
     [TABLE_JOIN_TOKENS] = {show_join_token, "join-token.added", "join-token.used",
                            "join-token.removed"},
     [TABLE_TOKEN_KEYS] = {show_token_key, "token-key.added", NULL, "token-key.removed"},

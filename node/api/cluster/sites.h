@@ -1,0 +1,29 @@
+#ifndef NODE_API_CLUSTER_SITES_H
+#define NODE_API_CLUSTER_SITES_H
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "node/core/route.h"
+
+#include <jansson.h>
+
+/* /api/v1/sites (store/catalog/sites.h). Reads show this node's view, and work without a quorum.
+ *
+ *   GET    /api/v1/sites                      {"sites": [...], "has_quorum"}, the active one first
+ *   GET    /api/v1/sites/{site}
+ *   PUT    /api/v1/sites/{site}               {"copies", "stale_for"}; a new name is the standby
+ *   DELETE /api/v1/sites/{site}               409 while it has nodes
+ *   POST   /api/v1/sites/{site}/switch-over   {"max_lag"}; 202, and the votes then move; 409 if the
+ *                                             site is not ready */
+extern const struct route routes_sites[];
+
+struct api_call;
+struct catalog_txn;
+
+/* For files of settings (node/api/config/kinds.h). A file never changes the roles of sites. */
+json_t *sites_export(struct catalog_txn *txn);
+json_t *site_find_active(struct catalog_txn *txn, struct bytes name);
+enum error site_put(struct api_call *call) MUST_USE;
+enum error site_remove(struct api_call *call) MUST_USE;
+
+#endif

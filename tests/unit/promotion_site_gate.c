@@ -1,0 +1,82 @@
+/* The gate "replicated" with sites. */
+
+#include "base/digest.h"
+#include "base/error.h"
+#include "store/catalog/content/holders.h"
+#include "tests/lib/promotion_fixture.h"
+#include "tests/lib/site_fixture.h"
+
+#define WEB     "dev/shop/web"
+#define STANDBY 9
+
+static enum error put_gate(struct catalog_fixture *fixture, const char *members)
+{
+    char pipeline[512];
+
+    snprintf(pipeline, sizeof pipeline,
+             "{\"stages\":[{\"name\":\"dev\",\"repos\":\"dev/shop/*\",\"write\":\"open\"},"
+             "{\"name\":\"prod\",\"repos\":\"prod/shop/*\",\"write\":\"promotion-only\","
+             "\"from\":\"dev\",\"gates\":[{\"id\":\"g\",\"type\":\"replicated\",%s}]}]}",
+             members);
+    return shop_pipeline(fixture, "shop", pipeline);
+}
+
+/* The code of a promotion of a new image, of whose three digests the standby member has so many. */
+static const char *gate_says(struct catalog_fixture *fixture, const char *members, size_t n_there)
+{
+    static struct shop_result result;
+    struct digest digest, lacking[3];
+    struct blob_record blob;
+    struct catalog_txn txn;
+    char name[16];
+    size_t n = 0;
+    uint64_t since_ms = fixture->time_ms;
+
+    snprintf(name, sizeof name, "%u", (unsigned)fixture->index);
+    assert_int_equal(put_gate(fixture, members), OK);
+    (void)fixture_image(fixture, WEB, name, name);
+    catalog_read(fixture->catalog, &txn);
+    BLOB_FOR_EACH (digest, blob, &txn, &(struct digest){0}) {
+        if (blob.created_ms > since_ms && n < 3) {
+            lacking[n++] = digest;
+        }
+    }
+    catalog_read_end(&txn);
+    assert_int_equal(n, 3);
+    for (size_t i = 0; i < n_there && i < n; i++) {
+        site_hold(fixture, STANDBY, &lacking[i], true);
+    }
+    assert_int_equal(shop_create(fixture, name, "prod", WEB, name).status, OK);
+    result = shop_commit(fixture, name);
+    return result.code;
+}
+
+static void test_site_gate__needs_every_file_at_the_site(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+
+    assert_string_equal(gate_says(fixture, "\"sites\":[\"dr\"]", 0), "SITE_BEHIND");
+    assert_int_equal(site_create(fixture, "dr", 0), OK);
+    assert_string_equal(gate_says(fixture, "\"sites\":\"all\"", 0), "");
+    site_join(fixture, STANDBY, (struct label_change){.site = "dr"});
+    assert_string_equal(gate_says(fixture, "\"sites\":\"all\"", 2), "SITE_BEHIND");
+    assert_string_equal(gate_says(fixture, "\"sites\":\"all\"", 3), "");
+    assert_string_equal(gate_says(fixture, "\"sites\":[\"dr\"],\"nodes\":2", 3), "SITE_BEHIND");
+    assert_string_equal(gate_says(fixture, "\"sites\":[\"dr\"],\"verify\":\"rehash\"", 3),
+                        "REPLICAS_UNPROVEN");
+    /* Two copies in the active site and one in the standby site are not three. */
+    assert_string_equal(gate_says(fixture, "\"nodes\":3", 3), "REPLICAS_MISSING");
+    assert_int_equal(put_gate(fixture, "\"sites\":[]"), ERROR_INVALID);
+    assert_int_equal(put_gate(fixture, "\"sites\":[\"all\"]"), ERROR_INVALID);
+    assert_int_equal(put_gate(fixture, "\"sites\":[7]"), ERROR_INVALID);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_site_gate__needs_every_file_at_the_site, shop_setup,
+                                        shop_teardown),
+    };
+
+    return cmocka_run_group_tests_name("promotion/site_gate", tests, NULL, NULL);
+}

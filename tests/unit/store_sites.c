@@ -1,0 +1,209 @@
+/* The standby site in the log: its members, its copies, and the exchange of the roles. */
+
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "store/catalog/content/copy_rule.h"
+#include "store/catalog/content/holders.h"
+#include "store/catalog/content/replication.h"
+#include "store/catalog/content/site_content.h"
+#include "store/catalog/newcomers.h"
+#include "store/catalog/placement.h"
+#include "tests/lib/site_fixture.h"
+
+#define IN(name) ((struct label_change){.site = name})
+#define TEXT     "a layer"
+
+/* Members 1 to 3 are in the site main, and 4 to 6 in dr, which keeps two copies. */
+static int form(void **state)
+{
+    static struct catalog_fixture fixture;
+
+    fixture_init(&fixture);
+    fixture_set_level(&fixture, LEVEL_VERIFIED);
+    assert_int_equal(site_create(&fixture, "dr", 2), OK);
+    for (uint64_t id = 2; id <= 6; id++) {
+        site_join(&fixture, id, id <= 3 ? IN("") : IN("dr"));
+    }
+    *state = &fixture;
+    return 0;
+}
+
+static int end(void **state)
+{
+    fixture_end(*state);
+    return 0;
+}
+
+/* The number of members from first to last that have this duty for TEXT. */
+static unsigned count_duty(struct catalog_fixture *fixture, uint64_t first, uint64_t last,
+                           enum placement_duty duty)
+{
+    const struct digest digest = digest_of_text(TEXT);
+    struct placement placement;
+    struct blob_record blob;
+    struct catalog_txn txn;
+    unsigned n = 0;
+
+    catalog_read(fixture->catalog, &txn);
+    assert_int_equal(catalog_blob(&txn, &digest, &blob), OK);
+    for (uint64_t id = first; id <= last; id++) {
+        catalog_placement_of(&txn, id, &placement);
+        n += blob_duty(&placement, &blob, 3, id) == duty;
+    }
+    catalog_read_end(&txn);
+    return n;
+}
+
+static struct site_content content_of(struct catalog_fixture *fixture, bool is_standby)
+{
+    struct site_content content;
+    struct catalog_txn txn;
+
+    catalog_read(fixture->catalog, &txn);
+    catalog_site_content(&txn, is_standby, &content);
+    catalog_read_end(&txn);
+    return content;
+}
+
+static struct replication_count replication_of(struct catalog_fixture *fixture)
+{
+    struct replication_count count;
+    struct catalog_txn txn;
+
+    catalog_read(fixture->catalog, &txn);
+    catalog_count_replication(&txn, 3, &count);
+    catalog_read_end(&txn);
+    return count;
+}
+
+static uint64_t first_voter(struct catalog_fixture *fixture)
+{
+    uint64_t voters[MEMBERS_MAX];
+    struct catalog_txn txn;
+
+    catalog_read(fixture->catalog, &txn);
+    assert_int_equal(catalog_established_voters(&txn, voters), 3);
+    assert_int_equal(catalog_established_members(&txn), 3);
+    catalog_read_end(&txn);
+    return voters[0];
+}
+
+static enum error delete_site(struct catalog_fixture *fixture, const char *name)
+{
+    struct command_id id = fixture_id(fixture);
+    struct buffer command = fixture_command();
+
+    command_site_delete(&command, &id, text_of("admin"), text_of(name));
+    return fixture_apply(fixture, &command);
+}
+
+static void test_sites__each_keeps_its_own_copies(void **state)
+{
+    const struct digest digest = digest_of_text(TEXT);
+    struct catalog_fixture *fixture = *state;
+
+    assert_int_equal(site_push(fixture, TEXT, IDS(1, 4)), ERROR_UNAVAILABLE);
+    assert_int_equal(site_push(fixture, TEXT, IDS(1, 2, 3)), OK);
+    assert_int_equal(replication_of(fixture).under_replicated, 0);
+    assert_int_equal(count_duty(fixture, 4, 6, DUTY_REPAIR), 2);
+    for (uint64_t id = 4; id <= 6; id++) {
+        site_hold(fixture, id, &digest, true);
+    }
+    assert_int_equal(count_duty(fixture, 4, 6, DUTY_RELEASE), 1);
+    assert_int_equal(count_duty(fixture, 1, 3, DUTY_NONE), 3);
+    assert_int_equal(replication_of(fixture).misplaced, 0);
+}
+
+static void test_sites__the_oldest_missing_blob_is_the_lag(void **state)
+{
+    const struct digest digest = digest_of_text(TEXT);
+    struct catalog_fixture *fixture = *state;
+    uint64_t first_ms;
+
+    assert_int_equal(site_push(fixture, TEXT, IDS(1, 2)), OK);
+    first_ms = content_of(fixture, true).oldest_missing_ms;
+    fixture->time_ms += 5000;
+    assert_int_equal(site_push(fixture, "newer", IDS(1, 3)), OK);
+    assert_int_equal(content_of(fixture, true).missing.blobs, 2);
+    assert_true(first_ms > 0 && content_of(fixture, true).oldest_missing_ms == first_ms);
+    site_hold(fixture, 5, &digest, true);
+    assert_int_equal(content_of(fixture, true).missing.bytes, sizeof "newer" - 1);
+    assert_true(content_of(fixture, true).oldest_missing_ms >= first_ms + 5000);
+    assert_int_equal(content_of(fixture, true).unsafe, 2);
+    assert_int_equal(content_of(fixture, false).unsafe, 0);
+}
+
+static void test_sites__the_active_one_repairs_from_the_standby_but_never_relies_on_it(void **state)
+{
+    const struct digest digest = digest_of_text(TEXT);
+    struct catalog_fixture *fixture = *state;
+    struct catalog_txn txn;
+
+    assert_int_equal(site_push(fixture, TEXT, IDS(1, 2)), OK);
+    site_hold(fixture, 4, &digest, true);
+    site_hold(fixture, 5, &digest, true);
+    site_hold(fixture, 2, &digest, false);
+    catalog_read(fixture->catalog, &txn);
+    assert_int_equal(catalog_count_depending(&txn, 1, 1), 1);
+    assert_int_equal(catalog_count_depending(&txn, 4, 2), 0);
+    catalog_read_end(&txn);
+    site_hold(fixture, 1, &digest, false);
+    assert_int_equal(replication_of(fixture).lost, 0);
+    assert_int_equal(count_duty(fixture, 1, 3, DUTY_REPAIR), 3);
+}
+
+static void test_sites__a_switch_over_exchanges_the_roles(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+
+    assert_int_equal(site_push(fixture, TEXT, IDS(1, 2)), OK);
+    assert_int_equal(first_voter(fixture), 1);
+    for (int again = 0; again < 2; again++) {
+        assert_int_equal(site_switch_to(fixture, "dr"), OK);
+        assert_int_equal(first_voter(fixture), 4);
+    }
+    /* Its limit of two copies is only for the standby role. */
+    assert_int_equal(count_duty(fixture, 4, 6, DUTY_REPAIR), 3);
+    assert_int_equal(content_of(fixture, false).unsafe, 1);
+    assert_int_equal(site_push(fixture, "begun before", IDS(2, 3)), OK);
+    assert_int_equal(site_push(fixture, "one in each", IDS(3, 4)), ERROR_UNAVAILABLE);
+    assert_int_equal(site_switch_to(fixture, "main"), OK);
+    assert_int_equal(first_voter(fixture), 1);
+    assert_int_equal(site_switch_to(fixture, "mars"), ERROR_NOT_FOUND);
+}
+
+static void test_sites__members_decide_what_may_happen_to_them(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+
+    assert_int_equal(site_create(fixture, "third", 0), ERROR_TOO_LARGE);
+    assert_int_equal(site_join_only(fixture, 7, IN("mars")), ERROR_INVALID);
+    assert_int_equal(site_update_member(fixture, 3, IN("dr")), ERROR_DENIED);
+    assert_int_equal(delete_site(fixture, "main"), ERROR_BUSY);
+    site_join(fixture, 104, IN("")); /* It replaces a standby member, and gets no vote. */
+    assert_int_equal(first_voter(fixture), 1);
+    assert_int_equal(site_remove_member(fixture, 104), OK);
+    assert_int_equal(site_remove_member(fixture, 5), OK);
+    assert_int_equal(delete_site(fixture, "dr"), ERROR_BUSY);
+    assert_int_equal(site_remove_member(fixture, 6), OK);
+    assert_int_equal(site_switch_to(fixture, "dr"), ERROR_BUSY);
+    assert_int_equal(first_voter(fixture), 1);
+    assert_int_equal(delete_site(fixture, "dr"), OK);
+    assert_int_equal(delete_site(fixture, "dr"), ERROR_NOT_FOUND);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, form, end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(test_sites__each_keeps_its_own_copies),
+        TEST(test_sites__the_oldest_missing_blob_is_the_lag),
+        TEST(test_sites__the_active_one_repairs_from_the_standby_but_never_relies_on_it),
+        TEST(test_sites__a_switch_over_exchanges_the_roles),
+        TEST(test_sites__members_decide_what_may_happen_to_them),
+    };
+
+    return cmocka_run_group_tests_name("store/sites", tests, NULL, NULL);
+}
