@@ -6003,7 +6003,11 @@ components:
             required: [id, role]
             properties:
               id: {type: string}
-              role: {type: string, enum: [leader, follower, learner]}
+              role: {type: string, enum: [leader, follower, learner], description: A learner whose votes is false is a storage node}
+              votes: {type: boolean, description: Whether the node is meant to vote. The role shows whether it votes now}
+              zone: {type: string, description: Absent if the node has no zone}
+              weight: {type: integer}
+              share: {type: number, description: 'The part of all content that the node should hold, from 0 to 1'}
               version: {type: string}
               build: {type: string, description: The commit it was built from; absent if it is not known}
               kept_free_bytes: {type: integer, description: Its free_space_mark; absent until it has reported}
@@ -6031,6 +6035,35 @@ components:
             'yes': {type: boolean}
             answer: {type: string, enum: ['yes', 'no', unknown], description: 'unknown: a report is missing or old'}
             why: {type: string}
+        can_lose_a_zone:
+          type: object
+          description: Absent if no node has a zone
+          required: ['yes', answer, why]
+          properties:
+            'yes': {type: boolean}
+            answer: {type: string, enum: ['yes', 'no', unknown], description: 'unknown: a report is missing or old, or a node has no zone'}
+            why: {type: string}
+        zones:
+          type: array
+          description: Absent if no node has a zone
+          items:
+            type: object
+            required: [nodes, voters, running]
+            properties:
+              name: {type: string, description: 'Absent for a node without a zone, which is a zone of its own'}
+              nodes: {type: array, items: {type: string}, description: The names of its nodes}
+              voters: {type: integer, description: The number of its nodes that are meant to vote}
+              running: {type: integer, description: The number of its nodes that are known to be running}
+        in_one_zone: {type: integer, description: Blobs whose copies are all in one zone; absent if no node has a zone}
+        space:
+          type: object
+          description: Only copies is present until every node with a share has reported its disk
+          required: [copies]
+          properties:
+            copies: {type: integer, description: The number of copies that the figures assume}
+            usable_bytes: {type: integer, description: 'The content that fits until the first disk is full, including what is stored already'}
+            disk_bytes: {type: integer, description: 'The disks of all nodes with a share, without the space that they keep free'}
+            limited_by: {type: string, description: The name of the node whose disk fills first}
         problems:
           type: array
           description: The first 32 problems of the cluster, causes before effects

@@ -1,11 +1,33 @@
 #include "cli/cluster/members.h"
 
+#include "base/assert.h"
+#include "base/json.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/id_argument.h"
 #include "cli/table.h"
 
 #include <string.h>
+
+bool cli_members_have_labels(const json_t *members)
+{
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+
+        if (json_member_string(member, "zone") != NULL ||
+            json_member_int(member, "weight", 1) > 1 ||
+            json_is_false(json_object_get(member, "votes"))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool cli_member_is_storage(const json_t *member)
+{
+    return json_is_false(json_object_get(member, "votes")) &&
+           strcmp(cli_text(member, "role"), "learner") == 0;
+}
 
 static void up_cell(struct cli_table *table, const json_t *is_reachable)
 {
@@ -14,7 +36,7 @@ static void up_cell(struct cli_table *table, const json_t *is_reachable)
 
 static void role_cell(struct cli_table *table, const json_t *member)
 {
-    const char *role = cli_text_or(member, "role", "-");
+    const char *role = cli_member_is_storage(member) ? "storage" : cli_text_or(member, "role", "-");
 
     if (!json_is_true(json_object_get(member, "witness"))) {
         cli_table_cell(table, "%s", role);
@@ -90,6 +112,39 @@ const struct cli_column cli_member_report_columns[] = {
     {"SNAPSHOT", "snapshot_bytes", cli_cell_size, .absent = "-", .old_cell = old_size_cell},
     {0},
 };
+
+static void share_cell(struct cli_table *table, const json_t *share)
+{
+    cli_table_cell(table, "%.0f%%", 100 * json_number_value(share));
+}
+
+static const struct cli_column label_columns[] = {
+    {"ZONE", "zone", .absent = "-"},
+    {"WEIGHT", "weight", cli_cell_number, .absent = "-"},
+    {"SHARE", "share", share_cell, .absent = "-"},
+};
+
+void cli_member_add_label_columns(const json_t *members, struct cli_column *columns)
+{
+    while (columns->heading != NULL) {
+        columns++;
+    }
+    if (cli_members_have_labels(members)) {
+        memcpy(columns, label_columns, sizeof label_columns);
+    }
+}
+
+void cli_member_table(const struct cli_column *columns, const json_t *members)
+{
+    struct cli_column all[CLI_COLUMNS_MAX + 1] = {{0}};
+
+    for (size_t i = 0; columns[i].heading != NULL; i++) {
+        PRE(i + sizeof label_columns / sizeof label_columns[0] < CLI_COLUMNS_MAX);
+        all[i] = columns[i];
+    }
+    cli_member_add_label_columns(members, all);
+    cli_table_list(all, members);
+}
 
 int cli_member_find(const json_t *cluster, const char *name, json_t **out)
 {

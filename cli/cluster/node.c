@@ -43,14 +43,14 @@ static int run_list(const struct cli_args *args)
     if (code == CLI_OK && cli_wants_data()) {
         cli_print_data(list);
     } else if (code == CLI_OK) {
-        cli_table_list(cli_member_brief_columns, json_object_get(list, "members"));
+        cli_member_table(cli_member_brief_columns, json_object_get(list, "members"));
     }
     json_decref(list);
     json_decref(cluster);
     return code;
 }
 
-static void print_member(const json_t *member)
+static void print_member(const json_t *cluster, const json_t *member)
 {
     struct cli_column columns[2 * CLI_COLUMNS_MAX] = {{0}};
     size_t n = 0;
@@ -63,6 +63,7 @@ static void print_member(const json_t *member)
          column++) {
         columns[n++] = *column;
     }
+    cli_member_add_label_columns(json_object_get(cluster, "members"), columns);
     cli_fields_print(columns, member);
 }
 
@@ -75,7 +76,7 @@ static int run_show(const struct cli_args *args)
     if (member != NULL && cli_wants_data()) {
         cli_print_data(member);
     } else if (member != NULL) {
-        print_member(member);
+        print_member(cluster, member);
     }
     json_decref(cluster);
     return code;

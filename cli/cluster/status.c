@@ -64,7 +64,7 @@ static void print_details(const json_t *cluster)
     const json_t *node = json_object_get(cluster, "node");
 
     cli_table_list(cli_member_columns, json_object_get(cluster, "members"));
-    cli_table_list(cli_member_report_columns, json_object_get(cluster, "members"));
+    cli_member_table(cli_member_report_columns, json_object_get(cluster, "members"));
     cli_line("term %" PRId64 ", leader %s", json_member_int(cluster, "term", 0),
              cli_text_or(cluster, "leader", "none"));
     printf("log sync latency on this node: p50 %.1f ms, p99 %.1f ms; %" PRId64
@@ -204,6 +204,31 @@ static void print_bucket(const json_t *bucket)
     }
 }
 
+static void print_space(const json_t *space)
+{
+    int64_t copies = json_member_int(space, "copies", 0);
+
+    if (json_object_get(space, "usable_bytes") == NULL) {
+        cli_line("usable space: unknown, because a node has not reported its disk");
+        return;
+    }
+    cli_line("usable space: %s with %" PRId64 " cop%s, on %s of disks; %s fills first",
+             CLI_SIZE((uint64_t)json_member_int(space, "usable_bytes", 0)), copies,
+             copies == 1 ? "y" : "ies", CLI_SIZE((uint64_t)json_member_int(space, "disk_bytes", 0)),
+             cli_text(space, "limited_by"));
+}
+
+static void print_zone_verdict(const json_t *verdict)
+{
+    const char *answer = cli_text(verdict, "answer");
+
+    cli_line("%s: %s",
+             strcmp(answer, "yes") == 0  ? "The cluster can lose any one zone"
+             : strcmp(answer, "no") == 0 ? "The cluster cannot lose a zone"
+                                         : "It is not known whether the cluster can lose a zone",
+             cli_text(verdict, "why"));
+}
+
 static bool is_bad(const struct findings *found)
 {
     const struct finding *worst = findings_worst(found);
@@ -252,7 +277,7 @@ static void print_status(const struct cli_args *args, const json_t *cluster)
 
     print_sentence(args->client, cluster);
     if (args->spelling == CLI_NEW) {
-        cli_table_list(cli_member_brief_columns, json_object_get(cluster, "members"));
+        cli_member_table(cli_member_brief_columns, json_object_get(cluster, "members"));
     } else {
         print_details(cluster);
     }
@@ -264,6 +289,10 @@ static void print_status(const struct cli_args *args, const json_t *cluster)
             print_witness(member);
         }
     }
+    if (cli_members_have_labels(json_object_get(cluster, "members")) &&
+        json_object_get(cluster, "space") != NULL) {
+        print_space(json_object_get(cluster, "space"));
+    }
     print_collection(json_object_get(cluster, "collection"));
     print_bucket(json_object_get(cluster, "bucket"));
     if (!is_single(cluster)) {
@@ -274,6 +303,9 @@ static void print_status(const struct cli_args *args, const json_t *cluster)
         cli_line("WARNING: %s", json_string_value(member));
     }
     print_problems(cluster, why);
+    if (json_object_get(cluster, "can_lose_a_zone") != NULL) {
+        print_zone_verdict(json_object_get(cluster, "can_lose_a_zone"));
+    }
     if (is_single(cluster)) {
         printf("This is the only node. With three nodes, you could take any one of them down.\n");
     } else {

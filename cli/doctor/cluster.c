@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/json.h"
+#include "cli/cluster/members.h"
 #include "cli/doctor/bucket.h"
 #include "cli/doctor/findings.h"
 #include "cli/quantity.h"
@@ -153,6 +154,29 @@ static void find_problems(const json_t *cluster, struct findings *out)
 
 /* --- the rest of its answer ------------------------------------------------------------------- */
 
+/* Storage nodes are no part of the quorum, so starting one would not help. */
+static void find_no_quorum(const json_t *members, struct findings *out)
+{
+    json_t *voters = json_array(), *member;
+    char names[160];
+    size_t i, n;
+
+    json_array_foreach(members, i, member)
+    {
+        if (!cli_member_is_storage(member)) {
+            json_array_append(voters, member);
+        }
+    }
+    n = json_array_size(voters);
+    findings_add(out, FINDING_BAD, "members",
+                 "no quorum, so pushes are refused: of %zu %s%s, %s cannot be reached", n,
+                 n < json_array_size(members) ? "voter" : "node", cli_plural((int64_t)n),
+                 list_unreachable(voters, names, sizeof names) > 0 ? names : "too many");
+    findings_fix(out, "Start these nodes, or repair the network between them and this one. If "
+                      "they are permanently lost, see caisson cluster recover --help");
+    json_decref(voters);
+}
+
 static void find_members(const json_t *cluster, struct findings *out)
 {
     const json_t *members = json_object_get(cluster, "members");
@@ -162,11 +186,7 @@ static void find_members(const json_t *cluster, struct findings *out)
 
     n = list_unreachable(members, names, sizeof names);
     if (!has_quorum && !has_majority(members)) {
-        findings_add(out, FINDING_BAD, "members",
-                     "no quorum, so pushes are refused: of %zu nodes, %s cannot be reached", n_all,
-                     n > 0 ? names : "too many");
-        findings_fix(out, "Start these nodes, or repair the network between them and this one. If "
-                          "they are permanently lost, see caisson cluster recover --help");
+        find_no_quorum(members, out);
     } else if (n > 0 && !lists_problems(cluster)) {
         findings_add(out, FINDING_BAD, "members", "%s %s not reachable", names,
                      n == 1 ? "is" : "are");

@@ -6,6 +6,7 @@
 #include "cli/doctor/ask.h"
 #include "cli/doctor/bucket.h"
 #include "cli/doctor/cluster.h"
+#include "cli/doctor/cluster_layout.h"
 #include "cli/doctor/exceptions.h"
 #include "cli/doctor/findings.h"
 #include "cli/doctor/issuers.h"
@@ -190,6 +191,7 @@ static void ask_cluster(const struct cli_client *client, struct findings *out)
     if (is_answered) {
         cluster_await_reports(client, &reply);
         cluster_find(reply.body, out);
+        cluster_layout_find(reply.body, out);
         bucket_find_lifecycle(reply.body, out);
     } else if (code == CLI_OK) {
         find_refusal(client, &reply, out);

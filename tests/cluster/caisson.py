@@ -372,10 +372,15 @@ class Cluster:
         wait_until(leads, 30, f"node {node} leads")
 
     def is_whole(self):
-        """Returns whether all nodes are ready, and each of them sees all as voters."""
+        """Returns whether all nodes are ready, and each of them sees all as voters, or as storage nodes that have
+        finished joining."""
+        def is_settled(member):
+            if member.get("votes", True):
+                return member["role"] in ("leader", "follower")
+            return member["role"] == "learner" and "level" in member
+
         try:
-            return all(self.is_ready(i) and sum(member["role"] in ("leader", "follower") for member
-                                                in self.status(i)["members"]) >= self.nodes
+            return all(self.is_ready(i) and sum(map(is_settled, self.status(i)["members"])) >= self.nodes
                        for i in range(1, self.nodes + 1))
         except OSError:
             return False

@@ -58,6 +58,8 @@ CASES = {
     "CaissonNodeDown": ({'up{job="caisson"}': "0x40"}, {'up{job="caisson"}': "1x40", 'up{job="other"}': "0x40"}),
     "CaissonCannotLoseANode": ({"caisson_can_lose_a_node": "0x40", "caisson_members": "3x40"},
                                {"caisson_can_lose_a_node": "0x40", "caisson_members": "1x40"}),
+    "CaissonCannotLoseAZone": ({"caisson_can_lose_a_zone": "0x40", "caisson_zones": "3x40"},
+                               {"caisson_can_lose_a_zone": "0x40", "caisson_zones": "2x40"}),
     "CaissonDiskNearlyFull": ({"caisson_disk_free_bytes": "9x40", "caisson_disk_total_bytes": "100x40"},
                               {"caisson_disk_free_bytes": "11x40", "caisson_disk_total_bytes": "100x40"}),
     "CaissonQuotaNearlyFull": ({"caisson_quotas_nearly_full": "1x40"}, {"caisson_quotas_nearly_full": "0x40"}),

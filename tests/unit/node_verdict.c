@@ -3,8 +3,10 @@
 #include "node/api/cluster/cluster_view.h"
 #include "node/api/cluster/troubles.h"
 #include "node/api/cluster/verdict.h"
+#include "store/catalog/placement.h"
 #include "tests/lib/test.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -225,6 +227,179 @@ static void test_verdict__problems_beyond_the_list_count(void **state)
     assert_int_equal(view.verdict.counts[PROBLEM_LOG_LINK], 1);
 }
 
+/* --- storage nodes and zones ------------------------------------------------------------------ */
+
+/* One character for each node: the letter of its zone, a capital for a storage node in that zone,
+ * '-' for a voter without a zone, and '_' for a storage node without one. */
+static void begin_layout(const char *layout)
+{
+    struct member_record records[MEMBERS_MAX];
+    size_t n = strlen(layout);
+
+    begin(n);
+    view.copies = 3;
+    for (size_t i = 0; i < n; i++) {
+        struct member_view *member = &view.members[i];
+
+        member->level = 1;
+        if (isalpha((unsigned char)layout[i])) {
+            member->zone[0] = (char)tolower((unsigned char)layout[i]);
+        }
+        if (isupper((unsigned char)layout[i]) || layout[i] == '_') {
+            member->is_nonvoting = true;
+            member->role = "learner";
+            told(i + 1)->role = MEMBER_LEARNER;
+        }
+        records[i] = (struct member_record){.id = member->id,
+                                            .name = bytes_of_string(member->name),
+                                            .labels.zone = bytes_of_string(member->zone)};
+    }
+    placement_make(records, n, NULL, 0, &view.placement);
+}
+
+static void stop(size_t node)
+{
+    for (size_t other = 1; other <= view.n_members; other++) {
+        cut(node, other);
+    }
+    view.members[node - 1].reachable = false;
+    silence(node, HEALTH_UNKNOWN);
+}
+
+static void check_zones(enum verdict_answer answer, const char *why)
+{
+    const struct zone_verdict *zones = &view.verdict.zones;
+
+    verdict_judge(&view, &view.verdict);
+    if (zones->can_lose_a_zone != answer || strstr(zones->why, why) == NULL) {
+        fail_msg("wanted '%s', got %s: %s", why, verdict_answer_name(zones->can_lose_a_zone),
+                 zones->why);
+    }
+}
+
+static void test_verdict__storage_nodes_count_for_copies_but_not_for_the_quorum(void **state)
+{
+    (void)state;
+    begin_layout("---__");
+    check(VERDICT_YES, 0, "all 3 voters and 2 storage nodes are healthy");
+    assert_int_equal(view.verdict.zones.n, 0);
+    view.write_quorum = 4;
+    check(VERDICT_YES, 0, "all 3 voters");
+    view.write_quorum = 5;
+    check(VERDICT_NO, 0, "4 nodes would be left");
+    begin_layout("--___");
+    check(VERDICT_NO, 0, "2 voting nodes");
+    begin_layout("-__");
+    check(VERDICT_NO, 0, "n1 is the only voter");
+    told(1)->health = HEALTH_DISK_HANGS;
+    check(VERDICT_NO, 2, "0 of 1 voters can store them");
+    begin_layout("---__");
+    told(3)->health = told(4)->health = told(5)->health = HEALTH_DISK_HANGS;
+    check(VERDICT_NO, 3, "n3 is not ready");
+}
+
+static void test_verdict__a_storage_node_is_judged_like_any_other(void **state)
+{
+    (void)state;
+    begin_layout("---_");
+    told(1)->progress.commit_index = told(1)->progress.applied_index = 20000;
+    told(2)->progress.applied_index = told(3)->progress.applied_index = 20000;
+    check(VERDICT_NO, 1, "n4 is 20000 log entries behind");
+    begin_layout("---_");
+    silence(4, HEALTH_UNKNOWN);
+    check(VERDICT_UNKNOWN, 1, "n4 has not reported its health");
+    stop(4);
+    check(VERDICT_NO, 1, "n4 is not reachable at");
+    view.members[3].level = 0;
+    check(VERDICT_NO, 1, "has not caught up since it joined");
+    begin_layout("---_");
+    view.members[3].level = 0;
+    check(VERDICT_NO, 1, "n4 is still catching up");
+}
+
+static void test_verdict__a_pending_change_of_a_vote_is_a_problem(void **state)
+{
+    (void)state;
+    begin_layout("abcA");
+    view.members[3].is_nonvoting = false;
+    check(VERDICT_NO, 1, "n4 is to become a voter");
+    begin_layout("abca");
+    view.members[3].is_nonvoting = true;
+    check(VERDICT_NO, 1, "n4 is to become a storage node");
+    check_zones(VERDICT_NO, "n4 is to become a storage node");
+}
+
+static void test_zones__the_layout_does_not_change_the_answer_for_a_node(void **state)
+{
+    static const struct {
+        const char *layout, *why;
+        enum verdict_answer answer;
+    } cases[] = {
+        {"abc", "any one of the 3 zones", VERDICT_YES},
+        {"abcab", "any one of the 3 zones", VERDICT_YES},
+        {"abcAAA", "any one of the 3 zones", VERDICT_YES},
+        {"aaa", "all nodes are in zone a", VERDICT_NO},
+        {"abab", "is also acknowledged with copies in one", VERDICT_NO},
+        {"abcb", "zone b has 2 of 4 votes", VERDICT_NO},
+        {"aabC", "zone a has 2 of 3 votes", VERDICT_NO},
+        {"aa--", "zone a has 2 of 4 votes", VERDICT_NO},
+        {"ab-", "n3 has no zone", VERDICT_UNKNOWN},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        begin_layout(cases[i].layout);
+        check_zones(cases[i].answer, cases[i].why);
+        check(VERDICT_YES, 0, "healthy");
+    }
+    begin_layout("abc");
+    view.members[1].is_witness = view.members[2].is_witness = true;
+    check_zones(VERDICT_NO, "only one zone stores content");
+}
+
+static void test_zones__all_content_must_be_in_two(void **state)
+{
+    (void)state;
+    begin_layout("abcab");
+    view.in_one_zone = 7;
+    check_zones(VERDICT_NO, "7 blobs are in only one zone: `caisson replication list`");
+    view.misplaced = 7;
+    check_zones(VERDICT_NO, "7 blobs are in only one zone, and the nodes are still copying");
+    check(VERDICT_YES, 0, "healthy");
+    view.copies = 1;
+    check_zones(VERDICT_NO, "copies is 1");
+}
+
+static void test_zones__the_rest_must_take_a_push(void **state)
+{
+    (void)state;
+    begin_layout("abcab");
+    view.write_quorum = 4;
+    check_zones(VERDICT_NO, "without zone a, 3 nodes with free space");
+    view.write_quorum = 2;
+    told(4)->free_bytes = 0;
+    check_zones(VERDICT_YES, "room for pushes");
+    told(4)->free_bytes = 100;
+    told(3)->free_bytes = 0;
+    check_zones(VERDICT_NO, "without zone a, only one zone would have free space");
+}
+
+static void test_zones__yes_needs_fresh_reports_and_all_links(void **state)
+{
+    (void)state;
+    begin_layout("abcAB");
+    told(5)->reported_ms_ago = VERDICT_REPORT_COUNTS_MS + 1;
+    check_zones(VERDICT_UNKNOWN, "n5 has not recently reported");
+    begin_layout("abcAB");
+    cut(2, 3);
+    check_zones(VERDICT_NO, "n2 and n3 cannot reach each other");
+    begin_layout("abcAB");
+    stop(4);
+    check_zones(VERDICT_NO, "n4 is not reachable");
+    assert_int_equal(view.verdict.zones.list[0].n_members, 2);
+    assert_int_equal(view.verdict.zones.list[0].n_running, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -237,6 +412,13 @@ int main(void)
         cmocka_unit_test(test_verdict__troubles_of_other_nodes_count),
         cmocka_unit_test(test_verdict__only_new_content_may_lack_a_copy),
         cmocka_unit_test(test_verdict__problems_beyond_the_list_count),
+        cmocka_unit_test(test_verdict__storage_nodes_count_for_copies_but_not_for_the_quorum),
+        cmocka_unit_test(test_verdict__a_storage_node_is_judged_like_any_other),
+        cmocka_unit_test(test_verdict__a_pending_change_of_a_vote_is_a_problem),
+        cmocka_unit_test(test_zones__the_layout_does_not_change_the_answer_for_a_node),
+        cmocka_unit_test(test_zones__all_content_must_be_in_two),
+        cmocka_unit_test(test_zones__the_rest_must_take_a_push),
+        cmocka_unit_test(test_zones__yes_needs_fresh_reports_and_all_links),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -259,6 +259,38 @@ static void repair_metrics(const struct cluster_view *view, struct buffer *out)
            view->quarantined);
 }
 
+/* A gauge that has no sample while it does not apply, or is not known. */
+static void optional_gauge(struct buffer *out, const char *name, const char *help, bool has_sample,
+                           uint64_t value)
+{
+    if (has_sample) {
+        metric(out, name, "gauge", help, value);
+    } else {
+        metric_heading(out, name, "gauge", help);
+    }
+}
+
+static void placement_metrics(const struct cluster_view *view, struct buffer *out)
+{
+    const struct zone_verdict *zones = &view->verdict.zones;
+
+    metric(out, "caisson_zones", "gauge", "Zones in the cluster; 0 if no node has a zone.",
+           zones->n);
+    optional_gauge(out, "caisson_can_lose_a_zone", "1 if any one zone can be lost now.",
+                   zones->n > 0, zones->can_lose_a_zone == VERDICT_YES);
+    optional_gauge(out, "caisson_blobs_in_one_zone", "Blobs whose copies are all in one zone.",
+                   zones->n > 0, view->in_one_zone);
+    optional_gauge(out, "caisson_usable_bytes",
+                   "Bytes of content that fit into the cluster until the first disk is full.",
+                   view->capacity.is_known, view->capacity.usable_bytes);
+    metric_heading(out, "caisson_member_share_ratio", "gauge",
+                   "The part of all content that the node should hold.");
+    for (size_t i = 0; i < view->n_members; i++) {
+        label(out, "caisson_member_share_ratio", view->members[i].name);
+        buffer_print(out, "%.4f\n", view->capacity.shares[i]);
+    }
+}
+
 static void collection_metrics(const struct cluster_view *view, struct buffer *out)
 {
     metric(out, "caisson_collected_manifests_total", "counter",
@@ -326,6 +358,7 @@ void cluster_view_metrics(const struct cluster_view *view, struct buffer *out)
     metric(out, "caisson_members", "gauge", "Nodes in the cluster.", view->n_members);
     metric(out, "caisson_underreplicated_blobs", "gauge",
            "Blobs with fewer copies than they should have.", view->under_replicated);
+    placement_metrics(view, out);
     repair_metrics(view, out);
     collection_metrics(view, out);
     history_metrics(view, out);

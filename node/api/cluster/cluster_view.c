@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "node/api/cluster/capacity.h"
 #include "node/api/cluster/certificate_view.h"
 #include "node/api/cluster/troubles.h"
 #include "node/api/cluster/verdict.h"
@@ -31,6 +32,7 @@
 #include "store/catalog/events/event_log.h"
 #include "store/catalog/level.h"
 #include "store/catalog/members.h"
+#include "store/catalog/placement.h"
 #include "store/catalog/table.h"
 
 #include <inttypes.h>
@@ -80,6 +82,18 @@ bool member_is_behind(const struct consensus_status *log, uint64_t id, uint64_t 
 }
 
 /* --- the view --------------------------------------------------------------------------------- */
+
+bool view_has_labels(const struct cluster_view *view)
+{
+    for (size_t i = 0; i < view->n_members; i++) {
+        const struct member_view *member = &view->members[i];
+
+        if (member->zone[0] != '\0' || member->weight > 1 || member->is_nonvoting) {
+            return true;
+        }
+    }
+    return false;
+}
 
 static void copy_text(char *out, size_t size, struct bytes text)
 {
@@ -229,8 +243,24 @@ static void count_copies(struct catalog_txn *txn, uint64_t now_ms, struct cluste
     view->misplaced = replication.misplaced;
     view->single = replication.single;
     view->lost = replication.lost;
+    view->in_one_zone = replication.in_one_zone;
+    view->copies = setting.copies;
     view->under_replicated_ms =
         view->under_replicated > 0 ? lacking_age_ms(txn, setting.copies, now_ms) : 0;
+}
+
+static void measure_capacity(struct cluster_view *view)
+{
+    uint64_t disks[MEMBERS_MAX] = {0};
+
+    for (size_t i = 0; i < view->placement.n; i++) {
+        const struct member_status *told = view_status(view, view->placement.ids[i]);
+
+        disks[i] = told != NULL && told->has_told
+                       ? capacity_of_disk(told->total_bytes, told->kept_free)
+                       : CAPACITY_UNREPORTED;
+    }
+    capacity_compute(&view->placement, view->copies, disks, &view->capacity);
 }
 
 void cluster_view_take(struct worker *worker, struct cluster_view *view)
@@ -264,6 +294,7 @@ void cluster_view_take(struct worker *worker, struct cluster_view *view)
             add_member(view, &member);
         }
     }
+    catalog_placement(&txn, &view->placement);
     fill_versions(&txn, view);
     certificates_take(&txn, view);
     count_copies(&txn, agreed_time_ms(worker), view);
@@ -278,6 +309,7 @@ void cluster_view_take(struct worker *worker, struct cluster_view *view)
     view->collection.is_held_up = catalog_backups_until(&txn, agreed_time_ms(worker)) > 0;
     catalog_read_end(&txn);
     judge_collection(view);
+    measure_capacity(view);
     verdict_judge(view, &view->verdict);
 }
 
@@ -335,8 +367,9 @@ static json_t *member_json(const struct cluster_view *view, const struct member_
         json_object_set_new(object, "url", json_string(member->url));
     }
     json_object_update_new(object,
-                           json_pack("{s:b, s:i, s:s*}", "votes", (int)!member->is_nonvoting,
-                                     "weight", (int)member->weight, "zone",
+                           json_pack("{s:b, s:i, s:f, s:s*}", "votes", (int)!member->is_nonvoting,
+                                     "weight", (int)member->weight, "share",
+                                     view->capacity.shares[member - view->members], "zone",
                                      member->zone[0] != '\0' ? member->zone : NULL));
     if (member->is_witness) {
         json_object_update_new(object, json_pack("{s:b, s:I, s:I}", "witness", 1, "held_blobs",
@@ -457,29 +490,78 @@ static json_t *problems_json(const struct cluster_view *view)
     return list;
 }
 
-static json_t *answer_json(const struct verdict *verdict)
+static json_t *answer_json(enum verdict_answer answer, const char *why)
 {
-    return json_pack("{s:b, s:s, s:s}", "yes", verdict->can_lose_a_node == VERDICT_YES, "answer",
-                     verdict_answer_name(verdict->can_lose_a_node), "why", verdict->why);
+    return json_pack("{s:b, s:s, s:s}", "yes", answer == VERDICT_YES, "answer",
+                     verdict_answer_name(answer), "why", why);
+}
+
+static json_t *space_json(const struct cluster_view *view)
+{
+    const struct capacity *capacity = &view->capacity;
+    json_t *json =
+        json_pack("{s:I}", "copies", (json_int_t)placement_wanted(&view->placement, view->copies));
+
+    if (capacity->is_known) {
+        json_object_update_new(json, json_pack("{s:I, s:I, s:s}", "usable_bytes",
+                                               (json_int_t)capacity->usable_bytes, "disk_bytes",
+                                               (json_int_t)capacity->disk_bytes, "limited_by",
+                                               view->members[capacity->limiting].name));
+    }
+    return json;
+}
+
+static json_t *zone_json(const struct cluster_view *view, const struct zone_summary *zone)
+{
+    json_t *nodes = json_array();
+
+    for (size_t i = 0; i < zone->n_members; i++) {
+        json_array_append_new(nodes, json_string(name_of(view, zone->members[i])));
+    }
+    return json_pack("{s:s*, s:o, s:I, s:I}", "name", zone->name[0] != '\0' ? zone->name : NULL,
+                     "nodes", nodes, "voters", (json_int_t)zone->n_voters, "running",
+                     (json_int_t)zone->n_running);
+}
+
+static void add_zones(json_t *object, const struct cluster_view *view)
+{
+    const struct zone_verdict *zones = &view->verdict.zones;
+    json_t *list;
+
+    if (zones->n == 0) {
+        return;
+    }
+    list = json_array();
+    for (size_t i = 0; i < zones->n; i++) {
+        json_array_append_new(list, zone_json(view, &zones->list[i]));
+    }
+    json_object_update_new(object,
+                           json_pack("{s:o, s:o, s:I}", "can_lose_a_zone",
+                                     answer_json(zones->can_lose_a_zone, zones->why), "zones", list,
+                                     "in_one_zone", (json_int_t)view->in_one_zone));
 }
 
 json_t *cluster_view_json(const struct cluster_view *view)
 {
-    json_t *members = json_array(), *warnings = json_array();
+    json_t *members = json_array(), *warnings = json_array(), *json;
     size_t i;
 
     for (i = 0; i < view->n_members; i++) {
         json_array_append_new(members, member_json(view, &view->members[i]));
     }
     certificates_warn(view, warnings);
-    return json_pack(
+    json = json_pack(
         "{s:s, s:I, s:I, s:o, s:b, s:o, s:I, s:I, s:I, s:o, s:o, s:o, s:o, s:o, s:o, s:o}",
         "cluster", view->cluster, "level", (json_int_t)view->level, "term",
         (json_int_t)view->log.progress.term, "leader", json_id(view->log.leader), "has_quorum",
         (int)view->log.has_quorum, "members", members, "under_replicated",
         (json_int_t)view->under_replicated, "under_replicated_seconds",
         (json_int_t)(view->under_replicated_ms / 1000), "misplaced", (json_int_t)view->misplaced,
-        "can_lose_a_node", answer_json(&view->verdict), "problems", problems_json(view), "node",
-        node_json(view), "repair", repair_json(view), "collection", collection_json(view),
-        "warnings", warnings, "last_backup", json_of_time(view->collection.backup_ms));
+        "can_lose_a_node", answer_json(view->verdict.can_lose_a_node, view->verdict.why),
+        "problems", problems_json(view), "node", node_json(view), "repair", repair_json(view),
+        "collection", collection_json(view), "warnings", warnings, "last_backup",
+        json_of_time(view->collection.backup_ms));
+    json_object_set_new(json, "space", space_json(view));
+    add_zones(json, view);
+    return json;
 }

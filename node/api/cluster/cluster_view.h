@@ -2,6 +2,7 @@
 #define NODE_API_CLUSTER_CLUSTER_VIEW_H
 
 #include "base/tls/tls.h"
+#include "node/api/cluster/capacity.h"
 #include "node/api/cluster/verdict.h"
 #include "node/content/repair.h"
 #include "node/content/upkeep/collector.h"
@@ -73,9 +74,13 @@ struct cluster_view {
     uint64_t under_replicated; /* Blobs with fewer live copies than required. */
     /* Age of the oldest of them; if there are many, only some are examined. */
     uint64_t under_replicated_ms;
-    uint64_t misplaced; /* Blobs with enough copies, some on the wrong member. */
-    uint64_t single;    /* Blobs with a copy on only one member. */
-    uint64_t lost;      /* Blobs with no copy. */
+    uint64_t misplaced;         /* Blobs with enough copies, some on the wrong member. */
+    uint64_t single;            /* Blobs with a copy on only one member. */
+    uint64_t lost;              /* Blobs with no copy. */
+    uint64_t in_one_zone;       /* Blobs whose copies are all in the same zone. */
+    unsigned copies;            /* The cluster's setting, limited to the number of members. */
+    struct placement placement; /* It has the members in the same order as members[]. */
+    struct capacity capacity;
     /* The highest number of copies that a push waits for, in any repository. */
     unsigned write_quorum;
     uint64_t kept_free;                /* free_space_mark of this node. */
@@ -96,6 +101,8 @@ struct cluster_view {
 void cluster_view_take(struct worker *worker, struct cluster_view *view);
 json_t *cluster_view_json(const struct cluster_view *view);
 
+/* Has any member a zone, a weight, or no vote? */
+bool view_has_labels(const struct cluster_view *view);
 /* The log's status of a member; NULL: it is not in the log's configuration. */
 const struct member_status *view_status(const struct cluster_view *view, uint64_t id);
 /* Is the member still catching up with the log? lag: entries that some member reports as committed

@@ -21,6 +21,9 @@
 #include "node/http/exchange.h"
 #include "node/http/response.h"
 #include "raft/consensus.h"
+#include "store/catalog/catalog_read.h"
+#include "store/catalog/members.h"
+#include "store/catalog/table.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -183,11 +186,27 @@ static bool must_stand_in(struct readiness *readiness)
             now - readiness->alone_since_ms >= patience(STAND_IN_MS) * (call->n_senior + 1));
 }
 
+/* A storage node stays a learner, so only a member that is to vote waits for that. */
+static bool waits_for_vote(struct worker *worker, const struct consensus_status *log)
+{
+    struct member_record self;
+    struct catalog_txn txn;
+    bool is_storage;
+
+    if (log->role != ROLE_LEARNER) {
+        return false;
+    }
+    catalog_read(worker->catalog, &txn);
+    is_storage = catalog_member(&txn, log->id, &self) == OK && self.labels.is_nonvoting;
+    catalog_read_end(&txn);
+    return !is_storage;
+}
+
 static uint64_t look_at_content(struct readiness *readiness, const struct consensus_status *log)
 {
     struct reason why;
 
-    if (log->role == ROLE_LEARNER) {
+    if (waits_for_vote(readiness->worker, log)) {
         publish(readiness, STAGE_READY, "this node is not a voter yet");
         return LOOK_REACH_MS;
     }

@@ -7,7 +7,8 @@
 
 #include "node/api/cluster/cluster_view.h"
 #include "node/api/cluster/troubles.h"
-#include "node/core/control/leader_space.h"
+#include "node/api/cluster/verdict_facts.h"
+#include "node/api/cluster/verdict_zones.h"
 #include "raft/consensus.h"
 
 #include <inttypes.h>
@@ -46,6 +47,10 @@ const struct problem_words problem_words[PROBLEM_KINDS_N] = {
                            "or use a faster disk.",
                            false},
     [PROBLEM_CATCHING_UP] = {"catching_up", "", false},
+    [PROBLEM_VOTE_CHANGE] = {"vote_change",
+                             "The leader changes a vote within seconds, once the nodes are running "
+                             "and have caught up. If this persists, check the leader's log.",
+                             false},
     [PROBLEM_CLONE] =
         {"clone",
          "A copy of the node's disk was started, which can cause lost writes. Stop both processes "
@@ -77,78 +82,26 @@ const struct problem_words problem_words[PROBLEM_KINDS_N] = {
                          false},
 };
 
-/* A member of the catalog, joined with what the log knows of it. */
-struct node_facts {
-    const struct member_view *member;
-    const struct member_status *told; /* Zeros if it is not in the log's configuration. */
-    uint32_t bit;                     /* In the sets of the log's status; 0: likewise. */
-    bool is_heard;                    /* By this node. */
-    bool is_running;                  /* This node hears it, or hears one that does. */
-    bool tells_links;                 /* told->hears is fresh. */
-    bool has_report;                  /* told->reaches is fresh. */
-    uint64_t troubles;                /* 0 without a fresh report. */
-};
-
 struct judge {
     const struct cluster_view *view;
     struct node_facts nodes[CONSENSUS_MEMBERS_MAX];
     size_t n;
+    size_t n_voters;  /* The members that vote now. */
+    size_t n_storage; /* The members that do not vote, and are not meant to. */
     struct verdict *out;
 };
 
 /* --- facts ------------------------------------------------------------------------------------ */
 
-static struct node_facts facts_of(const struct cluster_view *view, const struct member_view *member)
-{
-    static const struct member_status untold = {.health = HEALTH_UNKNOWN};
-    const struct member_status *told = view_status(view, member->id);
-    struct node_facts facts = {.member = member, .told = &untold};
-
-    if (told != NULL) {
-        facts.told = told;
-        facts.bit = 1u << (told - view->log.members);
-        facts.tells_links = health_is_reported(told->health);
-        facts.has_report = told->has_report && told->reported_ms_ago <= VERDICT_REPORT_COUNTS_MS;
-        facts.troubles = facts.has_report ? told->troubles : 0;
-    }
-    return facts;
-}
-
 static void gather(struct judge *judge)
 {
-    const struct cluster_view *view = judge->view;
-    uint32_t heard = UINT32_MAX, heard_by_others = 0;
-
-    for (judge->n = 0; judge->n < view->n_members; judge->n++) {
-        struct node_facts *node = &judge->nodes[judge->n];
-
-        *node = facts_of(view, &view->members[judge->n]);
-        if (node->member->id == view->log.id && node->tells_links) {
-            heard = node->told->hears;
-        }
-    }
+    judge->n = verdict_gather(judge->view, judge->nodes);
     for (size_t i = 0; i < judge->n; i++) {
-        struct node_facts *node = &judge->nodes[i];
+        const struct node_facts *node = &judge->nodes[i];
 
-        node->is_heard = node->member->id == view->log.id ||
-                         (node->member->reachable && (heard & node->bit) != 0);
-        heard_by_others |= node->is_heard && node->tells_links ? node->told->hears : 0;
+        judge->n_voters += node->has_vote;
+        judge->n_storage += !node->has_vote && node->member->is_nonvoting;
     }
-    for (size_t i = 0; i < judge->n; i++) {
-        struct node_facts *node = &judge->nodes[i];
-
-        node->is_running = node->is_heard || (heard_by_others & node->bit) != 0;
-    }
-}
-
-static bool is_learner(const struct node_facts *node)
-{
-    return strcmp(node->member->role, "learner") == 0;
-}
-
-static bool has_room(const struct node_facts *node)
-{
-    return !member_is_full(node->told) && (node->troubles & TROUBLE_NO_INODES) == 0;
 }
 
 static const char *port_of(const char *address)
@@ -218,7 +171,7 @@ static void judge_absence(struct judge *judge, const struct node_facts *node)
 {
     const char *name = node->member->name, *address = node->told->member.address;
 
-    if (is_learner(node)) {
+    if (node->is_joining) {
         add(judge, PROBLEM_UNFINISHED_JOIN, node, NULL,
             "%s is not reachable, and has not caught up since it joined: start it, or remove it "
             "with `caisson node delete %s`",
@@ -235,7 +188,7 @@ static void judge_progress(struct judge *judge, const struct node_facts *node)
     const char *name = node->member->name;
     uint64_t lag;
 
-    if (is_learner(node)) {
+    if (node->is_joining) {
         add(judge, PROBLEM_CATCHING_UP, node, NULL,
             "%s is still catching up (learner); if it never does, remove it with `caisson node "
             "delete %s`",
@@ -264,7 +217,7 @@ static void judge_health(struct judge *judge, const struct node_facts *node)
     } else if (health == HEALTH_DISK_SLOW) {
         add(judge, PROBLEM_SLOW_DISK, node, NULL,
             "the disk of %s is slow: it has waited %" PRIu64 " ms", name, node->told->disk_wait_ms);
-    } else if (health == HEALTH_UNKNOWN && !is_learner(node)) {
+    } else if (health == HEALTH_UNKNOWN && !node->is_joining) {
         if (judge->view->log.health != HEALTH_STUCK) {
             add(judge, PROBLEM_UNKNOWN, node, NULL, "%s has not reported its health recently",
                 name);
@@ -297,7 +250,7 @@ static void judge_troubles(struct judge *judge, const struct node_facts *node)
         add(judge, PROBLEM_NO_ROOM_FOR_COPIES, node, NULL,
             "%s has no space for its share of the copies", name);
     }
-    if (!has_room(node)) {
+    if (!node->has_room) {
         add(judge, PROBLEM_NO_ROOM, node, NULL, "the disk of %s %s", name,
             (node->troubles & TROUBLE_NO_INODES) != 0 ? "has no free inodes" : "is full");
     }
@@ -307,23 +260,31 @@ static void judge_troubles(struct judge *judge, const struct node_facts *node)
  */
 static void judge_disks(struct judge *judge)
 {
-    size_t n_voters = 0, n_storing = 0, n_bad = 0;
+    size_t n_voters = judge->n_voters, n_storing = 0, n_bad = 0;
 
     for (size_t i = 0; i < judge->n; i++) {
         const struct node_facts *node = &judge->nodes[i];
         bool is_bad = health_has_bad_disk(node->told->health);
 
-        if (!is_learner(node)) {
-            n_voters++;
+        if (node->has_vote) {
             n_bad += is_bad;
             n_storing += node->is_running && !is_bad;
         }
     }
-    if (n_bad > 0 && n_voters > 1 && n_storing <= n_voters / 2) {
+    if (n_bad > 0 && n_voters + judge->n_storage > 1 && n_storing <= n_voters / 2) {
         add(judge, PROBLEM_TOO_FEW_DISKS, NULL, NULL,
-            "pushes and all other changes are refused: %zu of %zu nodes can store them, and %zu "
+            "pushes and all other changes are refused: %zu of %zu %s can store them, and %zu "
             "are needed",
-            n_storing, n_voters, n_voters / 2 + 1);
+            n_storing, n_voters, judge->n_storage > 0 ? "voters" : "nodes", n_voters / 2 + 1);
+    }
+}
+
+static void judge_vote(struct judge *judge, const struct node_facts *node)
+{
+    if (!node->is_joining && node->has_vote == node->member->is_nonvoting) {
+        add(judge, PROBLEM_VOTE_CHANGE, node, NULL, "%s %s", node->member->name,
+            node->has_vote ? "is to become a storage node, but still votes"
+                           : "is to become a voter, but does not vote yet");
     }
 }
 
@@ -352,6 +313,7 @@ static void judge_members(struct judge *judge)
             judge_health(judge, &judge->nodes[i]);
             judge_troubles(judge, &judge->nodes[i]);
         }
+        judge_vote(judge, &judge->nodes[i]);
     }
 }
 
@@ -467,17 +429,30 @@ static void judge_rest(const struct judge *judge)
     const struct cluster_view *view = judge->view;
     size_t n_with_room = 0, n_left;
     char why[VERDICT_TEXT_MAX];
-    const char *full = NULL;
+    const char *full = NULL, *voter = "";
 
     for (size_t i = 0; i < judge->n; i++) {
-        n_with_room += has_room(&judge->nodes[i]);
-        full = has_room(&judge->nodes[i]) ? full : judge->nodes[i].member->name;
+        const struct node_facts *node = &judge->nodes[i];
+
+        n_with_room += node->has_room;
+        full = node->has_room ? full : node->member->name;
+        voter = node->has_vote ? node->member->name : voter;
     }
     n_left = n_with_room > 0 ? n_with_room - 1 : 0;
-    if (judge->n < 3) {
+    if (judge->n_voters == 1 && judge->n_storage > 0) {
+        snprintf(
+            why, sizeof why,
+            "%s is the only voter: losing it leaves no quorum, and a change of the metadata is "
+            "acknowledged when it is on that one disk; give three nodes a vote with `caisson "
+            "node update NAME --votes yes`",
+            voter);
+    } else if (judge->n_voters < 3) {
         snprintf(why, sizeof why,
-                 "%zu voting node%s: losing one leaves no quorum; three or more are needed",
-                 judge->n, judge->n == 1 ? "" : "s");
+                 "%zu voting node%s: losing one leaves no quorum; three or more are needed%s",
+                 judge->n_voters, judge->n_voters == 1 ? "" : "s",
+                 judge->n_storage > 0
+                     ? "; give a storage node a vote with `caisson node update NAME --votes yes`"
+                     : "");
     } else if (view->single > 0) {
         snprintf(
             why, sizeof why,
@@ -501,21 +476,26 @@ static void explain_yes(const struct judge *judge)
                                                            : "all blobs are fully replicated";
     char *why = judge->out->why;
     const char *old = NULL;
+    char storage[48] = "";
     size_t n_old = 0;
 
+    if (judge->n_storage > 0) {
+        snprintf(storage, sizeof storage, " and %zu storage node%s", judge->n_storage,
+                 judge->n_storage == 1 ? "" : "s");
+    }
     for (size_t i = 0; i < judge->n; i++) {
         if (judge->nodes[i].told->health == HEALTH_UNTOLD && n_old++ == 0) {
             old = judge->nodes[i].member->name;
         }
     }
     if (old == NULL) {
-        snprintf(why, VERDICT_TEXT_MAX, "all %zu voters are healthy and reach each other, %s",
-                 judge->n, copies);
+        snprintf(why, VERDICT_TEXT_MAX, "all %zu voters%s are healthy and reach each other, %s",
+                 judge->n_voters, storage, copies);
     } else {
         snprintf(why, VERDICT_TEXT_MAX,
-                 "all %zu voters reachable, %s; nodes of an earlier version, such as %s, do not "
+                 "all %zu voters%s reachable, %s; nodes of an earlier version, such as %s, do not "
                  "report on their disks and connections, and were only checked from the others",
-                 judge->n, copies, old);
+                 judge->n_voters, storage, copies, old);
     }
 }
 
@@ -531,6 +511,8 @@ void verdict_judge(const struct cluster_view *view, struct verdict *out)
     judge_members(&judge);
     judge_links(&judge);
     judge_content(&judge);
+    /* So far, the answer reflects only the problems, which stand against losing a zone, too. */
+    verdict_judge_zones(view, judge.nodes, judge.n, out->can_lose_a_node, out->why, &out->zones);
     judge_rest(&judge);
     if (out->can_lose_a_node == VERDICT_YES) {
         explain_yes(&judge);

@@ -1,13 +1,15 @@
 #ifndef NODE_API_CLUSTER_VERDICT_H
 #define NODE_API_CLUSTER_VERDICT_H
 
+#include "store/catalog/members.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-/* The cluster's problems, and whether any one node may go. It rests on what each member reports
- * about itself (raft/health.h, node/api/cluster/lookout.h), so nodes that get the same reports give
- * the same verdict. A missing or old report is a problem, too. */
+/* The cluster's problems, and whether any one node or zone may go. It rests on what each member
+ * reports about itself (raft/health.h, node/api/cluster/lookout.h), so nodes that get the same
+ * reports give the same verdict. A missing or old report is a problem, too. */
 
 struct cluster_view;
 
@@ -25,6 +27,7 @@ enum problem_kind {
     PROBLEM_SICK,
     PROBLEM_SLOW_DISK,
     PROBLEM_CATCHING_UP,
+    PROBLEM_VOTE_CHANGE, /* A member's vote is not yet as its label asks. */
     PROBLEM_CLONE,
     PROBLEM_STATES_DIFFER,
     PROBLEM_CANNOT_WRITE,
@@ -55,6 +58,23 @@ struct problem {
 
 enum verdict_answer { VERDICT_UNKNOWN, VERDICT_NO, VERDICT_YES };
 
+struct zone_summary {
+    char name[ZONE_NAME_MAX + 1]; /* "": a member without a zone, which is a zone of its own. */
+    uint64_t members[MEMBERS_MAX];
+    size_t n_members;
+    size_t n_voters; /* The members that vote, or are to. */
+    size_t n_running, n_with_room, n_witnesses;
+};
+
+struct zone_verdict {
+    struct zone_summary list[MEMBERS_MAX]; /* In the order in which their first members joined. */
+    size_t n;                              /* 0: no member has a zone, and nothing was judged. */
+    /* Without any one zone, would the others still accept a layer and a tag, and have all content?
+     */
+    enum verdict_answer can_lose_a_zone;
+    char why[2 * VERDICT_TEXT_MAX];
+};
+
 struct verdict {
     /* Without any one node, would the others still accept a layer and a tag, and have all content?
      */
@@ -63,6 +83,7 @@ struct verdict {
     struct problem problems[VERDICT_PROBLEMS_MAX]; /* Causes before effects; the rest is cut off. */
     size_t n_problems;
     unsigned counts[PROBLEM_KINDS_N]; /* Including those that were cut off. */
+    struct zone_verdict zones;
 };
 
 /* Pure. Reads all of the view except its verdict, which out may be. */

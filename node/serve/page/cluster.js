@@ -41,11 +41,14 @@ export const cluster = {
         return [
             heading(yes ? 'You can take any one node down' : 'Do not take a node down now'),
             h('p', {class: 'lead'}, mark(yes ? 'good' : answer === 'unknown' ? 'wait' : 'bad', sentence(why))),
+            state.can_lose_a_zone && zoneNote(state.can_lose_a_zone),
             state.problems.map((problem) => problemNote(problem, why)),
             state.warnings.map((text) => h('p', {class: 'wait'}, sentence(text))),
             readOnly.map(readOnlyNote),
-            section('Nodes', table(['node', 'role', 'replication', 'disk', 'clock', 'certificates', 'version'],
-                state.members.map(memberRow))),
+            section('Nodes', table(
+                ['node', ...state.hasLabels ? ['zone', 'weight', 'share'] : [],
+                    'role', 'replication', 'disk', 'clock', 'certificates', 'version'],
+                state.members.map((one) => [one.name, ...state.hasLabels ? labelCells(one) : [], ...stateCells(one)]))),
             h('div', {class: 'columns'},
                 section('Content', h('div', {class: 'card'}, contentFacts(state))),
                 state.bucket && section('Bucket', h('div', {class: 'card'}, bucketFacts(state.bucket))),
@@ -63,7 +66,10 @@ function withoutNoise(state) {
     return {
         members: members.map((one) => ({
             name: one.name,
-            role: !one.witness ? one.role : one.role === 'follower' ? 'witness' : `witness, ${one.role}`,
+            role: roleOf(one),
+            zone: one.zone,
+            weight: one.weight,
+            share: one.share,
             held: one.held_blobs ?? 0,
             reachable: one.reachable,
             health: one.health,
@@ -74,7 +80,10 @@ function withoutNoise(state) {
             skew: Math.abs(one.clock_skew_ms ?? 0) > CLOCK_MOST_MS ? Math.round(one.clock_skew_ms / 1000) : 0,
             ends: Object.values(one.certificates ?? {}).sort()[0]
         })),
+        hasLabels: members.some((one) => one.zone || one.weight > 1 || one.votes === false),
+        space: state.space,
         can_lose_a_node: canLose,
+        can_lose_a_zone: state.can_lose_a_zone,
         problems: state.problems ?? [],
         warnings: warnings ?? [],
         tooFew,
@@ -82,6 +91,19 @@ function withoutNoise(state) {
         bucket,
         collection: {state: collection?.state, why: collection?.why}
     };
+}
+
+function roleOf({role, votes, witness}) {
+    const name = role === 'learner' && votes === false ? 'storage' : role;
+
+    return !witness ? name : name === 'follower' ? 'witness' : `witness, ${name}`;
+}
+
+function zoneNote({yes, answer, why}) {
+    const lead = yes ? 'The cluster can lose any one zone'
+        : answer === 'no' ? 'The cluster cannot lose a zone' : 'It is not known whether the cluster can lose a zone';
+
+    return h('p', {}, mark(yes ? 'good' : 'wait', sentence(`${lead}: ${why}`)));
 }
 
 /* The lead has the text of one problem already. */
@@ -101,12 +123,15 @@ function progressMark(health, behind) {
     return behind > 0 ? mark('wait', count(behind, 'entry', 'entries'), ' behind') : 'up to date';
 }
 
-function memberRow({name, role, held, reachable, health, version, behind, free, used, skew, ends}) {
+function labelCells({zone, weight, share}) {
+    return [zone ?? '', String(weight), `${Math.round(100 * share)}%`];
+}
+
+function stateCells({role, held, reachable, health, version, behind, free, used, skew, ends}) {
     if (!reachable) {
-        return [name, mark('bad', 'unreachable'), '', '', '', '', version];
+        return [mark('bad', 'unreachable'), '', '', '', '', version];
     }
     return [
-        name,
         held > 0 ? [role, h('div', {}, `holds ${count(held, 'blob')} for other nodes`)] : role,
         progressMark(health, behind),
         free && [bar(0, used, used > 0.9 ? 'full' : ''), h('div', {}, `${free} free`)],
@@ -115,8 +140,10 @@ function memberRow({name, role, held, reachable, health, version, behind, free, 
         version];
 }
 
-function contentFacts({tooFew, repair, collection}) {
+function contentFacts({tooFew, repair, collection, hasLabels, space}) {
     return facts(
+        hasLabels && ['Usable space',
+            space.limited_by ? `${bytes(space.usable_bytes)}; ${space.limited_by} fills first` : 'unknown'],
         ['Under-replicated', tooFew > 0 ? mark('wait', count(tooFew, 'blob')) : 'none'],
         ['Lost', repair.lost_blobs > 0 ? mark('bad', `${count(repair.lost_blobs, 'blob')}: push them again`) : 'none'],
         ['Being repaired', repair.missing_blobs > 0

@@ -83,6 +83,13 @@ groups:
         annotations:
           summary: If one more node fails, the registry will stop or lose content
           action: Run "caisson status". Its last line shows the reason.
+      - alert: CaissonCannotLoseAZone
+        expr: min(caisson_can_lose_a_zone) == 0 and max(caisson_zones) > 2
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: If a zone fails, the registry may stop or lose content
+          action: Run "caisson status". Its line about zones shows the reason.
       - alert: CaissonDiskNearlyFull
         expr: caisson_disk_free_bytes / caisson_disk_total_bytes < 0.1
         for: 10m

@@ -1,0 +1,159 @@
+#include "cli/doctor/cluster_layout.h"
+
+#include "base/json.h"
+#include "cli/answers.h"
+#include "cli/cluster/members.h"
+#include "cli/doctor/findings.h"
+#include "cli/quantity.h"
+#include "node/api/cluster/capacity.h"
+#include "store/catalog/member_labels.h"
+#include "store/catalog/members.h"
+#include "store/catalog/placement.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define USABLE_PART_LEAST (2.0 / 3) /* Of all disks. Less than this deserves a warning. */
+/* New weights move content, so they must multiply the usable space by at least this much. */
+#define GAIN_LEAST 1.2
+/* The smallest disk is tried with each weight up to this one. A higher weight allows finer ratios,
+ * but is suggested only if it multiplies the usable space by FINER_GAIN_LEAST. */
+#define SMALLEST_WEIGHT_MOST 4u
+#define FINER_GAIN_LEAST     1.05
+
+/* The members with other weights, and the space that would be usable then. */
+struct trial {
+    struct member_record members[MEMBERS_MAX]; /* They borrow from the cluster's answer. */
+    uint64_t disks[MEMBERS_MAX];
+    size_t n;
+    uint64_t usable_bytes;
+};
+
+static void find_zones(const json_t *cluster, struct findings *out)
+{
+    const json_t *verdict = json_object_get(cluster, "can_lose_a_zone");
+    const char *why = cli_text(verdict, "why");
+
+    if (json_is_true(json_object_get(verdict, "yes"))) {
+        findings_add(out, FINDING_GOOD, "zones", "%s", why);
+    } else if (verdict != NULL) {
+        findings_add(out, FINDING_SOON, "zones", "%s: %s",
+                     strcmp(cli_text(verdict, "answer"), "no") == 0
+                         ? "the cluster cannot lose a zone"
+                         : "it is not known whether the cluster can lose a zone",
+                     why);
+    }
+}
+
+static void read_members(const json_t *members, struct trial *out)
+{
+    *out = (struct trial){.n = 0};
+    for (; out->n < json_array_size(members) && out->n < MEMBERS_MAX; out->n++) {
+        const json_t *member = json_array_get(members, out->n);
+
+        out->members[out->n] =
+            (struct member_record){.id = out->n + 1,
+                                   .name = json_member_bytes(member, "name"),
+                                   .is_witness = json_is_true(json_object_get(member, "witness")),
+                                   .labels.zone = json_member_bytes(member, "zone")};
+        out->disks[out->n] =
+            capacity_of_disk((uint64_t)json_member_int(member, "total_bytes", 0),
+                             (uint64_t)json_member_int(member, "kept_free_bytes", 0));
+    }
+}
+
+/* Weighs the members in proportion to their disks, and asks placement for the result. */
+static void try_weights(struct trial *trial, unsigned smallest_weight, unsigned copies)
+{
+    uint64_t smallest = UINT64_MAX;
+    struct placement placement;
+    struct capacity capacity;
+
+    for (size_t i = 0; i < trial->n; i++) {
+        if (!trial->members[i].is_witness && trial->disks[i] > 0 && trial->disks[i] < smallest) {
+            smallest = trial->disks[i];
+        }
+    }
+    for (size_t i = 0; i < trial->n; i++) {
+        double weight = (double)trial->disks[i] / (double)smallest * smallest_weight + 0.5;
+
+        trial->members[i].labels.weight = weight < MEMBER_WEIGHT_MAX ? (unsigned)weight
+                                                                     : MEMBER_WEIGHT_MAX;
+    }
+    placement_make(trial->members, trial->n, NULL, 0, &placement);
+    capacity_compute(&placement, copies, trial->disks, &capacity);
+    trial->usable_bytes = capacity.usable_bytes;
+}
+
+static void choose_weights(const json_t *members, unsigned copies, struct trial *best)
+{
+    read_members(members, best);
+    for (unsigned weight = 1; weight <= SMALLEST_WEIGHT_MOST; weight++) {
+        struct trial trial = *best;
+
+        try_weights(&trial, weight, copies);
+        if ((double)trial.usable_bytes > FINER_GAIN_LEAST * (double)best->usable_bytes) {
+            *best = trial;
+        }
+    }
+}
+
+static void suggest_weights(const json_t *members, const struct trial *trial, struct findings *out)
+{
+    char list[FINDING_TEXT_MAX] = "";
+
+    for (size_t i = 0; i < trial->n; i++) {
+        const json_t *member = json_array_get(members, i);
+        unsigned weight = member_weight(&trial->members[i].labels);
+        size_t used = strlen(list);
+
+        if (!trial->members[i].is_witness && weight != json_member_int(member, "weight", 1)) {
+            snprintf(list + used, sizeof list - used, "%s%s %u", used > 0 ? ", " : "",
+                     cli_text(member, "name"), weight);
+        }
+    }
+    findings_fix(
+        out, "To make %s usable, set these weights with caisson node update NAME --weight N: %s.",
+        CLI_SIZE(trial->usable_bytes), list);
+}
+
+/* A cluster without labels gets no warning, only the advice, and only if weights would help. */
+static void find_space(const json_t *cluster, struct findings *out)
+{
+    const json_t *members = json_object_get(cluster, "members");
+    const json_t *space = json_object_get(cluster, "space");
+    uint64_t usable = (uint64_t)json_member_int(space, "usable_bytes", 0);
+    uint64_t disks = (uint64_t)json_member_int(space, "disk_bytes", 0);
+    unsigned copies = (unsigned)json_member_int(space, "copies", 1);
+    bool has_labels = cli_members_have_labels(members), weights_help;
+    const char *limiting = cli_text(space, "limited_by");
+    double part = disks > 0 ? (double)usable * copies / (double)disks : 1;
+    struct trial best;
+
+    if (part >= USABLE_PART_LEAST) {
+        return;
+    }
+    choose_weights(members, copies, &best);
+    weights_help = (double)best.usable_bytes > GAIN_LEAST * (double)usable;
+    if (!has_labels && !weights_help) {
+        return;
+    }
+    findings_add(out, has_labels ? FINDING_SOON : FINDING_GOOD, "space",
+                 "the disk of %s is full at %s of content, which leaves %.0f%% of all disk space "
+                 "unused",
+                 limiting, CLI_SIZE(usable), 100 * (1 - part));
+    if (weights_help) {
+        suggest_weights(members, &best, out);
+    } else {
+        findings_fix(out,
+                     "Weights in proportion to the disks would not help. Give %s a larger disk, "
+                     "or add a node to its zone.",
+                     limiting);
+    }
+}
+
+void cluster_layout_find(const json_t *cluster, struct findings *out)
+{
+    find_zones(cluster, out);
+    find_space(cluster, out);
+}
