@@ -15,11 +15,6 @@ extern const struct cli_column cli_member_columns[];
 /* What they report beside it: distance from the answering node, clocks, sizes of files. */
 extern const struct cli_column cli_member_report_columns[];
 
-/* Has any of the members a zone, a weight, or no vote? */
-bool cli_members_have_labels(const json_t *members);
-/* Is it a learner that is meant to stay one? */
-bool cli_member_is_storage(const json_t *member);
-
 /* If the members have labels, appends ZONE, WEIGHT and SHARE to columns, which must have three more
  * rows of zeros before its last. */
 void cli_member_add_label_columns(const json_t *members, struct cli_column *columns);

@@ -8,6 +8,7 @@
 #include "cli/doctor/bucket.h"
 #include "cli/doctor/cluster.h"
 #include "cli/doctor/findings.h"
+#include "cli/member_labels.h"
 #include "cli/output.h"
 #include "cli/quantity.h"
 #include "cli/recovery/lost.h"

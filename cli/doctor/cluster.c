@@ -2,9 +2,9 @@
 
 #include "base/bytes.h"
 #include "base/json.h"
-#include "cli/cluster/members.h"
 #include "cli/doctor/bucket.h"
 #include "cli/doctor/findings.h"
+#include "cli/member_labels.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
 

@@ -2,8 +2,8 @@
 
 #include "base/json.h"
 #include "cli/answers.h"
-#include "cli/cluster/members.h"
 #include "cli/doctor/findings.h"
+#include "cli/member_labels.h"
 #include "cli/quantity.h"
 #include "node/api/cluster/capacity.h"
 #include "store/catalog/member_labels.h"
@@ -138,10 +138,11 @@ static void find_space(const json_t *cluster, struct findings *out)
     if (!has_labels && !weights_help) {
         return;
     }
-    findings_add(out, has_labels ? FINDING_SOON : FINDING_GOOD, "space",
-                 "the disk of %s is full at %s of content, which leaves %.0f%% of all disk space "
-                 "unused",
-                 limiting, CLI_SIZE(usable), 100 * (1 - part));
+    findings_add(
+        out, has_labels ? FINDING_SOON : FINDING_GOOD, "space",
+        "the disk of %s would be full at %s of content, which leaves %.0f%% of all disk space "
+        "unused",
+        limiting, CLI_SIZE(usable), 100 * (1 - part));
     if (weights_help) {
         suggest_weights(members, &best, out);
     } else {

@@ -65,6 +65,16 @@ def test_the_commands_show_the_labels(five):
     assert re.search(r"^Zone: +b$", command.run(five, "node", "show", "node-5"), re.M)
 
 
+@pytest.mark.long
+def test_the_page_shows_the_labels(five, open_browser):
+    wait_well(five)
+    page = open_browser(five.url(1)).log_in(five.admin)
+    page.go("#/cluster", "main p", "The cluster can lose any one zone")
+    page.go("#/cluster", "main td", "storage")
+    page.go("#/cluster", "main td", "100%")
+    page.go("#/cluster", "main", "node-3 fills first")
+
+
 def test_dead_storage_nodes_are_a_problem_but_leave_the_quorum(five):
     def absent():
         status = five.status(2)

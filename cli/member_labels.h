@@ -1,0 +1,14 @@
+#ifndef CLI_MEMBER_LABELS_H
+#define CLI_MEMBER_LABELS_H
+
+#include <jansson.h>
+#include <stdbool.h>
+
+/* The labels of the members in the answer of GET /api/v1/cluster. */
+
+/* Has any of the members a zone, a weight, or no vote? */
+bool cli_members_have_labels(const json_t *members);
+/* Is it a learner that is meant to stay one? */
+bool cli_member_is_storage(const json_t *member);
+
+#endif
