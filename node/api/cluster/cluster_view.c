@@ -367,7 +367,7 @@ static json_t *member_json(const struct cluster_view *view, const struct member_
         json_object_set_new(object, "url", json_string(member->url));
     }
     json_object_update_new(object,
-                           json_pack("{s:b, s:i, s:f, s:s*}", "votes", (int)!member->is_nonvoting,
+                           json_pack("{s:b, s:i, s:f, s:s*}", "votes", !member->is_nonvoting,
                                      "weight", (int)member->weight, "share",
                                      view->capacity.shares[member - view->members], "zone",
                                      member->zone[0] != '\0' ? member->zone : NULL));
