@@ -26,7 +26,8 @@ void site_join(struct catalog_fixture *fixture, uint64_t id, struct label_change
     assert_int_equal(fixture_apply(fixture, &command), OK);
 }
 
-enum error site_update_member(struct catalog_fixture *fixture, uint64_t id, struct label_change labels)
+enum error site_update_member(struct catalog_fixture *fixture, uint64_t id,
+                              struct label_change labels)
 {
     struct command_id command_id = fixture_id(fixture);
     struct buffer command = fixture_command();

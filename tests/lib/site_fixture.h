@@ -8,14 +8,16 @@
 /* Members with labels, sites, and the holders of content, for a catalog at LEVEL_VERIFIED. */
 
 /* A list of member ids, as the two arguments that functions take. */
-#define IDS(...) (const uint64_t[]){__VA_ARGS__}, sizeof((uint64_t[]){__VA_ARGS__}) / sizeof(uint64_t)
+#define IDS(...)                                                                                   \
+    (const uint64_t[]){__VA_ARGS__}, sizeof((uint64_t[]){__VA_ARGS__}) / sizeof(uint64_t)
 
 /* A member joins as a newcomer. Its name is node-N, where N is id modulo 100, so the member 102
  * replaces the member 2. */
 enum error site_join_only(struct catalog_fixture *fixture, uint64_t id, struct label_change labels);
 /* The same, and it announces itself. */
 void site_join(struct catalog_fixture *fixture, uint64_t id, struct label_change labels);
-enum error site_update_member(struct catalog_fixture *fixture, uint64_t id, struct label_change labels);
+enum error site_update_member(struct catalog_fixture *fixture, uint64_t id,
+                              struct label_change labels);
 enum error site_remove_member(struct catalog_fixture *fixture, uint64_t id);
 
 enum error site_create(struct catalog_fixture *fixture, const char *name, unsigned copies);

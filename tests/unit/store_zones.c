@@ -95,7 +95,8 @@ static void test_zones__a_heavier_member_only_gains(void **state)
     (void)state;
     for (unsigned slot = 0; slot < PLACEMENT_SLOTS; slot++) {
         for (uint64_t id = 2; id <= 6; id++) {
-            assert_true(placement_wants(&before, slot, 3, id) || !placement_wants(&after, slot, 3, id));
+            assert_true(placement_wants(&before, slot, 3, id) ||
+                        !placement_wants(&after, slot, 3, id));
         }
     }
 }
@@ -217,7 +218,8 @@ static void test_labels__need_their_level_and_valid_values(void **state)
     assert_int_equal(site_update_member(&fixture, 1, ZONE("a")), ERROR_UNSUPPORTED);
     fixture_set_level(&fixture, LEVEL_VERIFIED);
     assert_int_equal(site_update_member(&fixture, 1, ZONE("a\"b")), ERROR_INVALID);
-    assert_int_equal(site_update_member(&fixture, 1, (struct label_change){.weight = 101}), ERROR_INVALID);
+    assert_int_equal(site_update_member(&fixture, 1, (struct label_change){.weight = 101}),
+                     ERROR_INVALID);
     fixture_end(&fixture);
 }
 
