@@ -282,6 +282,51 @@ paths:
         '204': {description: Only the current CA is trusted}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/cluster/members/{member}:
+    patch:
+      summary: Change the zone, weight or vote of a node
+      description: >-
+        A field that is absent keeps its value. Needs feature level 8. Returns 409 if the voting nodes would have no
+        quorum, and 403 if a witness or the last voting node would lose its vote. The node's `role` in /api/v1/cluster
+        follows a change of its vote, usually within seconds. Content moves in the background.
+      operationId: updateMember
+      tags: [Cluster]
+      x-caisson-right: admin
+      parameters:
+        - {name: member, in: path, required: true, description: A name or an id, schema: {type: string}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                zone: {type: string, nullable: true, maxLength: 63, description: An empty text or null removes the zone}
+                weight: {type: integer, minimum: 1, maximum: 100}
+                votes: {type: boolean}
+      responses:
+        '200':
+          description: The node's settings, and what follows from the change
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [id, name, weight, votes, moves, warnings]
+                properties:
+                  id: {type: string}
+                  name: {type: string}
+                  zone: {type: string, description: Absent if the node has no zone}
+                  weight: {type: integer}
+                  votes: {type: boolean}
+                  moves:
+                    type: object
+                    description: An estimate of the copies that nodes must fetch because of the change, and their size
+                    required: [copies, bytes]
+                    properties:
+                      copies: {type: integer}
+                      bytes: {type: integer}
+                  warnings: {type: array, items: {type: string}, description: Weaknesses of the new layout}
+        default: {$ref: '#/components/responses/Errors'}
     delete:
       summary: Remove a node permanently
       description: >-
@@ -5609,7 +5654,8 @@ components:
               before: {type: object, nullable: true, description: "The fields that differ, as texts for people"}
               after: {type: object, nullable: true}
         more: {type: boolean, description: "The list is incomplete, because it is too long, the request needs further steps, or the caller cannot see the rest"}
-        warnings: {type: array, items: {type: string}, description: 'For administrators: the gates and votes that could no longer pass, and the images that would lose their receipts'}
+        warnings: {type: array, items: {type: string}, description: 'For administrators: the gates and votes that could no longer pass, the images that would lose their receipts, and weaknesses of a new layout of the nodes'}
+        moves: {type: object, description: 'Only for a change of a node: the copies and bytes that would move, as in its response'}
         withdraws_receipts: {type: boolean, description: 'Only if images would lose the receipts of their stage'}
         waits: {type: object, description: "The request would only wait for a pipeline's vote, and this is its 202 response. For /config, the changes field lists all changes that would wait, each with what and pipeline"}
     Size: {oneOf: [{type: integer, minimum: 0}, {type: string}], description: 'Bytes, or a text such as 500GB or 2GiB'}

@@ -147,14 +147,19 @@ static int show_dry_run(const json_t *cluster, const char *leader, const char *w
 static int run_transfer(const struct cli_args *args)
 {
     const char *wanted = NULL;
-    json_t *cluster, *member;
+    json_t *cluster, *member = NULL;
     int code = read_cluster(args->client, &cluster);
 
     if (code == CLI_OK && args->n == 1) {
         code = cli_member_find(cluster, args->items[0], &member);
         wanted = cli_text(member, "name");
     }
-    if (code == CLI_OK && args->is_dry_run) {
+    if (code == CLI_OK && args->is_dry_run && json_is_false(json_object_get(member, "votes"))) {
+        code = cli_fail(CLI_FAILED,
+                        "%s has no vote and cannot lead: specify another node, or first run "
+                        "`caisson node update %s --votes yes`",
+                        wanted, wanted);
+    } else if (code == CLI_OK && args->is_dry_run) {
         code = show_dry_run(cluster, cli_text(leader_of(cluster), "name"), wanted);
     } else if (code == CLI_OK) {
         code = transfer(args->client, cli_text(cluster, "leader"), wanted);

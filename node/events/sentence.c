@@ -77,7 +77,7 @@ static const struct form forms[] = {
     {"policy.change-rejected", "{actor} rejected a change in pipeline {pipeline}", NULL},
     {"policy.change-made", "a change in pipeline {pipeline} was approved and applied", NULL},
     {"member.added", "node {object} joined the cluster", NULL},
-    {"member.changed", "node {object} has new addresses", NULL},
+    {"member.changed", "node {object} has new addresses or a new zone, weight or vote", NULL},
     {"member.removed", "node {object} left the cluster", NULL},
     {"join-token.used", "a node used a join token", NULL},
     {"blob.forgotten", "{actor} accepted the loss of the scan findings {object}", NULL},

@@ -51,6 +51,14 @@ void dry_run_foresee(struct exchange *exchange, struct bytes command)
     }
 }
 
+void dry_run_add(struct exchange *exchange, json_t *fields)
+{
+    if (exchange_is_dry_run(exchange)) {
+        json_decref(exchange->foreseen);
+        exchange->foreseen = json_incref(fields);
+    }
+}
+
 static bool is_visible(const struct exchange *exchange, struct catalog_txn *txn,
                        const json_t *change)
 {
@@ -60,17 +68,28 @@ static bool is_visible(const struct exchange *exchange, struct catalog_txn *txn,
            (repository.size > 0 && exchange_may_in(exchange, txn, ACTION_PULL, repository));
 }
 
-/* Only administrators can try a command that has them. */
-static void add_receipt_warnings(const struct exchange *exchange, json_t *answer)
+static void add_warnings(json_t *answer, json_t *warnings)
 {
-    if (exchange->receipt_warnings == NULL) {
+    if (warnings == NULL) {
         return;
     }
     if (json_object_get(answer, "warnings") == NULL) {
         json_object_set_new(answer, "warnings", json_array());
     }
-    json_array_extend(json_object_get(answer, "warnings"), exchange->receipt_warnings);
-    json_object_set_new(answer, "withdraws_receipts", json_true());
+    json_array_extend(json_object_get(answer, "warnings"), warnings);
+}
+
+static void add_foreseen(const struct exchange *exchange, json_t *answer)
+{
+    /* Only administrators can try a command that has them. */
+    if (exchange->receipt_warnings != NULL) {
+        add_warnings(answer, exchange->receipt_warnings);
+        json_object_set_new(answer, "withdraws_receipts", json_true());
+    }
+    if (exchange->foreseen != NULL) {
+        add_warnings(answer, json_object_get(exchange->foreseen, "warnings"));
+        json_object_update_missing(answer, exchange->foreseen);
+    }
 }
 
 void dry_run_answer(struct exchange *exchange, const json_t *difference, bool more,
@@ -101,6 +120,6 @@ void dry_run_answer(struct exchange *exchange, const json_t *difference, bool mo
     catalog_read_end(&txn);
     answer = json_pack("{s:o, s:o*, s:o*, s:o*}", "changes", changes, "warnings", warnings, "more",
                        more ? json_true() : NULL, "waits", waits_taken);
-    add_receipt_warnings(exchange, answer);
+    add_foreseen(exchange, answer);
     exchange_answer_json(exchange, 200, answer);
 }

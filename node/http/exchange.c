@@ -94,6 +94,7 @@ void exchange_release(struct exchange *exchange)
     remote_names_release(exchange);
     free(exchange->mirror_path);
     free(exchange->dry_run_path);
+    json_decref(exchange->foreseen);
     json_decref(exchange->receipt_warnings);
     buffer_release(&exchange->rights);
     buffer_release(&exchange->headers);

@@ -93,6 +93,7 @@
     routes_join_tokens, \
     routes_leader, \
     routes_members, \
+    routes_member_update, \
     routes_ca, \
     routes_challenge, \
     routes_drill, \

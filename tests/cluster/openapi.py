@@ -18,6 +18,7 @@ GOOD = {
     "adoptLayer": {"repository": "dev/a", "digest": DIGEST, "size": 100000},
     "testBucket": BUCKET,
     "verifyBucket": {"bucket": BUCKET},
+    "updateMember": {"zone": "a", "weight": 1, "votes": True},
     "transferLeader": {"member": "node-1"},
     "startScrub": {"bytes_per_second": 0},
     "putSettings": {"copies": 3, "write_quorum": 2, "repositories": "dev/**"},

@@ -69,7 +69,7 @@ def test_no_route_acts(node):
     places = collections.defaultdict(lambda: "1", PLACES, id=node.waiting, digest=node.digest, name="dev/a")
     tried = set()
     for pattern, methods in document["paths"].items():
-        for method in {"post", "put", "delete"} & methods.keys() if pattern.startswith(API) else ():
+        for method in {"post", "put", "patch", "delete"} & methods.keys() if pattern.startswith(API) else ():
             name = methods[method]["operationId"]
             body = json.loads(json.dumps(GOOD.get(name)).replace("sha256:" + "0" * 64, node.digest))
             answer = dry(node, method.upper(), pattern.format_map(places).removeprefix(API + "/"), body)

@@ -189,6 +189,7 @@ static const struct expected {
     {GET, "/api/v1/proofs/{id}", ACCESS_LOGIN},
     {POST, "/api/v1/proofs", ACCESS_LOGIN},
     {DELETE, "/api/v1/cluster/members/{member}", ACCESS_ADMIN},
+    {PATCH, "/api/v1/cluster/members/{member}", ACCESS_ADMIN},
     {GET, "/api/v1/settings", ACCESS_LOGIN},
     {PUT | DELETE, "/api/v1/settings", ACCESS_ADMIN},
     {GET, "/api/v1/quotas", ACCESS_LOGIN}, /* Those that count where the caller may push. */

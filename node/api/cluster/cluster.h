@@ -2,6 +2,7 @@
 #define NODE_API_CLUSTER_CLUSTER_H
 
 #include "base/bytes.h"
+#include "base/error.h"
 #include "node/core/route.h"
 
 #include <jansson.h>
@@ -9,6 +10,7 @@
 
 /* The routes about the cluster and its members, and the parts of /metrics. */
 
+struct api_call;
 struct buffer;
 struct catalog_txn;
 struct cluster_view;
@@ -24,6 +26,17 @@ extern const struct route routes_status[];
  * members would have no quorum, or if content would be lost. Ends with a row of zeros. */
 extern const struct route routes_members[];
 
+/* PATCH /api/v1/cluster/members/{member} takes labels (node/cluster/label_json.h). It responds with
+ * the member's labels, "moves" and "warnings", and a dry run has the last two as well. The log's
+ * roles follow within seconds. The table ends with a row of zeros. */
+extern const struct route routes_member_update[];
+
+/* Finds the member that the path of the call names, or returns ERROR_NOT_FOUND. */
+enum error member_of_call(struct api_call *call, struct member_record *out) MUST_USE;
+/* Returns ERROR_BUSY if this node would reach no majority of the voters once the member has gained
+ * (will_vote) or lost its vote. */
+enum error member_check_quorum(struct api_call *call, const struct member_record *member,
+                               bool will_vote) MUST_USE;
 /* Find a member by its name, or its id in 16 hex digits. Borrowed from the transaction. */
 bool member_find(struct catalog_txn *txn, struct bytes wanted, struct member_record *out);
 /* For a request to the member with this name or id. True: that is this node, and the caller

@@ -55,6 +55,16 @@ bool member_find(struct catalog_txn *txn, struct bytes wanted, struct member_rec
     return false;
 }
 
+enum error member_of_call(struct api_call *call, struct member_record *out)
+{
+    if (!member_find(call->txn, call->name, out)) {
+        return fail(call->why, ERROR_NOT_FOUND,
+                    "no node is named \"" BYTES_FMT "\": `caisson cluster status` lists the nodes",
+                    BYTES_ARG(call->name));
+    }
+    return OK;
+}
+
 bool member_route(struct exchange *exchange, struct bytes wanted)
 {
     struct worker *worker = exchange_worker(exchange);
@@ -79,9 +89,10 @@ bool member_route(struct exchange *exchange, struct bytes wanted)
 
 /* --- checks ----------------------------------------------------------------------------------- */
 
-/* Would the remaining voters still have a reachable majority? The log is a moment behind the
- * catalog, so voters removed just now are not counted. */
-static enum error check_quorum(struct api_call *call, const struct removal *removal)
+/* The log's roles follow the catalog a moment later, so a member counts only if it votes in both.
+ */
+enum error member_check_quorum(struct api_call *call, const struct member_record *member,
+                               bool will_vote)
 {
     unsigned n_voters = 0, n_reachable = 0;
     struct member_record record;
@@ -90,22 +101,27 @@ static enum error check_quorum(struct api_call *call, const struct removal *remo
 
     control_status(call->worker->control, &log);
     for (size_t i = 0; i < log.n_members; i++) {
-        const struct member_status *member = &log.members[i];
+        const struct member_status *status = &log.members[i];
+        uint64_t id = status->member.id;
+        bool votes = status->role == MEMBER_VOTER;
 
-        is_voter |= member->member.id == removal->member && member->role == MEMBER_VOTER;
-        if (member->member.id != removal->member && member->role == MEMBER_VOTER &&
-            catalog_member(call->txn, member->member.id, &record) == OK) {
-            n_voters++;
-            n_reachable += member->member.id == log.id || member->connected;
+        if (id == member->id) {
+            is_voter = votes;
+            votes = will_vote;
+        } else if (catalog_member(call->txn, id, &record) != OK || record.labels.is_nonvoting) {
+            votes = false;
         }
+        n_voters += votes;
+        n_reachable += votes && (id == log.id || status->connected);
     }
-    if (!is_voter || n_reachable > n_voters / 2) {
+    if (is_voter == will_vote || n_reachable > n_voters / 2) {
         return OK;
     }
     return fail(call->why, ERROR_BUSY,
-                "without %s there would be %u voting nodes, and this node reaches %u of them: no "
-                "quorum. Start the other nodes or add nodes first",
-                removal->name, n_voters, n_reachable);
+                "%s " BYTES_FMT
+                " there would be %u voting nodes, and this node reaches %u of them: "
+                "no quorum. Start the other nodes or add voting nodes first",
+                will_vote ? "with" : "without", BYTES_ARG(member->name), n_voters, n_reachable);
 }
 
 /* What the records already speak against needs no reading of copies. This also sees copies that
@@ -189,16 +205,14 @@ static enum error member_delete(struct api_call *call)
 {
     struct removal *removal = call->state;
     struct member_record member;
-    enum error error;
+    enum error error = member_of_call(call, &member);
 
-    if (!member_find(call->txn, call->name, &member)) {
-        return fail(call->why, ERROR_NOT_FOUND,
-                    "no node is named \"" BYTES_FMT "\": `caisson cluster status` lists the nodes",
-                    BYTES_ARG(call->name));
+    if (error != OK) {
+        return error;
     }
     removal->member = member.id;
     snprintf(removal->name, sizeof removal->name, BYTES_FMT, BYTES_ARG(member.name));
-    error = check_quorum(call, removal);
+    error = member_check_quorum(call, &member, false);
     if (removal->checked != member.id) {
         removal->n_left = catalog_members_left(call->txn);
     }

@@ -20,6 +20,7 @@
 #include "node/core/config.h"
 #include "node/core/control/announcer.h"
 #include "node/core/control/calls.h"
+#include "node/core/control/label_watch.h"
 #include "node/core/control/leader_space.h"
 #include "node/core/log_time.h"
 #include "node/core/worker.h"
@@ -51,6 +52,7 @@ struct control {
     struct catalog *catalog;
     uv_timer_t members_timer;
     struct announcer announcer;
+    struct label_watch labels;
     struct leader_room room;
     bool stopping;
     bool is_winding_down; /* See control_wind_down(). */
@@ -117,6 +119,7 @@ static void members_timer_cb(uv_timer_t *timer)
         consensus_want_members(control->consensus, members, n);
         announcer_tick(&control->announcer);
         leader_room_tick(&control->room);
+        label_watch_tick(&control->labels);
         consensus_machine_is_full(control->consensus, !catalog_has_room(control->catalog));
     }
     if (control->is_winding_down && !control->stopping) {
@@ -142,6 +145,7 @@ struct control *control_open(uv_loop_t *loop, struct consensus *consensus, struc
     catalog_watch_progress(catalog, progress_cb, consensus);
     announcer_init(&control->announcer, consensus, catalog, self);
     leader_room_init(&control->room, consensus, catalog, blobs, config->free_space_mark);
+    label_watch_init(&control->labels, consensus, catalog, config);
     control->loop = loop;
     control->consensus = consensus;
     control->catalog = catalog;
