@@ -42,7 +42,7 @@ def loggers(cluster, data):
         with contextlib.suppress(FileNotFoundError):
             return path.is_file() and data in path.read_bytes()
         return False
-    return {node for node in range(1, cluster.nodes + 1) if any(map(has, (cluster.data_dir(node) / "raft").iterdir()))}
+    return {node for node in range(1, cluster.nodes + 1) if any(map(has, (cluster.data_dir(node) / "log").iterdir()))}
 
 
 def zones_of(zones, nodes):

@@ -253,7 +253,7 @@ def test_labels_are_refused_below_level_8(fresh_cluster, tmp_path):
     with versions.binary(caisson.built(versions.NEXT), CAISSON_TEST_LEVEL="7"):
         cluster = fresh_cluster(nodes=1)
     versions.wait_announced(cluster)
-    assert "need feature level 8" in update(cluster, 1, "--zone", "a", code=1)
+    assert "need feature level 8" in update(cluster, 1, "--zone", "a", code=64)
     token = cluster.call(1, "/api/v1/join-tokens", "POST", {"uses": 1}).json()["token"]
     ports = [f"127.0.0.1:{cluster.base_port + offset}" for offset in (2, 102, 202, 201)]
     done = subprocess.run([caisson.BINARY, "cluster", "join", "--data-dir", tmp_path / "data", "--name", "node-2",
