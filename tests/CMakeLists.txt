@@ -4,7 +4,7 @@
 # What the thread sanitizer has to see: the unit tests that start threads. The others abort if they do.
 set(threaded base_background base_mailbox base_resolver node_blob_faults node_blobs node_blocking
     node_http node_http_file node_http_limits node_http_proxied node_upstream_reader
-    node_remotes node_routes_manifests node_scrub node_sender node_statistics node_uploads node_worker raft_announce raft_consensus
+    node_remotes node_routes_manifests node_s3 node_scrub node_sender node_statistics node_uploads node_worker raft_announce raft_consensus
     raft_leader_lost raft_lives raft_log raft_names raft_pace raft_power raft_surviving_state raft_replay raft_salvage
     raft_slow_disk raft_snapshot_send raft_storage raft_storage_snapshots raft_vote store_readers store_snapshot store_upload)
 list(APPEND threaded raft_catch_up raft_nonvoting)

@@ -4,8 +4,8 @@
 #include "base/controls.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "node/core/secret_file.h"
 #include "node/core/secret_program.h"
+#include "node/s3/key_file.h"
 #include "node/s3/keys.h"
 #include "node/s3/roles.h"
 #include "node/s3/s3.h"
@@ -14,8 +14,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The life of keys that name no end. A file is read for each request; its last keys only bridge
- * the moment in which it is rewritten. */
+/* The life of keys that name no end. Each request takes its keys from the last copy of a file; the
+ * earlier keys only bridge the moment in which the file is rewritten. */
 #define FILE_LIFE_MS UINT64_C(5000)
 #define LIFE_MS      (UINT64_C(20) * 60 * 1000)
 /* A program or service is asked at most this often; and while the old keys last, or the bucket
@@ -29,12 +29,15 @@ struct s3_credentials {
     void (*ready_cb)(void *data);
     void *data;
     struct s3_role *role;           /* NULL: none is configured. */
+    struct key_file *file;          /* NULL: there is a role instead. */
     struct secret_program *program; /* NULL: none is running. */
     struct sign_keys keys;
     char file_place[PLACE_MAX]; /* The ENDPOINT/BUCKET for which they were read from a file. */
     uint64_t end_ms, renew_ms, doubt_ms; /* Monotonic. doubt_ms: no doubt counts before. */
     bool do_end; /* end_ms is the source's word, not only when we stop using them. */
     bool is_renewing, is_doubted;
+    bool awaits_file; /* The renewal is a read of the file. */
+    bool is_file_new; /* That read has ended, and no request has used it yet. */
     enum error error; /* Of the last renewal. */
     struct reason why;
 };
@@ -120,24 +123,45 @@ static void program_cb(void *data, enum error error, struct bytes text,
     memory_wipe(&keys, sizeof keys);
 }
 
-static void read_file(struct s3_credentials *credentials, const struct s3_place *place)
+static void await_file(struct s3_credentials *credentials)
 {
+    credentials->is_renewing = credentials->awaits_file = true;
+    key_file_read(credentials->file);
+}
+
+static void file_cb(void *data)
+{
+    struct s3_credentials *credentials = data;
+
+    credentials->is_file_new = credentials->awaits_file;
+    if (credentials->awaits_file) {
+        credentials->is_renewing = credentials->awaits_file = false;
+        credentials->ready_cb(credentials->data);
+    }
+}
+
+/* No request fails because of an old copy: the file is read again first. */
+static void use_file(struct s3_credentials *credentials, const struct key_file_copy *copy,
+                     const struct s3_place *place)
+{
+    bool is_new = credentials->is_file_new;
+    struct reason why = copy->why;
+    enum error error = copy->error;
     char name[PLACE_MAX];
     struct s3_keys keys;
-    struct buffer text;
-    struct reason why;
-    enum error error =
-        secret_file_read("", credentials->options->credentials, S3_KEYS_TEXT_MAX, &text, &why);
 
+    credentials->is_file_new = false;
     snprintf(name, sizeof name, "%s/%s", place->endpoint, place->name);
     if (strcmp(name, credentials->file_place) != 0) {
         credentials->end_ms = 0;
         memcpy(credentials->file_place, name, sizeof name);
     }
     if (error == OK) {
-        error = s3_keys_of_lines(buffer_view(&text), place, &keys, &why);
+        error = s3_keys_of_lines(buffer_view(&copy->text), place, &keys, &why);
     }
-    if (error == OK) {
+    if (!is_new && (error != OK || credentials->is_doubted)) {
+        await_file(credentials);
+    } else if (error == OK) {
         note_success(credentials);
         credentials->keys = keys.keys;
         credentials->do_end = false;
@@ -145,19 +169,23 @@ static void read_file(struct s3_credentials *credentials, const struct s3_place 
     } else {
         note_failure(credentials, ERROR_INVALID, &why);
     }
-    credentials->renew_ms = 0;
-    secret_release(&text);
+    credentials->renew_ms = credentials->doubt_ms = 0; /* Reading a file again is cheap. */
     memory_wipe(&keys, sizeof keys);
 }
 
 static void renew(struct s3_credentials *credentials, const struct s3_place *place)
 {
     const char *path = credentials->options->credentials;
+    const struct key_file_copy *copy = credentials->file != NULL ? key_file_last(credentials->file)
+                                                                 : NULL;
     struct reason why;
 
     if (credentials->role != NULL) {
         credentials->is_renewing = s3_role_fetch(credentials->role, &why) == OK;
-    } else if (secret_program_is(path)) {
+    } else if (copy == NULL) {
+        await_file(credentials);
+        return;
+    } else if (copy->is_program) {
         credentials->program =
             secret_program_start(credentials->options->loop,
                                  &(struct secret_program_ask){.path = path,
@@ -168,7 +196,7 @@ static void renew(struct s3_credentials *credentials, const struct s3_place *pla
                                  &why);
         credentials->is_renewing = credentials->program != NULL;
     } else {
-        read_file(credentials, place);
+        use_file(credentials, copy, place);
         return;
     }
     if (!credentials->is_renewing) {
@@ -190,7 +218,8 @@ enum error s3_credentials_get(struct s3_credentials *credentials, const struct s
     credentials->is_doubted = credentials->is_doubted && credentials->is_renewing;
     do_last = clock_monotonic_ms() + (credentials->do_end ? least_ms : 0) < credentials->end_ms ||
               (least_ms == 0 && credentials->error != OK && outlast_their_end(credentials));
-    if (!credentials->is_doubted && do_last) {
+    /* While the file is read, the keys may be those of another place. */
+    if (!credentials->is_doubted && !credentials->awaits_file && do_last) {
         *out = &credentials->keys;
         return OK;
     }
@@ -226,6 +255,9 @@ struct s3_credentials *s3_credentials_open(const struct s3_options *options,
     credentials->data = data;
     if (options->role[0] != '\0') {
         credentials->role = s3_role_open(options, renewed_cb, credentials);
+    } else {
+        credentials->file =
+            key_file_open(options->loop, options->credentials, file_cb, credentials);
     }
     return credentials;
 }
@@ -233,6 +265,7 @@ struct s3_credentials *s3_credentials_open(const struct s3_options *options,
 void s3_credentials_close(struct s3_credentials *credentials)
 {
     secret_program_cancel(credentials->program);
+    key_file_close(credentials->file);
     s3_role_close(credentials->role);
     memory_wipe(credentials, sizeof *credentials);
     free(credentials);

@@ -262,6 +262,33 @@ static void test_credentials__of_a_file_count_from_the_next_request_on(void **st
     assert_int_equal(get("k", 0, 0), S3_OK);
 }
 
+static bool link_has(const char *text)
+{
+    struct buffer link;
+    bool has_text;
+
+    buffer_init(&link, 4096);
+    assert_int_equal(s3_presign(world.s3, NULL, "k", 300, &link, &world.why), OK);
+    has_text = strstr(buffer_string(&link), text) != NULL;
+    buffer_release(&link);
+    return has_text;
+}
+
+/* A change that showed before the loop has run would have been read on the loop. */
+static void test_credentials__of_a_file_are_read_in_the_background(void **state)
+{
+    (void)state;
+    start("", (const struct small_reply[]){{"GET /b/k", NULL, "200 OK", "x", 0}, {0}});
+    assert_int_equal(get("k", 0, 0), S3_OK);
+    write_file("second:secret", 0600);
+    assert_true(link_has("=first"));
+    for (unsigned i = 0; i < 3000 && !link_has("=second"); i++) {
+        uv_sleep(10);
+        uv_run(&world.loop, UV_RUN_NOWAIT);
+    }
+    assert_true(link_has("=second"));
+}
+
 static void test_credentials__of_a_program_are_kept_until_they_are_refused(void **state)
 {
     static const struct small_reply replies[] = {
@@ -376,6 +403,7 @@ int main(void)
         cmocka_unit_test_teardown(test_send__an_urgent_request_ignores_a_long_retry_after, stop),
         cmocka_unit_test_teardown(test_list__tells_archived_objects_from_restored_ones, stop),
         cmocka_unit_test_teardown(test_credentials__of_a_file_count_from_the_next_request_on, stop),
+        cmocka_unit_test_teardown(test_credentials__of_a_file_are_read_in_the_background, stop),
         cmocka_unit_test_teardown(test_credentials__of_a_program_are_kept_until_they_are_refused,
                                   stop),
         cmocka_unit_test_teardown(test_credentials__that_have_expired_are_not_sent, stop),
