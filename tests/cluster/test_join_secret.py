@@ -237,9 +237,11 @@ def test_by_hand_a_request_may_be_repeated_until_its_member_has_run(nodes):
 def test_the_installed_node_joins_only_once(nodes):
     nodes.serve(1)
     join = ("cluster", "join", "--config", nodes.configure(2), "--address", "127.0.0.1", "--secret-file",
-            nodes.secret(2), "--peer", nodes.address(1))
+            nodes.secret(2), "--peer", nodes.address(1), "--zone", "b", "--weight", "4", "--votes", "no")
     nodes.must(*join)
     joined = nodes.identity(2)
+    assert [(one.get("zone"), one["weight"], one["votes"]) for one in nodes.status(1)["members"]] == \
+        [(None, 1, True), ("b", 4, False)]
     assert joined["cluster"] == nodes.identity(1)["cluster"]
     nodes.must(*join)
     assert nodes.identity(2)["member"] == joined["member"]

@@ -121,6 +121,7 @@ def test_no_push_is_acknowledged_while_two_zones_are_dead(lopsided):
     caisson.wait_until(lambda: push_whole(lopsided, 1, "refused/app", os.urandom(300_000)).status == 201, 20, "a push")
 
 
+@pytest.mark.long
 def test_no_push_is_acknowledged_while_two_zones_are_full(lopsided):
     with layouts.configured(lopsided, (3, 4), lambda text: text + "free_space_mark: 1000TiB\n"):
         caisson.wait_until(lambda: "pushes fail" in update(lopsided, 4, "--zone", "c", "--dry-run") and
@@ -130,11 +131,14 @@ def test_no_push_is_acknowledged_while_two_zones_are_full(lopsided):
 
 def test_two_zones_are_only_a_preference(lopsided):
     update(lopsided, 4, "--zone", "b")
+
+    def reaches_both(node):
+        data = os.urandom(100_000)
+        assert push_whole(lopsided, node, "pair/app", data).status == 201
+        return zones_of("aabb", holders(lopsided, data)) == {"a", "b"}
     try:
-        for node in (1, 2, 3, 4) * 3:
-            data = os.urandom(300_000)
-            assert push_whole(lopsided, node, "pair/app", data).status == 201
-            assert zones_of("aabb", holders(lopsided, data)) == {"a", "b"}
+        # A node that has just failed is passed over for a while.
+        caisson.wait_until(lambda: all(map(reaches_both, (1, 2, 3, 4) * 8)), 30, "32 pushes in a row reach both zones")
         lopsided.make_leader(1)
         lopsided.kill(3)
         lopsided.kill(4)
@@ -144,6 +148,7 @@ def test_two_zones_are_only_a_preference(lopsided):
         update(lopsided, 4, "--zone", "c")
 
 
+@pytest.mark.long
 def test_a_wiped_node_keeps_its_labels_and_a_differing_configuration_is_reported(lopsided):
     update(lopsided, 4, "--weight", "3")
     before = member(lopsided, 4, 1)
@@ -177,6 +182,7 @@ def test_bad_updates_change_nothing(lopsided):
 # --- other layouts ---
 
 
+@pytest.mark.long
 def test_a_witness_is_the_third_zone(fresh_cluster):
     zones = "ababw"
     cluster = fresh_cluster(nodes=5, zones=",".join(zones), voters=2, witness=True)

@@ -216,11 +216,13 @@ static void show_group(struct shown *out, struct bytes key, struct bytes value, 
 
 static void show_member(struct shown *out, struct bytes key, struct bytes value, struct bytes other)
 {
-    struct member_record member;
+    struct member_record member, other_version = {.id = 0};
 
     (void)key;
-    (void)other;
     member_record_unpack(value, &member);
+    if (other.size > 0) {
+        member_record_unpack(other, &other_version);
+    }
     buffer_append(&out->object, member.name);
     out->fields = json_pack("{s:o, s:o, s:o}", "raft", record_text(member.raft_address), "data",
                             record_text(member.data_address), "client",
@@ -228,7 +230,8 @@ static void show_member(struct shown *out, struct bytes key, struct bytes value,
     if (member.is_witness) {
         json_object_set_new(out->fields, "witness", json_true());
     }
-    if (!member_labels_are_default(&member.labels)) {
+    if (!member_labels_are_default(&member.labels) ||
+        !member_labels_are_default(&other_version.labels)) {
         json_object_update_new(out->fields,
                                json_pack("{s:o, s:i, s:b}", "zone", record_text(member.labels.zone),
                                          "weight", (int)member_weight(&member.labels), "votes",
