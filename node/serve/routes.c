@@ -95,6 +95,7 @@
     routes_leader, \
     routes_members, \
     routes_sites, \
+    routes_member_update, \
     routes_ca, \
     routes_challenge, \
     routes_drill, \

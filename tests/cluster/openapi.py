@@ -21,6 +21,7 @@ GOOD = {
     "verifyBucket": {"bucket": BUCKET},
     "putSite": {"copies": 2, "stale_for": "1h"},
     "switchOver": {"max_lag": "5s"},
+    "updateMember": {"zone": "a", "weight": 1, "votes": True},
     "transferLeader": {"member": "node-1"},
     "startScrub": {"bytes_per_second": 0},
     "putSettings": {"copies": 3, "write_quorum": 2, "repositories": "dev/**"},
