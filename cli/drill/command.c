@@ -16,6 +16,7 @@
 #include "cli/drill/check.h"
 #include "cli/drill/drill.h"
 #include "cli/drill/faults.h"
+#include "cli/drill/health.h"
 #include "cli/drill/history.h"
 #include "cli/drill/local.h"
 #include "cli/drill/report.h"
@@ -34,7 +35,7 @@
 #include <sys/stat.h>
 
 static struct {
-    const char *hook, *directory, *nodes, *repository, *hold, *calm, *timeout, *report;
+    const char *hook, *directory, *nodes, *repository, *hold, *calm, *timeout, *report, *zone;
     const char *write_gap, *read_gap, *errors;
     bool is_local, is_unrecorded;
 } given;
@@ -61,6 +62,7 @@ static const char *const usage =
     "  full-disk         the leader's disk is full\n"
     "  hang-disk         the leader's disk hangs\n"
     "  rolling-restart   every node is restarted, the leader last\n"
+    "  zone              all nodes of one zone are killed at once and started again\n"
     "\n"
     "Access to the nodes (not needed for handover):\n"
     "  --hook COMMAND        called as COMMAND ACTION NODE with ACTION one of kill,\n"
@@ -68,8 +70,10 @@ static const char *const usage =
     "                        thaw, restart; must exit with 0 within 60s\n"
     "  --cluster-dir DIR     the directory of a cluster that scripts/cluster started\n"
     "  --local               use a temporary cluster\n"
-    "  --nodes N             the size of the temporary cluster (default 3)\n"
+    "  --nodes N             the size of the temporary cluster (default 3; with\n"
+    "                        the kind zone, 6 nodes in the zones a, b and c)\n"
     "\n"
+    "  --zone ZONE           the zone to kill (default: that of the leader)\n"
     "  --repository NAME     the repository for test images (default caisson/drill)\n"
     "  --hold TIME           the minimum duration of a fault (default 3s)\n"
     "  --calm TIME           pause before the first fault and after each (default 1s)\n"
@@ -77,7 +81,7 @@ static const char *const usage =
     "  --max-write-gap TIME  fail if writes are interrupted for longer than this\n"
     "  --max-read-gap TIME   fail if reads are interrupted for longer than this\n"
     "  --max-errors N        fail if more than N requests fail, excluding requests to\n"
-    "                        the faulty node\n"
+    "                        the faulty nodes\n"
     "  --report DIR          write report.txt, report.json, report.html and\n"
     "                        operations.jsonl to this directory\n"
     "  --no-record           do not store the result in the cluster\n"
@@ -122,9 +126,20 @@ static enum error read_number(const char *text, const char *what, uint64_t most,
     return OK;
 }
 
+static bool wants(const struct drill_command *drill, enum drill_fault fault)
+{
+    for (size_t i = 0; i < drill->n_faults; i++) {
+        if (drill->faults[i] == fault) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The kinds must have been read. */
 static enum error read_options(struct drill_command *drill, struct reason *why)
 {
-    uint64_t n = 3;
+    uint64_t n = wants(drill, DRILL_ZONE) ? 2 * DRILL_LOCAL_ZONES : 3;
     enum error error = read_time(given.hold, 3000, &drill->setup.hold_ms, why);
 
     error = error == OK ? read_time(given.calm, 1000, &drill->setup.calm_ms, why) : error;
@@ -136,7 +151,7 @@ static enum error read_options(struct drill_command *drill, struct reason *why)
     error = error == OK ? read_number(given.errors, "--max-errors", UINT32_MAX, UINT64_MAX,
                                       &drill->limits.errors, why)
                         : error;
-    error = error == OK ? read_number(given.nodes, "--nodes", DRILL_LOCAL_NODES_MAX, 3, &n, why)
+    error = error == OK ? read_number(given.nodes, "--nodes", DRILL_LOCAL_NODES_MAX, n, &n, why)
                         : error;
     drill->n_local = (size_t)n;
     if (error == OK && (n == 0 || drill->setup.timeout_ms == 0 || drill->setup.hold_ms > 600000 ||
@@ -147,6 +162,10 @@ static enum error read_options(struct drill_command *drill, struct reason *why)
     }
     if (error == OK && given.is_local + (given.hook != NULL) + (given.directory != NULL) > 1) {
         error = fail(why, ERROR_INVALID, "--hook, --cluster-dir and --local cannot be combined");
+    }
+    drill->setup.zone = given.zone;
+    if (error == OK && given.zone != NULL && !wants(drill, DRILL_ZONE)) {
+        error = fail(why, ERROR_INVALID, "--zone is only for `caisson drill run zone`");
     }
     drill->setup.repository = given.repository == NULL ? "caisson/drill" : given.repository;
     if (error == OK && !repository_name_is_valid(bytes_of_string(drill->setup.repository))) {
@@ -175,16 +194,6 @@ static enum error read_faults(struct drill_command *drill, size_t n, char *const
 
 /* --- the cluster ------------------------------------------------------------------------------ */
 
-static bool wants(const struct drill_command *drill, enum drill_fault fault)
-{
-    for (size_t i = 0; i < drill->n_faults; i++) {
-        if (drill->faults[i] == fault) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static enum error make_local(struct drill_command *drill, struct reason *why)
 {
     struct drill_setup *setup = &drill->setup;
@@ -194,8 +203,8 @@ static enum error make_local(struct drill_command *drill, struct reason *why)
     enum error error;
 
     fprintf(stderr, "Creating a temporary cluster of %zu nodes\n", drill->n_local);
-    error = drill_local_start(&drill->local, setup, drill->n_local, wants(drill, DRILL_PARTITION),
-                              disk, why);
+    error = drill_local_start(&drill->local, setup, drill->n_local, wants(drill, DRILL_ZONE),
+                              wants(drill, DRILL_PARTITION), disk, why);
     drill->injector.freezer = disk == DRILL_DISK_FREEZABLE ? &drill->local.freezer : NULL;
     drill->injector.directory = drill->local.directory;
     drill->injector.is_ours = true;
@@ -231,6 +240,9 @@ static enum error read_members(struct drill_command *drill, const json_t *view, 
         snprintf(node->name, sizeof node->name, "%s", name);
         snprintf(node->id, sizeof node->id, "%s", id);
         snprintf(node->url, sizeof node->url, "%s://%s", scheme, address);
+        snprintf(node->zone, sizeof node->zone, "%s", cli_text_or(member, "zone", ""));
+        node->is_nonvoting = json_is_false(json_object_get(member, "votes"));
+        node->is_witness = json_is_true(json_object_get(member, "witness"));
         setup->n_nodes++;
     }
     return setup->n_nodes > 0 ? OK : fail(why, ERROR_UNAVAILABLE, "the cluster has no nodes");
@@ -424,7 +436,7 @@ static int show_dry_run(const struct drill_command *drill)
     }
     return cli_show_local_dry_run(
         "drill", "(new)", NULL,
-        json_pack("{s:o, s:s, s:I, s:s}", "kinds", kinds, "cluster",
+        json_pack("{s:o, s:s*, s:s, s:I, s:s}", "kinds", kinds, "zone", given.zone, "cluster",
                   given.is_local ? "a temporary one" : drill->client.server, "nodes",
                   (json_int_t)n_nodes, "repository", drill->setup.repository));
 }
@@ -438,7 +450,8 @@ static int dry_run(struct drill_command *drill, struct reason *why)
 
     snprintf(drill->setup.nodes[0].url, sizeof drill->setup.nodes[0].url, "%.*s",
              (int)size - (server[size - 1] == '/'), server);
-    error = drill_repository_check(&drill->setup, why);
+    error = wants(drill, DRILL_ZONE) ? drill_wait_zone_safe(&drill->setup, 0, why) : OK;
+    error = error == OK ? drill_repository_check(&drill->setup, why) : error;
     return error == OK ? show_dry_run(drill) : cli_fail_with(error, why);
 }
 
@@ -502,6 +515,7 @@ static const struct cli_option options[] = {
     CLI_OPTION("--cluster-dir", given.directory),
     CLI_OPTION("--local", given.is_local),
     CLI_OPTION("--nodes", given.nodes),
+    CLI_OPTION("--zone", given.zone),
     CLI_OPTION("--repository", given.repository),
     CLI_OPTION("--hold", given.hold),
     CLI_OPTION("--calm", given.calm),
@@ -541,7 +555,7 @@ static int run_drill(const struct cli_args *args)
         drill->client.user = key.user;
         drill->client.password = key.password;
     }
-    if (read_options(drill, &why) != OK || read_faults(drill, args->n, args->items, &why) != OK) {
+    if (read_faults(drill, args->n, args->items, &why) != OK || read_options(drill, &why) != OK) {
         code = cli_fail(CLI_USAGE, "%s", why.text);
     } else {
         code = confirm(args, drill);

@@ -23,6 +23,8 @@ struct drill_canary;
 
 struct drill_node {
     char name[64], id[17], url[160];
+    char zone[64]; /* "": none. */
+    bool is_nonvoting, is_witness;
 };
 
 /* The cluster and the parameters of a drill; constant while it runs. */
@@ -33,6 +35,7 @@ struct drill_setup {
     size_t n_nodes;
     const char *user, *password, *ca_file; /* NULL: none. */
     const char *repository;
+    const char *zone;    /* The zone to kill; NULL: that of the leader. */
     uint64_t hold_ms;    /* Least duration of a fault. */
     uint64_t calm_ms;    /* Pause before the first fault, and after each. */
     uint64_t timeout_ms; /* Limit for one canary operation. */

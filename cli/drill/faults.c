@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "cli/drill/drill.h"
 #include "cli/drill/freezer.h"
+#include "cli/drill/nodes.h"
 #include "cli/drill/program.h"
 
 #include <errno.h>
@@ -57,7 +58,7 @@ enum error drill_fault_parse(const char *name, enum drill_fault *out, struct rea
     }
     return fail(why, ERROR_NOT_FOUND,
                 "'%.40s' is not a valid kind of drill; choose from handover, kill-leader, pause, "
-                "partition, full-disk, hang-disk and rolling-restart",
+                "partition, full-disk, hang-disk, rolling-restart and zone",
                 name);
 }
 
@@ -70,6 +71,14 @@ enum error drill_faults_can(const struct drill_faults *injector, enum drill_faul
         return fail(why, ERROR_UNSUPPORTED,
                     "handover needs a second node, and this cluster has only one: add nodes, or "
                     "choose another kind of drill (see caisson drill run --help)");
+    }
+    if (fault == DRILL_HANDOVER && drill_count_voters(injector->setup, DRILL_ALL_NODES) < 2) {
+        return fail(why, ERROR_UNSUPPORTED,
+                    "handover needs a second node that votes: run `caisson node update NAME "
+                    "--votes yes`, or choose another kind of drill");
+    }
+    if (fault == DRILL_ZONE && drill_zone_check(injector->setup, why) != OK) {
+        return ERROR_UNSUPPORTED;
     }
     if (fault == DRILL_HANDOVER || injector->hook != NULL) {
         return OK;
@@ -313,4 +322,53 @@ enum error drill_faults_do(const struct drill_faults *injector, const char *acti
     PRE(node < injector->setup->n_nodes);
     return injector->hook != NULL ? call_hook(injector, action, node, why)
                                   : do_here(injector, action, node, why);
+}
+
+/* --- several nodes at once -------------------------------------------------------------------- */
+
+struct job {
+    const struct drill_faults *injector;
+    const char *action;
+    unsigned node;
+    uv_thread_t thread;
+    enum error error;
+    struct reason why;
+};
+
+static void job_thread(void *data)
+{
+    struct job *job = data;
+
+    job->error = drill_faults_do(job->injector, job->action, job->node, &job->why);
+}
+
+enum error drill_faults_do_all(const struct drill_faults *injector, const char *action,
+                               uint32_t *nodes, struct reason *why)
+{
+    struct job jobs[DRILL_NODES_MAX];
+    enum error error = OK;
+    size_t n = 0;
+
+    for (unsigned node = 0; node < injector->setup->n_nodes; node++) {
+        if (drill_nodes_have(*nodes, node)) {
+            struct job *job = &jobs[n++];
+            int rv;
+
+            *job = (struct job){.injector = injector, .action = action, .node = node};
+            rv = uv_thread_create(&job->thread, job_thread, job);
+            CHECK(rv == 0);
+        }
+    }
+    for (size_t i = 0; i < n; i++) {
+        int rv = uv_thread_join(&jobs[i].thread);
+
+        CHECK(rv == 0);
+        if (jobs[i].error == OK) {
+            *nodes &= ~DRILL_NODE(jobs[i].node);
+        } else if (error == OK) {
+            error = jobs[i].error;
+            *why = jobs[i].why;
+        }
+    }
+    return error;
 }

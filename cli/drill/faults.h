@@ -20,7 +20,8 @@ struct drill_setup;
     X(DRILL_PARTITION, "partition", "cut", "heal")                                                 \
     X(DRILL_FULL_DISK, "full-disk", "fill", "free")                                                \
     X(DRILL_HANG_DISK, "hang-disk", "freeze", "thaw")                                              \
-    X(DRILL_ROLLING_RESTART, "rolling-restart", "restart", "")
+    X(DRILL_ROLLING_RESTART, "rolling-restart", "restart", "")                                     \
+    X(DRILL_ZONE, "zone", "kill", "start")
 
 enum drill_fault {
 #define X(id, name, begin, end) id,
@@ -57,5 +58,9 @@ enum error drill_faults_can(const struct drill_faults *injector, enum drill_faul
  * restart. Blocking, bounded in time. */
 enum error drill_faults_do(const struct drill_faults *injector, const char *action, unsigned node,
                            struct reason *why) MUST_USE;
+/* Perform an action on a set of nodes (cli/drill/nodes.h) at the same time, and wait for all of
+ * them. Afterwards, *nodes has those on which it failed, and why describes the first failure. */
+enum error drill_faults_do_all(const struct drill_faults *injector, const char *action,
+                               uint32_t *nodes, struct reason *why) MUST_USE;
 
 #endif

@@ -440,7 +440,12 @@ static void write_steps(const json_t *report, struct buffer *out)
         buffer_append_string(out, "<tr>");
         for (size_t k = 0; k < sizeof keys / sizeof keys[0]; k++) {
             buffer_append_string(out, "<td>");
-            member(out, step, keys[k]);
+            if (strcmp(keys[k], "node") == 0 && json_member_string(step, "zone") != NULL) {
+                buffer_append_string(out, "zone ");
+                member(out, step, "zone");
+            } else {
+                member(out, step, keys[k]);
+            }
             buffer_append_string(out, "</td>");
         }
         buffer_append_string(out, "<td class=\"n\">");
@@ -454,7 +459,18 @@ static void write_steps(const json_t *report, struct buffer *out)
         duration(out, time_of(step, "healed_ms") - time_of(step, "from_ms"));
         buffer_append_string(out, "</td></tr>");
     }
-    buffer_append_string(out, "</table></div>");
+    buffer_append_string(out, "</table>");
+    json_array_foreach(json_object_get(report, "steps"), i, step)
+    {
+        char sentence[DRILL_SENTENCE_SIZE];
+
+        if (drill_step_describe_zone(step, sentence)) {
+            buffer_append_string(out, "<p>");
+            escape(out, sentence);
+            buffer_append_string(out, "</p>");
+        }
+    }
+    buffer_append_string(out, "</div>");
 }
 
 static void write_proof(const json_t *report, struct buffer *out)

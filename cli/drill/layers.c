@@ -11,6 +11,7 @@
 #include "cli/drill/drill.h"
 #include "cli/drill/history.h"
 #include "cli/drill/http.h"
+#include "cli/drill/nodes.h"
 #include "cli/drill/signals.h"
 
 #include <stdio.h>
@@ -18,6 +19,7 @@
 #include <uv.h>
 
 #define PACE_MS      400
+#define RUSH_PACE_MS 40
 #define POLL_MS      20
 #define RETRY_MS     100
 #define PROVE_MS     20000 /* Time limit for repeating one request, besides its own. */
@@ -35,7 +37,10 @@ struct layer_client {
     unsigned number;
     struct drill_http http;
     uv_thread_t thread;
-    atomic_uint allowed; /* Layers that it may still push. */
+    uv_mutex_t pushing;     /* Held during each push of the thread. */
+    atomic_uint allowed;    /* Layers that it may still push. */
+    atomic_uint rushed;     /* Further layers, which it pushes first and faster. */
+    atomic_bool has_rushed; /* One of these was acknowledged. */
     uint8_t content[DRILL_LAYER_SIZE];
 };
 
@@ -170,6 +175,21 @@ static bool pull(struct layer_client *client, unsigned node, struct layer *layer
 
 /* --- throughout ------------------------------------------------------------------------------- */
 
+/* Returns false if the allowance is used up, or the push fails. */
+static bool push_next(struct layer_client *client, atomic_uint *allowance)
+{
+    bool is_acknowledged;
+
+    if (atomic_load(allowance) == 0) {
+        return false;
+    }
+    atomic_fetch_sub(allowance, 1);
+    uv_mutex_lock(&client->pushing);
+    is_acknowledged = push(client, client->number, new_layer(client));
+    uv_mutex_unlock(&client->pushing);
+    return is_acknowledged;
+}
+
 static void client_thread(void *data)
 {
     struct layer_client *client = data;
@@ -180,14 +200,18 @@ static void client_thread(void *data)
         size_t n = atomic_load(&layers->n);
         struct layer *layer = &layers->all[n == 0 ? 0 : random_u64() % n];
 
+        if (atomic_load(&client->rushed) > 0) {
+            if (push_next(client, &client->rushed)) {
+                atomic_store(&client->has_rushed, true);
+            }
+            uv_sleep(RUSH_PACE_MS);
+            continue;
+        }
         if (clock_monotonic_ms() < next_ms) {
             uv_sleep(POLL_MS);
             continue;
         }
-        if (atomic_load(&client->allowed) > 0) {
-            atomic_fetch_sub(&client->allowed, 1);
-            (void)push(client, client->number, new_layer(client));
-        }
+        (void)push_next(client, &client->allowed);
         if (atomic_load(&layer->is_acknowledged)) {
             (void)pull(client, client->number, layer);
         }
@@ -209,13 +233,16 @@ struct drill_layers *drill_layers_start(const struct drill_setup *setup,
 
     layers->setup = setup;
     layers->history = history;
-    layers->capacity = setup->n_nodes * (1 + DRILL_STEPS_MAX * (DRILL_LAYERS_PER_STEP + 2));
+    layers->capacity = setup->n_nodes *
+                       (1 + DRILL_STEPS_MAX * (DRILL_LAYERS_PER_STEP + DRILL_LAYERS_PER_RUSH + 2));
     layers->all = memory_zero(layers->capacity * sizeof *layers->all);
     open_client(layers, DRILL_NODES_MAX, &layers->own);
     for (unsigned i = 0; i < setup->n_nodes; i++) {
         int rv;
 
         open_client(layers, i, &layers->clients[i]);
+        rv = uv_mutex_init(&layers->clients[i].pushing);
+        CHECK(rv == 0);
         rv = uv_thread_create(&layers->clients[i].thread, client_thread, &layers->clients[i]);
         CHECK(rv == 0);
     }
@@ -227,6 +254,28 @@ void drill_layers_begin_step(struct drill_layers *layers)
     for (size_t i = 0; i < layers->setup->n_nodes; i++) {
         atomic_store(&layers->clients[i].allowed, DRILL_LAYERS_PER_STEP);
     }
+}
+
+enum error drill_layers_rush(struct drill_layers *layers, struct reason *why)
+{
+    uint64_t end_ms = clock_monotonic_ms() + PROVE_MS + layers->setup->timeout_ms;
+    enum error error = OK;
+
+    for (size_t i = 0; i < layers->setup->n_nodes; i++) {
+        atomic_store(&layers->clients[i].has_rushed, false);
+        atomic_store(&layers->clients[i].rushed, DRILL_LAYERS_PER_RUSH);
+    }
+    for (size_t i = 0; i < layers->setup->n_nodes; i++) {
+        while (error == OK && !atomic_load(&layers->clients[i].has_rushed)) {
+            error = clock_monotonic_ms() < end_ms
+                        ? drill_sleep(1, why)
+                        : fail(why, ERROR_IO,
+                               "a layer cannot be pushed through %s. Check the nodes' content "
+                               "ports and disks with `caisson doctor`",
+                               layers->setup->nodes[i].name);
+        }
+    }
+    return error;
 }
 
 /* --- the proof -------------------------------------------------------------------------------- */
@@ -251,22 +300,53 @@ static enum error insist(struct drill_layers *layers,
     return error;
 }
 
-enum error drill_layers_prove(struct drill_layers *layers, unsigned except, struct reason *why)
+static enum error pull_everywhere(struct drill_layers *layers, uint32_t except, struct layer *layer,
+                                  struct reason *why)
 {
-    size_t n_nodes = layers->setup->n_nodes;
     enum error error = OK;
 
-    for (unsigned from = 0; error == OK && from < n_nodes; from++) {
+    for (unsigned node = 0; error == OK && node < layers->setup->n_nodes; node++) {
+        error = drill_nodes_have(except, node) ? OK : insist(layers, pull, node, layer, why);
+    }
+    return error;
+}
+
+enum error drill_layers_prove(struct drill_layers *layers, uint32_t except, struct reason *why)
+{
+    enum error error = OK;
+
+    for (unsigned from = 0; error == OK && from < layers->setup->n_nodes; from++) {
         struct layer *layer;
 
-        if (from == except) {
+        if (drill_nodes_have(except, from)) {
             continue;
         }
         layer = new_layer(&layers->own);
         error = insist(layers, push, from, layer, why);
-        for (unsigned node = 0; error == OK && node < n_nodes; node++) {
-            error = node == except ? OK : insist(layers, pull, node, layer, why);
+        error = error == OK ? pull_everywhere(layers, except, layer, why) : error;
+    }
+    return error;
+}
+
+enum error drill_layers_verify(struct drill_layers *layers, uint32_t except, size_t *verified,
+                               struct reason *why)
+{
+    enum error error = OK;
+
+    *verified = 0;
+    for (size_t i = 0; i < layers->setup->n_nodes; i++) {
+        uv_mutex_lock(&layers->clients[i].pushing);
+    }
+    for (size_t i = 0; error == OK && i < atomic_load(&layers->n); i++) {
+        if (atomic_load(&layers->all[i].is_acknowledged)) {
+            error = pull_everywhere(layers, except, &layers->all[i], why);
+            *verified += error == OK;
         }
+        /* An interrupt must not wait for all layers while nodes are down. */
+        error = error == OK ? drill_sleep(0, why) : error;
+    }
+    for (size_t i = 0; i < layers->setup->n_nodes; i++) {
+        uv_mutex_unlock(&layers->clients[i].pushing);
     }
     return error;
 }
@@ -327,6 +407,7 @@ void drill_layers_finish(struct drill_layers *layers, struct drill_layers_end *o
         int rv = uv_thread_join(&layers->clients[i].thread);
 
         CHECK(rv == 0);
+        uv_mutex_destroy(&layers->clients[i].pushing);
         drill_http_close(&layers->clients[i].http);
     }
     for (unsigned node = 0; node < layers->setup->n_nodes; node++) {

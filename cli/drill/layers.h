@@ -19,7 +19,7 @@ struct drill_setup;
 
 #define DRILL_LAYER_SIZE      (80u * 1024) /* Bytes; up to 64 KiB, content goes into the log. */
 #define DRILL_LAYERS_PER_STEP 8u           /* Of each node's thread. */
-#define DRILL_LAYERS_ALL      UINT32_MAX
+#define DRILL_LAYERS_PER_RUSH 12u          /* Of each node's thread. */
 
 struct drill_layers_end {
     uint64_t lost;      /* Acknowledged layers that a node returned wrong, or not at the end. */
@@ -33,11 +33,21 @@ struct drill_layers *drill_layers_start(const struct drill_setup *setup,
                                         struct drill_history *history);
 /* Let each thread push DRILL_LAYERS_PER_STEP layers from now on. */
 void drill_layers_begin_step(struct drill_layers *layers);
-/* Push a new layer through each node, and pull each of them through each node. except: a node to
- * leave out, or DRILL_LAYERS_ALL. Requests are repeated for a limited time. At most twice for each
- * step, and once before. ERROR_IO names the node and its answer; ERROR_CANCELED: a signal. */
-enum error drill_layers_prove(struct drill_layers *layers, unsigned except,
+/* Let each thread push DRILL_LAYERS_PER_RUSH more layers in quick succession, and return as soon as
+ * each node has acknowledged one. A fault that follows thus meets layers that have only their first
+ * copies. At most once for each step. ERROR_IO names a node; ERROR_CANCELED: a signal. */
+enum error drill_layers_rush(struct drill_layers *layers, struct reason *why) MUST_USE;
+/* Push a new layer through each node, and pull each of them through each node. except: the set of
+ * nodes to leave out (cli/drill/nodes.h). Requests are repeated for a limited time. At most twice
+ * for each step, and once before. ERROR_IO names the node and its answer; ERROR_CANCELED: a signal.
+ */
+enum error drill_layers_prove(struct drill_layers *layers, uint32_t except,
                               struct reason *why) MUST_USE;
+/* Wait for the pushes under way, and pull every acknowledged layer through each node. Sets
+ * *verified to the number of layers that all of them returned. except and the errors are as for
+ * drill_layers_prove(). */
+enum error drill_layers_verify(struct drill_layers *layers, uint32_t except, size_t *verified,
+                               struct reason *why) MUST_USE;
 /* Stop the threads, pull every acknowledged layer at every node, delete the manifests, and free
  * layers. */
 void drill_layers_finish(struct drill_layers *layers, struct drill_layers_end *out);

@@ -14,6 +14,7 @@
 #include "cli/drill/program.h"
 #include "node/cluster/files.h"
 #include "node/cluster/init.h"
+#include "store/catalog/member_labels.h"
 
 #include <errno.h>
 #include <ftw.h>
@@ -187,6 +188,14 @@ static enum error write_file(const struct drill_local *local, const char *name, 
     return fclose(file) == 0 ? OK : fail_errno(why, errno, "cannot write %s", path);
 }
 
+/* node: from 1. */
+static const char *zone_of(size_t node)
+{
+    static const char *const zones[DRILL_LOCAL_ZONES] = {"a", "b", "c"};
+
+    return zones[(node - 1) % DRILL_LOCAL_ZONES];
+}
+
 static enum error write_config(const struct drill_local *local, size_t node, struct reason *why)
 {
     char text[3][80], name[32];
@@ -208,6 +217,10 @@ static enum error write_config(const struct drill_local *local, size_t node, str
             buffer_print(&yaml, "    - %s\n", text[0]);
         }
     }
+    if (local->has_zones) {
+        buffer_print(&yaml, "  zone: %s\n  votes: %s\n", zone_of(node),
+                     node <= DRILL_LOCAL_ZONES ? "true" : "false");
+    }
     snprintf(name, sizeof name, "node-%zu.yaml", node);
     error = write_file(local, name, buffer_string(&yaml), why);
     buffer_release(&yaml);
@@ -227,7 +240,10 @@ static enum error make_first(struct drill_local *local, struct reason *why)
     address_of(local, 1, 1, identity->raft_address);
     address_of(local, 1, 2, identity->data_address);
     clock_format(clock_wall_ms(), identity->created);
-    error = cluster_init(&init, why);
+    error = local->has_zones
+                ? label_change_set_zone(&init.files.labels, bytes_of_string(zone_of(1)), why)
+                : OK;
+    error = error == OK ? cluster_init(&init, why) : error;
     cluster_files_release(&init.files);
     return error == OK ? write_file(local, "join-token", init.token, why) : error;
 }
@@ -353,13 +369,18 @@ static enum error start_nodes(struct drill_local *local, struct drill_setup *set
 }
 
 enum error drill_local_start(struct drill_local *local, struct drill_setup *setup, size_t n_nodes,
-                             bool has_network, enum drill_disk disk, struct reason *why)
+                             bool has_zones, bool has_network, enum drill_disk disk,
+                             struct reason *why)
 {
     bool has_disk = disk != DRILL_DISK_SHARED;
+    unsigned n_voters = has_zones && n_nodes > DRILL_LOCAL_ZONES ? DRILL_LOCAL_ZONES
+                                                                 : (unsigned)n_nodes;
     enum error error;
 
-    *local = (struct drill_local){
-        .n_nodes = n_nodes, .disk = has_disk ? (unsigned)n_nodes : 0, .disk_kind = disk};
+    *local = (struct drill_local){.n_nodes = n_nodes,
+                                  .disk = has_disk ? n_voters : 0,
+                                  .disk_kind = disk,
+                                  .has_zones = has_zones};
     if ((has_network || has_disk) && geteuid() != 0) {
         return fail(why, ERROR_UNSUPPORTED,
                     "%s on a temporary cluster requires root, because it %s: run it as root, or "

@@ -9,7 +9,7 @@
 
 /* A throw-away cluster: nodes of this same program in a directory of their own, with the layout of
  * scripts/cluster. With a network, each node lives in a network namespace behind one bridge, so
- * that it can be cut off; with a disk, the last node's data is on a small tmpfs, so that it can be
+ * that it can be cut off; with a disk, the last voter's data is on a small tmpfs, so that it can be
  * filled, or on a loop device, so that it can also be frozen. These need root.
  * drill_local_stop() removes everything. */
 
@@ -17,6 +17,7 @@ struct drill_faults;
 struct drill_setup;
 
 #define DRILL_LOCAL_NODES_MAX 9
+#define DRILL_LOCAL_ZONES     3u
 
 enum drill_disk { DRILL_DISK_SHARED, DRILL_DISK_SMALL, DRILL_DISK_FREEZABLE };
 
@@ -29,14 +30,16 @@ struct drill_local {
     /* Private. */
     enum drill_disk disk_kind;
     unsigned base_port, subnet;
-    bool has_network, has_mount;
+    bool has_zones, has_network, has_mount;
     size_t n_namespaces;
 };
 
 /* Fills in the names and URLs of setup->nodes. Call drill_local_stop() even after an error.
+ * has_zones: the nodes are dealt to the zones a, b and c, and only the first of each zone votes.
  * ERROR_UNSUPPORTED: has_network or a disk of its own without root. */
 enum error drill_local_start(struct drill_local *local, struct drill_setup *setup, size_t n_nodes,
-                             bool has_network, enum drill_disk disk, struct reason *why) MUST_USE;
+                             bool has_zones, bool has_network, enum drill_disk disk,
+                             struct reason *why) MUST_USE;
 /* injector: those that the drill used. */
 void drill_local_stop(struct drill_local *local, const struct drill_faults *injector);
 

@@ -20,6 +20,8 @@ static const struct rule {
     [DRILL_HANG_DISK] = {SIGN(DISK_BAD), true, "reported no hanging disk",
                          "freezes the file system of data_dir"},
     [DRILL_ROLLING_RESTART] = {SIGN(RESTARTED), false, "did not restart", "restarts the process"},
+    /* The leader may be in another zone. If it is not, the writes prove an election. */
+    [DRILL_ZONE] = {SIGN(AWAY), false, "kept answering", "stops the process"},
 };
 
 static const char *const sign_names[DRILL_SIGN_N] = {
@@ -28,9 +30,9 @@ static const char *const sign_names[DRILL_SIGN_N] = {
     [DRILL_SIGN_UNREADY] = "unready",
 };
 
-bool drill_others_must_serve(size_t n_nodes)
+bool drill_others_must_serve(size_t n_voters)
 {
-    return n_nodes >= 3;
+    return n_voters >= 3;
 }
 
 static struct drill_proof first_sign(unsigned signs, const struct drill_sightings *sightings)
@@ -49,7 +51,7 @@ static struct drill_proof first_sign(unsigned signs, const struct drill_sighting
 }
 
 enum error drill_prove(enum drill_fault fault, const struct drill_sightings *sightings,
-                       size_t n_nodes, const char *node, struct drill_proof *out,
+                       size_t n_voters, const char *node, struct drill_proof *out,
                        struct reason *why)
 {
     const struct rule *rule = &rules[fault];
@@ -73,7 +75,7 @@ enum error drill_prove(enum drill_fault fault, const struct drill_sightings *sig
                     "that machine",
                     node, rule->instead, drill_fault_begin(fault), rule->effect);
     }
-    if (rule->needs_election && drill_others_must_serve(n_nodes) && sightings->elected_us == 0) {
+    if (rule->needs_election && drill_others_must_serve(n_voters) && sightings->elected_us == 0) {
         return fail(why, ERROR_IO,
                     "no other node led after %s was seen (%s). Check that the fault lasts until "
                     "'%s', and the logs of the other nodes",
@@ -81,4 +83,9 @@ enum error drill_prove(enum drill_fault fault, const struct drill_sightings *sig
     }
     *out = proof;
     return OK;
+}
+
+bool drill_stayed_away(const struct drill_sightings *sightings, uint64_t from_us, uint64_t to_us)
+{
+    return sightings->answered_us < from_us && sightings->silent_us >= to_us;
 }

@@ -24,6 +24,9 @@ enum drill_sign {
 struct drill_sightings {
     uint64_t signs_us[DRILL_SIGN_N]; /* At the node that was to be broken. */
     uint64_t elected_us;             /* Another node led. */
+    /* These two are the last times, not the first. */
+    uint64_t answered_us; /* An answer of the node arrived. */
+    uint64_t silent_us;   /* A request began that it did not answer. */
 };
 
 struct drill_proof {
@@ -31,12 +34,14 @@ struct drill_proof {
     uint64_t seen_us;
 };
 
-/* True if the other nodes are a majority, and must serve while one is broken. */
-bool drill_others_must_serve(size_t n_nodes);
+/* True if the other voters are a majority, and must serve while the leader is broken. */
+bool drill_others_must_serve(size_t n_voters);
 /* node: its name, for the message. ERROR_IO: the fault was not observed; why says what to check,
  * and out->seen is NULL. */
 enum error drill_prove(enum drill_fault fault, const struct drill_sightings *sightings,
-                       size_t n_nodes, const char *node, struct drill_proof *out,
+                       size_t n_voters, const char *node, struct drill_proof *out,
                        struct reason *why) MUST_USE;
+/* True if the node gave no answer from from_us on, and was still silent when asked after to_us. */
+bool drill_stayed_away(const struct drill_sightings *sightings, uint64_t from_us, uint64_t to_us);
 
 #endif

@@ -7,6 +7,7 @@
 #include "cli/drill/history.h"
 #include "cli/drill/layers.h"
 #include "cli/drill/measure.h"
+#include "cli/drill/nodes.h"
 #include "cli/drill/run.h"
 
 #include <inttypes.h>
@@ -53,6 +54,26 @@ static void add_measures(json_t *object, const struct drill_history *history,
                                      "expected_errors", expected, "unexpected_errors", others));
 }
 
+static json_t *nodes_json(const struct drill_setup *setup, uint32_t nodes)
+{
+    json_t *names = json_array();
+
+    for (unsigned i = 0; i < setup->n_nodes; i++) {
+        if (drill_nodes_have(nodes, i)) {
+            json_array_append_new(names, json_string(setup->nodes[i].name));
+        }
+    }
+    return names;
+}
+
+static json_t *zone_step_json(const struct drill_setup *setup, const struct drill_step *step)
+{
+    return json_pack("{s:s, s:o, s:o, s:o, s:I}", "zone", setup->nodes[step->node].zone, "nodes",
+                     nodes_json(setup, step->victims), "down_from_ms",
+                     moment_of(step->down.from_us), "down_to_ms", moment_of(step->down.to_us),
+                     "layers_verified", (json_int_t)step->layers_verified);
+}
+
 static json_t *steps_json(const struct drill_setup *setup, const struct drill_result *result)
 {
     json_t *steps = json_array();
@@ -73,6 +94,9 @@ static json_t *steps_json(const struct drill_setup *setup, const struct drill_re
                       moment_of(step->proof.seen == NULL ? 0 : step->proof.seen_us), "elected_ms",
                       moment_of(step->elected_us), "repaired_ms", moment_of(step->repaired_us),
                       "served", (int)step->has_served));
+        if (step->fault == DRILL_ZONE) {
+            json_object_update_new(object, zone_step_json(setup, step));
+        }
         /* A rolling restart reaches the leader last. */
         json_object_set_new(object, "election_from_ms",
                             ms_of(step->broken[step->node].from_us > 0
@@ -102,14 +126,21 @@ static json_t *kinds_json(const struct drill_result *result)
     return kinds;
 }
 
-static json_t *nodes_json(const struct drill_setup *setup)
+/* The nodes of each zone that was killed, by its name; NULL if there is none. */
+static json_t *zones_json(const struct drill_setup *setup, const struct drill_result *result)
 {
-    json_t *nodes = json_array();
+    json_t *zones = NULL;
 
-    for (size_t i = 0; i < setup->n_nodes; i++) {
-        json_array_append_new(nodes, json_string(setup->nodes[i].name));
+    for (size_t i = 0; i < result->n_steps; i++) {
+        const struct drill_step *step = &result->steps[i];
+
+        if (step->fault == DRILL_ZONE) {
+            zones = zones == NULL ? json_object() : zones;
+            json_object_set_new(zones, setup->nodes[step->node].zone,
+                                nodes_json(setup, step->victims));
+        }
     }
-    return nodes;
+    return zones;
 }
 
 static json_t *events_json(const struct drill_setup *setup, const struct drill_watch *watch)
@@ -218,7 +249,10 @@ static void judge_limit(json_t *why, const json_t *report, const char *key, uint
 static bool is_proven(const struct drill_result *result)
 {
     for (size_t i = 0; i < result->n_steps; i++) {
-        if (result->steps[i].proof.seen == NULL || !result->steps[i].has_served) {
+        const struct drill_step *step = &result->steps[i];
+
+        if (step->proof.seen == NULL || !step->has_served ||
+            (step->fault == DRILL_ZONE && step->layers_verified == 0)) {
             return false;
         }
     }
@@ -283,7 +317,8 @@ json_t *drill_report_json(const struct drill_setup *setup, const struct drill_re
     report = json_pack("{s:s, s:s, s:s, s:s, s:s, s:o}", "run", setup->id, "cluster",
                        setup->cluster, "caisson", CAISSON_VERSION, "repository", setup->repository,
                        "started", started, "duration_ms", ms_of(all.to_us));
-    json_object_set_new(report, "nodes", nodes_json(setup));
+    json_object_set_new(report, "nodes", nodes_json(setup, DRILL_ALL_NODES));
+    json_object_update_new(report, json_pack("{s:o*}", "zones", zones_json(setup, result)));
     json_object_set_new(report, "kinds", kinds_json(result));
     json_object_set_new(report, "steps", steps_json(setup, result));
     json_object_set_new(report, "write_gap_ms",

@@ -4,15 +4,16 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/json.h"
 #include "cli/drill/canary.h"
 #include "cli/drill/check.h"
 #include "cli/drill/drill.h"
 #include "cli/drill/faults.h"
+#include "cli/drill/health.h"
 #include "cli/drill/history.h"
 #include "cli/drill/http.h"
 #include "cli/drill/layers.h"
 #include "cli/drill/measure.h"
+#include "cli/drill/nodes.h"
 #include "cli/drill/proof.h"
 #include "cli/drill/repository.h"
 #include "cli/drill/signals.h"
@@ -44,7 +45,7 @@ static void tell(const struct run *run, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 static void tell(const struct run *run, const char *format, ...)
 {
-    char text[256];
+    char text[512];
     va_list arguments;
 
     va_start(arguments, format);
@@ -55,85 +56,41 @@ static void tell(const struct run *run, const char *format, ...)
 
 /* --- health ----------------------------------------------------------------------------------- */
 
-static bool is_ready(struct drill_http *http, unsigned node, char *what, size_t size)
-{
-    const struct drill_call call = {
-        .method = "GET", .node = node, .path = "/readyz", .timeout_ms = 1000};
-    long status = drill_http_call(http, &call);
-    json_t *view, *member;
-    bool is_good = true;
-    size_t i;
-
-    if (status != 200) { /* The body of a 503 starts with the reason. */
-        snprintf(what, size, "%s: %.*s", http->setup->nodes[node].name,
-                 status == 503 ? (int)strcspn(buffer_string(&http->body), "\n") : -1,
-                 status == 503 ? buffer_string(&http->body) : http->error);
-        return false;
-    }
-    view = drill_http_json(http, node, "/api/v1/cluster", 1000);
-    if (view == NULL) {
-        snprintf(what, size, "%s does not list the members: %s", http->setup->nodes[node].name,
-                 http->error);
-        return false;
-    }
-    json_array_foreach(json_object_get(view, "members"), i, member)
-    {
-        const char *role = json_member_string(member, "role");
-
-        if (role == NULL || strcmp(role, "learner") == 0 ||
-            !json_is_true(json_object_get(member, "reachable"))) {
-            snprintf(what, size, "%s is not a reachable voter",
-                     json_member_string(member, "name") == NULL
-                         ? "a node"
-                         : json_member_string(member, "name"));
-            is_good = false;
-        }
-    }
-    json_decref(view);
-    return is_good;
-}
-
-/* Wait until every node has a quorum, and all are voters and reach each other. */
 static enum error wait_ready(const struct drill_setup *setup, uint64_t timeout_ms,
                              struct reason *why)
 {
-    uint64_t end = clock_monotonic_ms() + timeout_ms;
-    struct drill_http http;
-    char what[200] = "";
-    unsigned node = 0;
-    enum error error = OK;
+    char what[DRILL_HEALTH_SIZE];
 
-    drill_http_open(&http, setup);
-    while (error == OK && node < setup->n_nodes) {
-        if (is_ready(&http, node, what, sizeof what)) {
-            node++;
-        } else if (clock_monotonic_ms() >= end) {
-            error = fail(why, ERROR_TIMEOUT, "the cluster is not well after %llu s: %s",
-                         (unsigned long long)timeout_ms / 1000, what);
-        } else {
-            error = drill_sleep(READY_POLL_MS, why);
-            node = 0;
-        }
+    return drill_wait_ready(setup, timeout_ms, what, why);
+}
+
+/* A zone is killed only while the cluster itself expects to survive that. */
+static enum error wait_zone_safe(const struct run *run, struct reason *why)
+{
+    enum error error = drill_wait_zone_safe(run->setup, 0, why);
+
+    if (error == ERROR_TIMEOUT) {
+        tell(run, "wait up to %d s, because %s", START_MS / 1000, why->text);
+        error = drill_wait_zone_safe(run->setup, START_MS, why);
     }
-    drill_http_close(&http);
     return error;
 }
 
 /* Everything that must hold before the first push. */
-static enum error prepare(struct run *run, struct reason *why)
+static enum error prepare(struct run *run, const enum drill_fault *faults, size_t n_faults,
+                          struct reason *why)
 {
-    const struct drill_setup *setup = run->setup;
-    char what[200];
-    enum error error = OK;
+    char what[DRILL_HEALTH_SIZE];
+    enum error error = drill_wait_ready(run->setup, 0, what, why);
 
-    for (unsigned node = 0; node < setup->n_nodes; node++) {
-        if (!is_ready(&run->http, node, what, sizeof what)) {
-            tell(run, "wait up to %d s for the cluster to be healthy: %s", START_MS / 1000, what);
-            error = wait_ready(setup, START_MS, why);
-            break;
-        }
+    if (error == ERROR_TIMEOUT) {
+        tell(run, "wait up to %d s for the cluster to be healthy: %s", START_MS / 1000, what);
+        error = wait_ready(run->setup, START_MS, why);
     }
-    return error == OK ? drill_repository_check(setup, why) : error;
+    for (size_t i = 0; error == OK && i < n_faults; i++) {
+        error = faults[i] == DRILL_ZONE ? wait_zone_safe(run, why) : OK;
+    }
+    return error == OK ? drill_repository_check(run->setup, why) : error;
 }
 
 /* --- faults ----------------------------------------------------------------------------------- */
@@ -212,25 +169,42 @@ static enum error hand_over(struct run *run, unsigned leader, const char *to, st
     return error;
 }
 
-static enum error prove(struct run *run, struct drill_step *step, unsigned node, struct reason *why)
+/* The fault must have shown at each of the nodes. The step gets the proof that came last. */
+static enum error prove(struct run *run, struct drill_step *step, uint32_t nodes,
+                        struct reason *why)
 {
-    struct drill_sightings sightings;
+    const struct drill_setup *setup = run->setup;
+    size_t n_voters = drill_count_voters(setup, DRILL_ALL_NODES);
+    enum error error = OK;
 
-    drill_watch_sightings(&run->result->watch, node, &sightings);
-    step->elected_us = sightings.elected_us;
-    return drill_prove(step->fault, &sightings, run->setup->n_nodes, run->setup->nodes[node].name,
-                       &step->proof, why);
+    step->proof = (struct drill_proof){NULL, 0};
+    for (unsigned node = 0; error == OK && node < setup->n_nodes; node++) {
+        struct drill_sightings sightings;
+        struct drill_proof proof;
+
+        if (!drill_nodes_have(nodes, node)) {
+            continue;
+        }
+        drill_watch_sightings(&run->result->watch, node, &sightings);
+        step->elected_us = sightings.elected_us;
+        error =
+            drill_prove(step->fault, &sightings, n_voters, setup->nodes[node].name, &proof, why);
+        if (error != OK || proof.seen_us > step->proof.seen_us) {
+            step->proof = proof;
+        }
+    }
+    return error;
 }
 
 /* Wait until the fault is proven, or OBSERVE_MS have passed. Fails only for a signal. */
-static enum error observe(struct run *run, struct drill_step *step, unsigned node,
+static enum error observe(struct run *run, struct drill_step *step, uint32_t nodes,
                           struct reason *why)
 {
     uint64_t end = clock_monotonic_ms() + OBSERVE_MS;
     struct reason not_yet;
     enum error error = OK;
 
-    while (error == OK && prove(run, step, node, &not_yet) != OK && clock_monotonic_ms() < end) {
+    while (error == OK && prove(run, step, nodes, &not_yet) != OK && clock_monotonic_ms() < end) {
         error = drill_sleep(READY_POLL_MS, why);
     }
     return error;
@@ -248,9 +222,9 @@ static enum error restart_one(struct run *run, struct drill_step *step, unsigned
     error = drill_faults_do(run->injector, drill_fault_begin(step->fault), node, why);
     error = error == OK ? wait_ready(run->setup, READY_MS, why) : error;
     /* A hook may return before the old process has stopped. */
-    error = error == OK ? observe(run, step, node, why) : error;
+    error = error == OK ? observe(run, step, DRILL_NODE(node), why) : error;
     error = error == OK ? wait_ready(run->setup, READY_MS, why) : error;
-    error = error == OK ? prove(run, step, node, why) : error;
+    error = error == OK ? prove(run, step, DRILL_NODE(node), why) : error;
     step->broken[node].to_us = drill_now_us(run->setup);
     return error;
 }
@@ -287,45 +261,120 @@ static enum error wait_for_canary(struct run *run, struct reason *why)
 }
 
 /* except: as for drill_layers_prove(). */
-static enum error prove_service(struct run *run, unsigned except, struct reason *why)
+static enum error prove_service(struct run *run, uint32_t except, struct reason *why)
 {
     enum error error = drill_layers_prove(run->layers, except, why);
 
     return error == OK ? wait_for_canary(run, why) : error;
 }
 
+/* Wait until the node is known to have been silent for the whole span. */
+static enum error prove_silence(struct run *run, unsigned node, struct drill_span span,
+                                struct reason *why)
+{
+    uint64_t end = clock_monotonic_ms() + OBSERVE_MS;
+    struct drill_sightings sightings;
+    enum error error = OK;
+
+    while (error == OK) {
+        drill_watch_sightings(&run->result->watch, node, &sightings);
+        if (drill_stayed_away(&sightings, span.from_us, span.to_us)) {
+            return OK;
+        }
+        error = sightings.answered_us < span.from_us && clock_monotonic_ms() < end
+                    ? drill_sleep(READY_POLL_MS, why)
+                    : fail(why, ERROR_IO, "%s answered again", run->setup->nodes[node].name);
+    }
+    return error;
+}
+
+static enum error zone_was_not_down(struct drill_step *step, enum error error, struct reason *why)
+{
+    const struct reason seen = *why;
+
+    step->proof.seen = NULL;
+    return error == ERROR_CANCELED
+               ? error
+               : fail(why, ERROR_IO,
+                      "the fault was not observed: %s. Check that the hook's action 'kill' stops "
+                      "the process, and that nothing starts it before the action 'start'",
+                      seen.text);
+}
+
+/* Test the other zones. That counts only if no victim could have helped them: the others must have
+ * lost all victims before the test, and no victim may answer until it is over. */
+static enum error prove_zone_loss(struct run *run, struct drill_step *step, struct reason *why)
+{
+    enum error error = drill_wait_unreachable(run->setup, step->victims, OBSERVE_MS, why);
+    struct drill_span down = {drill_now_us(run->setup), 0};
+    size_t verified = 0;
+
+    if (error != OK) {
+        return zone_was_not_down(step, error, why);
+    }
+    error = prove_service(run, step->victims, why);
+    error = error == OK ? drill_layers_verify(run->layers, step->victims, &verified, why) : error;
+    down.to_us = drill_now_us(run->setup);
+    if (error != OK) {
+        return error;
+    }
+    for (unsigned node = 0; error == OK && node < run->setup->n_nodes; node++) {
+        error = drill_nodes_have(step->victims, node) ? prove_silence(run, node, down, why) : OK;
+    }
+    if (error != OK) {
+        return zone_was_not_down(step, error, why);
+    }
+    step->down = down;
+    step->layers_verified = verified;
+    return OK;
+}
+
 /* Keep the fault for --hold, and beyond that until it is observed and the other nodes have served.
  * A fault that does not show is no error here: that of a failed repair matters more. */
 static enum error hold(struct run *run, struct drill_step *step, struct reason *why)
 {
-    enum error error = drill_sleep(run->setup->hold_ms, why);
+    const struct drill_setup *setup = run->setup;
+    enum error error = drill_sleep(setup->hold_ms, why);
+    char names[DRILL_NAMES_SIZE];
 
-    error = error == OK ? observe(run, step, step->node, why) : error;
-    if (error == OK && step->proof.seen != NULL && drill_others_must_serve(run->setup->n_nodes)) {
-        error = prove_service(run, step->node, why);
-        if (error != OK && error != ERROR_CANCELED) {
-            reason_prefix(why, "while %s was broken", run->setup->nodes[step->node].name);
-        }
+    error = error == OK ? observe(run, step, step->victims, why) : error;
+    if (error != OK || step->proof.seen == NULL) {
+        return error;
+    }
+    if (step->fault == DRILL_ZONE) {
+        error = prove_zone_loss(run, step, why);
+    } else if (drill_others_must_serve(drill_count_voters(setup, DRILL_ALL_NODES))) {
+        error = prove_service(run, step->victims, why);
+    }
+    if (error != OK && error != ERROR_CANCELED && step->proof.seen != NULL) {
+        reason_prefix(why, "while %s %s broken", drill_nodes_text(setup, step->victims, names),
+                      step->victims == DRILL_NODE(step->node) ? "was" : "were");
     }
     return error;
 }
 
 /* Heal the fault. Signals do not interrupt this, and a failure is reported: a stopped drill must
  * not silently leave a node broken. */
-static enum error repair(struct run *run, enum drill_fault fault, unsigned node, struct reason *why)
+static enum error repair(struct run *run, enum drill_fault fault, uint32_t broken,
+                         struct reason *why)
 {
-    const char *name = run->setup->nodes[node].name;
+    const char *action = drill_fault_end(fault);
+    char names[DRILL_NAMES_SIZE];
     enum error error;
 
-    tell(run, "%s %s", drill_fault_end(fault), name);
-    error = drill_faults_do(run->injector, drill_fault_end(fault), node, why);
+    tell(run, "%s %s", action, drill_nodes_text(run->setup, broken, names));
+    error = drill_faults_do_all(run->injector, action, &broken, why);
     for (unsigned tries = 1; error != OK && tries < REPAIR_TRIES; tries++) {
-        tell(run, "%s %s again: %s", drill_fault_end(fault), name, why->text);
+        tell(run, "%s %s again: %s", action, drill_nodes_text(run->setup, broken, names),
+             why->text);
         uv_sleep(REPAIR_PACE_MS);
-        error = drill_faults_do(run->injector, drill_fault_end(fault), node, why);
+        error = drill_faults_do_all(run->injector, action, &broken, why);
     }
     if (error != OK) {
-        reason_prefix(why, "%s was not mended after %s", name, drill_fault_begin(fault));
+        bool is_one = (broken & (broken - 1)) == 0;
+
+        reason_prefix(why, is_one ? "%s was not mended after %s" : "%s were not repaired after %s",
+                      drill_nodes_text(run->setup, broken, names), drill_fault_begin(fault));
     }
     return error;
 }
@@ -335,20 +384,21 @@ static enum error break_and_repair(struct run *run, struct drill_step *step, str
 {
     struct reason later = {""}, unseen = {""};
     enum drill_fault fault = step->fault;
-    unsigned node = step->node;
+    uint32_t nodes = step->victims;
+    char names[DRILL_NAMES_SIZE];
     enum error error, repaired, proven = OK;
 
-    tell(run, "%s %s", drill_fault_begin(fault), run->setup->nodes[node].name);
-    error = drill_faults_do(run->injector, drill_fault_begin(fault), node, why);
+    tell(run, "%s %s", drill_fault_begin(fault), drill_nodes_text(run->setup, nodes, names));
+    error = drill_faults_do_all(run->injector, drill_fault_begin(fault), &nodes, why);
     error = error == OK ? hold(run, step, why) : error;
     if (error == OK && step->proof.seen == NULL) {
         /* Too late to count, even if it shows now: the others were not tried. */
         (void)fail(&unseen, ERROR_IO, "the fault was not observed in time: raise --hold");
-        proven = prove(run, step, node, &unseen);
+        proven = prove(run, step, step->victims, &unseen);
         proven = proven == OK ? ERROR_IO : proven;
         step->proof.seen = NULL;
     }
-    repaired = repair(run, fault, node, &later);
+    repaired = repair(run, fault, step->victims, &later);
     step->repaired_us = repaired == OK ? drill_now_us(run->setup) : 0;
     if (error == OK) {
         *why = repaired != OK ? later : unseen;
@@ -383,14 +433,15 @@ static enum error choose_node(struct run *run, enum drill_fault fault, unsigned 
 }
 
 /* A node that was away may only have been cut off. That it was killed shows once it is back. */
-static enum error prove_restart(struct run *run, struct drill_step *step, struct reason *why)
+static enum error prove_restart(struct run *run, struct drill_step *step, unsigned node,
+                                struct reason *why)
 {
     uint64_t end = clock_monotonic_ms() + OBSERVE_MS;
     struct drill_sightings sightings;
     enum error error = OK;
 
     while (error == OK) {
-        drill_watch_sightings(&run->result->watch, step->node, &sightings);
+        drill_watch_sightings(&run->result->watch, node, &sightings);
         if (sightings.signs_us[DRILL_SIGN_RESTARTED] > 0) {
             return OK;
         }
@@ -399,7 +450,7 @@ static enum error prove_restart(struct run *run, struct drill_step *step, struct
                     : fail(why, ERROR_IO,
                            "the fault was not observed: %s was away, but did not restart. Check "
                            "that the hook's action 'kill' stops the process on that machine",
-                           run->setup->nodes[step->node].name);
+                           run->setup->nodes[node].name);
     }
     step->proof.seen = NULL;
     return error;
@@ -408,6 +459,7 @@ static enum error prove_restart(struct run *run, struct drill_step *step, struct
 /* Returns when all nodes are ready again. */
 static enum error make_fault(struct run *run, struct drill_step *step, struct reason *why)
 {
+    bool is_kill = step->fault == DRILL_KILL_LEADER || step->fault == DRILL_ZONE;
     enum error error;
 
     if (step->fault == DRILL_ROLLING_RESTART) {
@@ -416,15 +468,68 @@ static enum error make_fault(struct run *run, struct drill_step *step, struct re
     if (step->fault == DRILL_HANDOVER) {
         tell(run, "leadership leaves %s", run->setup->nodes[step->node].name);
         error = hand_over(run, step->node, NULL, why);
-        error = error == OK ? prove(run, step, step->node, why) : error;
+        error = error == OK ? prove(run, step, step->victims, why) : error;
         return error == OK ? wait_ready(run->setup, READY_MS, why) : error;
     }
     error = break_and_repair(run, step, why);
     error = error == OK ? wait_ready(run->setup, READY_MS, why) : error;
-    if (step->proof.seen != NULL) {
-        step->broken[step->node] = (struct drill_span){step->from_us, drill_now_us(run->setup)};
+    for (unsigned node = 0; step->proof.seen != NULL && node < run->setup->n_nodes; node++) {
+        if (drill_nodes_have(step->victims, node)) {
+            step->broken[node] = (struct drill_span){step->from_us, drill_now_us(run->setup)};
+        }
     }
-    return error == OK && step->fault == DRILL_KILL_LEADER ? prove_restart(run, step, why) : error;
+    for (unsigned node = 0; error == OK && is_kill && node < run->setup->n_nodes; node++) {
+        error = drill_nodes_have(step->victims, node) ? prove_restart(run, step, node, why) : OK;
+    }
+    if (error == OK && step->fault == DRILL_ZONE) {
+        tell(run, "wait for the copies to be complete");
+        error = drill_wait_copies(run->setup, READY_MS, why);
+        error = error == OK ? drill_wait_zone_safe(run->setup, READY_MS, why) : error;
+    }
+    return error;
+}
+
+/* Choose the leader as the victim, and begin to watch it. */
+static enum error aim_at_leader(struct run *run, struct drill_step *step, struct reason *why)
+{
+    do { /* An election may come in between. */
+        enum error error = find_leader(run, &step->leader_before, why);
+
+        error = error == OK ? choose_node(run, step->fault, step->leader_before, &step->node, why)
+                            : error;
+        if (error != OK) {
+            return error;
+        }
+        drill_watch_expect(&run->result->watch, step->node);
+        (void)drill_watch_leader(&run->result->watch, &step->leader_before);
+    } while (step->leader_before != step->node);
+    step->victims = DRILL_NODE(step->node);
+    return OK;
+}
+
+/* Choose the nodes of a zone as the victims, and begin to watch them. Returns while all nodes are
+ * taking layers. */
+static enum error aim_at_zone(struct run *run, struct drill_step *step, struct reason *why)
+{
+    /* An earlier step may have left work for the repair of copies. */
+    enum error error = wait_zone_safe(run, why);
+
+    error = error == OK ? drill_layers_rush(run->layers, why) : error;
+    error = error == OK ? find_leader(run, &step->leader_before, why) : error;
+    error = error == OK ? drill_zone_choose(run->setup, step->leader_before, &step->victims, why)
+                        : error;
+    if (error != OK) {
+        return error;
+    }
+    step->node = step->leader_before;
+    for (unsigned node = 0; node < run->setup->n_nodes; node++) {
+        if (drill_nodes_have(step->victims, node)) {
+            drill_watch_expect(&run->result->watch, node);
+            step->node = drill_nodes_have(step->victims, step->node) ? step->node : node;
+        }
+    }
+    tell(run, "take down the zone %s", run->setup->nodes[step->node].zone);
+    return OK;
 }
 
 static enum error run_step(struct run *run, enum drill_fault fault, struct reason *why)
@@ -434,22 +539,16 @@ static enum error run_step(struct run *run, enum drill_fault fault, struct reaso
     enum error error;
 
     *step = (struct drill_step){.fault = fault};
-    do { /* An election may come in between. */
-        error = find_leader(run, &step->leader_before, why);
-        error = error == OK ? choose_node(run, fault, step->leader_before, &step->node, why)
-                            : error;
-        if (error != OK) {
-            return error;
-        }
-        drill_watch_expect(&result->watch, step->node);
-        (void)drill_watch_leader(&result->watch, &step->leader_before);
-    } while (step->leader_before != step->node);
+    error = fault == DRILL_ZONE ? aim_at_zone(run, step, why) : aim_at_leader(run, step, why);
+    if (error != OK) {
+        return error;
+    }
     drill_layers_begin_step(run->layers);
     step->from_us = drill_now_us(run->setup);
     error = make_fault(run, step, why);
     step->healed_us = drill_now_us(run->setup);
     error = error == OK ? drill_sleep(run->setup->calm_ms, why) : error;
-    error = error == OK ? prove_service(run, DRILL_LAYERS_ALL, why) : error;
+    error = error == OK ? prove_service(run, DRILL_NO_NODES, why) : error;
     step->has_served = error == OK;
     step->to_us = drill_now_us(run->setup);
     (void)drill_watch_leader(&result->watch, &step->leader_after);
@@ -494,13 +593,13 @@ enum error drill_run(const struct drill_setup *setup, const struct drill_faults 
     drill_history_init(&result->history);
     drill_http_open(&run.http, setup);
     drill_watch_start(&result->watch, setup);
-    error = prepare(&run, why);
+    error = prepare(&run, faults, n_faults, why);
     if (error == OK) {
         error = drill_canary_start(setup, &result->history, &canary, why);
     }
     if (error == OK) {
         run.layers = drill_layers_start(setup, &result->history);
-        error = drill_layers_prove(run.layers, DRILL_LAYERS_ALL, why);
+        error = drill_layers_prove(run.layers, DRILL_NO_NODES, why);
     }
     result->from_us = drill_now_us(setup);
     if (error == OK) {

@@ -14,13 +14,18 @@
 
 struct drill_step {
     enum drill_fault fault;
-    unsigned node; /* The target; for a rolling restart or a handover, the previous leader. */
+    unsigned node;    /* The target; for a rolling restart or a handover, the previous leader. */
+    uint32_t victims; /* The set of nodes to break (cli/drill/nodes.h), including node. */
     unsigned leader_before, leader_after;
     uint64_t from_us, healed_us, to_us; /* Start of the fault; all nodes ready again; next step. */
     uint64_t elected_us, repaired_us;   /* Another node led; the fault was taken away. 0: never. */
     struct drill_proof proof;
     bool has_served; /* Layers and tags worked: during the fault if they must, and after it. */
     struct drill_span broken[DRILL_NODES_MAX]; /* For each node; empty if it was left alone. */
+    /* For a zone: the time in which all victims were silent and the others were tested, and the
+     * number of layers that all others returned in it. Both are 0 unless that test passed. */
+    struct drill_span down;
+    size_t layers_verified;
 };
 
 struct drill_result {

@@ -53,13 +53,31 @@ static void verdict_cell(struct cli_table *table, const json_t *drill)
     cli_table_cell(table, "%s", drill_report_passed(drill) ? passed : "not passed");
 }
 
+/* "handover,zone (a: node-1,node-4)". */
+static void kinds_cell(struct cli_table *table, const json_t *drill)
+{
+    const json_t *nodes;
+    const char *zone;
+    char text[512], names[256];
+
+    cli_join(json_object_get(drill, "kinds"), ",", text, sizeof text);
+    json_object_foreach(json_object_get(drill, "zones"), zone, nodes)
+    {
+        size_t used = strlen(text);
+
+        cli_join(nodes, ",", names, sizeof names);
+        snprintf(text + used, sizeof text - used, " (%s: %s)", zone, names);
+    }
+    cli_table_cell(table, "%s", text);
+}
+
 static void print_list(const json_t *body)
 {
     static const struct cli_column columns[] = {
         {"ID", "id", .absent = "-"},
         {"RECORDED", "recorded", cli_cell_time, .absent = "-", .old_cell = cli_cell_short},
         {"BY", "actor", .absent = "-", .is_minor = true},
-        {"KINDS", "kinds", cli_cell_words, .is_minor = true},
+        {"KINDS", .cell = kinds_cell, .is_minor = true},
         {"GAP", "write_gap_ms", gap_cell},
         {"VERDICT", .cell = verdict_cell},
         {"SIGNATURE", "signature", .absent = "-"},

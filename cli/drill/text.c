@@ -1,6 +1,7 @@
 #include "cli/drill/report.h"
 
 #include "base/bytes.h"
+#include "base/controls.h"
 #include "base/json.h"
 #include "cli/answers.h"
 
@@ -32,6 +33,30 @@ const char *drill_reason_shown(const char *stored, struct reason *shown)
     return stored;
 }
 
+bool drill_step_describe_zone(const json_t *step, char out[DRILL_SENTENCE_SIZE])
+{
+    const char *zone = json_member_string(step, "zone");
+    int64_t layers = json_member_int(step, "layers_verified", 0);
+    char nodes[DRILL_SENTENCE_SIZE - 256];
+
+    if (zone == NULL) {
+        return false;
+    }
+    cli_join(json_object_get(step, "nodes"), ", ", nodes, sizeof nodes);
+    if (layers > 0) {
+        snprintf(out, DRILL_SENTENCE_SIZE,
+                 "While zone %.64s (%s) was down, all other nodes accepted pushes and returned all "
+                 "%" PRId64 " acknowledged layers.",
+                 zone, nodes, layers);
+    } else {
+        snprintf(out, DRILL_SENTENCE_SIZE,
+                 "The drill did not prove that the cluster works without zone %.64s (%s).", zone,
+                 nodes);
+    }
+    controls_hide(out);
+    return true;
+}
+
 static void write_steps(const json_t *report, struct buffer *out)
 {
     bool is_new = drill_report_has_proof_fields(report);
@@ -42,19 +67,36 @@ static void write_steps(const json_t *report, struct buffer *out)
                  "WRITE GAP", "READ GAP", "ERRORS", "EXPECTED", "OBSERVED");
     json_array_foreach(json_object_get(report, "steps"), i, step)
     {
-        char leader[140];
+        char leader[140], zone[70];
 
+        snprintf(zone, sizeof zone, "zone %.64s", cli_text(step, "zone"));
         snprintf(leader, sizeof leader, "%.64s -> %.64s", cli_text_or(step, "leader_before", "-"),
                  cli_text_or(step, "leader_after", "-"));
         buffer_print(out,
                      "%-16.40s %-14.64s %-24s %7" PRId64 " ms %7" PRId64 " ms %8" PRId64
                      " %9" PRId64 "  %.20s\n",
-                     cli_text_or(step, "kind", "-"), cli_text_or(step, "node", "-"), leader,
-                     json_member_int(step, "write_gap_ms", 0),
+                     cli_text_or(step, "kind", "-"),
+                     json_object_get(step, "zone") != NULL ? zone : cli_text_or(step, "node", "-"),
+                     leader, json_member_int(step, "write_gap_ms", 0),
                      json_member_int(step, "read_gap_ms", 0),
                      json_member_int(step, is_new ? "unexpected_errors" : "errors", 0),
                      json_member_int(step, "expected_errors", 0),
                      cli_text_or(step, "observed", is_new ? "NO" : "unknown"));
+    }
+}
+
+static void write_zones(const json_t *report, struct buffer *out)
+{
+    const json_t *step;
+    size_t i;
+
+    json_array_foreach(json_object_get(report, "steps"), i, step)
+    {
+        char sentence[DRILL_SENTENCE_SIZE];
+
+        if (drill_step_describe_zone(step, sentence)) {
+            buffer_print(out, "\n%s\n", sentence);
+        }
     }
 }
 
@@ -124,6 +166,7 @@ void drill_report_text(const json_t *report, struct buffer *out)
         cli_text_or(report, "started", "-"), json_member_int(report, "duration_ms", 0) / 1000,
         json_member_int(report, "duration_ms", 0) / 100 % 10);
     write_steps(report, out);
+    write_zones(report, out);
     write_figures(report, out);
     buffer_print(out, "\n%s\n", drill_report_passed(report) ? "PASSED" : "NOT PASSED");
     if (!drill_report_has_proof_fields(report)) {

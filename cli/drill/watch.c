@@ -50,7 +50,13 @@ static void note_signs(struct drill_watcher *watcher, const json_t *view, uint64
     int64_t free_bytes = json_member_int(node, "free_bytes", -1);
     uint64_t *signs_us = watcher->sightings.signs_us;
 
-    watcher->silences = view == NULL ? watcher->silences + 1 : 0;
+    if (view == NULL) {
+        watcher->silences++;
+        watcher->sightings.silent_us = asked_us;
+    } else {
+        watcher->silences = 0;
+        watcher->sightings.answered_us = drill_now_us(watcher->watch->setup);
+    }
     see(watcher->watch, &signs_us[DRILL_SIGN_AWAY], watcher->silences >= 2);
     see(watcher->watch, &signs_us[DRILL_SIGN_RESTARTED],
         uptime_ms >= 0 && (uint64_t)uptime_ms < (asked_us - watcher->since_us) / 1000);

@@ -25,11 +25,32 @@ struct drill_settings {
     uint64_t max_age_ms, max_write_gap_ms; /* max_write_gap_ms 0: any. */
 };
 
+/* The kinds that a gate can name, each from its feature level on. */
+static const struct known_kind {
+    const char *name;
+    unsigned level;
+} known_kinds[] = {
+    {"handover", 0},          {"kill-leader", 0},     {"pause", 0},
+    {"partition", 0},         {"full-disk", 0},       {"hang-disk", LEVEL_VERIFIED},
+    {"zone", LEVEL_VERIFIED}, {"rolling-restart", 0},
+};
+
+#define KNOWN_KINDS (sizeof known_kinds / sizeof known_kinds[0])
+
+static const struct known_kind *find_kind(const char *name, uint64_t level)
+{
+    for (size_t i = 0; name != NULL && i < KNOWN_KINDS; i++) {
+        if (known_kinds[i].level <= level && strcmp(known_kinds[i].name, name) == 0) {
+            return &known_kinds[i];
+        }
+    }
+    return NULL;
+}
+
 static enum error check_kinds(const json_t *kinds, const struct gate_document *document,
                               struct gate *gate, struct reason *why)
 {
     const char *place = document->place;
-    bool knows_hangs = document->level >= LEVEL_VERIFIED;
     const json_t *kind;
     size_t i;
 
@@ -41,25 +62,17 @@ static enum error check_kinds(const json_t *kinds, const struct gate_document *d
     }
     json_array_foreach(kinds, i, kind)
     {
-        static const char *const known[] = {"handover",  "kill-leader", "pause",
-                                            "partition", "full-disk",   "rolling-restart"};
         const char *name = json_string_value(kind);
-        size_t k = 0;
+        const struct known_kind *known = find_kind(name, document->level);
 
-        if (knows_hangs && name != NULL && strcmp(name, "hang-disk") == 0) {
-            gate->level = LEVEL_VERIFIED;
-            continue;
-        }
-        while (k < sizeof known / sizeof known[0] &&
-               (name == NULL || strcmp(known[k], name) != 0)) {
-            k++;
-        }
-        if (k == sizeof known / sizeof known[0]) {
+        if (known == NULL) {
             return fail(why, ERROR_INVALID,
                         "%s: unknown kind of drill \"%.40s\"; the kinds are handover, kill-leader, "
                         "pause, partition, full-disk%s and rolling-restart",
-                        place, name == NULL ? "?" : name, knows_hangs ? ", hang-disk" : "");
+                        place, name == NULL ? "?" : name,
+                        document->level >= LEVEL_VERIFIED ? ", hang-disk, zone" : "");
         }
+        gate->level = known->level > gate->level ? known->level : gate->level;
     }
     return OK;
 }

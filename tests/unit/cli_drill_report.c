@@ -182,7 +182,7 @@ static void test_drill_proof__each_kind_needs_its_own_signs(void **state)
         /* Any election makes a node unready for a moment. */
         assert_int_equal(proves(fault, DRILL_SIGN_UNREADY, true, 3),
                          fault == DRILL_HANDOVER || fault == DRILL_PARTITION);
-        assert_false(proves(fault, DRILL_SIGN_AWAY, false, 3));
+        assert_int_equal(proves(fault, DRILL_SIGN_AWAY, false, 3), fault == DRILL_ZONE);
         assert_int_equal(proves(fault, DRILL_SIGN_AWAY, true, 3),
                          fault != DRILL_ROLLING_RESTART && fault != DRILL_HANG_DISK);
     }

@@ -1,0 +1,196 @@
+#include "cli/drill/health.h"
+
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/json.h"
+#include "cli/answers.h"
+#include "cli/drill/drill.h"
+#include "cli/drill/http.h"
+#include "cli/drill/nodes.h"
+#include "cli/drill/signals.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#define POLL_MS    50
+#define REQUEST_MS 1000
+
+struct wait {
+    /* Tests one node's view of the cluster. If it returns false, it has written what. */
+    bool (*holds)(struct wait *wait, unsigned node, const json_t *view);
+    uint32_t asked; /* The nodes at which it must hold. */
+    struct drill_http http;
+    uint64_t from_ms, asked_ms; /* The start of the wait, and of the last request. */
+    char what[DRILL_HEALTH_SIZE];
+};
+
+static bool holds_at(struct wait *wait, unsigned node)
+{
+    json_t *view;
+    bool holds;
+
+    wait->asked_ms = clock_monotonic_ms();
+    view = drill_http_json(&wait->http, node, "/api/v1/cluster", REQUEST_MS);
+    if (view == NULL) {
+        snprintf(wait->what, sizeof wait->what, "%s does not list the members: %s",
+                 wait->http.setup->nodes[node].name, wait->http.error);
+        return false;
+    }
+    holds = wait->holds(wait, node, view);
+    json_decref(view);
+    return holds;
+}
+
+/* On ERROR_TIMEOUT, why is wait->what. */
+static enum error wait_until(const struct drill_setup *setup, struct wait *wait,
+                             uint64_t timeout_ms, struct reason *why)
+{
+    enum error error = OK;
+    unsigned node = 0;
+
+    wait->from_ms = clock_monotonic_ms();
+    drill_http_open(&wait->http, setup);
+    while (error == OK && node < setup->n_nodes) {
+        if (!drill_nodes_have(wait->asked, node) || holds_at(wait, node)) {
+            node++;
+        } else if (clock_monotonic_ms() >= wait->from_ms + timeout_ms) {
+            error = fail(why, ERROR_TIMEOUT, "%s", wait->what);
+        } else {
+            error = drill_sleep(POLL_MS, why);
+            node = 0;
+        }
+    }
+    drill_http_close(&wait->http);
+    return error;
+}
+
+/* --- ready ------------------------------------------------------------------------------------ */
+
+static bool is_ready(struct wait *wait, unsigned node, const json_t *view)
+{
+    const struct drill_call call = {
+        .method = "GET", .node = node, .path = "/readyz", .timeout_ms = REQUEST_MS};
+    struct drill_http *http = &wait->http;
+    long status = drill_http_call(http, &call);
+    const json_t *member;
+    size_t i;
+
+    if (status != 200) { /* The body of a 503 starts with the reason. */
+        snprintf(wait->what, sizeof wait->what, "%s: %.*s", http->setup->nodes[node].name,
+                 status == 503 ? (int)strcspn(buffer_string(&http->body), "\n") : -1,
+                 status == 503 ? buffer_string(&http->body) : http->error);
+        return false;
+    }
+    json_array_foreach(json_object_get(view, "members"), i, member)
+    {
+        const char *role = json_member_string(member, "role");
+        /* Earlier versions have no "votes", and all their members vote. */
+        bool votes = !json_is_false(json_object_get(member, "votes"));
+
+        if (role == NULL || (strcmp(role, "learner") != 0) != votes ||
+            !json_is_true(json_object_get(member, "reachable"))) {
+            snprintf(wait->what, sizeof wait->what, "%s is not a reachable %s",
+                     cli_text_or(member, "name", "a node"), votes ? "voter" : "storage node");
+            return false;
+        }
+    }
+    return true;
+}
+
+enum error drill_wait_ready(const struct drill_setup *setup, uint64_t timeout_ms,
+                            char what[DRILL_HEALTH_SIZE], struct reason *why)
+{
+    struct wait wait = {.holds = is_ready, .asked = DRILL_ALL_NODES};
+    enum error error = wait_until(setup, &wait, timeout_ms, why);
+
+    memcpy(what, wait.what, sizeof wait.what);
+    if (error == ERROR_TIMEOUT) {
+        reason_prefix(why, "the cluster is not well after %" PRIu64 " s", timeout_ms / 1000);
+    }
+    return error;
+}
+
+/* --- zones ------------------------------------------------------------------------------------ */
+
+static bool is_listed_unreachable(const json_t *view, const char *id)
+{
+    const json_t *member;
+    size_t i;
+
+    json_array_foreach(json_object_get(view, "members"), i, member)
+    {
+        if (bytes_equal_string(json_member_bytes(member, "id"), id)) {
+            return json_is_false(json_object_get(member, "reachable"));
+        }
+    }
+    return false;
+}
+
+static bool reaches_only_asked(struct wait *wait, unsigned node, const json_t *view)
+{
+    const struct drill_setup *setup = wait->http.setup;
+
+    for (unsigned i = 0; i < setup->n_nodes; i++) {
+        if (!drill_nodes_have(wait->asked, i) && !is_listed_unreachable(view, setup->nodes[i].id)) {
+            snprintf(wait->what, sizeof wait->what, "%s still reaches %s", setup->nodes[node].name,
+                     setup->nodes[i].name);
+            return false;
+        }
+    }
+    return true;
+}
+
+enum error drill_wait_unreachable(const struct drill_setup *setup, uint32_t nodes,
+                                  uint64_t timeout_ms, struct reason *why)
+{
+    struct wait wait = {.holds = reaches_only_asked, .asked = ~nodes};
+
+    return wait_until(setup, &wait, timeout_ms, why);
+}
+
+static bool is_zone_safe(struct wait *wait, unsigned node, const json_t *view)
+{
+    const json_t *verdict = json_object_get(view, "can_lose_a_zone");
+
+    (void)node;
+    snprintf(wait->what, sizeof wait->what, "%s",
+             cli_text_or(verdict, "why", "its version does not report that"));
+    return verdict == NULL || json_is_true(json_object_get(verdict, "yes"));
+}
+
+enum error drill_wait_zone_safe(const struct drill_setup *setup, uint64_t timeout_ms,
+                                struct reason *why)
+{
+    struct wait wait = {.holds = is_zone_safe, .asked = DRILL_NODE(0)};
+    enum error error = wait_until(setup, &wait, timeout_ms, why);
+
+    if (error == ERROR_TIMEOUT) {
+        reason_prefix(why, "the cluster does not confirm that it can lose a zone");
+    }
+    return error;
+}
+
+/* In a busy cluster some new content always lacks a copy, so the age of the oldest decides. The
+ * node rounds that age down to seconds. */
+static bool has_copies(struct wait *wait, unsigned node, const json_t *view)
+{
+    int64_t lacking = json_member_int(view, "under_replicated", -1);
+    int64_t age_s = json_member_int(view, "under_replicated_seconds", INT64_MAX);
+
+    snprintf(wait->what, sizeof wait->what, "%s reports too few copies of %" PRId64 " blobs",
+             wait->http.setup->nodes[node].name, lacking);
+    return lacking == 0 || age_s < (int64_t)((wait->asked_ms - wait->from_ms) / 1000);
+}
+
+enum error drill_wait_copies(const struct drill_setup *setup, uint64_t timeout_ms,
+                             struct reason *why)
+{
+    struct wait wait = {.holds = has_copies, .asked = DRILL_ALL_NODES};
+    enum error error = wait_until(setup, &wait, timeout_ms, why);
+
+    if (error == ERROR_TIMEOUT) {
+        reason_prefix(why, "the copies are not complete after %" PRIu64 " s", timeout_ms / 1000);
+    }
+    return error;
+}

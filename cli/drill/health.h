@@ -1,0 +1,30 @@
+#ifndef CLI_DRILL_HEALTH_H
+#define CLI_DRILL_HEALTH_H
+
+#include "base/error.h"
+
+#include <stdint.h>
+
+/* Waits for states of the cluster, as its nodes report them. Only for the thread of drill_run().
+ * With a timeout of 0, each function asks once. ERROR_TIMEOUT: why says what is missing.
+ * ERROR_CANCELED: a signal arrived. */
+
+struct drill_setup;
+
+#define DRILL_HEALTH_SIZE 300
+
+/* Wait until every node has a quorum, all reach each other, and those that should vote do so. On
+ * ERROR_TIMEOUT, what has the obstacle alone. */
+enum error drill_wait_ready(const struct drill_setup *setup, uint64_t timeout_ms,
+                            char what[DRILL_HEALTH_SIZE], struct reason *why) MUST_USE;
+/* Wait until all other nodes say that they cannot reach this set of nodes (cli/drill/nodes.h). */
+enum error drill_wait_unreachable(const struct drill_setup *setup, uint32_t nodes,
+                                  uint64_t timeout_ms, struct reason *why) MUST_USE;
+/* Wait until the cluster says that it can lose a zone. */
+enum error drill_wait_zone_safe(const struct drill_setup *setup, uint64_t timeout_ms,
+                                struct reason *why) MUST_USE;
+/* Wait until all content from before this call has its copies. */
+enum error drill_wait_copies(const struct drill_setup *setup, uint64_t timeout_ms,
+                             struct reason *why) MUST_USE;
+
+#endif

@@ -1,0 +1,34 @@
+#ifndef CLI_DRILL_NODES_H
+#define CLI_DRILL_NODES_H
+
+#include "base/error.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/* Sets of a drill's nodes, and their votes and zones. In a set, bit i stands for setup->nodes[i].
+ * Pure. */
+
+struct drill_setup;
+
+#define DRILL_NODE(i)    ((uint32_t)1 << (i))
+#define DRILL_NO_NODES   ((uint32_t)0)
+#define DRILL_ALL_NODES  UINT32_MAX
+#define DRILL_NAMES_SIZE 160
+
+bool drill_nodes_have(uint32_t nodes, unsigned node);
+size_t drill_count_voters(const struct drill_setup *setup, uint32_t nodes);
+/* Writes "node-1, node-4" to out, cut off if it is too long, and returns out. */
+const char *drill_nodes_text(const struct drill_setup *setup, uint32_t nodes,
+                             char out[DRILL_NAMES_SIZE]);
+
+/* Finds the nodes that a zone drill kills while this node leads: those of setup->zone, or else
+ * those of the leader's zone. ERROR_UNSUPPORTED: there is no such zone, or the other nodes have no
+ * majority of the votes; why says what to do. */
+enum error drill_zone_choose(const struct drill_setup *setup, unsigned leader, uint32_t *out,
+                             struct reason *why) MUST_USE;
+/* Checks that drill_zone_choose() succeeds for every node that can remain the leader. */
+enum error drill_zone_check(const struct drill_setup *setup, struct reason *why) MUST_USE;
+
+#endif
