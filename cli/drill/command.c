@@ -242,7 +242,6 @@ static enum error read_members(struct drill_command *drill, const json_t *view, 
         snprintf(node->url, sizeof node->url, "%s://%s", scheme, address);
         snprintf(node->zone, sizeof node->zone, "%s", cli_text_or(member, "zone", ""));
         node->is_nonvoting = json_is_false(json_object_get(member, "votes"));
-        node->is_witness = json_is_true(json_object_get(member, "witness"));
         setup->n_nodes++;
     }
     return setup->n_nodes > 0 ? OK : fail(why, ERROR_UNAVAILABLE, "the cluster has no nodes");

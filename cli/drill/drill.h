@@ -24,7 +24,7 @@ struct drill_canary;
 struct drill_node {
     char name[64], id[17], url[160];
     char zone[64]; /* "": none. */
-    bool is_nonvoting, is_witness;
+    bool is_nonvoting;
 };
 
 /* The cluster and the parameters of a drill; constant while it runs. */

@@ -42,7 +42,7 @@ static bool holds_at(struct wait *wait, unsigned node)
     return holds;
 }
 
-/* On ERROR_TIMEOUT, why is wait->what. */
+/* On ERROR_IO, why is wait->what. */
 static enum error wait_until(const struct drill_setup *setup, struct wait *wait,
                              uint64_t timeout_ms, struct reason *why)
 {
@@ -55,7 +55,7 @@ static enum error wait_until(const struct drill_setup *setup, struct wait *wait,
         if (!drill_nodes_have(wait->asked, node) || holds_at(wait, node)) {
             node++;
         } else if (clock_monotonic_ms() >= wait->from_ms + timeout_ms) {
-            error = fail(why, ERROR_TIMEOUT, "%s", wait->what);
+            error = fail(why, ERROR_IO, "%s", wait->what);
         } else {
             error = drill_sleep(POLL_MS, why);
             node = 0;
@@ -105,8 +105,9 @@ enum error drill_wait_ready(const struct drill_setup *setup, uint64_t timeout_ms
     enum error error = wait_until(setup, &wait, timeout_ms, why);
 
     memcpy(what, wait.what, sizeof wait.what);
-    if (error == ERROR_TIMEOUT) {
-        reason_prefix(why, "the cluster is not well after %" PRIu64 " s", timeout_ms / 1000);
+    if (error == ERROR_IO) {
+        error = fail(why, ERROR_TIMEOUT, "the cluster is not well after %" PRIu64 " s: %s",
+                     timeout_ms / 1000, what);
     }
     return error;
 }
@@ -155,8 +156,8 @@ static bool is_zone_safe(struct wait *wait, unsigned node, const json_t *view)
 
     (void)node;
     snprintf(wait->what, sizeof wait->what, "%s",
-             cli_text_or(verdict, "why", "its version does not report that"));
-    return verdict == NULL || json_is_true(json_object_get(verdict, "yes"));
+             cli_text_or(verdict, "why", "it reports no zones"));
+    return json_is_true(json_object_get(verdict, "yes"));
 }
 
 enum error drill_wait_zone_safe(const struct drill_setup *setup, uint64_t timeout_ms,
@@ -165,7 +166,7 @@ enum error drill_wait_zone_safe(const struct drill_setup *setup, uint64_t timeou
     struct wait wait = {.holds = is_zone_safe, .asked = DRILL_NODE(0)};
     enum error error = wait_until(setup, &wait, timeout_ms, why);
 
-    if (error == ERROR_TIMEOUT) {
+    if (error == ERROR_IO) {
         reason_prefix(why, "the cluster does not confirm that it can lose a zone");
     }
     return error;
@@ -189,7 +190,7 @@ enum error drill_wait_copies(const struct drill_setup *setup, uint64_t timeout_m
     struct wait wait = {.holds = has_copies, .asked = DRILL_ALL_NODES};
     enum error error = wait_until(setup, &wait, timeout_ms, why);
 
-    if (error == ERROR_TIMEOUT) {
+    if (error == ERROR_IO) {
         reason_prefix(why, "the copies are not complete after %" PRIu64 " s", timeout_ms / 1000);
     }
     return error;

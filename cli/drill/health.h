@@ -6,15 +6,15 @@
 #include <stdint.h>
 
 /* Waits for states of the cluster, as its nodes report them. Only for the thread of drill_run().
- * With a timeout of 0, each function asks once. ERROR_TIMEOUT: why says what is missing.
- * ERROR_CANCELED: a signal arrived. */
+ * With a timeout of 0, each function asks once. ERROR_IO: the time is up, and why says what is
+ * missing. ERROR_CANCELED: a signal arrived. */
 
 struct drill_setup;
 
 #define DRILL_HEALTH_SIZE 300
 
-/* Wait until every node has a quorum, all reach each other, and those that should vote do so. On
- * ERROR_TIMEOUT, what has the obstacle alone. */
+/* Wait until every node has a quorum, all reach each other, and those that should vote do so. When
+ * the time is up, this one returns ERROR_TIMEOUT, and what has the obstacle alone. */
 enum error drill_wait_ready(const struct drill_setup *setup, uint64_t timeout_ms,
                             char what[DRILL_HEALTH_SIZE], struct reason *why) MUST_USE;
 /* Wait until all other nodes say that they cannot reach this set of nodes (cli/drill/nodes.h). */

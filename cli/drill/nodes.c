@@ -65,15 +65,14 @@ enum error drill_zone_choose(const struct drill_setup *setup, unsigned leader, u
                     "this cluster has no zones: give each node one with `caisson node update NAME "
                     "--zone ZONE`");
     }
-    if (*out == DRILL_NO_NODES && setup->zone != NULL) {
+    if (setup->nodes[leader].zone[0] == '\0') {
         return fail(why, ERROR_UNSUPPORTED,
-                    "no node is in the zone '%.64s': `caisson status` shows the zones", zone);
+                    "%s has no zone: give it one with `caisson node update %s --zone ZONE`",
+                    setup->nodes[leader].name, setup->nodes[leader].name);
     }
     if (*out == DRILL_NO_NODES) {
         return fail(why, ERROR_UNSUPPORTED,
-                    "%s can be the leader, but has no zone: give it one with `caisson node "
-                    "update`, or specify --zone",
-                    setup->nodes[leader].name);
+                    "no node is in the zone '%.64s': `caisson status` shows the zones", zone);
     }
     left = drill_count_voters(setup, ~*out);
     if (left <= voters / 2) {
@@ -91,9 +90,7 @@ enum error drill_zone_check(const struct drill_setup *setup, struct reason *why)
     uint32_t nodes;
 
     for (unsigned i = 0; error == OK && i < setup->n_nodes; i++) {
-        if (!setup->nodes[i].is_nonvoting && !setup->nodes[i].is_witness) {
-            error = drill_zone_choose(setup, i, &nodes, why);
-        }
+        error = drill_zone_choose(setup, i, &nodes, why);
     }
     return error;
 }

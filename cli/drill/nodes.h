@@ -24,11 +24,11 @@ const char *drill_nodes_text(const struct drill_setup *setup, uint32_t nodes,
                              char out[DRILL_NAMES_SIZE]);
 
 /* Finds the nodes that a zone drill kills while this node leads: those of setup->zone, or else
- * those of the leader's zone. ERROR_UNSUPPORTED: there is no such zone, or the other nodes have no
- * majority of the votes; why says what to do. */
+ * those of the leader's zone. ERROR_UNSUPPORTED: the leader has no zone, there is no such zone, or
+ * the other nodes have no majority of the votes; why says what to do. */
 enum error drill_zone_choose(const struct drill_setup *setup, unsigned leader, uint32_t *out,
                              struct reason *why) MUST_USE;
-/* Checks that drill_zone_choose() succeeds for every node that can remain the leader. */
+/* Checks that drill_zone_choose() succeeds whichever node leads. */
 enum error drill_zone_check(const struct drill_setup *setup, struct reason *why) MUST_USE;
 
 #endif

@@ -69,7 +69,7 @@ static enum error wait_zone_safe(const struct run *run, struct reason *why)
 {
     enum error error = drill_wait_zone_safe(run->setup, 0, why);
 
-    if (error == ERROR_TIMEOUT) {
+    if (error == ERROR_IO) {
         tell(run, "wait up to %d s, because %s", START_MS / 1000, why->text);
         error = drill_wait_zone_safe(run->setup, START_MS, why);
     }

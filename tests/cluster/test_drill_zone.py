@@ -63,6 +63,19 @@ def test_the_zone_of_the_leader_is_lost_and_returns(run, zoned_cluster, login, h
     assert "While zone a (node-1, node-4) was down" in run("drill", "show", "latest", *login).stdout
 
 
+def test_a_cluster_that_cannot_lose_a_zone_is_left_alone(run, zoned_cluster, login, hook):
+    def dry_run():
+        return run("drill", "run", "zone", "--dry-run", "--hook", hook(), *login)
+
+    assert zoned_cluster.call(3, "/api/v1/settings", "PUT", {"copies": 4, "write_quorum": 4}).status == 200
+    try:
+        caisson.wait_until(lambda: "a push waits for 4 copies" in dry_run().stderr, 30, "the drill is refused")
+        assert dry_run().returncode == 1
+    finally:
+        assert zoned_cluster.call(3, "/api/v1/settings", "PUT", {"copies": 3, "write_quorum": 2}).status == 200
+    caisson.wait_until(lambda: dry_run().returncode == 0, 30, "the drill is allowed")
+
+
 def test_a_hook_that_spares_a_node_does_not_pass(run, zoned_cluster, login, hook):
     done = run("drill", "run", "zone", "--zone", "b", *QUICK, "--hook", hook('[ "$2" != node-5 ] || exit 0'), *login,
                timeout=300)

@@ -48,11 +48,10 @@ static void test_drill_zone__a_foreseeable_outage_is_refused(void **state)
     expect("ABCabc", DRILL_ZONE, NULL, NULL);
     expect("ABCAB", DRILL_ZONE, NULL, NULL);
     expect("ABCaaaa", DRILL_ZONE, NULL, NULL);
-    expect("AB-", DRILL_ZONE, "a", NULL);
     expect("---", DRILL_ZONE, NULL, "has no zones");
-    expect("AB-", DRILL_ZONE, NULL, "node-3 can be the leader, but has no zone");
+    expect("AB-", DRILL_ZONE, "a", "node-3 has no zone");
     expect("ABC", DRILL_ZONE, "d", "no node is in the zone 'd'");
-    expect("AB-", DRILL_ZONE, "", "no node is in the zone ''");
+    expect("ABC", DRILL_ZONE, "", "no node is in the zone ''");
     expect("BCAA", DRILL_ZONE, NULL, "cannot lose the zone a: 2 of its 4 voters");
     expect("AABbccc", DRILL_ZONE, "a", "cannot lose the zone a: 1 of its 3 voters");
 }
