@@ -43,7 +43,7 @@ bool drill_step_describe_zone(const json_t *step, char out[DRILL_SENTENCE_SIZE])
         return false;
     }
     cli_join(json_object_get(step, "nodes"), ", ", nodes, sizeof nodes);
-    if (layers > 0) {
+    if (layers > 0 && json_member_string(step, "observed") != NULL) {
         snprintf(out, DRILL_SENTENCE_SIZE,
                  "While zone %.64s (%s) was down, all other nodes accepted pushes and returned all "
                  "%" PRId64 " acknowledged layers.",
