@@ -30,6 +30,14 @@ struct kubernetes {
     char namespace[64];
 };
 
+bool kubernetes_is_name(const char *name)
+{
+    size_t size = strlen(name);
+
+    return size > 0 && size <= KUBERNETES_NAME_MAX && name[0] != '.' && name[0] != '-' &&
+           strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-.") == size;
+}
+
 /* Read the first line of one of the account's files; the caller releases text in any case. */
 static enum error read_account(const char *name, size_t limit, struct buffer *text,
                                struct bytes *line, struct reason *why)

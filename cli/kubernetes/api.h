@@ -4,11 +4,17 @@
 #include "base/error.h"
 
 #include <jansson.h>
+#include <stdbool.h>
 
 /* The API server of the Kubernetes in which this program runs, as its pod's service account.
  * Blocking. */
 
+#define KUBERNETES_NAME_MAX 253
+
 struct kubernetes;
+
+/* Can a secret or a Node have this name? Such a name needs no escaping in a path. */
+bool kubernetes_is_name(const char *name);
 
 /* Reads the environment and the account's files; sends nothing. ERROR_NOT_FOUND: this is no pod, or
  * it has no token. */

@@ -17,13 +17,14 @@
 #include <unistd.h>
 #include <uv.h>
 
-#define TIMEOUT_MS 3000
-#define POLL_MS    1000
-#define NAMES_MAX  1024
-#define ID_MAX     1024
+#define TIMEOUT_MS  3000
+#define POLL_MS     1000
+#define NAMES_MAX   1024
+#define CHANGES_MAX 2048
+#define ID_MAX      1024
 
 static struct {
-    const char *name, *replicas, *recover_of, *id_file, *wait;
+    const char *name, *replicas, *voters, *recover_of, *id_file, *wait;
     struct cli_list configs;
     struct cli_client client;
 } given;
@@ -34,6 +35,7 @@ static const char *const usage =
     "  --name NAME             the name of the StatefulSet, whose pods are NAME-0,\n"
     "                          NAME-1, ...\n"
     "  --replicas N            the new number of pods\n"
+    "  --voters N              the number of pods that should vote, from NAME-0 on\n"
     "  --config FILE           a file whose join.peers lists the current pods; if\n"
     "                          repeated, the first existing file with peers is used\n"
     "  --recover-of ID         this cluster is being replaced, so its nodes need no\n"
@@ -43,9 +45,11 @@ static const char *const usage =
     "                          15s)\n"
     "\n"
     "The Helm chart runs this check. It fails if a node of the cluster would have no\n"
-    "pod. If no node with a quorum responds, it fails only if pods would be removed.\n"
+    "pod, or if its vote contradicts --voters. If no node with a quorum responds, it\n"
+    "fails only if pods would be removed.\n"
     "\n"
-    "Exit codes: 0 on success; 2 if a node would have no pod; 5 if that is not known.\n"
+    "Exit codes: 0 on success; 2 if a node would have no pod or has the wrong vote; 5\n"
+    "if pods would be removed and no node with a quorum responds.\n"
     "\n"
     "Example:\n"
     "  caisson cluster check-pods --name caisson --replicas 3 --config caisson.yaml\n";
@@ -53,6 +57,7 @@ static const char *const usage =
 struct plan {
     size_t n_now; /* 0: no file tells, as before the first install. */
     size_t n_next;
+    size_t n_voters; /* 0: votes are not checked. */
     uint64_t wait_ms;
     bool
         is_recovery; /* The cluster of --recover-of is the present one, as far as anything tells. */
@@ -121,6 +126,10 @@ static int read_plan(struct plan *plan)
     if (given.name == NULL || given.replicas == NULL || given.configs.n == 0 ||
         !parse_count(given.replicas, &plan->n_next)) {
         return cli_fail(CLI_USAGE, "--name, --config and a numeric --replicas are required");
+    }
+    if (given.voters != NULL &&
+        (!parse_count(given.voters, &plan->n_voters) || plan->n_voters == 0)) {
+        return cli_fail(CLI_USAGE, "--voters must be a whole number of at least 1");
     }
     if (cli_parse_duration(given.wait != NULL ? given.wait : "15s", &plan->wait_ms, &why) != OK) {
         return cli_fail(CLI_USAGE, "--wait: %s", why.text);
@@ -216,6 +225,41 @@ static int judge_members(const struct plan *plan, const json_t *members)
     return code;
 }
 
+/* Lists the members that should change their vote to this one. Older nodes omit "votes". */
+static void list_vote_changes(const struct plan *plan, const json_t *members, bool votes,
+                              struct buffer *out)
+{
+    for (size_t i = 0, number; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+        const char *name = cli_text(member, "name");
+
+        if (pod_number(name, &number) && (number < plan->n_voters) == votes &&
+            json_is_false(json_object_get(member, "votes")) == votes) {
+            buffer_print(out, "%s`caisson node update %s --votes %s`", out->size > 0 ? ", " : "",
+                         name, votes ? "yes" : "no");
+        }
+    }
+}
+
+/* --voters takes effect only when a pod joins, and only a person changes the quorum. */
+static int judge_votes(const struct plan *plan, const json_t *members)
+{
+    struct buffer changes;
+    int code = CLI_OK;
+
+    buffer_init(&changes, CHANGES_MAX);
+    list_vote_changes(plan, members, true, &changes);
+    list_vote_changes(plan, members, false, &changes);
+    if (changes.size > 0) {
+        code = cli_fail(CLI_BLOCKED,
+                        "the votes of the nodes do not match voters: %zu. Correct that value, or "
+                        "first run %s. See docs/install/kubernetes-zones.md",
+                        plan->n_voters, buffer_string(&changes));
+    }
+    buffer_release(&changes);
+    return code;
+}
+
 static int judge_without_answer(const struct plan *plan)
 {
     if (plan->n_next < plan->n_now) {
@@ -244,7 +288,12 @@ static int run(const struct cli_args *args)
     if (plan.is_recovery) {
         cli_line("recovery.of replaces cluster %s, so its nodes need no pods.", given.recover_of);
     } else if (cluster != NULL) {
-        code = judge_members(&plan, json_object_get(cluster, "members"));
+        const json_t *members = json_object_get(cluster, "members");
+
+        code = judge_members(&plan, members);
+        if (code == CLI_OK && plan.n_voters > 0) {
+            code = judge_votes(&plan, members);
+        }
     } else {
         code = judge_without_answer(&plan);
     }
@@ -255,6 +304,7 @@ static int run(const struct cli_args *args)
 static const struct cli_option options[] = {
     CLI_OPTION("--name", given.name),
     CLI_OPTION("--replicas", given.replicas),
+    CLI_OPTION("--voters", given.voters),
     CLI_OPTION("--config", given.configs),
     CLI_OPTION("--recover-of", given.recover_of),
     CLI_OPTION("--cluster-id-file", given.id_file),

@@ -14,25 +14,16 @@
 #include <stdio.h>
 #include <string.h>
 
-#define NAME_SIZE_MAX 253
-#define PATH_SIZE     400
-#define VALUE_MAX     4096
+#define PATH_SIZE 400
+#define VALUE_MAX 4096
 
 /* No secret ever has this version. Kubernetes ignores it when it creates an object, and refuses to
  * change one that exists. */
 #define ONLY_IF_ABSENT "1"
 
-bool identity_secret_is_name(const char *name)
-{
-    size_t size = strlen(name);
-
-    return size > 0 && size <= NAME_SIZE_MAX && name[0] != '.' && name[0] != '-' &&
-           strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-.") == size;
-}
-
 static void path_of(const struct kubernetes *api, const char *name, char path[PATH_SIZE])
 {
-    PRE(identity_secret_is_name(name));
+    PRE(kubernetes_is_name(name));
     snprintf(path, PATH_SIZE, "/api/v1/namespaces/%s/secrets/%s", kubernetes_namespace(api), name);
 }
 

@@ -5,8 +5,6 @@
 #include "base/password.h"
 #include "node/cluster/shared_secret.h"
 
-#include <stdbool.h>
-
 /* The secret in the pod's namespace that says that a cluster exists, and which. Blocking. */
 
 /* A key that is missing, or has no usable value, is "". The caller wipes it. */
@@ -17,8 +15,6 @@ struct identity_secret {
     char version[64];                     /* "": the secret does not exist. */
 };
 
-/* Can Kubernetes have a secret of this name? */
-bool identity_secret_is_name(const char *name);
 /* OK also if it does not exist. Other errors as from kubernetes_open() and kubernetes_get(). */
 enum error identity_secret_read(const char *name, struct identity_secret *out,
                                 struct reason *why) MUST_USE;

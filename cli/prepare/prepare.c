@@ -10,8 +10,10 @@
 #include "base/memory.h"
 #include "base/random.h"
 #include "cli/cli.h"
+#include "cli/kubernetes/api.h"
 #include "cli/kubernetes/identity_secret.h"
 #include "cli/prepare/decision.h"
+#include "cli/prepare/labels.h"
 #include "cli/prepare/steps.h"
 #include "cli/prepare/volume.h"
 #include "cli/report.h"
@@ -38,6 +40,7 @@
 static struct {
     const char *config, *name, *address, *secret, *cluster_id, *first, *password_file;
     const char *recover_of, *recover_node, *backup;
+    struct prepare_labels labels;
     bool found;
 } given;
 
@@ -60,6 +63,11 @@ static const char *const usage =
     "  --recover-node NAME         the node whose data the new cluster uses; without\n"
     "                              this option, each node only reports its data\n"
     "  --backup PLACE              restore the newest backup in PLACE on that node\n"
+    "  --machine NAME              the Kubernetes Node that runs this pod\n"
+    "  --zone-label KEY            the label of that Node whose value is this node's\n"
+    "                              zone; the command fails if it cannot be read\n"
+    "  --voters N                  join without a vote if the number at the end of\n"
+    "                              this node's name is N or higher\n"
     "\n"
     "Prepares a node's data directory. Run this command in an init container before\n"
     "each start of the node. It joins, bootstraps, recovers or restores a cluster, or\n"
@@ -81,6 +89,7 @@ struct preparing {
     char addresses[CONFIG_LIST_MAX][80]; /* Of the peers. */
     struct discovered peers[CONFIG_LIST_MAX];
     struct volume volume;
+    struct zone_file zone;
     struct identity_secret secret; /* If unused, only its join secret, from the file. */
     struct reason trouble;         /* Why that could not be read. */
     struct prepare_facts facts;
@@ -207,7 +216,11 @@ static enum error copy_join_secret(const struct preparing *preparing, struct rea
 static enum error finish(struct preparing *preparing, struct reason *why)
 {
     struct reason inner = {""};
+    enum error error = prepare_labels_save(preparing->config.data_dir, &preparing->zone, why);
 
+    if (error != OK) {
+        return error;
+    }
     if (preparing->trouble.text[0] != '\0' && !preparing->facts.has_join_secret) {
         LOG_WARN("starting without the secret: %s", preparing->trouble.text);
     }
@@ -381,7 +394,7 @@ static const char *fault_of_options(void)
         (given.backup != NULL && given.recover_node == NULL)) {
         return "--recover-node needs --recover-of, and --backup needs both";
     }
-    if (given.secret != NULL && !identity_secret_is_name(given.secret)) {
+    if (given.secret != NULL && !kubernetes_is_name(given.secret)) {
         return "--kubernetes-secret must be a secret name of lower-case letters, digits, '-' and "
                "'.'";
     }
@@ -453,6 +466,9 @@ static int run_prepare(const struct cli_args *args)
         preparing->facts = first_facts(preparing);
         log_setup(preparing->config.log_level, preparing->config.name);
         log_set_text(preparing->config.log_format != LOG_FORMAT_JSON);
+        error = prepare_labels_learn(&given.labels, &preparing->config, &preparing->zone, &why);
+    }
+    if (error == OK) {
         error = args->is_dry_run ? show_dry_run(preparing, &why) : prepare(preparing, &why);
     }
     memory_wipe(preparing, sizeof *preparing);
@@ -472,6 +488,9 @@ static const struct cli_option options[] = {
     CLI_OPTION("--recover-of", given.recover_of),
     CLI_OPTION("--recover-node", given.recover_node),
     CLI_OPTION("--backup", given.backup),
+    CLI_OPTION("--machine", given.labels.machine),
+    CLI_OPTION("--zone-label", given.labels.zone_label),
+    CLI_OPTION("--voters", given.labels.voters),
     {0},
 };
 

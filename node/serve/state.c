@@ -10,6 +10,7 @@
 #include "base/tls/tls_context.h"
 #include "node/cluster/files.h"
 #include "node/cluster/tls_identity.h"
+#include "node/cluster/zone_file.h"
 #include "node/core/client_tls.h"
 #include "node/core/config.h"
 #include "node/core/control/announcer.h"
@@ -246,9 +247,15 @@ static enum error open_log(struct node *node, struct reason *why)
         }
     }
     if (error == OK) {
-        const struct own_member self = {identity->member, identity->raft_address,
-                                        identity->data_address, node->config->advertise};
+        struct own_member self = {identity->member, identity->raft_address, identity->data_address,
+                                  node->config->advertise, ""};
+        struct zone_file file;
+        struct reason unread;
 
+        if (zone_file_read(node->config->data_dir, &file, &unread) != OK) {
+            LOG_WARN("this node's zone may be out of date: %s", unread.text);
+        }
+        snprintf(self.zone, sizeof self.zone, "%s", file.zone);
         node->control = control_open(&node->loop, node->consensus, node->catalog, &self,
                                      node->blobs, node->config);
     }

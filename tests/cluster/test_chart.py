@@ -12,7 +12,8 @@ from helm_chart import CHART, EVERYTHING, ID, TEXT, call, config_of, must, parse
 from helm_chart import _tools  # noqa: F401 (a fixture)
 
 pytestmark = pytest.mark.long
-PAGES = [caisson.ROOT / "docs" / "install" / name for name in ("kubernetes.md", "kubernetes-jobs.md")]
+PAGES = [caisson.ROOT / "docs" / "install" / f"kubernetes{part}.md" for part in ("", "-jobs", "-zones")]
+ZONES = {"zones": {"enabled": True, "topologyKey": "example.com/rack"}, "voters": 3, "replicaCount": 4}
 OPENSHIFT = {"replicaCount": 1, "identity": {"existingSecret": "ours"}, "cluster": {"found": True},
              "podSecurityContext": {"runAsUser": None, "runAsGroup": None, "fsGroup": None},
              "tls": {"existingSecret": "public", "caKey": ""}, "networkPolicy": {"enabled": True},
@@ -34,7 +35,8 @@ def test_chart__renders_the_same_for_an_install_and_an_upgrade():
 
 
 def test_chart__fits_the_schemas_of_kubernetes(tmp_path):
-    objects = {json.dumps(one) for values in ({}, EVERYTHING, OPENSHIFT) for (kind, _), one in render(values).items()
+    objects = {json.dumps(one) for values in ({}, EVERYTHING, OPENSHIFT, ZONES)
+               for (kind, _), one in render(values).items()
                if kind != "ServiceMonitor" and not re.fullmatch(r"caisson-[1-4]-node", one["metadata"]["name"])}
     (tmp_path / "all.yaml").write_text("\n---\n".join(objects))
     said = must(sys.executable, "-m", "kubernetes_validate", "--strict", tmp_path / "all.yaml",
@@ -138,6 +140,31 @@ def test_chart__the_nodes_prefer_different_zones():
     assert pod_of(render(EVERYTHING))["spec"]["topologySpreadConstraints"] == EVERYTHING["topologySpreadConstraints"]
 
 
+def test_chart__zones_spread_the_voters_strictly():
+    def rules(values):
+        return [(rule["topologyKey"], rule["whenUnsatisfiable"],
+                 [one["values"] for one in rule["labelSelector"].get("matchExpressions", [])])
+                for rule in pod_of(render(values))["spec"]["topologySpreadConstraints"]]
+
+    assert rules({"zones": {"enabled": True}}) == [("topology.kubernetes.io/zone", "DoNotSchedule", [])]
+    assert rules(ZONES) == [("example.com/rack", "DoNotSchedule", [["caisson-0", "caisson-1", "caisson-2"]]),
+                            ("example.com/rack", "ScheduleAnyway", [])]
+    # A restore goes down to one pod, and no change of the number may restart the others.
+    assert all(pod_of(render({**ZONES, "replicaCount": n})) == pod_of(render(ZONES)) for n in (1, 16))
+
+
+def test_chart__zones_let_only_prepare_read_the_machines():
+    objects = render({**ZONES, "identity": {"existingSecret": "ours"}})
+    roles = {kind: one for (kind, _), one in objects.items() if "Role" in kind}
+    assert set(roles) == {"ClusterRole", "ClusterRoleBinding"}
+    assert roles["ClusterRole"]["rules"] == [{"apiGroups": [""], "resources": ["nodes"], "verbs": ["get"]}]
+    [prepare], [node] = (pod_of(objects)["spec"][kind] for kind in ("initContainers", "containers"))
+    assert {"--zone-label=example.com/rack", "--voters=3"} <= set(prepare["args"])
+    assert ["api" in [mount["name"] for mount in one["volumeMounts"]] for one in (prepare, node)] == [True, False]
+    assert not [kind for kind, _ in render({"zones": {"enabled": True, "createClusterRole": False}})
+                if "ClusterRole" in kind]
+
+
 @pytest.mark.parametrize("create", [True, False])
 def test_chart__the_account_may_have_another_name(create):
     objects = render({"serviceAccount": {"name": "ours", "create": create}})
@@ -159,8 +186,8 @@ def test_chart__needs_no_default_that_the_first_chart_lacked(tmp_path):
     """`helm upgrade --reuse-values` takes the defaults of the installed chart."""
     [defaults] = parse((CHART / "values.yaml").read_text())
     for path in ("enabled commonLabels memberCheck jobs persistence.annotations service.publishNotReadyAddresses "
-                 "serviceAccount.create serviceAccount.name bucket.encryption bucket.kmsKey backup.second "
-                 "backup.timeoutSeconds scanWorkers.podLabels scanWorkers.podAnnotations").split():
+                 "voters zones serviceAccount.create serviceAccount.name bucket.encryption bucket.kmsKey "
+                 "backup.second backup.timeoutSeconds scanWorkers.podLabels scanWorkers.podAnnotations").split():
         section, _, key = path.rpartition(".")
         del defaults.get(section, defaults)[key]
     shutil.copytree(CHART, tmp_path / "caisson")
@@ -186,6 +213,11 @@ def test_chart__releases_with_the_longest_names_stay_apart():
 
 @pytest.mark.parametrize("values, words", [
     ({"replicaCount": 2}, "replicaCount"),
+    ({"replicaCount": 7}, "set voters to a lower number"),
+    ({"replicaCount": 4, "voters": 5}, "use 1, 3 or 5"),
+    ({"replicaCount": 17, "voters": 3}, "/replicaCount"),
+    ({"voters": 2}, "/voters"),
+    ({"zones": {"topologyKey": "a b"}}, "/zones/topologyKey"),
     ({"persistance": {}}, "persistance"),
     ({"ingress": {"hosts": []}}, "hosts"),
     ({"image": {"tag": 1.10}}, "/image/tag"),

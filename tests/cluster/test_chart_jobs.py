@@ -136,6 +136,9 @@ def test_chart_jobs__the_check_lets_no_member_lose_its_pod(fresh_cluster, run, t
     assert codes([5, 3], name="other") == [5]
     assert codes([5, 1], values={"recovery": {"of": ours}}) == [0]
     assert codes([5, 1], values={"recovery": {"of": ID}}) == [2]
+    assert codes([5, 5], values={"voters": 5}) == [0]
+    refused = check([5, 5], {"voters": 3})
+    assert refused.returncode == 2 and "first run `caisson node update node-3 --votes no`. " in refused.stderr
 
     cluster.kill(2)
     cluster.kill(3)

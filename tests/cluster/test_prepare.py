@@ -32,6 +32,7 @@ KINDS = {"ServiceAccount": "/api/v1/namespaces/{}/serviceaccounts",
          "RoleBinding": "/apis/rbac.authorization.k8s.io/v1/namespaces/{}/rolebindings"}
 KILLED = 86  # By a failpoint.
 STOPPED = 4
+INVALID, DENIED, UNAVAILABLE = 1, 2, 5
 OTHER_ID = "0123456789abcdef" * 2
 
 
@@ -39,9 +40,10 @@ class ApiServer:
     def __init__(self, directory, program, helm):
         self.dir, self.port, self.token = directory, caisson.free_base_port(), uuid.uuid4().hex
         self.ca = directory / "apiserver.crt"
-        self.account = subprocess.run([helm, "template", "caisson", CHART, "-n", "the-namespace", "-s",
-                                       "templates/account.yaml"], capture_output=True, text=True, timeout=120,
-                                      check=True).stdout
+        self.account, self.zones = (
+            subprocess.run([helm, "template", "caisson", CHART, "-n", "the-namespace", "--set=zones.enabled=true", "-s",
+                            f"templates/{name}.yaml"], capture_output=True, text=True, timeout=120, check=True).stdout
+            for name in ("account", "zones"))
         subprocess.run(["openssl", "ecparam", "-name", "prime256v1", "-genkey", "-noout", "-out", directory / "key"],
                        timeout=60, check=True)
         (directory / "tokens").write_text(f"{self.token},admin,admin,system:masters\n")
@@ -150,6 +152,15 @@ class Pods(caisson.ChildCluster):
         caisson.wait_until(lambda: [self.api.call(self.path, method, token=token).status != 403
                                     for method in ("GET", "PATCH")] == ["get" in verbs, "patch" in verbs],
                            20, "the role is in force")
+
+    def allow_machines(self):
+        """Creates the chart's cluster role for zones."""
+        for text in self.api.zones.replace("the-namespace", self.namespace).split("---\n")[1:]:
+            kind = re.search(r"^kind: (\w+)", text, re.M)[1]
+            self.api.must(f"/apis/rbac.authorization.k8s.io/v1/{kind.lower()}s", "POST", text, "application/yaml")
+        token = (self.dir / "account" / "token").read_text()
+        caisson.wait_until(lambda: self.api.call("/api/v1/nodes/none", token=token).status == 404, 20,
+                           "the role is in force")
 
     def arguments(self, node):
         return ["--config", self.dir / f"node-{node}.yaml", f"--name=node-{node}"]
@@ -438,3 +449,34 @@ def test_without_the_api_only_found_founds(pods):
     pods.admin = ("admin", "the admin's own")
     caisson.wait_until(pods.is_whole, 30, "all nodes vote")
     assert pods.secret() is None
+
+
+def test_a_node_gets_the_zone_of_its_machine_or_does_not_start(pod):
+    def on(machine):
+        return f"--machine={pod.namespace}-{machine}", "--zone-label=example.com/rack"
+
+    def serves_in(zone):
+        pod.serve(1)
+        pod.log_in()
+        caisson.wait_until(lambda: pod.status(1)["members"][0].get("zone") == zone, 30, f"the node is in {zone}")
+
+    for machine, labels in (("a", {"example.com/rack": "r1"}), ("b", {"example.com/rack": "r2"}), ("bare", {})):
+        pod.api.must("/api/v1/nodes", "POST", {"metadata": {"name": f"{pod.namespace}-{machine}", "labels": labels}})
+    pod.prepare(1, *on("a"))
+    pod.ends(1, DENIED, "needs the get permission for nodes")
+    pod.allow_machines()
+    pod.prepare(1, *on("bare"))
+    pod.ends(1, INVALID, "has no label example.com/rack")
+    assert not pod.data_dir(1).exists()
+
+    pod.prepared(1, *on("a"))
+    serves_in("r1")
+    pod.prepared(1, *on("b"))
+    serves_in("r2")
+
+    # Without the API server, only the zone of the last machine is known.
+    assert "keeping the zone r2" in pod.prepared(1, *on("b"), KUBERNETES_SERVICE_PORT=str(pod.base_port + 2))
+    pod.prepare(1, *on("a"), KUBERNETES_SERVICE_PORT=str(pod.base_port + 2))
+    pod.ends(1, UNAVAILABLE, f"the zone of the machine {pod.namespace}-a is unknown")
+    pod.prepared(1)
+    assert not (pod.data_dir(1) / "zone").exists()

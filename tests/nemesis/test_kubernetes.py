@@ -6,7 +6,7 @@ import conda_tool
 import kubernetes
 
 pytest.register_assert_rewrite("kubernetes_install", "kubernetes_rolling", "kubernetes_recovery", "kubernetes_jobs",
-                               "kubernetes_manifests", "kubernetes_flux")
+                               "kubernetes_manifests", "kubernetes_flux", "kubernetes_zones")
 # pylint: disable=wildcard-import,unused-wildcard-import,wrong-import-position
 from kubernetes_install import *  # noqa: E402,F401,F403
 from kubernetes_rolling import *  # noqa: E402,F401,F403
@@ -14,6 +14,7 @@ from kubernetes_recovery import *  # noqa: E402,F401,F403
 from kubernetes_jobs import *  # noqa: E402,F401,F403
 from kubernetes_manifests import *  # noqa: E402,F401,F403
 from kubernetes_flux import *  # noqa: E402,F401,F403
+from kubernetes_zones import *  # noqa: E402,F401,F403
 
 pytestmark = pytest.mark.interop
 

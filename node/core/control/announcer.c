@@ -75,6 +75,17 @@ void announcer_pack(struct buffer *out, const struct catalog *catalog, uint64_t 
                             announced_version(version));
 }
 
+/* Proposes the command, and releases it. */
+static void submit(struct announcer *announcer, struct buffer *command)
+{
+    PRE(!announcer->is_proposing);
+    announcer->is_proposing = true;
+    announcer->proposal.data = announcer;
+    consensus_propose(announcer->consensus, &announcer->proposal, buffer_view(command), TRY_MS,
+                      proposed_cb);
+    buffer_release(command);
+}
+
 /* Propose this member's version, or else its updated record. */
 static void propose(struct announcer *announcer, const struct member_record *member,
                     bool is_version)
@@ -83,7 +94,6 @@ static void propose(struct announcer *announcer, const struct member_record *mem
     struct buffer command;
     char actor[ACTOR_MAX];
 
-    PRE(!announcer->is_proposing);
     buffer_init(&command, COMMAND_SIZE_MAX);
     if (is_version) {
         announcer_pack(&command, announcer->catalog, member->id, member->name);
@@ -91,11 +101,25 @@ static void propose(struct announcer *announcer, const struct member_record *mem
         command_id_make(&id);
         command_member_put(&command, &id, actor_of(member->name, actor), member, BYTES_NONE, NULL);
     }
-    announcer->is_proposing = true;
-    announcer->proposal.data = announcer;
-    consensus_propose(announcer->consensus, &announcer->proposal, buffer_view(&command), TRY_MS,
-                      proposed_cb);
-    buffer_release(&command);
+    submit(announcer, &command);
+}
+
+static void correct_zone(struct announcer *announcer, const struct member_record *member)
+{
+    struct label_change change = {.has_zone = true};
+    struct command_id id;
+    struct buffer command;
+    char actor[ACTOR_MAX];
+
+    snprintf(change.zone, sizeof change.zone, "%s", announcer->self.zone);
+    if (change.zone[0] == '\0' || bytes_equal_string(member->labels.zone, change.zone)) {
+        return;
+    }
+    LOG_INFO("announcing that this node is in the zone %s", change.zone);
+    command_id_make(&id);
+    buffer_init(&command, COMMAND_SIZE_MAX);
+    command_member_update(&command, &id, actor_of(member->name, actor), member->id, &change);
+    submit(announcer, &command);
 }
 
 /* Update an address of the record; "" leaves it. True: it has changed. */
@@ -154,6 +178,8 @@ void announcer_tick(struct announcer *announcer)
             propose(announcer, &member, true);
         } else if (!is_too_new(announcer, &txn) && correct_addresses(announcer, &member)) {
             propose(announcer, &member, false);
+        } else if (catalog_level(&txn) >= LEVEL_VERIFIED) {
+            correct_zone(announcer, &member);
         }
     }
     catalog_read_end(&txn);

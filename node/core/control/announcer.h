@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "raft/consensus.h"
+#include "store/catalog/member_labels.h"
 
 /* Keeps this member's entry in the catalog up to date: its version (store/catalog/level.h) and its
  * addresses, which change with an upgrade, a move or a new configuration. Runs on the control
@@ -15,6 +16,7 @@ struct consensus;
 struct own_member {
     uint64_t id;
     const char *raft_address, *data_address, *client_address;
+    char zone[ZONE_NAME_MAX + 1]; /* If it is not empty, it replaces the member's zone. */
 };
 
 struct announcer {

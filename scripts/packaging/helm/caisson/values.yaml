@@ -20,9 +20,19 @@ fullnameOverride: ""
 # Labels for all objects and pods, except the nodes' volume claims.
 commonLabels: {}
 
-# The number of nodes: 1, 3 or 5. Set it to 0 to stop all nodes. Before you lower it to 1 or 3, remove the
-# highest-numbered nodes with `caisson node delete`.
+# The number of nodes: 1, 3 or 5, or up to 16 if you set voters. Set it to 0 to stop all nodes. Before you lower it to
+# another number, remove the highest-numbered nodes with `caisson node delete`.
 replicaCount: 3
+# The number of nodes that vote: 1, 3 or 5. Further pods join as storage nodes. If it is 0, all nodes vote.
+voters: 0
+
+# See docs/install/kubernetes-zones.md.
+zones:
+  # Spreads the pods over zones, and gives each node the zone of its machine. Every machine needs the label below.
+  enabled: false
+  topologyKey: topology.kubernetes.io/zone
+  # The pods need the get permission for nodes. Set it to false if an administrator grants that permission instead.
+  createClusterRole: true
 
 # A job rejects any upgrade or rollback that would leave a node of the cluster without a pod.
 memberCheck:
@@ -47,9 +57,9 @@ cluster:
   found: false
 
 identity:
-  # Your own secret, to use instead of the one that the first node creates. The pods then get no Kubernetes permissions.
-  # It needs the key join-secret (32 or more random characters). Unless you set admin.existingSecret, it also needs the
-  # key admin-password.
+  # Your own secret, to use instead of the one that the first node creates. The pods then get no Kubernetes permissions,
+  # unless you set zones.enabled. The secret needs the key join-secret (32 or more random characters). Unless you set
+  # admin.existingSecret, it also needs the key admin-password.
   existingSecret: ""
 
 admin:
@@ -138,7 +148,7 @@ podAntiAffinity: required
 affinity: {}
 nodeSelector: {}
 tolerations: []
-# If empty, the nodes are spread across zones where possible.
+# If empty, the nodes are spread across zones: where possible, or strictly with zones.enabled.
 topologySpreadConstraints: []
 priorityClassName: ""
 podAnnotations: {}

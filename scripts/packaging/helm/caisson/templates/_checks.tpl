@@ -9,6 +9,11 @@
 {{- fail "enabled=false only works in a parent chart whose dependency has `condition: caisson.enabled`" -}}
 {{- end -}}
 
+{{- $replicas := int .Values.replicaCount -}}
+{{- if not (has (int (min $replicas (.Values.voters | default $replicas))) (list 0 1 3 5)) -}}
+{{- fail (printf "with replicaCount %d, that many nodes would vote: use 1, 3 or 5, or set voters to a lower number" $replicas) -}}
+{{- end -}}
+
 {{- range $key := list "data_dir" "name" "address" "listen" "raft_listen" "data_listen" "advertise" "join" -}}
 {{- if hasKey $.Values.config $key -}}
 {{- fail (printf "config.%s is set by the chart: remove it" $key) -}}

@@ -54,11 +54,32 @@ tls:
 {{- toYaml (set $affinity "podAntiAffinity" (dig "podAntiAffinity" $rule $affinity)) -}}
 {{- end }}
 
-{{/* Only a preference, so that machines without zones, or a zone that is down, keep no pod from starting. */}}
+{{- define "caisson.zoneLabel" -}}
+{{ (.Values.zones).topologyKey | default "topology.kubernetes.io/zone" }}
+{{- end }}
+
+{{/*
+Without zones.enabled this is only a preference, so that machines without zones keep no pod from starting. With it, the
+voters must be spread, because an even spread of all pods could still leave a majority of the votes in one zone.
+*/}}
 {{- define "caisson.spread" -}}
 {{- $nodes := dict "matchLabels" (include "caisson.selectorLabels" . | fromYaml) -}}
-{{- $zones := dict "topologyKey" "topology.kubernetes.io/zone" "maxSkew" 1 "whenUnsatisfiable" "ScheduleAnyway" -}}
-{{- toYaml (.Values.topologySpreadConstraints | default (list (set $zones "labelSelector" $nodes))) -}}
+{{- $zones := dict "topologyKey" (include "caisson.zoneLabel" .) "maxSkew" 1 "labelSelector" $nodes -}}
+{{- $preferred := set (deepCopy $zones) "whenUnsatisfiable" "ScheduleAnyway" -}}
+{{- $required := set (deepCopy $zones) "whenUnsatisfiable" "DoNotSchedule" -}}
+{{- $rules := list $preferred -}}
+{{- if and (.Values.zones).enabled .Values.voters -}}
+{{- $voters := list -}}
+{{- range until (int .Values.voters) -}}
+{{- $voters = append $voters (printf "%s-%d" (include "caisson.fullname" $) .) -}}
+{{- end -}}
+{{- $isVoter := dict "key" "statefulset.kubernetes.io/pod-name" "operator" "In" "values" $voters -}}
+{{- $_ := set $required.labelSelector "matchExpressions" (list $isVoter) -}}
+{{- $rules = list $required $preferred -}}
+{{- else if (.Values.zones).enabled -}}
+{{- $rules = list $required -}}
+{{- end -}}
+{{- toYaml (.Values.topologySpreadConstraints | default $rules) -}}
 {{- end }}
 
 {{/* What `cluster prepare` and `serve` have in common: fields of the container, and items of args and volumeMounts. */}}
@@ -73,6 +94,10 @@ resources:
 env:
   - name: POD_NAME
     valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
+  {{- if (.Values.zones).enabled }}
+  - name: MACHINE_NAME
+    valueFrom: {fieldRef: {apiVersion: v1, fieldPath: spec.nodeName}}
+  {{- end }}
   {{- with .Values.extraEnv }}
   {{- toYaml . | nindent 2 }}
   {{- end }}

@@ -2,6 +2,7 @@
 {{- define "caisson.memberCheckOptions" -}}
 --name={{ include "caisson.fullname" . }} --replicas={{ int .Values.replicaCount }}
 {{- " --config=/etc/caisson/caisson.yaml --config=/etc/caisson/last-pods.yaml" }}
+{{- with .Values.voters }} --voters={{ int . }}{{ end }}
 {{- with .Values.recovery.of }} --recover-of={{ . }} --cluster-id-file=/etc/caisson/cluster-id{{ end }}
 {{- end }}
 

@@ -1,4 +1,5 @@
 {{- $name := include "caisson.fullname" . -}}
+{{- $asksKubernetes := or (not .Values.identity.existingSecret) (.Values.zones).enabled -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -52,6 +53,13 @@ spec:
             {{- if not .Values.identity.existingSecret }}
             - --kubernetes-secret={{ include "caisson.identitySecret" . }}
             {{- end }}
+            {{- if (.Values.zones).enabled }}
+            - --machine=$(MACHINE_NAME)
+            - --zone-label={{ include "caisson.zoneLabel" . }}
+            {{- end }}
+            {{- with .Values.voters }}
+            - --voters={{ int . }}
+            {{- end }}
             {{- with .Values.cluster.id }}
             - --cluster-id={{ . }}
             {{- end }}
@@ -77,7 +85,7 @@ spec:
           volumeMounts:
             {{- include "caisson.nodeMounts" . | nindent 12 }}
             - {name: tmp, mountPath: /var/tmp}
-            {{- if not .Values.identity.existingSecret }}
+            {{- if $asksKubernetes }}
             - {name: api, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
             {{- end }}
             {{- if or .Values.admin.existingSecret .Values.identity.existingSecret }}
@@ -125,7 +133,8 @@ spec:
           secret:
             secretName: {{ quote . }}
             items: [{key: join-secret, path: join-secret}]
-        {{- else }}
+        {{- end }}
+        {{- if $asksKubernetes }}
         # What Kubernetes would mount into every container. Only `prepare` gets it.
         - name: api
           projected:
