@@ -24,7 +24,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define NODES_MAX   5
+#define NODES_MAX   6
 #define NUMBERS_MAX 65536
 #define WAIT_MS     60000u /* Only ends tests that hang. */
 
@@ -46,9 +46,11 @@ struct node {
     uint64_t id;
     char directory[160];
     char address[32];
+    char listen[32]; /* "": at its address. */
     struct tls_context *tls;
     struct counter *counter;
     bool is_closed;
+    bool is_nonvoting; /* For cluster_want(). */
 };
 
 struct cluster {
@@ -61,6 +63,8 @@ struct cluster {
     unsigned election_timeout_ms, heartbeat_ms, snapshot_threshold, snapshot_trailing;
     size_t (*weigh)(void *data, struct bytes command);
     void (*apply)(void *data, const struct entry *entry, struct buffer *results); /* May be NULL. */
+    /* May change the machine of a node that starts. May be NULL. */
+    void (*adapt)(struct machine *machine);
 };
 
 /* --- the machine ----------------------------------------------------------------------------- */
