@@ -149,6 +149,7 @@ def test_chart__zones_spread_the_voters_strictly():
     assert rules({"zones": {"enabled": True}}) == [("topology.kubernetes.io/zone", "DoNotSchedule", [])]
     assert rules(ZONES) == [("example.com/rack", "DoNotSchedule", [["caisson-0", "caisson-1", "caisson-2"]]),
                             ("example.com/rack", "ScheduleAnyway", [])]
+    assert pod_of(render(ZONES))["spec"]["topologySpreadConstraints"][0]["nodeTaintsPolicy"] == "Honor"
     # A restore goes down to one pod, and no change of the number may restart the others.
     assert all(pod_of(render({**ZONES, "replicaCount": n})) == pod_of(render(ZONES)) for n in (1, 16))
 

@@ -67,6 +67,8 @@ voters must be spread, because an even spread of all pods could still leave a ma
 {{- $zones := dict "topologyKey" (include "caisson.zoneLabel" .) "maxSkew" 1 "labelSelector" $nodes -}}
 {{- $preferred := set (deepCopy $zones) "whenUnsatisfiable" "ScheduleAnyway" -}}
 {{- $required := set (deepCopy $zones) "whenUnsatisfiable" "DoNotSchedule" -}}
+{{- /* Otherwise, a zone that is down counts as empty, and keeps pods from restarting in a zone with two voters. */ -}}
+{{- $_ := set $required "nodeTaintsPolicy" "Honor" -}}
 {{- $rules := list $preferred -}}
 {{- if and (.Values.zones).enabled .Values.voters -}}
 {{- $voters := list -}}
