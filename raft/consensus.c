@@ -540,6 +540,7 @@ enum error consensus_start(struct consensus *consensus, struct reason *why)
         return fail(why, ERROR_CORRUPT, "the log cannot be replayed: %s: %s", raft_strerror(rv),
                     raft_errmsg(&consensus->raft));
     }
+    guard_renew_term(&consensus->guard);
     LOG_INFO("log open: entries to %llu, applied to %llu, term %llu, %u members",
              (unsigned long long)raft_last_index(&consensus->raft),
              (unsigned long long)raft_last_applied(&consensus->raft),

@@ -101,6 +101,29 @@ static void forget_held(struct guard *guard)
     }
 }
 
+/* libraft lets the only voter lead without an election, in the term that it already has. If it
+ * has crashed in that term, its learners may have entries that never reached its own disk, and they
+ * would take its new entries at the same indexes for those. */
+void guard_renew_term(struct guard *guard)
+{
+    struct raft *raft = guard_raft(guard);
+    unsigned n_voters = 0;
+
+    if (raft->state != RAFT_LEADER || guard->elected_term == raft->current_term) {
+        return;
+    }
+    for (unsigned i = 0; i < raft->configuration.n; i++) {
+        n_voters += raft->configuration.servers[i].role == RAFT_VOTER;
+    }
+    if (n_voters == 1 && raft->configuration.n > 1) {
+        (void)guard->io.set_term(&guard->io, raft->current_term + 1);
+        (void)guard->io.set_vote(&guard->io, raft->id);
+        raft->current_term++;
+        raft->voted_for = raft->id;
+    }
+    guard->elected_term = raft->current_term;
+}
+
 /* A new leader proposes an entry of its own term before anything else. */
 static void propose_barrier(struct guard *guard)
 {
@@ -206,6 +229,7 @@ static void after_event(struct guard *guard)
     guard->checked = 0;
     guard->suppress = false;
     release_timeout_now(guard);
+    guard_renew_term(guard);
     propose_barrier(guard);
     release_held(guard);
     if (guard->moved != NULL) {

@@ -31,6 +31,9 @@
  *                  leader that was silent for an election time-out is no reason to refuse one
  *   learners       a member that does not know yet that it is a voter votes when asked (paper
  *                  section 6); in 0.15 it does not, and there is no leader if its vote is needed
+ *   only voter     it begins a new term when it begins to lead others; 0.15 keeps the old one, and
+ *                  after a crash gives different entries the same index and term
+ *   spares         they get no entries; 0.15 sends more whenever one answers
  *   configuration  undone if its entry is cut from the log, even after a restart or a snapshot; no
  *                  longer pending once an installed snapshot covers it
  *   sends          a failed send counts as a lost message: libraft frees twice when told
@@ -90,6 +93,7 @@ struct guard {
     raft_io_tick_cb tick;
     raft_io_recv_cb recv;
     raft_io_close_cb close_cb;
+    raft_term elected_term;   /* The last term in which this member became the leader. */
     raft_term led_term;       /* The term whose barrier was proposed, */
     raft_index barrier_index; /* where it is, */
     raft_term ready_term;     /* and the last term whose barrier was committed. */
@@ -110,6 +114,9 @@ struct guard {
 /* This member leads and has committed an entry of its own term, so its commit index is the
  * cluster's (the first condition of a read index). */
 bool guard_is_ready(const struct guard *guard);
+
+/* Call this directly after raft_start(), in which the only voter becomes the leader. */
+void guard_renew_term(struct guard *guard);
 
 /* Entries or the leader's snapshot are on their way to the disk. */
 bool guard_disk_is_behind(const struct guard *guard);

@@ -91,6 +91,17 @@ static int guard_set_vote(struct raft_io *io, raft_id server_id)
     return 0;
 }
 
+static bool is_spare(const struct raft *raft, raft_id id)
+{
+    for (unsigned i = 0; i < raft->configuration.n; i++) {
+        if (raft->configuration.servers[i].id == id) {
+            return raft->configuration.servers[i].role == RAFT_SPARE &&
+                   id != raft->leader_state.promotee_id;
+        }
+    }
+    return false;
+}
+
 /* True if the message must not be sent. Otherwise *copy is the message to send, with clamped
  * numbers. */
 static bool must_not_send(struct guard *guard, const struct raft_message *message,
@@ -100,6 +111,10 @@ static bool must_not_send(struct guard *guard, const struct raft_message *messag
     raft_index end;
 
     *copy = *message;
+    if (message->type == RAFT_IO_APPEND_ENTRIES &&
+        is_spare(guard_raft(guard), message->server_id)) {
+        return true;
+    }
     if (message->type == RAFT_IO_REQUEST_VOTE && guard_disk_is_behind(guard)) {
         guard->counters.dropped_votes++;
         return true;

@@ -153,6 +153,24 @@ static void test_nonvoting__the_learner_of_a_single_voter_replays_its_log_alone(
     cluster_close(&cluster);
 }
 
+/* Its learners may have entries of the old term that it has lost. */
+static void test_nonvoting__a_single_voter_begins_a_new_term_when_it_starts(void **state)
+{
+    struct cluster cluster;
+    struct node *voter = &cluster.nodes[0];
+    uint64_t term;
+
+    (void)state;
+    form(&cluster, 2, 001);
+    term = voter->consensus->raft.current_term;
+    member_stop(voter);
+    member_start(voter, false, false);
+    assert_int_equal(voter->consensus->raft.current_term, term + 1);
+    propose_many(&cluster.nodes[1], 1, 5);
+    assert_agreement(&cluster, 5);
+    cluster_close(&cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -161,6 +179,7 @@ int main(void)
         cmocka_unit_test(test_nonvoting__votes_stay_while_their_heirs_are_away),
         cmocka_unit_test(test_nonvoting__a_read_does_not_wait_for_a_former_voter),
         cmocka_unit_test(test_nonvoting__the_learner_of_a_single_voter_replays_its_log_alone),
+        cmocka_unit_test(test_nonvoting__a_single_voter_begins_a_new_term_when_it_starts),
     };
 
     signal(SIGPIPE, SIG_IGN);

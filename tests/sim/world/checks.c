@@ -97,6 +97,7 @@ void check_turn(struct host *host)
     if (host->consensus == NULL || host->consensus->raft.state != RAFT_LEADER) {
         return;
     }
+    votes_check_turn(host);
     term = host->consensus->raft.current_term;
     CHECK(term < CHECK_TERMS_MAX);
     if (checks->leaders[term] == 0) {

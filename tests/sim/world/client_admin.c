@@ -27,7 +27,7 @@ static const char pipeline[] =
     "\"gates\":[{\"id\":\"4eyes\",\"type\":\"approvals\",\"rules\":[{\"group\":\"managers\","
     "\"min\":1}],\"expire\":\"48h\"}]}]}";
 
-static void admin_begin(void (*build_command)(struct operation *operation), uint64_t argument)
+void admin_begin(void (*build_command)(struct operation *operation), uint64_t argument)
 {
     struct operation *operation = operation_begin(ADMIN, OPERATION_ADMIN);
 
@@ -93,13 +93,16 @@ static void build_member(struct operation *operation)
                        bytes_of(token, sizeof token), NULL);
 }
 
+static bool needs_last_level(void)
+{
+    return stages_are_contested() || bucket_is_there() || files_go_in_log() || votes_move();
+}
+
 static void build_level(struct operation *operation)
 {
     command_member_announce(&operation->command, &operation->id, ACTOR,
                             world_current()->hosts[operation->argument].node_id,
-                            stages_are_contested() || bucket_is_there() || files_go_in_log()
-                                ? LEVEL_VERIFIED
-                                : LEVEL_OPERATIONS,
+                            needs_last_level() ? LEVEL_VERIFIED : LEVEL_OPERATIONS,
                             bytes_of_string("sim"));
 }
 
@@ -147,13 +150,12 @@ void clients_set_up_next(void)
         admin_begin(steps[step], 0);
     } else if (step - n_steps + 1 < world_current()->n_hosts) {
         admin_begin(build_member, step - n_steps + 1);
-    } else if ((retention_is_there() || tls_identity_are_there() || stages_are_contested() ||
-                bucket_is_there() || files_go_in_log()) &&
+    } else if ((retention_is_there() || tls_identity_are_there() || needs_last_level()) &&
                step - n_steps + 1 < 2 * world_current()->n_hosts) {
         admin_begin(build_level, step - n_steps + 1 - world_current()->n_hosts);
     } else if (retention_is_there() && step - n_steps + 1 == 2 * world_current()->n_hosts) {
         admin_begin(retention_build_rule, 0);
-    } else {
+    } else if (!votes_set_up_next()) {
         clients->is_set_up = true;
     }
 }

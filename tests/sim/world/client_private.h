@@ -27,4 +27,7 @@ void operation_build_put(struct operation *operation, struct catalog_txn *txn,
                          const char *repository);
 void clients_set_up_next(void);
 
+/* Begin a command of the administrator, who must not be busy. It is repeated until it is done. */
+void admin_begin(void (*build_command)(struct operation *operation), uint64_t argument);
+
 #endif

@@ -226,7 +226,7 @@ static void fault_wipe(struct world *world)
     struct host *host = victim(world);
 
     if (!one_in(3) || world_rejoin_is_open(world) || admin_is_busy() || !host->is_up ||
-        !files_may_lose(host)) {
+        !files_may_lose(host) || !votes_may_lose(host)) {
         return;
     }
     trace_line("fault: disk of h%u is lost", host->number);

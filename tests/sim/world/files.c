@@ -170,7 +170,8 @@ static void copy_told(void *data, uint64_t life)
         return;
     }
     copying->holders[copying->n_holders++] = copy->node_id;
-    if (copying->n_holders == WRITE_QUORUM_DEFAULT) {
+    if (copying->n_holders >= WRITE_QUORUM_DEFAULT &&
+        files_span_zones(copying->holders, copying->n_holders)) {
         copying->is_called = true;
         copying->cb(copying);
     }

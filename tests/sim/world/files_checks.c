@@ -25,6 +25,19 @@ bool is_holder(const uint64_t *holders, size_t n, uint64_t node_id)
     return false;
 }
 
+bool files_span_zones(const uint64_t *holders, size_t n)
+{
+    const struct world *world = world_current();
+    unsigned zones = 0;
+
+    for (unsigned i = 0; i < world->n_hosts; i++) {
+        if (is_holder(holders, n, world->hosts[i].node_id)) {
+            zones |= 1u << zone_of(&world->hosts[i]);
+        }
+    }
+    return !zones_are_there() || (zones & (zones - 1)) != 0;
+}
+
 bool files_may_lose(const struct host *host)
 {
     const struct world *world = world_current();
@@ -64,6 +77,12 @@ void files_check_kept(struct catalog_txn *txn, unsigned content)
         catalog_live_holders(txn, &blob, holders) + table_count(txn, TABLE_RETIRED_MEMBERS) <
             WRITE_QUORUM_DEFAULT) {
         violation("lost: content %u is neither in the catalog nor on two disks", content);
+    }
+    /* The host's catalog may not know yet that a disk was lost. */
+    if (is_known && !has_bytes && blob.object == 0 &&
+        world_current()->next_node_id == world_current()->n_hosts &&
+        !files_span_zones(holders, catalog_live_holders(txn, &blob, holders))) {
+        violation("content %u is not in the catalog, and in only one zone", content);
     }
 }
 

@@ -24,4 +24,7 @@ bool is_holder(const uint64_t *holders, size_t n, uint64_t node_id);
 /* Known content is in this catalog or at enough holders. */
 void files_check_kept(struct catalog_txn *txn, unsigned content);
 
+/* These members stand in more than one zone, or the seed has no zones. */
+bool files_span_zones(const uint64_t *holders, size_t n);
+
 #endif

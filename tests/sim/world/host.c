@@ -161,7 +161,7 @@ static void members_timer_cb(uv_timer_t *timer)
     MEMBER_FOR_EACH (record, &txn) {
         struct member *member = &wanted.wanted[wanted.n_wanted++];
 
-        *member = (struct member){.id = record.id};
+        *member = (struct member){.id = record.id, .is_nonvoting = record.labels.is_nonvoting};
         snprintf(member->address, sizeof member->address, "%.*s", BYTES_ARG(record.raft_address));
     }
     announce(host, &txn);

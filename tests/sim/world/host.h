@@ -35,6 +35,7 @@ struct host {
     bool is_up;            /* A process runs. */
     bool is_without_power; /* Nothing answers. */
     bool is_away;          /* It stays off, whoever starts it. */
+    bool is_nonvoting;     /* As the administrator has last asked. */
     bool bootstraps;
     bool catalog_is_kept; /* The last process stopped cleanly. */
     bool is_stopping;

@@ -24,7 +24,7 @@ struct world *world_current(void)
     return &world;
 }
 
-/* Does the host know all hosts, as they are now, as voters, and nobody else? */
+/* Does the host know all hosts, as they are now, in their wanted roles, and nobody else? */
 static bool knows_all(const struct world *of, struct host *host)
 {
     const struct raft *raft;
@@ -36,7 +36,8 @@ static bool knows_all(const struct world *of, struct host *host)
     for (unsigned i = 0; i < of->n_hosts; i++) {
         const struct raft_server *server = core_server(host->consensus, of->hosts[i].node_id);
 
-        if (server == NULL || server->role != RAFT_VOTER) {
+        if (server == NULL ||
+            server->role != (of->hosts[i].is_nonvoting ? RAFT_STANDBY : RAFT_VOTER)) {
             return false;
         }
     }
@@ -98,6 +99,7 @@ static void open_world(uint64_t seed, enum bug bug, const char *directory)
     world.is_calm = false;
     world.n_faults = world.n_moves = world.ahead_ms = 0;
     world.n_hosts = one_in(4) ? 5 : 3;
+    votes_reset(&world);
     world.next_node_id = 0;
     world.snapshot_threshold = (unsigned)(one_in(3) ? 100000 : draw(8, 80));
     world.snapshot_trailing = (unsigned)draw(4, 60);
@@ -116,6 +118,7 @@ static void open_world(uint64_t seed, enum bug bug, const char *directory)
             world.network.delay_us[i][j] = draw(50, DELAY_MAX_US);
         }
     }
+    votes_keep_distance(&world);
 }
 
 static struct host *recovered;
@@ -160,14 +163,20 @@ static void play(void)
     }
     trace_line("formed");
     faults_begin(&world);
+    votes_start();
     clients_start();
     files_start();
     pushes_start(world.clients.lease_ms);
     (void)world_run_until(NULL, TROUBLE_US + draw(0, TROUBLE_US));
     world.clients.is_over = world.pushes.is_over = true;
     faults_end(&world);
+    votes_keep_distance(&world);
     if (!world_run_until(is_quiet, LIVENESS_US)) {
         violation("liveness: an operation has no end %u s after all healed", LIVENESS_US / SECOND);
+        return;
+    }
+    if (votes_move() && !world_run_until(is_formed, LIVENESS_US)) {
+        violation("liveness: the wanted hosts are not the voters after all healed");
         return;
     }
     probe_start();

@@ -6,6 +6,7 @@
 #include "tests/sim/world/host.h"
 #include "tests/sim/world/pushes.h"
 #include "tests/sim/world/trace.h"
+#include "tests/sim/world/votes.h"
 
 /* One seed's world: hosts, network, clients, faults, and what is known of the run so far. */
 
@@ -37,12 +38,13 @@ enum bug {
 struct world {
     uint64_t seed;
     enum bug bug;
-    unsigned n_hosts; /* 3 or 5. */
+    unsigned n_hosts; /* 3 or 5; up to 6 where votes move. */
     struct host hosts[HOSTS_MAX];
     struct network network;
     struct clients clients;
     struct pushes pushes;
     struct checks checks;
+    struct votes votes;
     uint64_t next_node_id;
     unsigned snapshot_threshold, snapshot_trailing, entry_max;
     unsigned faults; /* A bit for each kind that this seed has. */
@@ -70,7 +72,7 @@ bool world_run_until(bool (*holds)(void), uint64_t limit_us);
 void faults_begin(struct world *world);
 void faults_end(struct world *world);
 
-/* Not every host knows every host as a voter: no disk may be lost now. */
+/* Not every host knows every host in its wanted role: no disk may be lost now. */
 bool world_rejoin_is_open(struct world *world);
 
 #endif
