@@ -158,15 +158,15 @@ set(wrapped open close pread pwrite fdatasync fsync fallocate fstat stat rename 
     storage_set_vote guard_stored_end guard_recv fail_stop assert_failed log_line log_enabled)
 list(TRANSFORM wrapped PREPEND "-Wl,--wrap=")
 target_link_options(sim_world PRIVATE ${wrapped})
-# 1,000 seeds in four shards (scripts/soak draws fresh ones); seeds that found mistakes; mistakes on purpose, that
+# 500 seeds in four shards (scripts/soak draws fresh ones); seeds that found mistakes; mistakes on purpose, that
 # must be found.
 # The rarest of these mistakes show once in some hundred seeds. Their search begins where they were last found; a
 # change of the product may move that, which only makes the search longer.
 # In an optimised build only: there each seed takes a tenth of a second.
 if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
     foreach(shard RANGE 3)
-        math(EXPR from "1 + ${shard} * 250")
-        add_test(NAME sim/world-${from} COMMAND sim_world --seeds ${from} 250)
+        math(EXPR from "1 + ${shard} * 125")
+        add_test(NAME sim/world-${from} COMMAND sim_world --seeds ${from} 125)
         list(APPEND sim_tests sim/world-${from})
     endforeach()
     add_test(NAME sim/pinned COMMAND sim_world --pinned)

@@ -175,9 +175,10 @@ static enum error read_state(struct recover *recover, struct reason *why)
     enum error error = surviving_state_apply(&options, &recover->surviving, why);
 
     if (error == OK && is_alone(&recover->surviving)) {
-        return fail(why, ERROR_EXISTS,
-                    "%s is the only node of its cluster, so it needs no recovery: start it",
-                    recover->old.name);
+        return fail(
+            why, ERROR_EXISTS,
+            "%s is the only node of its cluster that votes, so it needs no recovery: start it",
+            recover->old.name);
     }
     recover->index = recover->surviving.last_index;
     return error;

@@ -1,9 +1,11 @@
 #include "base/assert.h"
+#include "base/clock.h"
 #include "base/error.h"
 #include "base/log.h"
 #include "raft/links/frame.h"
 #include "raft/links/snapshot_send.h"
 #include "raft/links/transport.h"
+#include "raft/links/transport_state.h"
 #include "tests/lib/transports.h"
 
 /* --- snapshots ------------------------------------------------------------------------------- */
@@ -116,6 +118,49 @@ static void test_transport_close__with_a_snapshot_under_way(void **state)
     RUN_UNTIL(&world->loop, world->two.created == world->two.released);
 }
 
+/* The window after an ack with this data, if all bytes so far were written in half a second. */
+static uint64_t window_after(struct snapshot_send *send, struct bytes data)
+{
+    struct snapshot_piece ack = {.number = send->number, .offset = send->acked, .data = data};
+
+    send->period_ms = clock_monotonic_ms() - 500;
+    send->period_acked = 0;
+    snapshot_send_ack(send->peer, &ack);
+    return send->window;
+}
+
+static void test_transport__the_window_grows_only_as_far_as_the_receiver_offers(void **state)
+{
+    struct world *world = *state;
+    struct snapshot_send *send = &world->sending.send;
+
+    link_both(&world->one, &world->two);
+    send_snapshot(world, &world->sending, 40u << 20);
+    RUN_UNTIL(&world->loop, send->acked >= 16u << 20);
+    assert_int_equal(window_after(send, BYTES_NONE), SNAPSHOT_WINDOW_MIN); /* An earlier version. */
+    assert_int_equal(window_after(send, BYTES_LITERAL("\x08")), 8 * SNAPSHOT_PIECE_MAX);
+    assert_int_equal(window_after(send, BYTES_LITERAL("\xff")), SNAPSHOT_WINDOW_MAX);
+    RUN_UNTIL(&world->loop, world->sending.done);
+    assert_int_equal(world->sending.status, OK);
+}
+
+static void test_transport__only_a_snapshot_without_progress_times_out(void **state)
+{
+    struct world *world = *state;
+    struct snapshot_send *send = &world->sending.send;
+
+    link_both(&world->one, &world->two);
+    send_snapshot(world, &world->sending, 40u << 20);
+    send->acked_ms = 0; /* It began long ago. */
+    send->period_ms = 0;
+    snapshot_send_ack(send->peer, &(struct snapshot_piece){.number = send->number});
+    snapshot_send_check(send->peer, clock_monotonic_ms() + 100000);
+    assert_non_null(send->peer);
+    snapshot_send_check(send->peer, clock_monotonic_ms() + 130000);
+    RUN_UNTIL(&world->loop, world->sending.done);
+    assert_int_equal(world->sending.status, ERROR_TIMEOUT);
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
 
 int main(void)
@@ -123,6 +168,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_transport__snapshots_stream_while_heartbeats_pass),
         TEST(test_transport__snapshots_that_fail_say_so),
+        TEST(test_transport__the_window_grows_only_as_far_as_the_receiver_offers),
+        TEST(test_transport__only_a_snapshot_without_progress_times_out),
         TEST(test_transport_close__with_a_snapshot_under_way),
     };
 
