@@ -12,15 +12,20 @@ bool cli_members_have_labels(const json_t *members)
 
         if (json_member_string(member, "zone") != NULL ||
             json_member_int(member, "weight", 1) > 1 ||
-            json_is_false(json_object_get(member, "votes"))) {
+            (json_is_false(json_object_get(member, "votes")) && !cli_member_is_standby(member))) {
             return true;
         }
     }
     return false;
 }
 
+bool cli_member_is_standby(const json_t *member)
+{
+    return json_is_true(json_object_get(member, "standby"));
+}
+
 bool cli_member_is_storage(const json_t *member)
 {
-    return json_is_false(json_object_get(member, "votes")) &&
+    return !cli_member_is_standby(member) && json_is_false(json_object_get(member, "votes")) &&
            strcmp(cli_text(member, "role"), "learner") == 0;
 }

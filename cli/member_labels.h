@@ -8,7 +8,9 @@
 
 /* Has any of the members a zone, a weight, or no vote? */
 bool cli_members_have_labels(const json_t *members);
-/* Is it a learner that is meant to stay one? */
+/* Does it belong to the standby site? */
+bool cli_member_is_standby(const json_t *member);
+/* Is it a learner of the active site that is meant to stay one? */
 bool cli_member_is_storage(const json_t *member);
 
 #endif

@@ -18,6 +18,9 @@ static void role_cell(struct cli_table *table, const json_t *member)
 {
     const char *role = cli_member_is_storage(member) ? "storage" : cli_text_or(member, "role", "-");
 
+    if (cli_member_is_standby(member) && strcmp(role, "learner") == 0) {
+        role = "standby";
+    }
     if (!json_is_true(json_object_get(member, "witness"))) {
         cli_table_cell(table, "%s", role);
     } else if (strcmp(role, "follower") == 0) {
@@ -109,6 +112,12 @@ void cli_member_add_label_columns(const json_t *members, struct cli_column *colu
     while (columns->heading != NULL) {
         columns++;
     }
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        if (cli_member_is_standby(json_array_get(members, i))) {
+            *columns++ = (struct cli_column){"SITE", "site", .absent = "-"};
+            break;
+        }
+    }
     if (cli_members_have_labels(members)) {
         memcpy(columns, label_columns, sizeof label_columns);
     }
@@ -119,7 +128,7 @@ void cli_member_table(const struct cli_column *columns, const json_t *members)
     struct cli_column all[CLI_COLUMNS_MAX + 1] = {{0}};
 
     for (size_t i = 0; columns[i].heading != NULL; i++) {
-        PRE(i + sizeof label_columns / sizeof label_columns[0] < CLI_COLUMNS_MAX);
+        PRE(i + 1 + sizeof label_columns / sizeof label_columns[0] < CLI_COLUMNS_MAX);
         all[i] = columns[i];
     }
     cli_member_add_label_columns(members, all);

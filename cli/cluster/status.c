@@ -4,6 +4,7 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/cluster/members.h"
+#include "cli/cluster/sites.h"
 #include "cli/doctor/ask.h"
 #include "cli/doctor/bucket.h"
 #include "cli/doctor/cluster.h"
@@ -281,6 +282,9 @@ static void print_status(const struct cli_args *args, const json_t *cluster)
         cli_member_table(cli_member_brief_columns, json_object_get(cluster, "members"));
     } else {
         print_details(cluster);
+    }
+    if (json_object_get(cluster, "sites") != NULL) {
+        cli_table_list(cli_site_columns, json_object_get(cluster, "sites"));
     }
     print_repair(json_object_get(cluster, "repair"));
     print_lost(args->client, cluster);

@@ -84,32 +84,42 @@ void placement_make(const struct member_record *members, size_t n, const uint64_
                            count_bits(storing_zones) >= 2;
 }
 
-void catalog_site_placement(struct catalog_txn *txn, bool is_standby, struct placement *out)
+void catalog_placement_with(struct catalog_txn *txn, const struct member_walk *members,
+                            bool is_standby, struct placement *out)
 {
-    struct member_walk walk = member_walk(txn);
+    struct member_record here[MEMBERS_MAX];
     uint64_t newcomers[MEMBERS_MAX], far[MEMBERS_MAX];
     size_t n = 0, n_newcomers = 0, n_far = 0;
     struct site_record site;
     bool has_zones = false;
 
-    for (size_t i = 0; i < walk.n; i++) {
-        if (walk.members[i].labels.is_standby != is_standby) {
-            far[n_far++] = walk.members[i].id;
-            continue;
+    for (size_t i = 0; i < members->n; i++) {
+        const struct member_record *member = &members->members[i];
+
+        if (member->labels.is_standby != is_standby) {
+            far[n_far++] = member->id;
+        } else {
+            has_zones |= member->labels.zone.size > 0;
+            here[n++] = *member;
         }
-        has_zones |= walk.members[i].labels.zone.size > 0;
-        walk.members[n++] = walk.members[i];
     }
     if (has_zones) {
         n_newcomers = catalog_newcomers(txn, newcomers);
     }
-    placement_make(walk.members, n, newcomers, n_newcomers, out);
+    placement_make(here, n, newcomers, n_newcomers, out);
     memcpy(out->far, far, n_far * sizeof far[0]);
     out->n_far = n_far;
     out->is_standby = is_standby;
     if (is_standby && catalog_standby_site(txn, &site)) {
         out->copies_max = site.copies;
     }
+}
+
+void catalog_site_placement(struct catalog_txn *txn, bool is_standby, struct placement *out)
+{
+    const struct member_walk members = member_walk(txn);
+
+    catalog_placement_with(txn, &members, is_standby, out);
 }
 
 void catalog_placement(struct catalog_txn *txn, struct placement *out)

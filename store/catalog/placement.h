@@ -68,6 +68,9 @@ size_t placement_wanted(const struct placement *placement, unsigned copies);
 void catalog_placement(struct catalog_txn *txn, struct placement *out);
 /* The placement of either site. That of a standby site that does not exist has no members. */
 void catalog_site_placement(struct catalog_txn *txn, bool is_standby, struct placement *out);
+/* The same if the members were these, which may be of both sites. */
+void catalog_placement_with(struct catalog_txn *txn, const struct member_walk *members,
+                            bool is_standby, struct placement *out);
 /* The placement of the member's own site, which decides what it should hold. */
 void catalog_placement_of(struct catalog_txn *txn, uint64_t member, struct placement *out);
 /* How many of the listed ids are members of this site, and how many of the other one. */

@@ -1,8 +1,8 @@
 /* The cluster's problems, and whether a node may go, from the members' reports. */
 
 #include "node/api/cluster/cluster_view.h"
-#include "node/api/cluster/troubles.h"
 #include "node/api/cluster/verdict.h"
+#include "node/core/control/troubles.h"
 #include "store/catalog/placement.h"
 #include "tests/lib/test.h"
 

@@ -286,8 +286,12 @@ static void placement_metrics(const struct cluster_view *view, struct buffer *ou
     metric_heading(out, "caisson_member_share_ratio", "gauge",
                    "The part of all content that the node should hold.");
     for (size_t i = 0; i < view->n_members; i++) {
-        label(out, "caisson_member_share_ratio", view->members[i].name);
-        buffer_print(out, "%.4f\n", view->capacity.shares[i]);
+        double share;
+
+        if (view_share(view, view->members[i].id, &share)) {
+            label(out, "caisson_member_share_ratio", view->members[i].name);
+            buffer_print(out, "%.4f\n", share);
+        }
     }
 }
 

@@ -88,7 +88,18 @@ bool view_has_labels(const struct cluster_view *view)
     for (size_t i = 0; i < view->n_members; i++) {
         const struct member_view *member = &view->members[i];
 
-        if (member->zone[0] != '\0' || member->weight > 1 || member->is_nonvoting) {
+        if (member->zone[0] != '\0' || member->weight > 1 || member->is_nonvoting || member->is_standby) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool view_share(const struct cluster_view *view, uint64_t id, double *out)
+{
+    for (size_t i = 0; i < view->placement.n; i++) {
+        if (view->placement.ids[i] == id) {
+            *out = view->capacity.shares[i];
             return true;
         }
     }
@@ -108,7 +119,7 @@ static void add_member(struct cluster_view *view, const struct member_record *re
     *member = (struct member_view){.id = record->id,
                                    .is_witness = record->is_witness,
                                    .weight = member_weight(&record->labels),
-                                   .is_nonvoting = !member_should_vote(&record->labels)};
+                                   .is_nonvoting = record->labels.is_nonvoting, .is_standby = record->labels.is_standby};
     copy_text(member->zone, sizeof member->zone, record->labels.zone);
     copy_text(member->name, sizeof member->name, record->name);
     copy_text(member->client_address, sizeof member->client_address, record->client_address);
@@ -219,7 +230,7 @@ static void count_copies(struct catalog_txn *txn, uint64_t now_ms, struct cluste
     struct bytes glob;
 
     catalog_setting(txn, BYTES_NONE, &setting);
-    setting = setting_for_members(setting, view->n_members);
+    setting = setting_for_members(setting, view->placement.n);
     view->write_quorum = catalog_write_quorum(txn, &setting);
     REPLICATION_SETTING_FOR_EACH (glob, other, txn) {
         unsigned quorum = catalog_write_quorum(txn, &other);
@@ -295,6 +306,7 @@ void cluster_view_take(struct worker *worker, struct cluster_view *view)
         }
     }
     catalog_placement(&txn, &view->placement);
+    sites_view_of(&txn, &view->log, agreed_time_ms(worker), &view->sites);
     fill_versions(&txn, view);
     certificates_take(&txn, view);
     count_copies(&txn, agreed_time_ms(worker), view);
@@ -356,6 +368,19 @@ static void add_health(json_t *object, const struct member_status *told)
     }
 }
 
+static void add_labels(json_t *object, const struct cluster_view *view, const struct member_view *member)
+{
+    const struct site_view *site = member->is_standby ? &view->sites.standby : &view->sites.active;
+    double share;
+
+    json_object_update_new(object, json_pack("{s:b, s:i, s:o*, s:s*, s:s}", "votes", !member->is_nonvoting && !member->is_standby,
+        "weight", (int)member->weight, "share", view_share(view, member->id, &share) ? json_real(share) : NULL,
+        "zone", member->zone[0] != '\0' ? member->zone : NULL, "site", site->name));
+    if (member->is_standby) {
+        json_object_update_new(object, json_pack("{s:b, s:b}", "standby", 1, "votes_when_active", !member->is_nonvoting));
+    }
+}
+
 static json_t *member_json(const struct cluster_view *view, const struct member_view *member)
 {
     json_t *object = json_pack("{s:o, s:s, s:s, s:s, s:b}", "id", json_id(member->id), "name",
@@ -366,11 +391,7 @@ static json_t *member_json(const struct cluster_view *view, const struct member_
     if (member->url[0] != '\0') {
         json_object_set_new(object, "url", json_string(member->url));
     }
-    json_object_update_new(object,
-                           json_pack("{s:b, s:i, s:f, s:s*}", "votes", !member->is_nonvoting,
-                                     "weight", (int)member->weight, "share",
-                                     view->capacity.shares[member - view->members], "zone",
-                                     member->zone[0] != '\0' ? member->zone : NULL));
+    add_labels(object, view, member);
     if (member->is_witness) {
         json_object_update_new(object, json_pack("{s:b, s:I, s:I}", "witness", 1, "held_blobs",
                                                  (json_int_t)member->held_blobs, "held_bytes",
@@ -506,7 +527,7 @@ static json_t *space_json(const struct cluster_view *view)
         json_object_update_new(json, json_pack("{s:I, s:I, s:s}", "usable_bytes",
                                                (json_int_t)capacity->usable_bytes, "disk_bytes",
                                                (json_int_t)capacity->disk_bytes, "limited_by",
-                                               view->members[capacity->limiting].name));
+                                               name_of(view, view->placement.ids[capacity->limiting])));
     }
     return json;
 }

@@ -3,6 +3,7 @@
 
 #include "base/tls/tls.h"
 #include "node/api/cluster/capacity.h"
+#include "node/api/cluster/site_view.h"
 #include "node/api/cluster/verdict.h"
 #include "node/content/repair.h"
 #include "node/content/upkeep/collector.h"
@@ -40,6 +41,7 @@ struct member_view {
     char zone[ZONE_NAME_MAX + 1]; /* "": it is a zone of its own. */
     unsigned weight;
     bool is_nonvoting; /* As the operator wants it. role shows whether it has a vote now. */
+    bool is_standby;   /* It is then not meant to vote now, whatever is_nonvoting says. */
     uint64_t held_blobs, held_bytes; /* Of a witness, without its cache of the bucket. */
     uint64_t match_index;
     uint64_t round_trip_us;
@@ -95,6 +97,7 @@ struct cluster_view {
     struct blob_store_space space;
     uint64_t resident_bytes;
     uint64_t uptime_ms;
+    struct sites_view sites;
     struct verdict verdict;
 };
 
@@ -103,6 +106,8 @@ json_t *cluster_view_json(const struct cluster_view *view);
 
 /* Has any member a zone, a weight, or no vote? */
 bool view_has_labels(const struct cluster_view *view);
+/* The part of all content that a member of the active site should hold. False for other ids. */
+bool view_share(const struct cluster_view *view, uint64_t id, double *out);
 /* The log's status of a member; NULL: it is not in the log's configuration. */
 const struct member_status *view_status(const struct cluster_view *view, uint64_t id);
 /* Is the member still catching up with the log? lag: entries that some member reports as committed

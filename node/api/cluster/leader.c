@@ -124,6 +124,12 @@ static enum error find_member(struct worker *worker, const json_t *body, uint64_
                     "%.64s is a witness and cannot remain the leader: specify another node",
                     wanted);
     }
+    if (*id != 0 && member.labels.is_standby) {
+        return fail(why, ERROR_INVALID,
+                    "%.64s is in the standby site and cannot lead: specify another node, or run "
+                    "`caisson site switch-over`",
+                    wanted);
+    }
     if (*id != 0 && member.labels.is_nonvoting) {
         return fail(why, ERROR_INVALID,
                     "%.64s has no vote and cannot lead: specify another node, or first run "

@@ -20,12 +20,11 @@
 #include "store/catalog/level.h"
 #include "store/catalog/member_labels.h"
 #include "store/catalog/members.h"
-#include "store/catalog/newcomers.h"
 #include "store/catalog/placement.h"
 
 #include <inttypes.h>
 
-/* The members as they would be after the change. Its texts are borrowed from the transaction and
+/* The members of one site as they would be after the change. Its texts are borrowed from the transaction and
  * from the change. */
 struct layout {
     struct member_walk all;
@@ -34,23 +33,24 @@ struct layout {
     size_t n_voters;
 };
 
-static void layout_make(struct catalog_txn *txn, uint64_t id, const struct label_change *change,
-                        struct layout *out)
+static void layout_make(struct catalog_txn *txn, const struct member_record *changed,
+                        const struct label_change *change, struct layout *out)
 {
-    uint64_t newcomers[MEMBERS_MAX];
-    size_t n_newcomers = catalog_newcomers(txn, newcomers);
+    struct member_record member;
 
-    *out = (struct layout){.all = member_walk(txn)};
-    for (size_t i = 0; i < out->all.n; i++) {
-        struct member_record *member = &out->all.members[i];
-
-        if (member->id == id) {
-            label_change_apply(change, &member->labels);
-            out->changed = member;
+    *out = (struct layout){.n_voters = 0};
+    MEMBER_FOR_EACH (member, txn) {
+        if (member.labels.is_standby != changed->labels.is_standby) {
+            continue;
         }
-        out->n_voters += !member->labels.is_nonvoting;
+        if (member.id == changed->id) {
+            label_change_apply(change, &member.labels);
+            out->changed = &out->all.members[out->all.n];
+        }
+        out->all.members[out->all.n++] = member;
+        out->n_voters += !member.labels.is_nonvoting;
     }
-    placement_make(out->all.members, out->all.n, newcomers, n_newcomers, &out->placement);
+    catalog_placement_with(txn, &out->all, changed->labels.is_standby, &out->placement);
 }
 
 /* --- warnings --------------------------------------------------------------------------------- */
@@ -120,16 +120,19 @@ static json_t *consequences(struct api_call *call, const struct label_change *ch
     struct replication_setting setting;
     json_t *warnings = json_array();
     struct blobs_count moves;
+    /* The votes and zones of the standby site have no such effects now. */
+    bool has_votes = change->votes != VOTES_KEEP && !layout->placement.is_standby;
+    bool has_zone = change->has_zone && !layout->placement.is_standby;
 
     catalog_setting(call->txn, BYTES_NONE, &setting);
     moves = catalog_count_movement(call->txn, &layout->placement, setting.copies);
-    if (change->votes != VOTES_KEEP) {
+    if (has_votes) {
         warn_of_voters(layout, warnings);
     }
-    if (change->votes != VOTES_KEEP || change->has_zone) {
+    if (has_votes || has_zone) {
         warn_of_zones(layout, warnings);
     }
-    if (change->has_zone) {
+    if (has_zone) {
         warn_of_pushes(call, layout, catalog_write_quorum(call->txn, &setting), warnings);
     }
     return json_pack("{s:{s:I, s:I}, s:o}", "moves", "copies", (json_int_t)moves.blobs, "bytes",
@@ -180,9 +183,9 @@ static enum error member_patch(struct api_call *call)
     if (error != OK) {
         return error;
     }
-    layout_make(call->txn, member.id, &change, &layout);
+    layout_make(call->txn, &member, &change, &layout);
     /* Apply refuses a witness and the last voter with a better reason. */
-    if (member.labels.is_nonvoting != layout.changed->labels.is_nonvoting && !member.is_witness &&
+    if (member.labels.is_nonvoting != layout.changed->labels.is_nonvoting && !member.is_witness && !member.labels.is_standby &&
         layout.n_voters > 0) {
         error = member_check_quorum(call, &member, change.votes == VOTES_YES);
     }

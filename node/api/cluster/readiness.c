@@ -14,6 +14,7 @@
 #include "node/content/arrears.h"
 #include "node/content/upkeep/upkeep.h"
 #include "node/core/control/control.h"
+#include "node/core/control/site_link.h"
 #include "node/core/periodic.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
@@ -66,13 +67,16 @@ static uint64_t patience(uint64_t ms)
     return FAILPOINT_FAILS("readiness.short_times") ? ms / 15 : ms;
 }
 
-/* NULL: linearizable reads only wait for entries in progress. */
-static const char *missing_of_log(const struct consensus_status *log)
+/* NULL: linearizable reads only wait for entries in progress, or pulls do not need them. */
+static const char *missing_of_log(const struct worker *worker, const struct consensus_status *log)
 {
-    uint64_t lag;
+    uint64_t lag, age_ms;
 
     if (health_has_bad_disk(log->health)) {
         return health_text(log->health);
+    }
+    if (log->health != HEALTH_STUCK && site_link_allows_stale(worker->site_link, &age_ms)) {
+        return NULL;
     }
     if (!log->has_quorum) {
         return "no quorum: too few nodes are reachable, or an election is in progress";
@@ -186,20 +190,20 @@ static bool must_stand_in(struct readiness *readiness)
             now - readiness->alone_since_ms >= patience(STAND_IN_MS) * (call->n_senior + 1));
 }
 
-/* A storage node stays a learner, so only a member that is to vote waits for that. */
+/* Storage nodes and standby members stay learners, so only a member that is to vote waits for that. */
 static bool waits_for_vote(struct worker *worker, const struct consensus_status *log)
 {
     struct member_record self;
     struct catalog_txn txn;
-    bool is_storage;
+    bool stays_learner;
 
     if (log->role != ROLE_LEARNER) {
         return false;
     }
     catalog_read(worker->catalog, &txn);
-    is_storage = catalog_member(&txn, log->id, &self) == OK && self.labels.is_nonvoting;
+    stays_learner = catalog_member(&txn, log->id, &self) == OK && !member_should_vote(&self.labels);
     catalog_read_end(&txn);
-    return !is_storage;
+    return !stays_learner;
 }
 
 static uint64_t look_at_content(struct readiness *readiness, const struct consensus_status *log)
@@ -255,7 +259,7 @@ static void tick(struct periodic *job)
     const char *missing;
 
     control_status(readiness->worker->control, &log);
-    missing = missing_of_log(&log);
+    missing = missing_of_log(readiness->worker, &log);
     if (missing == NULL) {
         next_ms = readiness->stage == STAGE_STARTED ? look_at_reach(readiness, &log)
                                                     : look_at_content(readiness, &log);
@@ -312,7 +316,7 @@ static bool has_reached(struct worker *worker, enum stage wanted, struct reason 
     bool is_good = false, is_stopping = worker->self->is_stopping;
 
     control_status(worker->control, &log);
-    text = is_stopping ? "stopping" : missing_of_log(&log);
+    text = is_stopping ? "stopping" : missing_of_log(worker, &log);
     uv_mutex_lock(&readiness->lock);
     if (text == NULL) {
         is_good = readiness->stage >= wanted || readiness->missing.text[0] == '\0';

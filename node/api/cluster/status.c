@@ -23,17 +23,15 @@ static void handle_cluster(struct exchange *exchange)
 {
     json_t *answer, *bucket;
     struct cluster_view view;
-    struct sites_view sites;
 
     cluster_view_take(exchange_worker(exchange), &view);
-    sites_view_take(exchange_worker(exchange), &sites);
     answer = cluster_view_json(&view);
     bucket = bucket_view_json(exchange_worker(exchange), &view);
     if (bucket != NULL) {
         json_object_set_new(answer, "bucket", bucket);
     }
-    if (sites.has_standby) {
-        json_object_set_new(answer, "sites", sites_view_json(&sites));
+    if (view.sites.has_standby) {
+        json_object_set_new(answer, "sites", sites_view_json(&view.sites));
     }
     exchange_answer_json(exchange, 200, answer);
 }
@@ -41,14 +39,12 @@ static void handle_cluster(struct exchange *exchange)
 static void handle_metrics(struct exchange *exchange)
 {
     struct cluster_view view;
-    struct sites_view sites;
     struct buffer text;
 
     cluster_view_take(exchange_worker(exchange), &view);
-    sites_view_take(exchange_worker(exchange), &sites);
     buffer_init(&text, 1u << 24);
     cluster_view_metrics(&view, &text);
-    sites_view_metrics(&sites, &text);
+    sites_view_metrics(&view.sites, &text);
     service_metrics(exchange_worker(exchange), &text);
     access_metrics(exchange_worker(exchange), &text);
     remote_metrics(exchange_worker(exchange), &text);

@@ -5,10 +5,11 @@
 
 #include "node/api/cluster/verdict.h"
 
+#include "base/text/duration.h"
 #include "node/api/cluster/cluster_view.h"
-#include "node/api/cluster/troubles.h"
 #include "node/api/cluster/verdict_facts.h"
 #include "node/api/cluster/verdict_zones.h"
+#include "node/core/control/troubles.h"
 #include "raft/consensus.h"
 
 #include <inttypes.h>
@@ -76,6 +77,10 @@ const struct problem_words problem_words[PROBLEM_KINDS_N] = {
     [PROBLEM_NO_ROOM] = {"no_room", "Free some space, or use a larger disk.", true},
     [PROBLEM_NO_ROOM_FOR_COPIES] = {"no_room_for_copies",
                                     "Free some space on its disk, or add a node.", true},
+    [PROBLEM_STANDBY_NODE] = {"standby_node",
+                              "Check that node, and the link between the sites. The active site is not affected.", false},
+    [PROBLEM_SITE_BEHIND] = {"site_behind",
+                             "Run caisson site list. Check the link between the sites, and the nodes and disks of the standby site.", false},
     [PROBLEM_UNKNOWN] = {"unknown",
                          "This is normal for a few seconds after a start. If it persists, check "
                          "that node's load and log: journalctl -u caisson.",
@@ -84,6 +89,7 @@ const struct problem_words problem_words[PROBLEM_KINDS_N] = {
 
 struct judge {
     const struct cluster_view *view;
+    bool is_standby; /* The nodes are those of the standby site. */
     struct node_facts nodes[CONSENSUS_MEMBERS_MAX];
     size_t n;
     size_t n_voters;  /* The members that vote now. */
@@ -95,7 +101,7 @@ struct judge {
 
 static void gather(struct judge *judge)
 {
-    judge->n = verdict_gather(judge->view, judge->nodes);
+    judge->n = verdict_gather(judge->view, judge->is_standby, judge->nodes);
     for (size_t i = 0; i < judge->n; i++) {
         const struct node_facts *node = &judge->nodes[i];
 
@@ -142,11 +148,15 @@ __attribute__((format(printf, 5, 6))) static void add(struct judge *judge, enum 
             problem.text[i - 1] = '\0';
         }
     }
-    verdict->counts[kind]++;
+    if (judge->is_standby && kind != PROBLEM_SITE_BEHIND && kind != PROBLEM_CLONE &&
+        kind != PROBLEM_STATES_DIFFER && kind != PROBLEM_UNKNOWN) {
+        problem.kind = PROBLEM_STANDBY_NODE;
+    }
+    verdict->counts[problem.kind]++;
     if (verdict->n_problems < VERDICT_PROBLEMS_MAX) {
         verdict->problems[verdict->n_problems++] = problem;
     }
-    if (kind != PROBLEM_NO_ROOM && kind != PROBLEM_NO_ROOM_FOR_COPIES) {
+    if (!judge->is_standby && kind != PROBLEM_NO_ROOM && kind != PROBLEM_NO_ROOM_FOR_COPIES) {
         conclude(verdict, kind == PROBLEM_UNKNOWN ? VERDICT_UNKNOWN : VERDICT_NO, problem.text);
     }
 }
@@ -281,16 +291,29 @@ static void judge_disks(struct judge *judge)
 
 static void judge_vote(struct judge *judge, const struct node_facts *node)
 {
-    if (!node->is_joining && node->has_vote == node->member->is_nonvoting) {
+    if (!judge->is_standby && !node->is_joining && node->has_vote == node->member->is_nonvoting) {
         add(judge, PROBLEM_VOTE_CHANGE, node, NULL, "%s %s", node->member->name,
             node->has_vote ? "is to become a storage node, but still votes"
                            : "is to become a voter, but does not vote yet");
     }
 }
 
+/* Until they have lost their votes, the loss of a standby member counts against the quorum. */
+static void judge_switch_over(struct judge *judge)
+{
+    const struct sites_view *sites = &judge->view->sites;
+
+    if (sites->standby.n_voters > 0) {
+        add(judge, PROBLEM_VOTE_CHANGE, NULL, NULL, "the switch-over to %s has not ended: the site %s still has %zu vote%s",
+            sites->active.name, sites->standby.name, sites->standby.n_voters, sites->standby.n_voters == 1 ? "" : "s");
+    }
+}
+
 static void judge_members(struct judge *judge)
 {
-    judge_disks(judge);
+    if (!judge->is_standby) {
+        judge_disks(judge);
+    }
     for (size_t i = 0; i < judge->n; i++) {
         const struct node_facts *node = &judge->nodes[i];
 
@@ -300,7 +323,7 @@ static void judge_members(struct judge *judge)
                 health_text(node->told->health));
         }
     }
-    if (!judge->view->log.has_quorum) {
+    if (!judge->is_standby && !judge->view->log.has_quorum) {
         add(judge, PROBLEM_NO_QUORUM, NULL, NULL, "no quorum now");
     }
     for (size_t i = 0; i < judge->n; i++) {
@@ -421,6 +444,27 @@ static void judge_content(struct judge *judge)
     }
 }
 
+/* --- the standby site ------------------------------------------------------------------------- */
+
+static void judge_standby_site(const struct cluster_view *view, struct verdict *out)
+{
+    struct judge judge = {.view = view, .is_standby = true, .out = out};
+    const struct site_view *site = &view->sites.standby;
+    char lag[DURATION_TEXT_MAX];
+
+    if (site->n_nodes == 0) {
+        add(&judge, PROBLEM_SITE_BEHIND, NULL, NULL,
+            "the standby site %s has no nodes: join them with `caisson cluster join --site %s`", site->name, site->name);
+    } else if (site->lag_ms == SITE_LAG_UNKNOWN) {
+        add(&judge, PROBLEM_SITE_BEHIND, NULL, NULL, "the lag of the standby site %s is unknown", site->name);
+    } else if (site->lag_ms > SITE_LAG_TOLERATED_MS) {
+        duration_format(site->lag_ms, lag);
+        add(&judge, PROBLEM_SITE_BEHIND, NULL, NULL, "the standby site %s is %s behind", site->name, lag);
+    }
+    gather(&judge);
+    judge_members(&judge);
+}
+
 /* --- what is left without one node ------------------------------------------------------------ */
 
 /* These follow from the size and the settings of the cluster, so they are not problems. */
@@ -509,6 +553,7 @@ void verdict_judge(const struct cluster_view *view, struct verdict *out)
     out->can_lose_a_node = VERDICT_YES;
     gather(&judge);
     judge_members(&judge);
+    judge_switch_over(&judge);
     judge_links(&judge);
     judge_content(&judge);
     /* So far, the answer reflects only the problems, which stand against losing a zone, too. */
@@ -516,6 +561,9 @@ void verdict_judge(const struct cluster_view *view, struct verdict *out)
     judge_rest(&judge);
     if (out->can_lose_a_node == VERDICT_YES) {
         explain_yes(&judge);
+    }
+    if (view->sites.has_standby) {
+        judge_standby_site(view, out);
     }
 }
 

@@ -37,6 +37,9 @@ enum problem_kind {
     PROBLEM_FEW_COPIES,
     PROBLEM_NO_ROOM,            /* A node may go in spite of it, if enough others have room. */
     PROBLEM_NO_ROOM_FOR_COPIES, /* Likewise, as long as all content has its copies. */
+    /* These two never stand against the loss of a node, because no push waits for that site. */
+    PROBLEM_STANDBY_NODE,
+    PROBLEM_SITE_BEHIND,
     PROBLEM_UNKNOWN,
     PROBLEM_KINDS_N
 };

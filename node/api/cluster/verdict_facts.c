@@ -1,9 +1,9 @@
 #include "node/api/cluster/verdict_facts.h"
 
 #include "node/api/cluster/cluster_view.h"
-#include "node/api/cluster/troubles.h"
 #include "node/api/cluster/verdict.h"
 #include "node/core/control/leader_space.h"
+#include "node/core/control/troubles.h"
 #include "raft/consensus.h"
 
 #include <string.h>
@@ -29,15 +29,19 @@ static struct node_facts facts_of(const struct cluster_view *view, const struct 
     return facts;
 }
 
-size_t verdict_gather(const struct cluster_view *view, struct node_facts out[CONSENSUS_MEMBERS_MAX])
+size_t verdict_gather(const struct cluster_view *view, bool is_standby, struct node_facts out[CONSENSUS_MEMBERS_MAX])
 {
     uint32_t heard = UINT32_MAX, heard_by_others = 0;
-    size_t n = view->n_members;
+    size_t n = 0;
 
-    for (size_t i = 0; i < n; i++) {
-        out[i] = facts_of(view, &view->members[i]);
-        if (out[i].member->id == view->log.id && out[i].tells_links) {
-            heard = out[i].told->hears;
+    for (size_t i = 0; i < view->n_members; i++) {
+        const struct node_facts facts = facts_of(view, &view->members[i]);
+
+        if (facts.member->id == view->log.id && facts.tells_links) {
+            heard = facts.told->hears;
+        }
+        if (facts.member->is_standby == is_standby) {
+            out[n++] = facts;
         }
     }
     for (size_t i = 0; i < n; i++) {

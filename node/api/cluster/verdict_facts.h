@@ -20,9 +20,9 @@ struct node_facts {
     bool has_room;                    /* Its disk takes uploads. */
 };
 
-/* Writes the facts of the members that the verdict is about, and returns their number. No other
- * part of the verdict decides which members count. */
-size_t verdict_gather(const struct cluster_view *view,
+/* Writes the facts of the members of one site, and returns their number. No other part of the
+ * verdict decides which members count. */
+size_t verdict_gather(const struct cluster_view *view, bool is_standby,
                       struct node_facts out[CONSENSUS_MEMBERS_MAX]);
 
 #endif

@@ -12,7 +12,7 @@ struct blobs_count catalog_count_movement(struct catalog_txn *txn, const struct 
     struct placement present;
     struct holder_group group;
 
-    catalog_placement(txn, &present);
+    catalog_site_placement(txn, future->is_standby, &present);
     HOLDER_GROUP_FOR_EACH (group, txn) {
         size_t n = placement_wanted(&present, group.copies > 0 ? group.copies : copies);
 
