@@ -15,8 +15,8 @@ extern const struct cli_column cli_member_columns[];
 /* What they report beside it: distance from the answering node, clocks, sizes of files. */
 extern const struct cli_column cli_member_report_columns[];
 
-/* If the members have labels, appends ZONE, WEIGHT and SHARE to columns, which must have three more
- * rows of zeros before its last. */
+/* Appends SITE to columns if there are standby members, and ZONE, WEIGHT and SHARE if the members
+ * have labels. columns must have four more rows of zeros before its last. */
 void cli_member_add_label_columns(const json_t *members, struct cli_column *columns);
 /* Prints a table with the brief columns or those of the reports, and those of the labels. */
 void cli_member_table(const struct cli_column *columns, const json_t *members);

@@ -253,7 +253,8 @@ static int run_update(const struct cli_args *args)
     code = cli_fetch(args->client, &read_cluster, &cluster);
     code = code != CLI_OK ? code : cli_member_find(cluster, args->items[0], &member);
     code = code != CLI_OK ? code : update_node(args, member, &labels);
-    if (code == CLI_OK && labels.votes != VOTES_KEEP && !args->is_dry_run && !cli_member_is_standby(member)) {
+    if (code == CLI_OK && labels.votes != VOTES_KEEP && !args->is_dry_run &&
+        !cli_member_is_standby(member)) {
         code = wait_for_vote(args, member, labels.votes == VOTES_YES, timeout_ms);
     }
     json_decref(cluster);

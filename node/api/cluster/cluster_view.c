@@ -88,7 +88,8 @@ bool view_has_labels(const struct cluster_view *view)
     for (size_t i = 0; i < view->n_members; i++) {
         const struct member_view *member = &view->members[i];
 
-        if (member->zone[0] != '\0' || member->weight > 1 || member->is_nonvoting || member->is_standby) {
+        if (member->zone[0] != '\0' || member->weight > 1 || member->is_nonvoting ||
+            member->is_standby) {
             return true;
         }
     }
@@ -119,7 +120,8 @@ static void add_member(struct cluster_view *view, const struct member_record *re
     *member = (struct member_view){.id = record->id,
                                    .is_witness = record->is_witness,
                                    .weight = member_weight(&record->labels),
-                                   .is_nonvoting = record->labels.is_nonvoting, .is_standby = record->labels.is_standby};
+                                   .is_nonvoting = record->labels.is_nonvoting,
+                                   .is_standby = record->labels.is_standby};
     copy_text(member->zone, sizeof member->zone, record->labels.zone);
     copy_text(member->name, sizeof member->name, record->name);
     copy_text(member->client_address, sizeof member->client_address, record->client_address);
@@ -368,16 +370,21 @@ static void add_health(json_t *object, const struct member_status *told)
     }
 }
 
-static void add_labels(json_t *object, const struct cluster_view *view, const struct member_view *member)
+static void add_labels(json_t *object, const struct cluster_view *view,
+                       const struct member_view *member)
 {
     const struct site_view *site = member->is_standby ? &view->sites.standby : &view->sites.active;
     double share;
 
-    json_object_update_new(object, json_pack("{s:b, s:i, s:o*, s:s*, s:s}", "votes", !member->is_nonvoting && !member->is_standby,
-        "weight", (int)member->weight, "share", view_share(view, member->id, &share) ? json_real(share) : NULL,
-        "zone", member->zone[0] != '\0' ? member->zone : NULL, "site", site->name));
+    json_object_update_new(
+        object,
+        json_pack("{s:b, s:i, s:o*, s:s*, s:s}", "votes",
+                  !member->is_nonvoting && !member->is_standby, "weight", (int)member->weight,
+                  "share", view_share(view, member->id, &share) ? json_real(share) : NULL, "zone",
+                  member->zone[0] != '\0' ? member->zone : NULL, "site", site->name));
     if (member->is_standby) {
-        json_object_update_new(object, json_pack("{s:b, s:b}", "standby", 1, "votes_when_active", !member->is_nonvoting));
+        json_object_update_new(object, json_pack("{s:b, s:b}", "standby", 1, "votes_when_active",
+                                                 !member->is_nonvoting));
     }
 }
 
@@ -524,10 +531,10 @@ static json_t *space_json(const struct cluster_view *view)
         json_pack("{s:I}", "copies", (json_int_t)placement_wanted(&view->placement, view->copies));
 
     if (capacity->is_known) {
-        json_object_update_new(json, json_pack("{s:I, s:I, s:s}", "usable_bytes",
-                                               (json_int_t)capacity->usable_bytes, "disk_bytes",
-                                               (json_int_t)capacity->disk_bytes, "limited_by",
-                                               name_of(view, view->placement.ids[capacity->limiting])));
+        json_object_update_new(
+            json, json_pack("{s:I, s:I, s:s}", "usable_bytes", (json_int_t)capacity->usable_bytes,
+                            "disk_bytes", (json_int_t)capacity->disk_bytes, "limited_by",
+                            name_of(view, view->placement.ids[capacity->limiting])));
     }
     return json;
 }

@@ -24,8 +24,8 @@
 
 #include <inttypes.h>
 
-/* The members of one site as they would be after the change. Its texts are borrowed from the transaction and
- * from the change. */
+/* The members of one site as they would be after the change. Its texts are borrowed from the
+ * transaction and from the change. */
 struct layout {
     struct member_walk all;
     const struct member_record *changed; /* It points into all. */
@@ -185,8 +185,8 @@ static enum error member_patch(struct api_call *call)
     }
     layout_make(call->txn, &member, &change, &layout);
     /* Apply refuses a witness and the last voter with a better reason. */
-    if (member.labels.is_nonvoting != layout.changed->labels.is_nonvoting && !member.is_witness && !member.labels.is_standby &&
-        layout.n_voters > 0) {
+    if (member.labels.is_nonvoting != layout.changed->labels.is_nonvoting && !member.is_witness &&
+        !member.labels.is_standby && layout.n_voters > 0) {
         error = member_check_quorum(call, &member, change.votes == VOTES_YES);
     }
     if (error != OK) {

@@ -108,7 +108,8 @@ enum error member_check_quorum(struct api_call *call, const struct member_record
         if (id == member->id) {
             is_voter = votes;
             votes = will_vote;
-        } else if (catalog_member(call->txn, id, &record) != OK || !member_should_vote(&record.labels)) {
+        } else if (catalog_member(call->txn, id, &record) != OK ||
+                   !member_should_vote(&record.labels)) {
             votes = false;
         }
         n_voters += votes;

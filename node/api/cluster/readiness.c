@@ -190,7 +190,8 @@ static bool must_stand_in(struct readiness *readiness)
             now - readiness->alone_since_ms >= patience(STAND_IN_MS) * (call->n_senior + 1));
 }
 
-/* Storage nodes and standby members stay learners, so only a member that is to vote waits for that. */
+/* Storage nodes and standby members stay learners, so only a member that is to vote waits for that.
+ */
 static bool waits_for_vote(struct worker *worker, const struct consensus_status *log)
 {
     struct member_record self;

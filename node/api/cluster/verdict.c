@@ -77,10 +77,14 @@ const struct problem_words problem_words[PROBLEM_KINDS_N] = {
     [PROBLEM_NO_ROOM] = {"no_room", "Free some space, or use a larger disk.", true},
     [PROBLEM_NO_ROOM_FOR_COPIES] = {"no_room_for_copies",
                                     "Free some space on its disk, or add a node.", true},
-    [PROBLEM_STANDBY_NODE] = {"standby_node",
-                              "Check that node, and the link between the sites. The active site is not affected.", false},
+    [PROBLEM_STANDBY_NODE] =
+        {"standby_node",
+         "Check that node, and the link between the sites. The active site is not affected.",
+         false},
     [PROBLEM_SITE_BEHIND] = {"site_behind",
-                             "Run caisson site list. Check the link between the sites, and the nodes and disks of the standby site.", false},
+                             "Run caisson site list. Check the link between the sites, and the "
+                             "nodes and disks of the standby site.",
+                             false},
     [PROBLEM_UNKNOWN] = {"unknown",
                          "This is normal for a few seconds after a start. If it persists, check "
                          "that node's load and log: journalctl -u caisson.",
@@ -304,8 +308,10 @@ static void judge_switch_over(struct judge *judge)
     const struct sites_view *sites = &judge->view->sites;
 
     if (sites->standby.n_voters > 0) {
-        add(judge, PROBLEM_VOTE_CHANGE, NULL, NULL, "the switch-over to %s has not ended: the site %s still has %zu vote%s",
-            sites->active.name, sites->standby.name, sites->standby.n_voters, sites->standby.n_voters == 1 ? "" : "s");
+        add(judge, PROBLEM_VOTE_CHANGE, NULL, NULL,
+            "the switch-over to %s has not ended: the site %s still has %zu vote%s",
+            sites->active.name, sites->standby.name, sites->standby.n_voters,
+            sites->standby.n_voters == 1 ? "" : "s");
     }
 }
 
@@ -454,12 +460,15 @@ static void judge_standby_site(const struct cluster_view *view, struct verdict *
 
     if (site->n_nodes == 0) {
         add(&judge, PROBLEM_SITE_BEHIND, NULL, NULL,
-            "the standby site %s has no nodes: join them with `caisson cluster join --site %s`", site->name, site->name);
+            "the standby site %s has no nodes: join them with `caisson cluster join --site %s`",
+            site->name, site->name);
     } else if (site->lag_ms == SITE_LAG_UNKNOWN) {
-        add(&judge, PROBLEM_SITE_BEHIND, NULL, NULL, "the lag of the standby site %s is unknown", site->name);
+        add(&judge, PROBLEM_SITE_BEHIND, NULL, NULL, "the lag of the standby site %s is unknown",
+            site->name);
     } else if (site->lag_ms > SITE_LAG_TOLERATED_MS) {
         duration_format(site->lag_ms, lag);
-        add(&judge, PROBLEM_SITE_BEHIND, NULL, NULL, "the standby site %s is %s behind", site->name, lag);
+        add(&judge, PROBLEM_SITE_BEHIND, NULL, NULL, "the standby site %s is %s behind", site->name,
+            lag);
     }
     gather(&judge);
     judge_members(&judge);

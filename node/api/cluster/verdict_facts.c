@@ -29,7 +29,8 @@ static struct node_facts facts_of(const struct cluster_view *view, const struct 
     return facts;
 }
 
-size_t verdict_gather(const struct cluster_view *view, bool is_standby, struct node_facts out[CONSENSUS_MEMBERS_MAX])
+size_t verdict_gather(const struct cluster_view *view, bool is_standby,
+                      struct node_facts out[CONSENSUS_MEMBERS_MAX])
 {
     uint32_t heard = UINT32_MAX, heard_by_others = 0;
     size_t n = 0;
