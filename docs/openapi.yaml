@@ -5962,6 +5962,7 @@ components:
         everybody: {type: array, items: {type: object}, description: 'One entry, anonymous, with bindings and deny'}
         remotes: {type: array, items: {type: object}, description: 'As PUT /api/v1/remotes/{remote}'}
         virtuals: {type: array, items: {type: object}, description: 'As PUT /api/v1/virtuals/{virtual}'}
+        sites: {type: array, items: {type: object}, description: 'As PUT /api/v1/sites/{site}, with name'}
         pipelines: {type: array, items: {type: object}, description: 'Documents'}
         copies: {type: array, items: {type: object}, description: 'repositories, copies, write_quorum, store; without repositories for the cluster'}
         quotas: {type: array, items: {type: object}, description: 'repositories, max_bytes, max_tags'}
@@ -6159,11 +6160,14 @@ components:
             required: [id, role]
             properties:
               id: {type: string}
-              role: {type: string, enum: [leader, follower, learner], description: A learner whose votes is false is a storage node}
+              role: {type: string, enum: [leader, follower, learner], description: 'A learner whose votes is false is a storage node, or a node of the standby site'}
               votes: {type: boolean, description: Whether the node is meant to vote. The role shows whether it votes now}
+              site: {type: string, description: The name of its site}
+              standby: {type: boolean, description: 'True for a node of the standby site; otherwise absent'}
+              votes_when_active: {type: boolean, description: 'Only for a node of the standby site: whether it would vote after a switch-over'}
               zone: {type: string, description: Absent if the node has no zone}
               weight: {type: integer}
-              share: {type: number, description: 'The part of all content that the node should hold, from 0 to 1'}
+              share: {type: number, description: 'The part of all content that the node should hold, from 0 to 1; absent for a node of the standby site'}
               version: {type: string}
               build: {type: string, description: The commit it was built from; absent if it is not known}
               kept_free_bytes: {type: integer, description: Its free_space_mark; absent until it has reported}
@@ -6211,9 +6215,14 @@ components:
               voters: {type: integer, description: The number of its nodes that are meant to vote}
               running: {type: integer, description: The number of its nodes that are known to be running}
         in_one_zone: {type: integer, description: Blobs whose copies are all in one zone; absent if no node has a zone}
+        sites:
+          type: array
+          description: The active site, and then the standby site. Absent if the cluster has no standby site
+          items: {$ref: '#/components/schemas/Site'}
+        write_quorum: {type: integer, description: The most copies that a push to any repository waits for}
         space:
           type: object
-          description: Only copies is present until every node with a share has reported its disk
+          description: Of the active site. Only copies is present until every node with a share has reported its disk
           required: [copies]
           properties:
             copies: {type: integer, description: The number of copies that the figures assume}
@@ -6227,7 +6236,7 @@ components:
             type: object
             required: [kind, urgent, text]
             properties:
-              kind: {type: string, description: 'Such as sick, log_link, content_link, clone or unknown; later versions may add kinds'}
+              kind: {type: string, description: 'Such as sick, log_link, content_link, clone, standby_node, site_behind or unknown; later versions may add kinds'}
               urgent: {type: boolean, description: 'Clients may notice it, or data is in danger'}
               node: {type: string, description: The name of the node that has it; absent if it is the whole cluster's}
               other: {type: string, description: 'For a link, the name of the node at its other end'}

@@ -313,6 +313,10 @@ static void print_status(const struct cli_args *args, const json_t *cluster)
     }
     if (is_single(cluster)) {
         printf("This is the only node. With three nodes, you could take any one of them down.\n");
+    } else if (cluster_count_active(cluster) == 1 &&
+               json_array_size(json_object_get(cluster, "problems")) == 0) {
+        printf("The active site has only one node. With three, you could take any one of them "
+               "down.\n");
     } else {
         cli_line("%s%s%s",
                  can_lose ? "You can take any one node down" : "Do not take a node down now",
@@ -339,7 +343,9 @@ static int judge_status(const json_t *cluster, enum cli_spelling spelling)
     if (json_member_string(cluster, "leader") == NULL) {
         return CLI_NO_QUORUM;
     }
-    return spelling == CLI_NEW && is_single(cluster) && is_healthy(cluster) ? CLI_OK : CLI_FAILED;
+    return spelling == CLI_NEW && cluster_count_active(cluster) == 1 && is_healthy(cluster)
+               ? CLI_OK
+               : CLI_FAILED;
 }
 
 static int run_status(const struct cli_args *args)

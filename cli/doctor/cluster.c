@@ -96,6 +96,18 @@ bool cluster_has_problem(const json_t *cluster, const char *kind)
     return count_problems(cluster, kind) > 0;
 }
 
+size_t cluster_count_active(const json_t *cluster)
+{
+    const json_t *member;
+    size_t n = 0, i;
+
+    json_array_foreach(json_object_get(cluster, "members"), i, member)
+    {
+        n += !cli_member_is_standby(member);
+    }
+    return n;
+}
+
 bool cluster_is_settling(const json_t *cluster)
 {
     size_t n = count_problems(cluster, "unknown") + count_problems(cluster, "log_link");
@@ -114,7 +126,8 @@ static const char *subject_of(const json_t *cluster, const json_t *problem)
         {"few_copies", NULL},        {"slow_disk", "disk"},
         {"log_link", "network"},     {"content_link", "network"},
         {"cannot_write", "content"}, {"no_room_for_copies", "content"},
-        {"lost_content", "content"},
+        {"lost_content", "content"}, {"standby_node", "standby"},
+        {"site_behind", "standby"},
     };
 
     if (is_of_kind(problem, "unreachable") &&
@@ -154,7 +167,47 @@ static void find_problems(const json_t *cluster, struct findings *out)
 
 /* --- the rest of its answer ------------------------------------------------------------------- */
 
-/* Storage nodes are no part of the quorum, so starting one would not help. */
+/* During a switch-over, a standby member may still vote. */
+static bool is_standby_learner(const json_t *member)
+{
+    return cli_member_is_standby(member) &&
+           bytes_equal_string(json_member_bytes(member, "role"), "learner");
+}
+
+static bool is_answer_of_standby(const json_t *cluster)
+{
+    struct bytes id = json_member_bytes(json_object_get(cluster, "node"), "id");
+    const json_t *member;
+    size_t i;
+
+    json_array_foreach(json_object_get(cluster, "members"), i, member)
+    {
+        if (bytes_equal(json_member_bytes(member, "id"), id)) {
+            return cli_member_is_standby(member);
+        }
+    }
+    return false;
+}
+
+/* The active site may be running, so a recovery could start a second history. */
+static void find_cut_off(const json_t *cluster, struct findings *out)
+{
+    const json_t *sites = json_object_get(cluster, "sites");
+    const char *stale_for = json_member_string(json_array_get(sites, 1), "stale_for");
+
+    findings_add(out, FINDING_BAD, "standby",
+                 "this standby node cannot reach a quorum of the active site %s, so it refuses "
+                 "pushes and %s%s%s",
+                 name_of(json_array_get(sites, 0)),
+                 stale_for != NULL ? "serves old tags for at most " : "pulls by tag",
+                 stale_for != NULL ? stale_for : "",
+                 stale_for != NULL ? " after the last contact" : "");
+    findings_fix(out, "Run caisson status at the active site, which may still be working, and "
+                      "check the link between the sites. Only if that site is permanently lost, "
+                      "see caisson site --help.");
+}
+
+/* Storage nodes and standby members are no part of the quorum, so starting one would not help. */
 static void find_no_quorum(const json_t *members, struct findings *out)
 {
     json_t *voters = json_array(), *member;
@@ -163,7 +216,7 @@ static void find_no_quorum(const json_t *members, struct findings *out)
 
     json_array_foreach(members, i, member)
     {
-        if (!cli_member_is_storage(member)) {
+        if (!cli_member_is_storage(member) && !is_standby_learner(member)) {
             json_array_append(voters, member);
         }
     }
@@ -185,7 +238,9 @@ static void find_members(const json_t *cluster, struct findings *out)
     char names[160];
 
     n = list_unreachable(members, names, sizeof names);
-    if (!has_quorum && !has_majority(members)) {
+    if (!has_quorum && !has_majority(members) && is_answer_of_standby(cluster)) {
+        find_cut_off(cluster, out);
+    } else if (!has_quorum && !has_majority(members)) {
         find_no_quorum(members, out);
     } else if (n > 0 && !lists_problems(cluster)) {
         findings_add(out, FINDING_BAD, "members", "%s %s not reachable", names,
@@ -267,6 +322,11 @@ static void find_disk(const json_t *member, int64_t kept_free, struct findings *
                      is_full ? "fail" : "will soon fail");
         findings_fix(out, "Start all nodes, so that the witness can hand its copies back. If it "
                           "holds none, free some space, or use a larger disk.");
+    } else if (is_full && cli_member_is_standby(member)) {
+        findings_add(out, FINDING_SOON, "disk",
+                     "the disk of the standby node %s is full: it stores no further copies",
+                     name_of(member));
+        findings_fix(out, "Free some space, or use a larger disk (free_space_mark is the limit).");
     } else if (is_full) {
         findings_add(out, FINDING_BAD, "disk",
                      "the disk of %s is full: it rejects uploads with %" PRId64 " MiB left",
@@ -379,8 +439,10 @@ static void find_slow_disk(const json_t *member, struct findings *out)
         findings_add(out, FINDING_SOON, "disk",
                      "the disk of %s is slow: its p99 write latency is %" PRId64 " ms",
                      name_of(member), sync_us / 1000);
-        findings_fix(out, "Every push waits for this disk. Use an SSD, or check for other programs "
-                          "that write to it.");
+        findings_fix(out, "%s Use an SSD, or check for other programs that write to it.",
+                     cli_member_is_standby(member)
+                         ? "This disk adds to the lag of the standby site."
+                         : "Every push waits for this disk.");
     }
 }
 
@@ -420,7 +482,7 @@ void cluster_find(const json_t *cluster, struct findings *out)
     find_versions(members, out);
     find_warnings(json_object_get(cluster, "warnings"), out);
     /* A single node is a choice, not a problem. */
-    if (json_is_false(json_object_get(redundancy, "yes")) && json_array_size(members) > 1 &&
+    if (json_is_false(json_object_get(redundancy, "yes")) && cluster_count_active(cluster) > 1 &&
         findings_count(out) == n_before && (lists_problems(cluster) || !is_under_way(cluster))) {
         findings_add(out, FINDING_SOON, "members", "the cluster cannot lose a node now: %s",
                      why != NULL ? why : "see caisson cluster status");

@@ -12,6 +12,8 @@ struct findings;
 void cluster_find(const json_t *cluster, struct findings *out);
 /* Does that answer list a problem of this kind, such as "unknown"? */
 bool cluster_has_problem(const json_t *cluster, const char *kind);
+/* The number of its members that are not in the standby site. */
+size_t cluster_count_active(const json_t *cluster);
 /* Are its only problems those that the nodes' next reports may end, as after a start? */
 bool cluster_is_settling(const json_t *cluster);
 /* For GET /api/v1/read-only, /api/v1/quotas?used=95, /api/v1/directories,

@@ -5,11 +5,13 @@
 #include "cli/doctor/findings.h"
 #include "cli/member_labels.h"
 #include "cli/quantity.h"
+#include "cli/report.h"
 #include "node/api/cluster/capacity.h"
 #include "store/catalog/member_labels.h"
 #include "store/catalog/members.h"
 #include "store/catalog/placement.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -118,10 +120,8 @@ static void suggest_weights(const json_t *members, const struct trial *trial, st
 }
 
 /* A cluster without labels gets no warning, only the advice, and only if weights would help. */
-static void find_space(const json_t *cluster, struct findings *out)
+static void find_space(const json_t *space, const json_t *members, struct findings *out)
 {
-    const json_t *members = json_object_get(cluster, "members");
-    const json_t *space = json_object_get(cluster, "space");
     uint64_t usable = (uint64_t)json_member_int(space, "usable_bytes", 0);
     uint64_t disks = (uint64_t)json_member_int(space, "disk_bytes", 0);
     unsigned copies = (unsigned)json_member_int(space, "copies", 1);
@@ -153,8 +153,137 @@ static void find_space(const json_t *cluster, struct findings *out)
     }
 }
 
+/* --- the standby site ------------------------------------------------------------------------- */
+
+/* The caller owns the list. */
+static json_t *members_of_site(const json_t *cluster, bool is_standby)
+{
+    json_t *list = json_array(), *member;
+    size_t i;
+
+    json_array_foreach(json_object_get(cluster, "members"), i, member)
+    {
+        if (cli_member_is_standby(member) == is_standby) {
+            json_array_append(list, member);
+        }
+    }
+    return list;
+}
+
+/* A member that has not announced a level yet does not count. */
+static const json_t *lowest_level(const json_t *members)
+{
+    const json_t *lowest = NULL, *member;
+    size_t i;
+
+    json_array_foreach(members, i, member)
+    {
+        if (json_member_int(member, "level", INT64_MAX) <
+            json_member_int(lowest, "level", INT64_MAX)) {
+            lowest = member;
+        }
+    }
+    return lowest;
+}
+
+static void find_standby_level(const json_t *active, const json_t *standby, struct findings *out)
+{
+    const json_t *lowest = lowest_level(standby);
+    int64_t possible = json_member_int(lowest_level(active), "level", 0);
+
+    if (json_member_int(lowest, "level", possible) < possible) {
+        findings_add(out, FINDING_SOON, "standby",
+                     "the standby site holds back feature level %" PRId64 ": %s %s level %" PRId64,
+                     possible, cli_text(lowest, "name"),
+                     json_is_true(json_object_get(lowest, "reachable"))
+                         ? "supports only"
+                         : "is not reachable, and last announced",
+                     json_member_int(lowest, "level", 0));
+        findings_fix(out, "Upgrade and start the nodes of that site. Remove those that will not "
+                          "return with caisson node delete.");
+    }
+}
+
+/* Asks placement how much further content fits into the free space of the members. */
+static void find_standby_room(const json_t *site, const json_t *members, int64_t copies,
+                              struct findings *out)
+{
+    uint64_t missing = (uint64_t)json_member_int(site, "missing_bytes", 0);
+    int64_t most = json_member_int(site, "copies", copies);
+    struct placement placement;
+    struct capacity room;
+    struct trial now;
+
+    read_members(members, &now);
+    for (size_t i = 0; i < now.n; i++) {
+        const json_t *member = json_array_get(members, i);
+        int64_t left = json_member_int(member, "free_bytes", 0) -
+                       json_member_int(member, "kept_free_bytes", 0);
+
+        now.members[i].labels.weight = (unsigned)json_member_int(member, "weight", 1);
+        if (now.disks[i] != CAPACITY_UNREPORTED) {
+            now.disks[i] = left > 0 ? (uint64_t)left : 0;
+        }
+    }
+    placement_make(now.members, now.n, NULL, 0, &placement);
+    capacity_compute(&placement, (unsigned)(most < copies ? most : copies), now.disks, &room);
+    if (room.is_known && room.usable_bytes < missing) {
+        findings_add(out, FINDING_SOON, "standby",
+                     "the disks of the standby site cannot hold the content: it lacks %s, and %s "
+                     "would be full after %s",
+                     CLI_SIZE(missing), cli_text(json_array_get(members, room.limiting), "name"),
+                     CLI_SIZE(room.usable_bytes));
+        findings_fix(out,
+                     "Use larger disks, add nodes to the site, or keep fewer copies there "
+                     "with caisson site update %s --copies N.",
+                     cli_text(site, "name"));
+    }
+}
+
+/* A site with fewer than three voters is a choice, as long as it can become the active one. */
+static void find_standby_size(const json_t *site, const json_t *members, int64_t write_quorum,
+                              struct findings *out)
+{
+    const char *name = cli_text(site, "name");
+    const json_t *member;
+    int64_t n_voters = 0;
+    size_t i;
+
+    json_array_foreach(members, i, member)
+    {
+        n_voters += json_is_true(json_object_get(member, "votes_when_active"));
+    }
+    if (n_voters == 0) {
+        findings_add(out, FINDING_SOON, "standby",
+                     "no node of the site %s would vote, so a switch-over is refused", name);
+        findings_fix(out, "Run caisson node update NAME --votes yes for three of its nodes.");
+    } else if ((int64_t)json_array_size(members) < write_quorum) {
+        findings_add(
+            out, FINDING_SOON, "standby",
+            "the site %s has too few nodes for the copies of a push, so a switch-over is refused",
+            name);
+        findings_fix(out, "Add nodes with caisson cluster join --site %s.", name);
+    } else {
+        findings_add(out, FINDING_GOOD, "standby",
+                     "after a switch-over, the site %s would have %" PRId64 " voter%s%s", name,
+                     n_voters, cli_plural(n_voters),
+                     n_voters < 3 ? ", and could not lose a node" : "");
+    }
+}
+
 void cluster_layout_find(const json_t *cluster, struct findings *out)
 {
+    json_t *active = members_of_site(cluster, false), *standby = members_of_site(cluster, true);
+    const json_t *site = json_array_get(json_object_get(cluster, "sites"), 1);
+    const json_t *space = json_object_get(cluster, "space");
+
     find_zones(cluster, out);
-    find_space(cluster, out);
+    find_space(space, active, out);
+    if (json_array_size(standby) > 0) {
+        find_standby_level(active, standby, out);
+        find_standby_room(site, standby, json_member_int(space, "copies", 1), out);
+        find_standby_size(site, standby, json_member_int(cluster, "write_quorum", 1), out);
+    }
+    json_decref(active);
+    json_decref(standby);
 }

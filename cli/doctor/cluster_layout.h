@@ -5,8 +5,8 @@
 
 struct findings;
 
-/* Derives findings about zones, weights and usable space from the answer to GET /api/v1/cluster.
- * None is worse than a warning, because the cluster works with any layout. */
+/* Derives findings about zones, weights, usable space and the standby site from the answer to
+ * GET /api/v1/cluster. None is worse than a warning, because the cluster works with any layout. */
 void cluster_layout_find(const json_t *cluster, struct findings *out);
 
 #endif

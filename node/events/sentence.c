@@ -79,6 +79,9 @@ static const struct form forms[] = {
     {"member.added", "node {object} joined the cluster", NULL},
     {"member.changed", "node {object} has new addresses or a new zone, weight or vote", NULL},
     {"member.removed", "node {object} left the cluster", NULL},
+    {"site.added", "{actor} created the standby site {object}", NULL},
+    {"site.changed", "{actor} {site_change}", NULL},
+    {"site.removed", "{actor} deleted the standby site {object}", NULL},
     {"join-token.used", "a node used a join token", NULL},
     {"blob.forgotten", "{actor} accepted the loss of the scan findings {object}", NULL},
     {"blob.repaired", "{actor} repaired the lost blob {object}", NULL},
@@ -303,6 +306,22 @@ static void add_others(struct buffer *out, const json_t *data)
     }
 }
 
+/* A switch-over changes the role of each site. */
+static void add_site_change(struct buffer *out, const json_t *data)
+{
+    struct bytes role = text_of(data, "role");
+
+    if (bytes_equal(role, json_member_bytes(json_object_get(data, "before"), "role"))) {
+        buffer_append_string(out, "changed the settings of the site ");
+        add_name(out, text_of(data, "object"));
+        return;
+    }
+    buffer_append_string(out, "made ");
+    add_name(out, text_of(data, "object"));
+    buffer_append_string(out, bytes_equal_string(role, "standby") ? " the standby site"
+                                                                  : " the active site");
+}
+
 static const struct {
     const char *name;
     void (*add)(struct buffer *out, const json_t *data);
@@ -310,7 +329,7 @@ static const struct {
     {"actor", add_actor},         {"digest", add_digest},     {"images", add_images},
     {"approvers", add_approvers}, {"wait", add_wait},         {"enter", add_enter},
     {"entered", add_entered},     {"scope", add_scope},       {"changed", add_changed},
-    {"others", add_others},       {"accepted", add_accepted},
+    {"others", add_others},       {"accepted", add_accepted}, {"site_change", add_site_change},
 };
 
 static void add_word(struct buffer *out, const json_t *data, const char *name)

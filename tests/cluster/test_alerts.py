@@ -60,6 +60,8 @@ CASES = {
                                {"caisson_can_lose_a_node": "0x40", "caisson_members": "1x40"}),
     "CaissonCannotLoseAZone": ({"caisson_can_lose_a_zone": "0x40", "caisson_zones": "3x40"},
                                {"caisson_can_lose_a_zone": "0x40", "caisson_zones": "2x40"}),
+    "CaissonSiteBehind": ({'caisson_site_lag_seconds{site="dr"}': "0+60x40"},
+                          {'caisson_site_lag_seconds{site="dr"}': "50x40"}),
     "CaissonDiskNearlyFull": ({"caisson_disk_free_bytes": "9x40", "caisson_disk_total_bytes": "100x40"},
                               {"caisson_disk_free_bytes": "11x40", "caisson_disk_total_bytes": "100x40"}),
     "CaissonQuotaNearlyFull": ({"caisson_quotas_nearly_full": "1x40"}, {"caisson_quotas_nearly_full": "0x40"}),
@@ -140,6 +142,24 @@ def test_partial_backups_do_not_hide_that_complete_ones_have_stopped():
     def after(days):
         return {with_instance(COMPLETE): f"-{days * 86400}x40", with_instance(PARTIAL): "-9x40"}
     assert judge([case("CaissonBackupOld", after(6), False), case("CaissonBackupOld", after(9), True)]) == ""
+
+
+@pytest.mark.long
+def test_a_standby_site_that_is_cut_off_causes_only_its_own_alert():
+    def node(instance, **values):
+        return {with_instance(f"caisson_{name}", instance): " ".join([str(value)] * 40)
+                for name, value in values.items()}
+    active = node("a", is_standby=0, raft_has_quorum=1, can_lose_a_node=1, can_lose_a_zone=1, zones=3, members=4,
+                  standby_members=1, site_lag_seconds="Inf")
+    cut_off = node("b", is_standby=1, raft_has_quorum=0, can_lose_a_node=0, can_lose_a_zone=0)
+    single = node("a", is_standby=0, can_lose_a_node=0, members=2, standby_members=1)
+    assert judge([case("CaissonSiteBehind", active | cut_off, True),
+                  case("CaissonSiteBehind", active | node("b", site_lag_seconds=0), False),
+                  case("CaissonNoQuorum", active | cut_off, False),
+                  case("CaissonNoQuorum", cut_off, True),
+                  case("CaissonCannotLoseANode", active | cut_off, False),
+                  case("CaissonCannotLoseAZone", active | cut_off, False),
+                  case("CaissonCannotLoseANode", single, False)]) == ""
 
 
 def test_rules_and_dashboard_use_metrics_that_exist(cluster, run):

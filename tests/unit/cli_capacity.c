@@ -142,6 +142,45 @@ static void test_doctor__only_voters_are_missing_from_the_quorum(void **state)
     assert_non_null(strstr(found.list[0].what, "of 1 voter, n1 cannot be reached"));
 }
 
+static bool has_finding(const json_t *cluster, enum finding_level level, const char *text)
+{
+    static struct findings found;
+
+    found.n = 0;
+    cluster_layout_find(cluster, &found);
+    for (size_t i = 0; i < found.n; i++) {
+        if (found.list[i].level == level && strstr(found.list[i].what, text) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void test_doctor__it_checks_the_standby_site(void **state)
+{
+    json_t *cluster = json_loads(
+        "{\"write_quorum\": 1, \"space\": {\"copies\": 3},"
+        "\"sites\": [{\"name\": \"main\"}, {\"name\": \"dr\", \"missing_bytes\": 400}],"
+        "\"members\": [{\"name\": \"n1\", \"level\": 8},"
+        "{\"name\": \"n2\", \"level\": 8, \"standby\": true, \"votes_when_active\": true,"
+        "\"total_bytes\": 9000, \"free_bytes\": 500, \"kept_free_bytes\": 100}]}",
+        0, NULL);
+    json_t *members = json_object_get(cluster, "members"), *standby = json_array_get(members, 1);
+
+    (void)state;
+    assert_false(has_finding(cluster, FINDING_SOON, ""));
+    assert_true(has_finding(cluster, FINDING_GOOD, "would have 1 voter, and could not lose"));
+    json_object_set_new(standby, "free_bytes", json_integer(499));
+    assert_true(has_finding(cluster, FINDING_SOON, "cannot hold the content"));
+    json_object_set_new(json_array_get(members, 0), "level", json_integer(9));
+    assert_true(has_finding(cluster, FINDING_SOON, "holds back feature level 9: n2 is not reach"));
+    json_object_set_new(cluster, "write_quorum", json_integer(2));
+    assert_true(has_finding(cluster, FINDING_SOON, "too few nodes"));
+    json_object_set_new(standby, "votes_when_active", json_false());
+    assert_true(has_finding(cluster, FINDING_SOON, "no node of the site dr would vote"));
+    json_decref(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -149,6 +188,7 @@ int main(void)
         cmocka_unit_test(test_capacity__it_needs_the_disk_of_each_member_with_a_share),
         cmocka_unit_test(test_doctor__it_suggests_weights_only_if_they_help),
         cmocka_unit_test(test_doctor__only_voters_are_missing_from_the_quorum),
+        cmocka_unit_test(test_doctor__it_checks_the_standby_site),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

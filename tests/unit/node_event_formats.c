@@ -54,6 +54,18 @@ static void test_sentence__says_what_happened(void **state)
     static const char *const cases[][3] = {
         {"image.tagged", "'actor':'ci','repository':'dev/web','tag':'1'," DIGEST,
          "ci set dev/web:1 to sha256:0123456789ab"},
+        {"site.added", "'actor':'ann','object':'dr','after':{'role':'standby'}",
+         "ann created the standby site dr"},
+        {"site.changed",
+         "'actor':'ann','object':'dr','before':{'role':'standby'},'after':{'role':'standby','"
+         "copies':2}",
+         "ann changed the settings of the site dr"},
+        {"site.changed",
+         "'actor':'ann','object':'dr','before':{'role':'standby'},'after':{'role':'active'}",
+         "ann made dr the active site"},
+        {"site.changed",
+         "'actor':'ann','object':'main','before':{'role':'active'},'after':{'role':'standby'}",
+         "ann made main the standby site"},
         {"vulnerability.found",
          "'stage':'prod','details':{'vulnerability':'CVE-1','severity':'high','package':'libssl3',"
          "'repository':'prod/web','tag':'1'}",

@@ -4,6 +4,7 @@
 #include "node/api/cluster/verdict.h"
 #include "node/core/control/troubles.h"
 #include "store/catalog/placement.h"
+#include "tests/lib/site_fixture.h"
 #include "tests/lib/test.h"
 
 #include <ctype.h>
@@ -400,6 +401,131 @@ static void test_zones__yes_needs_fresh_reports_and_all_links(void **state)
     assert_int_equal(view.verdict.zones.list[0].n_running, 1);
 }
 
+/* --- the standby site ------------------------------------------------------------------------- */
+
+/* n1 to n3 are the site main, and the rest is the site dr, which is in step. */
+static void begin_sites(size_t n_standby)
+{
+    begin(3 + n_standby);
+    view.sites = (struct sites_view){.active = {.name = "main"},
+                                     .standby = {.name = "dr", .n_nodes = n_standby},
+                                     .has_standby = true};
+    for (size_t i = 3; i < view.n_members; i++) {
+        view.members[i].is_standby = true;
+        view.members[i].role = "learner";
+        view.members[i].level = 1;
+    }
+}
+
+/* The active site can still lose a node, and the first problem is this one. */
+static void check_standby(size_t n_problems, enum problem_kind kind, const char *text)
+{
+    check(VERDICT_YES, n_problems, "all 3 voters are healthy");
+    assert_int_equal(view.verdict.problems[0].kind, kind);
+    assert_non_null(strstr(view.verdict.problems[0].text, text));
+    assert_null(verdict_link_problem(&view.verdict, 1));
+}
+
+static void test_standby__a_long_or_unknown_lag_is_a_problem(void **state)
+{
+    (void)state;
+    begin_sites(2);
+    view.sites.standby.lag_ms = SITE_LAG_TOLERATED_MS;
+    check(VERDICT_YES, 0, "all 3 voters are healthy");
+    view.sites.standby.lag_ms++;
+    check_standby(1, PROBLEM_SITE_BEHIND, "behind");
+    view.sites.standby.lag_ms = SITE_LAG_UNKNOWN;
+    check_standby(1, PROBLEM_SITE_BEHIND, "is unknown");
+    begin_sites(0);
+    check_standby(1, PROBLEM_SITE_BEHIND, "has no nodes");
+}
+
+static void test_standby__its_nodes_and_links_are_judged_apart(void **state)
+{
+    (void)state;
+    begin_sites(2);
+    stop(4);
+    stop(5);
+    check_standby(2, PROBLEM_STANDBY_NODE, "n4 of the standby site is not reachable");
+    begin_sites(2);
+    told(5)->health = HEALTH_DISK_FAILS;
+    check_standby(1, PROBLEM_STANDBY_NODE, "n5 is not ready");
+    begin_sites(2);
+    cut(1, 5);
+    view.members[4].reachable = false;
+    silence(5, HEALTH_UNKNOWN);
+    check_standby(1, PROBLEM_STANDBY_NODE, "n5 and n1 cannot reach each other");
+    begin_sites(2);
+    told(4)->reaches = bit(4) | bit(5);
+    told(4)->troubles = TROUBLE_PROBE_FAILS;
+    check_standby(1, PROBLEM_STANDBY_NODE, "carries content");
+}
+
+static void test_standby__a_node_that_is_cut_off_says_so(void **state)
+{
+    (void)state;
+    begin_sites(1);
+    view.log.id = 4;
+    view.log.has_quorum = false;
+    for (size_t node = 1; node <= 3; node++) {
+        stop(node);
+    }
+    check(VERDICT_NO, 4, "standby site dr cannot reach a quorum of the active site main");
+}
+
+/* --- the lag ---------------------------------------------------------------------------------- */
+
+static uint64_t lag_at(struct catalog_fixture *fixture, uint64_t now_ms)
+{
+    struct catalog_txn txn;
+
+    catalog_read(fixture->catalog, &txn);
+    sites_view_of(&txn, &view.log, now_ms, &view.sites);
+    catalog_read_end(&txn);
+    return view.sites.standby.lag_ms;
+}
+
+static void test_lag__is_the_age_of_the_oldest_missing_entry_or_blob(void **state)
+{
+    const struct digest digest = digest_of_text("a layer");
+    struct catalog_fixture fixture;
+    uint64_t pushed_ms;
+
+    (void)state;
+    fixture_init(&fixture);
+    fixture_set_level(&fixture, LEVEL_VERIFIED);
+    assert_int_equal(site_create(&fixture, "dr", 0), OK);
+    begin_sites(2);
+    assert_true(lag_at(&fixture, 0) == SITE_LAG_UNKNOWN);
+    site_join(&fixture, 2, (struct label_change){.site = ""});
+    site_join(&fixture, 4, (struct label_change){.site = "dr"});
+    site_join(&fixture, 5, (struct label_change){.site = "dr"});
+    told(4)->current_ms_ago = told(5)->current_ms_ago = UINT64_MAX;
+    assert_true(lag_at(&fixture, 0) == SITE_LAG_UNKNOWN);
+
+    /* The best member counts. A recent proof means no lag only while nothing is known to lack. */
+    told(5)->current_ms_ago = 700;
+    assert_int_equal(lag_at(&fixture, 0), 0);
+    told(2)->progress.commit_index = 9;
+    assert_int_equal(lag_at(&fixture, 0), 700);
+    assert_int_equal(view.sites.standby.lag_entries, 9);
+    told(5)->progress.applied_index = 9;
+    view.log.has_quorum = false;
+    assert_int_equal(lag_at(&fixture, 0), 700);
+    view.log.has_quorum = true;
+    told(5)->current_ms_ago = 90000;
+    assert_int_equal(lag_at(&fixture, 0), 90000);
+
+    told(5)->current_ms_ago = 700;
+    assert_int_equal(site_push(&fixture, "a layer", IDS(1, 2)), OK);
+    (void)lag_at(&fixture, 0);
+    pushed_ms = view.sites.standby.content.oldest_missing_ms;
+    assert_int_equal(lag_at(&fixture, pushed_ms + 5000), 5000);
+    site_hold(&fixture, 4, &digest, true);
+    assert_int_equal(lag_at(&fixture, pushed_ms + 5000), 0);
+    fixture_end(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -419,6 +545,10 @@ int main(void)
         cmocka_unit_test(test_zones__all_content_must_be_in_two),
         cmocka_unit_test(test_zones__the_rest_must_take_a_push),
         cmocka_unit_test(test_zones__yes_needs_fresh_reports_and_all_links),
+        cmocka_unit_test(test_standby__a_long_or_unknown_lag_is_a_problem),
+        cmocka_unit_test(test_standby__its_nodes_and_links_are_judged_apart),
+        cmocka_unit_test(test_standby__a_node_that_is_cut_off_says_so),
+        cmocka_unit_test(test_lag__is_the_age_of_the_oldest_missing_entry_or_blob),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

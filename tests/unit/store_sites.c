@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "store/catalog/audit/trail.h"
 #include "store/catalog/content/copy_rule.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/replication.h"
@@ -10,6 +11,8 @@
 #include "store/catalog/newcomers.h"
 #include "store/catalog/placement.h"
 #include "tests/lib/site_fixture.h"
+
+#include <string.h>
 
 #define IN(name) ((struct label_change){.site = name})
 #define TEXT     "a layer"
@@ -193,6 +196,44 @@ static void test_sites__members_decide_what_may_happen_to_them(void **state)
     assert_int_equal(delete_site(fixture, "dr"), ERROR_NOT_FOUND);
 }
 
+/* Checks the newest records of the audit trail, given as "kind object;" with the newest first. */
+static void check_trail(struct catalog_fixture *fixture, const char *wanted)
+{
+    struct audit_record record;
+    struct catalog_txn txn;
+    struct buffer found;
+
+    buffer_init(&found, 1024);
+    catalog_read(fixture->catalog, &txn);
+    AUDIT_FOR_EACH_BACK (record, &txn, 0) {
+        if (found.size < strlen(wanted)) {
+            buffer_print(&found, BYTES_FMT " " BYTES_FMT ";", BYTES_ARG(record.kind),
+                         BYTES_ARG(record.object));
+        }
+    }
+    catalog_read_end(&txn);
+    assert_string_equal(buffer_string(&found), wanted);
+    buffer_release(&found);
+}
+
+static void test_sites__only_the_standby_site_is_added_or_removed_in_the_trail(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+
+    assert_int_equal(site_create(fixture, "main", 1), OK);
+    assert_int_equal(site_create(fixture, "main", 0), OK);
+    check_trail(fixture, "site.changed main;site.changed main;");
+    assert_int_equal(site_switch_to(fixture, "dr"), OK);
+    assert_int_equal(site_switch_to(fixture, "main"), OK);
+    check_trail(fixture, "site.changed main;site.changed dr;site.changed dr;site.changed main;");
+    for (uint64_t id = 4; id <= 6; id++) {
+        assert_int_equal(site_remove_member(fixture, id), OK);
+    }
+    assert_int_equal(delete_site(fixture, "dr"), OK);
+    assert_int_equal(site_create(fixture, "far", 0), OK);
+    check_trail(fixture, "site.added far;site.removed dr;");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, form, end)
 
 int main(void)
@@ -203,6 +244,7 @@ int main(void)
         TEST(test_sites__the_active_one_repairs_from_the_standby_but_never_relies_on_it),
         TEST(test_sites__a_switch_over_exchanges_the_roles),
         TEST(test_sites__members_decide_what_may_happen_to_them),
+        TEST(test_sites__only_the_standby_site_is_added_or_removed_in_the_trail),
     };
 
     return cmocka_run_group_tests_name("store/sites", tests, NULL, NULL);

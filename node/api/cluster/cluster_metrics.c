@@ -360,6 +360,10 @@ void cluster_view_metrics(const struct cluster_view *view, struct buffer *out)
     metric(out, "caisson_feature_level", "gauge",
            "Lowest feature level that all nodes have announced.", view->level);
     metric(out, "caisson_members", "gauge", "Nodes in the cluster.", view->n_members);
+    metric(out, "caisson_is_standby", "gauge", "1 if this node is in the standby site.",
+           view_is_from_standby(view));
+    metric(out, "caisson_standby_members", "gauge", "Nodes in the standby site.",
+           view->sites.standby.n_nodes);
     metric(out, "caisson_underreplicated_blobs", "gauge",
            "Blobs with fewer copies than they should have.", view->under_replicated);
     placement_metrics(view, out);

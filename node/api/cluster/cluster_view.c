@@ -96,6 +96,16 @@ bool view_has_labels(const struct cluster_view *view)
     return false;
 }
 
+bool view_is_from_standby(const struct cluster_view *view)
+{
+    for (size_t i = 0; i < view->n_members; i++) {
+        if (view->members[i].id == view->log.id) {
+            return view->members[i].is_standby;
+        }
+    }
+    return false;
+}
+
 bool view_share(const struct cluster_view *view, uint64_t id, double *out)
 {
     for (size_t i = 0; i < view->placement.n; i++) {
@@ -589,6 +599,7 @@ json_t *cluster_view_json(const struct cluster_view *view)
         "problems", problems_json(view), "node", node_json(view), "repair", repair_json(view),
         "collection", collection_json(view), "warnings", warnings, "last_backup",
         json_of_time(view->collection.backup_ms));
+    json_object_set_new(json, "write_quorum", json_integer(view->write_quorum));
     json_object_set_new(json, "space", space_json(view));
     add_zones(json, view);
     return json;

@@ -106,6 +106,8 @@ json_t *cluster_view_json(const struct cluster_view *view);
 
 /* Has any member a zone, a weight, or no vote? */
 bool view_has_labels(const struct cluster_view *view);
+/* Is the node that took the view a member of the standby site? */
+bool view_is_from_standby(const struct cluster_view *view);
 /* The part of all content that a member of the active site should hold. False for other ids. */
 bool view_share(const struct cluster_view *view, uint64_t id, double *out);
 /* The log's status of a member; NULL: it is not in the log's configuration. */

@@ -79,8 +79,7 @@ const struct problem_words problem_words[PROBLEM_KINDS_N] = {
                                     "Free some space on its disk, or add a node.", true},
     [PROBLEM_STANDBY_NODE] =
         {"standby_node",
-         "Check that node, and the link between the sites. The active site is not affected.",
-         false},
+         "Check that node, and the link between the sites. Pushes do not wait for it.", false},
     [PROBLEM_SITE_BEHIND] = {"site_behind",
                              "Run caisson site list. Check the link between the sites, and the "
                              "nodes and disks of the standby site.",
@@ -191,8 +190,9 @@ static void judge_absence(struct judge *judge, const struct node_facts *node)
             "with `caisson node delete %s`",
             name, name);
     } else {
-        add(judge, PROBLEM_UNREACHABLE, node, NULL, "%s is not reachable%s%s", name,
-            address[0] != '\0' ? " at " : "", address);
+        add(judge, PROBLEM_UNREACHABLE, node, NULL, "%s%s is not reachable%s%s", name,
+            judge->is_standby ? " of the standby site" : "", address[0] != '\0' ? " at " : "",
+            address);
     }
 }
 
@@ -315,6 +315,20 @@ static void judge_switch_over(struct judge *judge)
     }
 }
 
+/* A standby member cannot tell whether the active site or only the link has failed. */
+static void judge_no_quorum(struct judge *judge)
+{
+    const struct sites_view *sites = &judge->view->sites;
+
+    if (view_is_from_standby(judge->view)) {
+        add(judge, PROBLEM_NO_QUORUM, NULL, NULL,
+            "this node of the standby site %s cannot reach a quorum of the active site %s",
+            sites->standby.name, sites->active.name);
+    } else {
+        add(judge, PROBLEM_NO_QUORUM, NULL, NULL, "no quorum now");
+    }
+}
+
 static void judge_members(struct judge *judge)
 {
     if (!judge->is_standby) {
@@ -330,7 +344,7 @@ static void judge_members(struct judge *judge)
         }
     }
     if (!judge->is_standby && !judge->view->log.has_quorum) {
-        add(judge, PROBLEM_NO_QUORUM, NULL, NULL, "no quorum now");
+        judge_no_quorum(judge);
     }
     for (size_t i = 0; i < judge->n; i++) {
         if (!judge->nodes[i].is_running) {
@@ -452,9 +466,36 @@ static void judge_content(struct judge *judge)
 
 /* --- the standby site ------------------------------------------------------------------------- */
 
-static void judge_standby_site(const struct cluster_view *view, struct verdict *out)
+static bool fails_to_reach(const struct node_facts *from, const struct node_facts *to)
 {
-    struct judge judge = {.view = view, .is_standby = true, .out = out};
+    return from->is_heard && (from->troubles & TROUBLE_PROBE_FAILS) != 0 &&
+           (from->told->reaches & to->bit) == 0;
+}
+
+/* Reports only the first broken link of a standby member, because one closed port between the sites
+ * breaks many. It names no other member, so that no node's readiness waits for this link. */
+static bool judge_standby_links(struct judge *judge, const struct node_facts *node,
+                                const struct judge *others)
+{
+    for (size_t i = 0; i < others->n; i++) {
+        const struct node_facts *other = &others->nodes[i];
+        bool lacks_log = misses(node, other) || misses(other, node);
+
+        if (other != node && should_be_linked(other) &&
+            (lacks_log || fails_to_reach(node, other) || fails_to_reach(other, node))) {
+            add(judge, PROBLEM_STANDBY_NODE, node, NULL,
+                "%s and %s cannot reach each other on the port that carries %s", node->member->name,
+                other->member->name, lacks_log ? "the Raft log" : "content");
+            return true;
+        }
+    }
+    return false;
+}
+
+static void judge_standby_site(const struct judge *active)
+{
+    const struct cluster_view *view = active->view;
+    struct judge judge = {.view = view, .is_standby = true, .out = active->out};
     const struct site_view *site = &view->sites.standby;
     char lag[DURATION_TEXT_MAX];
 
@@ -472,6 +513,13 @@ static void judge_standby_site(const struct cluster_view *view, struct verdict *
     }
     gather(&judge);
     judge_members(&judge);
+    for (size_t i = 0; i < judge.n; i++) {
+        const struct node_facts *node = &judge.nodes[i];
+
+        if (should_be_linked(node) && !judge_standby_links(&judge, node, active)) {
+            (void)judge_standby_links(&judge, node, &judge);
+        }
+    }
 }
 
 /* --- what is left without one node ------------------------------------------------------------ */
@@ -572,7 +620,7 @@ void verdict_judge(const struct cluster_view *view, struct verdict *out)
         explain_yes(&judge);
     }
     if (view->sites.has_standby) {
-        judge_standby_site(view, out);
+        judge_standby_site(&judge);
     }
 }
 

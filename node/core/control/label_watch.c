@@ -22,7 +22,8 @@ void label_watch_init(struct label_watch *watch, struct consensus *consensus,
 {
     *watch = (struct label_watch){.consensus = consensus, .catalog = catalog};
     CHECK(config_labels(config, &watch->configured, NULL) == OK);
-    watch->is_done = !watch->configured.has_zone && watch->configured.weight == 0;
+    watch->is_done = !watch->configured.has_zone && watch->configured.weight == 0 &&
+                     watch->configured.site[0] == '\0';
 }
 
 static bool has_caught_up(const struct consensus_status *log)
@@ -55,6 +56,19 @@ static void compare(const struct label_change *configured, const struct member_r
     }
 }
 
+/* No command moves a member to another site. */
+static void compare_site(const char *configured, const struct member_record *member)
+{
+    struct bytes site = member_site(&member->labels);
+
+    if (configured[0] != '\0' && !bytes_equal_string(site, configured)) {
+        LOG_WARN("this node is in the site " BYTES_FMT ", but join.site is %s, which takes effect "
+                 "only when a node joins: correct the configuration, or delete the node and join "
+                 "it again",
+                 BYTES_ARG(site), configured);
+    }
+}
+
 void label_watch_tick(struct label_watch *watch)
 {
     uint64_t now_ms = clock_monotonic_ms();
@@ -73,6 +87,7 @@ void label_watch_tick(struct label_watch *watch)
     catalog_read(watch->catalog, &txn);
     if (catalog_member(&txn, log.id, &member) == OK) {
         compare(&watch->configured, &member);
+        compare_site(watch->configured.site, &member);
         watch->is_done = true;
     }
     catalog_read_end(&txn);

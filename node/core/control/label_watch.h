@@ -3,8 +3,8 @@
 
 #include "store/catalog/member_labels.h"
 
-/* The keys join.zone and join.weight only take effect when a node joins. An operator who changes
- * them later gets one warning after each start, with the command that changes the member's record.
+/* The keys join.site, join.zone and join.weight only take effect when a node joins. An operator who
+ * changes them later gets a warning after each start, which says how to change the member's record.
  * Use it only on the control thread. */
 
 struct catalog;

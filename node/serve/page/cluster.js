@@ -45,10 +45,13 @@ export const cluster = {
             state.problems.map((problem) => problemNote(problem, why)),
             state.warnings.map((text) => h('p', {class: 'wait'}, sentence(text))),
             readOnly.map(readOnlyNote),
+            state.sites && section('Sites', table(['site', 'role', 'nodes up', 'lag', 'missing content'],
+                state.sites.map(siteCells))),
             section('Nodes', table(
-                ['node', ...state.hasLabels ? ['zone', 'weight', 'share'] : [],
+                ['node', ...state.sites ? ['site'] : [], ...state.hasLabels ? ['zone', 'weight', 'share'] : [],
                     'role', 'replication', 'disk', 'clock', 'certificates', 'version'],
-                state.members.map((one) => [one.name, ...state.hasLabels ? labelCells(one) : [], ...stateCells(one)]))),
+                state.members.map((one) => [one.name, ...state.sites ? [one.site] : [],
+                    ...state.hasLabels ? labelCells(one) : [], ...stateCells(one)]))),
             h('div', {class: 'columns'},
                 section('Content', h('div', {class: 'card'}, contentFacts(state))),
                 state.bucket && section('Bucket', h('div', {class: 'card'}, bucketFacts(state.bucket))),
@@ -67,6 +70,7 @@ function withoutNoise(state) {
         members: members.map((one) => ({
             name: one.name,
             role: roleOf(one),
+            site: one.site,
             zone: one.zone,
             weight: one.weight,
             share: one.share,
@@ -80,7 +84,16 @@ function withoutNoise(state) {
             skew: Math.abs(one.clock_skew_ms ?? 0) > CLOCK_MOST_MS ? Math.round(one.clock_skew_ms / 1000) : 0,
             ends: Object.values(one.certificates ?? {}).sort()[0]
         })),
-        hasLabels: members.some((one) => one.zone || one.weight > 1 || one.votes === false),
+        hasLabels: members.some((one) => one.zone || one.weight > 1 || (one.votes === false && !one.standby)),
+        sites: state.sites?.map((one) => ({
+            name: one.name,
+            role: one.role,
+            nodes: one.nodes,
+            up: one.nodes_up,
+            lag: Number.isFinite(one.lag_ms) ? duration(Math.round(one.lag_ms / 1000)) : null,
+            isBehind: one.is_behind,
+            missing: one.missing_bytes > 0 ? bytes(one.missing_bytes) : 'none'
+        })),
         space: state.space,
         can_lose_a_node: canLose,
         can_lose_a_zone: state.can_lose_a_zone,
@@ -93,8 +106,8 @@ function withoutNoise(state) {
     };
 }
 
-function roleOf({role, votes, witness}) {
-    const name = role === 'learner' && votes === false ? 'storage' : role;
+function roleOf({role, votes, witness, standby}) {
+    const name = role !== 'learner' || votes !== false ? role : standby ? 'standby' : 'storage';
 
     return !witness ? name : name === 'follower' ? 'witness' : `witness, ${name}`;
 }
@@ -123,8 +136,16 @@ function progressMark(health, behind) {
     return behind > 0 ? mark('wait', count(behind, 'entry', 'entries'), ' behind') : 'up to date';
 }
 
+function siteCells({name, role, nodes, up, lag, isBehind, missing}) {
+    const running = `${up} of ${nodes}`;
+
+    return [name, role, up > 0 && up === nodes ? running : mark(up > 0 ? 'wait' : 'bad', running),
+        role !== 'standby' ? '' : isBehind ? mark('wait', lag ?? 'unknown') : lag, missing];
+}
+
+/* Only the members of the active site have a share. */
 function labelCells({zone, weight, share}) {
-    return [zone ?? '', String(weight), `${Math.round(100 * share)}%`];
+    return [zone ?? '', String(weight), share === undefined ? '' : `${Math.round(100 * share)}%`];
 }
 
 function stateCells({role, held, reachable, health, version, behind, free, used, skew, ends}) {

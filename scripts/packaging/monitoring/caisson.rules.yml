@@ -4,8 +4,11 @@ groups:
   - name: caisson
     rules:
       # Critical alerts
+      # A standby node that is cut off from a working active site causes CaissonSiteBehind instead.
       - alert: CaissonNoQuorum
-        expr: caisson_raft_has_quorum == 0
+        expr: >-
+          caisson_raft_has_quorum == 0
+          unless (caisson_is_standby == 1 and on () max(caisson_raft_has_quorum) == 1)
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -77,19 +80,29 @@ groups:
           summary: "{{ $labels.instance }} is not responding"
           action: Check the machine. Then read the node's log with "journalctl -u caisson".
       - alert: CaissonCannotLoseANode
-        expr: min(caisson_can_lose_a_node) == 0 and max(caisson_members) > 1
+        expr: >-
+          min(caisson_can_lose_a_node unless caisson_is_standby == 1) == 0
+          and max(caisson_members) - (max(caisson_standby_members) or vector(0)) > 1
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: If one more node fails, the registry will stop or lose content
           action: Run "caisson status". Its last line shows the reason.
       - alert: CaissonCannotLoseAZone
-        expr: min(caisson_can_lose_a_zone) == 0 and max(caisson_zones) > 2
+        expr: min(caisson_can_lose_a_zone unless caisson_is_standby == 1) == 0 and max(caisson_zones) > 2
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: If a zone fails, the registry may stop or lose content
           action: Run "caisson status". Its line about zones shows the reason.
+      # Each node reports an upper bound, or +Inf if it knows none, so the lowest value is the best one.
+      - alert: CaissonSiteBehind
+        expr: min by (site) (caisson_site_lag_seconds) > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The lag of the standby site {{ $labels.site }} is more than a minute, or unknown"
+          action: Run "caisson status". Check the link between the sites, and the nodes and disks of the standby site.
       - alert: CaissonDiskNearlyFull
         expr: caisson_disk_free_bytes / caisson_disk_total_bytes < 0.1
         for: 10m

@@ -11,6 +11,7 @@
 #include "store/catalog/content/caches.h"
 #include "store/catalog/level.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/sites.h"
 #include "store/catalog/table.h"
 #include "store/catalog/undo.h"
 
@@ -34,6 +35,10 @@ static bool is_audited(const struct undo_change *change, enum command_kind kind)
 {
     const struct audited *table = &audited_tables[change->table];
 
+    /* The records of the two sites say all that a switch-over changes in those of the members. */
+    if (kind == COMMAND_SITE_SWITCH_OVER && change->table == TABLE_MEMBERS) {
+        return false;
+    }
     return table->show != NULL && (change->existed || table->added != NULL) &&
            (!table->has_sums || changes_settings(kind)) &&
            kind != COMMAND_REPOSITORY_RENAME; /* It has one record for everything that moves. */
@@ -105,6 +110,17 @@ static const char *removal_kind(struct catalog_txn *txn, enum table table,
                : audited_tables[table].removed;
 }
 
+/* The active site has a record only while it has settings. A record that comes or goes therefore
+ * means a change of the site, unless the standby site itself was created or deleted. */
+static bool is_change_of_site(struct catalog_txn *txn, const struct undo_change *change,
+                              enum command_kind command)
+{
+    struct site_record site;
+
+    return change->table == TABLE_SITES && catalog_site(txn, change->key, &site) == OK &&
+           (change->existed || !site.is_standby || command != COMMAND_SITE_PUT);
+}
+
 static void record_change(const struct command_context *context, const struct undo_change *change,
                           enum command_kind command)
 {
@@ -126,6 +142,12 @@ static void record_change(const struct command_context *context, const struct un
     }
     if (exists) {
         table->show(&after, change->key, value, change->old);
+    }
+    if (exists != change->existed && is_change_of_site(context->txn, change, command)) {
+        struct shown *unrecorded = exists ? &before : &after;
+
+        unrecorded->fields = json_pack("{s:s}", "role", "active");
+        kind = table->changed;
     }
     /* Without fields in either, the change is not for the trail. */
     if ((before.fields != NULL || after.fields != NULL) &&
