@@ -8,7 +8,8 @@ PEM = "-----BEGIN CERTIFICATE-----"  # Of the right type: the content is checked
 PLACES = {"user": "somebody", "id": "0" * 26, "gate": "hook", "pipeline": "shop", "group": "web",
           "subject": "somebody", "robot": "ci", "directory": "corp", "source": "corp", "issuer": "github",
           "rule": "web", "remote": "hub", "cluster": "hq", "backup": "nightly", "virtual": "all", "mirror": "nightly",
-          "retention": "builds", "account": "somebody", "name": "dev/a", "webhook": "argo", "exception": "cve"}
+          "retention": "builds", "account": "somebody", "name": "dev/a", "webhook": "argo", "exception": "cve",
+          "member": "nobody"}
 # A complete valid body for each call, so that only the tested member is wrong.
 RULE = {"retention": "builds", "repositories": ["nowhere/**"], "tags": ["pr-*"], "kinds": ["image"], "stages": ["prod"],
         "keep": {"newest": 5, "versions": 3, "within": "30d", "pulled": "90d", "all": True}, "undo": "3d"}
