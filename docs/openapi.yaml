@@ -299,7 +299,6 @@ paths:
           application/json:
             schema:
               type: object
-              additionalProperties: false
               properties:
                 zone: {type: string, nullable: true, maxLength: 63, description: An empty text or null removes the zone}
                 weight: {type: integer, minimum: 1, maximum: 100}

@@ -3,6 +3,7 @@
 
 #include "node/api/cluster/cluster.h"
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/json.h"
@@ -50,6 +51,7 @@ static void layout_make(struct catalog_txn *txn, uint64_t id, const struct label
         }
         out->n_voters += !member->labels.is_nonvoting;
     }
+    CHECK(out->changed != NULL);
     placement_make(out->all.members, out->all.n, newcomers, n_newcomers, &out->placement);
 }
 
