@@ -167,7 +167,7 @@ static json_t *member_json(const struct member_record *member)
     return json_pack("{s:o, s:o, s:o*, s:i, s:b}", "id", json_sprintf("%016" PRIx64, member->id),
                      "name", json_of_text(member->name), "zone",
                      labels->zone.size > 0 ? json_of_text(labels->zone) : NULL, "weight",
-                     (int)member_weight(labels), "votes", (int)!labels->is_nonvoting);
+                     (int)member_weight(labels), "votes", !labels->is_nonvoting);
 }
 
 static enum error member_patch(struct api_call *call)
