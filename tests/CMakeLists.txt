@@ -160,8 +160,7 @@ list(TRANSFORM wrapped PREPEND "-Wl,--wrap=")
 target_link_options(sim_world PRIVATE ${wrapped})
 # 500 seeds in four shards (scripts/soak draws fresh ones); seeds that found mistakes; mistakes on purpose, that
 # must be found.
-# The rarest of these mistakes show once in some hundred seeds. Their search begins where they were last found; a
-# change of the product may move that, which only makes the search longer.
+# The rarest of these mistakes get only the faults that reveal them (sim/world/faults.c), which keeps their search short.
 # In an optimised build only: there each seed takes a tenth of a second.
 if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
     foreach(shard RANGE 3)
@@ -171,15 +170,9 @@ if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
     endforeach()
     add_test(NAME sim/pinned COMMAND sim_world --pinned)
     add_test(NAME sim/replay COMMAND sim_world --replay 7)
-    set(first_guard-off 656)
-    set(first_stale-read 488)
-    set(first_vote-lost 881)
     foreach(bug sync-lies no-dirsync stale-read no-command-id guard-off vote-lost
                 state-differs same-id old-drop digest-key generation-key stored-unbegun record-believed)
-        if(NOT first_${bug})
-            set(first_${bug} 1)
-        endif()
-        add_test(NAME sim/bug-${bug} COMMAND sim_world --seeds ${first_${bug}} 1000 --bug ${bug} --expect-caught)
+        add_test(NAME sim/bug-${bug} COMMAND sim_world --seeds 1 1000 --bug ${bug} --expect-caught)
         list(APPEND sim_tests sim/bug-${bug})
     endforeach()
     set_tests_properties(${sim_tests} sim/pinned sim/replay PROPERTIES LABELS sim TIMEOUT ${timeout})

@@ -315,7 +315,7 @@ static bool reveals(void (*fault)(struct world *), enum bug bug)
     case BUG_VOTE_NOT_KEPT:
         return fault == fault_kill || fault == fault_power_all || fault == fault_transfer;
     case BUG_GUARD_OFF:
-        return fault == fault_partition || fault == fault_slow_disk || fault == fault_power;
+        return fault == fault_pause || fault == fault_delay;
     default:
         return false;
     }
