@@ -3,6 +3,7 @@
 
 #include "node/api/cluster/cluster.h"
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/json.h"
@@ -50,6 +51,7 @@ static void layout_make(struct catalog_txn *txn, const struct member_record *cha
         out->all.members[out->all.n++] = member;
         out->n_voters += !member.labels.is_nonvoting;
     }
+    CHECK(out->changed != NULL);
     catalog_placement_with(txn, &out->all, changed->labels.is_standby, &out->placement);
 }
 
@@ -168,7 +170,7 @@ static json_t *member_json(const struct member_record *member)
     return json_pack("{s:o, s:o, s:o*, s:i, s:b}", "id", json_sprintf("%016" PRIx64, member->id),
                      "name", json_of_text(member->name), "zone",
                      labels->zone.size > 0 ? json_of_text(labels->zone) : NULL, "weight",
-                     (int)member_weight(labels), "votes", (int)!labels->is_nonvoting);
+                     (int)member_weight(labels), "votes", !labels->is_nonvoting);
 }
 
 static enum error member_patch(struct api_call *call)
