@@ -70,7 +70,8 @@ def push_chunks(cluster, node, repository, data):
                               {**OCTETS, "Content-Range": f"{begin}-{end - 1}"})
     caisson.expect(answer, 202)
     location = answer.headers["Location"]
-    return cluster.call(node, f"{location}{'&' if '?' in location else '?'}digest={caisson.digest_of(data)}", "PUT", b"")
+    joint = "&" if "?" in location else "?"
+    return cluster.call(node, f"{location}{joint}digest={caisson.digest_of(data)}", "PUT", b"")
 
 
 def mount(cluster, node, repository, source, data):

@@ -36,7 +36,8 @@ def test_storage_nodes_take_pushes_and_serve_fresh_tags(six):
     layers = [os.urandom(300_000) for _ in range(24)]
     for data in layers:
         assert push_whole(six, 1, "fresh/app", data).status == 201
-    caisson.wait_until(lambda: set().union(*(holders(six, data) for data in layers)) >= set(STORAGE), 30, "their shares")
+    caisson.wait_until(lambda: set().union(*(holders(six, data) for data in layers)) >= set(STORAGE), 30,
+                       "their shares")
 
 
 def test_two_voters_keep_writing_while_four_nodes_are_dead(six):
@@ -59,7 +60,8 @@ def test_two_voters_keep_writing_while_four_nodes_are_dead(six):
 
 def test_a_node_without_a_vote_cannot_be_made_the_leader(six):
     for more in ((), ("--dry-run",)):
-        assert "node update node-4 --votes yes" in command.run(six, "cluster", "transfer-leader", "node-4", *more, code=1)
+        refusal = command.run(six, "cluster", "transfer-leader", "node-4", *more, code=1)
+        assert "node update node-4 --votes yes" in refusal
 
 
 def test_the_vote_of_a_dead_node_waits_until_it_returns(six):

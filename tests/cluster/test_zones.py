@@ -171,7 +171,8 @@ def test_bad_updates_change_nothing(lopsided):
         assert patch(lopsided, 2, body).status == 400, body
     assert patch(lopsided, 9, {"zone": "b"}).status == 404
     assert lopsided.call(1, "/api/v1/cluster/members/node-2", "PATCH", {"zone": "b"}, auth=None).status == 401
-    for options in ((), ("--zone", "a b"), ("--weight", "x"), ("--votes", "maybe"), ("--votes", "no", "--timeout", "x")):
+    for options in ((), ("--zone", "a b"), ("--weight", "x"), ("--votes", "maybe"),
+                    ("--votes", "no", "--timeout", "x")):
         update(lopsided, 2, *options, code=64)
     assert "dry run" in update(lopsided, 2, "--zone", "b", "--votes", "no", "--dry-run")
     assert "already has these settings" in update(lopsided, 2, "--zone", "a")

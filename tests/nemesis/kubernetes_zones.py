@@ -51,4 +51,5 @@ def test_zones_follow_the_machines_and_further_pods_do_not_vote(kube, zones):
 
         refused = kube.run_helm("upgrade", "caisson", kubernetes.CHART, "-n", namespace, "-f", "-",
                                 input=json.dumps({**release.values, "voters": 1}), check=False)
-        assert refused.returncode != 0 and "`caisson node update caisson-2 --votes no`" in refused.stderr, refused.stderr
+        assert refused.returncode != 0, refused.stdout
+        assert "`caisson node update caisson-2 --votes no`" in refused.stderr, refused.stderr
