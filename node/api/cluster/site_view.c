@@ -170,31 +170,29 @@ json_t *sites_view_json(const struct sites_view *view)
 
 /* --- metrics ---------------------------------------------------------------------------------- */
 
-/* The name of a site needs no escaping. */
+/* The name of a site needs no escaping. It is empty if there is no such site. */
 static void gauge(struct buffer *out, const struct site_view *site, const char *name,
                   const char *help, uint64_t value)
 {
     metric_heading(out, name, "gauge", help);
-    buffer_print(out, "%s{site=\"%s\"} %" PRIu64 "\n", name, site->name, value);
+    if (site->name[0] != '\0') {
+        buffer_print(out, "%s{site=\"%s\"} %" PRIu64 "\n", name, site->name, value);
+    }
 }
 
 void sites_view_metrics(const struct sites_view *view, struct buffer *out)
 {
     const struct site_view *site = &view->standby;
 
-    if (!view->has_standby) {
-        return;
-    }
     metric_heading(
         out, "caisson_site_lag_seconds", "gauge",
         "Age of the oldest acknowledged change or blob that the standby site lacks; +Inf "
         "if it is unknown.");
-    buffer_print(out, "caisson_site_lag_seconds{site=\"%s\"} ", site->name);
-    if (site->lag_ms == SITE_LAG_UNKNOWN) {
-        buffer_print(out, "+Inf\n");
-    } else {
-        buffer_print(out, "%" PRIu64 ".%03u\n", site->lag_ms / 1000,
-                     (unsigned)(site->lag_ms % 1000));
+    if (view->has_standby && site->lag_ms == SITE_LAG_UNKNOWN) {
+        buffer_print(out, "caisson_site_lag_seconds{site=\"%s\"} +Inf\n", site->name);
+    } else if (view->has_standby) {
+        buffer_print(out, "caisson_site_lag_seconds{site=\"%s\"} %" PRIu64 ".%03u\n", site->name,
+                     site->lag_ms / 1000, (unsigned)(site->lag_ms % 1000));
     }
     gauge(out, site, "caisson_site_lag_entries",
           "Committed log entries that the standby site lacks.", site->lag_entries);
