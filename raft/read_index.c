@@ -319,7 +319,7 @@ static uint64_t answer_ms(const struct consensus *consensus)
     struct transport_peer peer;
 
     return transport_peer(consensus->io.transport, consensus->leader, &peer)
-               ? ANSWER_MS + 2 * (uint64_t)peer.round_trip_us / 1000
+               ? ANSWER_MS + 2 * peer.round_trip_us / 1000
                : ANSWER_MS;
 }
 
