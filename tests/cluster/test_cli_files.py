@@ -33,6 +33,8 @@ EVERY_KIND = """\
 ---
 {kind: virtual, name: all, members: [apps, hub], push: apps}
 ---
+{kind: site, name: dr, copies: 2, stale_for: 12h}
+---
 kind: pipeline
 name: shop
 stages:
@@ -83,7 +85,7 @@ SAME = "The cluster's settings already match the files."
 
 def one_node():
     node = Cluster(nodes=1)
-    wait_until(lambda: node.status(1)["level"] >= 7, 60, "the node knows all commands")
+    wait_until(lambda: node.status(1)["level"] >= 8, 60, "the node knows all commands")
     return node
 
 
