@@ -686,6 +686,51 @@ paths:
       responses:
         '204': {description: The blob is no longer reported as lost}
         default: {$ref: '#/components/responses/Errors'}
+  /api/v1/lost/claim/{node}:
+    parameters: [{name: node, in: path, required: true, description: A name or an id, schema: {type: string}}]
+    post:
+      summary: Have a node verify and report its files of content that counts as lost
+      operationId: claimLostFiles
+      tags: [Storage]
+      x-caisson-right: admin
+      responses:
+        '200':
+          description: The files are recorded
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [claimed]
+                properties:
+                  claimed: {type: integer, description: The number of files that it found}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/lost/tags:
+    get:
+      summary: List the tags whose content no running node has
+      operationId: listLostTags
+      tags: [Storage]
+      x-caisson-right: admin
+      responses:
+        '200':
+          description: The first 10,000 of these tags
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [tags, count]
+                properties:
+                  count: {type: integer, description: The number of all such tags}
+                  tags:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        repository: {type: string}
+                        tag: {type: string}
+                        digest: {type: string}
+                        whole_digest: {type: string, nullable: true, description: "The newest image in the tag's history that is whole"}
+                        is_promoted: {type: boolean, description: A promotion set the tag}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/lost/search/{node}:
     parameters: [{name: node, in: path, required: true, description: A name or an id, schema: {type: string}}]
     post:
@@ -3620,6 +3665,52 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Site'}
         default: {$ref: '#/components/responses/Errors'}
+  /api/v1/sites/{site}/take-over:
+    parameters: [{name: site, in: path, required: true, schema: {type: string}}]
+    post:
+      summary: Make the standby site a new cluster
+      description: >-
+        Send it to a node of that site. It needs no quorum, and the nodes restart. Repeat it until `state` is `done` and
+        `absent` is empty. It gets 409 if a node hears a leader, or if a node of the site does not respond. Its dry run
+        has the same response.
+      operationId: takeOver
+      tags: [Cluster]
+      x-caisson-right: admin
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                force: {type: boolean, description: Go on without the nodes that do not respond}
+      responses:
+        '200':
+          description: The state of the take-over
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [state, nodes, absent]
+                properties:
+                  state: {type: string, enum: [possible, begun, done]}
+                  nodes: {type: array, items: {type: string}, description: The nodes of the site that take part}
+                  absent: {type: array, items: {type: string}, description: The other nodes of the site}
+                  founder: {type: string, description: 'Until it is done: the node whose log the new cluster continues'}
+                  site: {$ref: '#/components/schemas/Site'}
+                  cluster: {type: string, description: 'Once it is done: the id of the new cluster'}
+                  unfenced: {type: array, items: {type: object}, description: 'Once it is done: as in /api/v1/cluster'}
+                  has_bucket: {type: boolean, description: 'Once it is done: the cluster has a bucket, which needs its own take-over'}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/unfenced/{node}:
+    parameters: [{name: node, in: path, required: true, description: A name, schema: {type: string}}]
+    delete:
+      summary: Stop trying to fence a node of the old cluster
+      operationId: forgetUnfencedNode
+      tags: [Cluster]
+      x-caisson-right: admin
+      responses:
+        '204': {description: The node is forgotten}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/join-tokens:
     get:
       summary: List the valid join tokens, without their secrets
@@ -6234,6 +6325,10 @@ components:
               text: {type: string}
               remedy: {type: string, description: Absent if the problem resolves automatically}
         warnings: {type: array, items: {type: string}, description: Problems that need attention}
+        unfenced:
+          type: array
+          description: Only after a take-over. The nodes that are not known to have left the old cluster
+          items: {type: object, properties: {name: {type: string}, address: {type: string}}}
         last_backup: {type: string, format: date-time, nullable: true, description: When the last complete backup ended}
         bucket:
           type: object

@@ -125,7 +125,8 @@ static void transport_message(void *data, struct raft_message *message)
 {
     struct consensus *consensus = consensus_of_io(data);
 
-    if (consensus->life == LIFE_RUNNING || consensus->life == LIFE_HANDOVER) {
+    if ((consensus->life == LIFE_RUNNING || consensus->life == LIFE_HANDOVER) &&
+        !consensus->has_seceded) {
         if (message->type == RAFT_IO_APPEND_ENTRIES &&
             replay_is_contradicted(consensus, &message->append_entries)) {
             contradiction_stop(consensus->directory);
@@ -153,6 +154,9 @@ static void transport_frame(void *data, uint64_t from, unsigned kind, struct byt
 
     if (consensus->life != LIFE_RUNNING || i >= sizeof handlers / sizeof *handlers) {
         return; /* A newer version sent this kind: no answer. */
+    }
+    if (consensus->has_seceded && kind != FRAME_STATE) {
+        return;
     }
     if (peer_message_decode(body, &message) != OK) {
         LOG_WARN("%s sent a %s that cannot be read", member_name(&consensus->io.names, from).text,
@@ -221,6 +225,11 @@ static void vote_stored(void *data)
     struct consensus *consensus = data;
 
     election_on_vote_stored(consensus, io_vote_stored(&consensus->io));
+}
+
+void consensus_secede(struct consensus *consensus)
+{
+    consensus->has_seceded = true;
 }
 
 void consensus_machine_is_full(struct consensus *consensus, bool is_full)

@@ -138,6 +138,10 @@ void consensus_stop(struct consensus *consensus, void (*closed_cb)(void *data), 
  * callback of a proposal or a read. */
 void consensus_cancel(struct consensus *consensus);
 
+/* Makes the member ignore the entries, votes and answers of all others until it is closed, so that
+ * its log stays as it is. Any thread may call it, also before consensus_start(). */
+void consensus_secede(struct consensus *consensus);
+
 /* Reports whether the machine has run out of space for further entries. While the machine is
  * full, a leader transfers its leadership and accepts no commands, and any other member accepts
  * no entries. Repeated calls are cheap. */
@@ -362,6 +366,7 @@ struct consensus_status {
     enum consensus_role role;
     enum member_health health; /* Of this member. */
     struct log_progress progress;
+    uint64_t last_term;                      /* The term of the entry at progress.last_index. */
     uint64_t fsync_p50_us, fsync_p99_us;     /* Of the log's last 1,024 syncs. */
     uint64_t fsync_count, fsync_sum_us;      /* Since the process started. */
     uint64_t fsync_classes[FSYNC_CLASSES_N]; /* The counts for each class (raft/disk/numbers.h). */

@@ -45,6 +45,7 @@ struct consensus {
     struct disk_watch *disk_watch;
     bool (*is_retired)(void *data, uint64_t id);
     void *data;
+    _Atomic bool has_seceded;
     unsigned election_timeout_ms, heartbeat_ms, snapshot_threshold, snapshot_trailing;
     enum consensus_life life;
 

@@ -51,6 +51,13 @@ static enum consensus_role role_of(const struct consensus *consensus)
     }
 }
 
+/* libraft keeps its entries in a ring, whose back is the place after the last one. */
+static uint64_t last_term(const struct raft_log *log)
+{
+    return log->front == log->back ? log->snapshot.last_term
+                                   : log->entries[(log->back + log->size - 1) % log->size].term;
+}
+
 /* A leader counts the voters that it hears. The others only check that they hear the leader,
  * because libraft's leader steps down without a majority. */
 static bool has_quorum(const struct consensus *consensus)
@@ -222,6 +229,7 @@ void status_publish_with(struct consensus *consensus, const struct gossip_links 
         .guard_clamped_acks = consensus->guard.counters.clamped_acks,
         .guard_clamped_commits = consensus->guard.counters.clamped_commits,
         .unsaved_bytes = consensus->unsaved_bytes,
+        .last_term = last_term(&raft->log),
         .has_quorum = has_quorum(consensus),
         .states_differ = divergence_count(consensus),
     };

@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "cli/cli.h"
+#include "cli/cluster/keep_content.h"
 #include "cli/cluster/label_options.h"
 #include "cli/cluster/local_change.h"
 #include "cli/input.h"
@@ -13,6 +14,7 @@
 #include "cli/preview.h"
 #include "cli/report.h"
 #include "node/cluster/discovery.h"
+#include "node/cluster/file_modes.h"
 #include "node/cluster/files.h"
 #include "node/cluster/join_token.h"
 #include "node/core/config.h"
@@ -37,7 +39,7 @@ static struct {
     struct cli_list peers;
     const char *token, *token_file, *secret_file, *timeout;
     const char *address, *config_file; /* For the installed node. */
-    bool is_witness;
+    bool is_witness, keeps_content;
 } given;
 
 static const char *const join_usage =
@@ -66,6 +68,9 @@ static const char *const join_usage =
     "  --weight N             its disk size relative to the other nodes, from 1 to\n"
     "                         100 (default 1)\n"
     "  --votes yes|no         no: store content without enlarging the quorum\n"
+    "  --keep-content         after `site take-over`, replace the stopped node of the\n"
+    "                         old cluster, and keep its blobs, name and labels. First\n"
+    "                         prints and saves what only the old cluster knows\n"
     "\n"
     "The first form joins the node that is installed on this machine to the cluster,\n"
     "and restarts the service. Its registry must be unused, with no content and no\n"
@@ -125,28 +130,37 @@ static bool is_installed(void)
 }
 
 /* Like the installed node, one in a directory has the machine's name by default, and the address
- * that reaches the first peer unless an option names a listener. */
+ * that reaches the first peer unless an option names a listener. With --keep-content, the defaults
+ * are those of the old member. */
 static enum error find_place(struct join_request *request, struct reason *why)
 {
     struct cli_place place = given.place;
     const char *peer = request->config.join_peers.items[0];
     struct utsname machine;
+    struct node_identity old;
     char host[HOST_MAX];
+    bool has_old = given.keeps_content && place.data_dir != NULL &&
+                   cluster_files_identity(place.data_dir, &old, why) == OK;
+    bool has_address = place.address != NULL || place.listen != NULL || place.advertise != NULL ||
+                       place.raft_listen != NULL || place.data_listen != NULL;
+    enum error error = OK;
 
-    if (place.name == NULL) {
+    if (place.name == NULL && has_old) {
+        place.name = old.name;
+    } else if (place.name == NULL) {
         CHECK(uname(&machine) == 0);
         place.name = machine.nodename;
     }
-    if (place.address == NULL && place.listen == NULL && place.advertise == NULL &&
-        place.raft_listen == NULL && place.data_listen == NULL && !address_is_loopback(peer)) {
-        enum error error = own_address_towards(peer, host, why);
-
-        if (error != OK) {
-            return error;
-        }
+    if (!has_address && !has_old && !address_is_loopback(peer)) {
+        error = own_address_towards(peer, host, why);
         place.address = host;
     }
-    return cli_place_files(&place, &request->files, why);
+    error = error != OK ? error : cli_place_files(&place, &request->files, why);
+    if (error == OK && !has_address && has_old) {
+        memcpy(old.name, request->files.identity.name, sizeof old.name);
+        request->files.identity = old;
+    }
+    return error;
 }
 
 static enum error check_request(struct join_request *request, struct reason *why)
@@ -216,6 +230,9 @@ static enum error check_is_unused(const struct installed *node, struct reason *w
     enum error error;
     bool is_used;
 
+    if (given.keeps_content) {
+        return OK;
+    }
     installed_as_owner(node);
     error = cluster_files_state(node->config.data_dir, &state, why);
     is_used = holds_content(node->config.data_dir);
@@ -321,7 +338,14 @@ static enum error replace(struct join_request *request, struct installed *node, 
         if (error == OK) {
             error = fill_identity(request, node, host, why);
         }
-        if (error == OK) {
+        if (error == OK && given.keeps_content) {
+            installed_as_owner(node);
+            error =
+                keep_content_prepare(&request->files, &request->join, request->cluster, false, why);
+            error = error != OK ? error : join_cluster(&request->files, &request->join, why);
+            cluster_files_release(&request->files);
+            installed_as_self(node);
+        } else if (error == OK) {
             request->files.gives_up = true;
             set_password_aside(node, true);
             installed_as_owner(node);
@@ -448,13 +472,19 @@ static int join_installed(struct join_request *request, struct reason *why)
 static int join_new(struct join_request *request, struct reason *why)
 {
     const struct node_identity *identity = &request->files.identity;
-    enum error error;
+    enum error error = request->is_dry_run || given.keeps_content ? check_invitation(request, why)
+                                                                  : OK;
 
+    if (error == OK && given.keeps_content) {
+        error = file_modes_become_owner(request->files.directory, why);
+        error = error != OK ? error
+                            : keep_content_prepare(&request->files, &request->join,
+                                                   request->cluster, request->is_dry_run, why);
+    }
     if (request->is_dry_run) {
-        error = check_invitation(request, why);
         return error == OK ? cli_show_new_node(&request->files) : cli_fail_with(error, why);
     }
-    error = join_cluster(&request->files, &request->join, why);
+    error = error != OK ? error : join_cluster(&request->files, &request->join, why);
     if (error == OK && !cli_node_print_for_scripts(identity, NULL)) {
         printf("%s is node %016" PRIx64 " of cluster %s.\n", identity->name, identity->member,
                identity->cluster);
@@ -485,6 +515,7 @@ static const struct cli_option options[] = {
     CLI_OPTION("--timeout", given.timeout),
     CLI_OPTION("--address", given.address),
     CLI_OPTION("--witness", given.is_witness),
+    CLI_OPTION("--keep-content", given.keeps_content),
     CLI_OPTION("--config", given.config_file),
     {0},
 };

@@ -31,7 +31,7 @@
     X(cli_backups_commands) X(cli_verify_commands) X(cli_restore_commands)                         \
     X(cli_backup_repair_commands)                                                                  \
     X(cli_mirror_commands) X(cli_retention_commands) X(cli_scanner_commands)                       \
-    X(cli_exception_commands) X(cli_site_commands)                                                                     \
+    X(cli_exception_commands) X(cli_site_commands) X(cli_take_over_commands)                       \
     X(cli_scan_worker_commands) X(cli_scan_queue_commands) X(cli_scan_show_commands)               \
     X(cli_alias_commands) X(cli_image_commands) X(cli_image_show_commands) X(cli_tag_commands)     \
     X(cli_tag_list_commands) X(cli_tag_restore_commands) X(cli_webhook_commands) \

@@ -18,11 +18,8 @@
 #include "node/cluster/recover.h"
 #include "node/cluster/recovery_files.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 /* `caisson cluster recover`: recovery after the permanent loss of a majority of the nodes. */
 
@@ -174,27 +171,10 @@ static void print_result(const struct cluster_recovery *recovery)
 
 /* --- the command ------------------------------------------------------------------------------ */
 
-/* Switch to the owner of the directory, because the node has to read the files that root creates
- * here. */
-static enum error become_owner(const char *directory, struct reason *why)
-{
-    struct stat info;
-    enum error error = file_modes_owner(directory, &info, why);
-
-    if (error != OK) {
-        return error;
-    }
-    if (geteuid() == 0 && info.st_uid != 0 &&
-        (setegid(info.st_gid) != 0 || seteuid(info.st_uid) != 0)) {
-        return fail_errno(why, errno, "become the user that owns %s", directory);
-    }
-    return OK;
-}
-
 static int recover(struct cluster_recovery *recovery)
 {
     struct reason why = {""};
-    enum error error = become_owner(recovery->directory, &why);
+    enum error error = file_modes_become_owner(recovery->directory, &why);
 
     if (error == OK) {
         error = cluster_recover(recovery, &why);

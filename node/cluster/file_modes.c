@@ -123,3 +123,18 @@ enum error file_modes_owner(const char *directory, struct stat *out, struct reas
     }
     return OK;
 }
+
+enum error file_modes_become_owner(const char *directory, struct reason *why)
+{
+    struct stat info;
+    enum error error = file_modes_owner(directory, &info, why);
+
+    if (error != OK) {
+        return error;
+    }
+    if (geteuid() == 0 && info.st_uid != 0 &&
+        (setegid(info.st_gid) != 0 || seteuid(info.st_uid) != 0)) {
+        return fail_errno(why, errno, "become the user that owns %s", directory);
+    }
+    return OK;
+}

@@ -19,5 +19,8 @@ void file_modes_claim(const char *directory);
 enum error file_modes_restore(const char *directory, struct reason *why) MUST_USE;
 /* The status of a file that has the node's user and group, which the root of a volume need not. */
 enum error file_modes_owner(const char *directory, struct stat *out, struct reason *why) MUST_USE;
+/* If this process is root, it switches to the owner of the directory, because the node has to read
+ * the files that it creates there. */
+enum error file_modes_become_owner(const char *directory, struct reason *why) MUST_USE;
 
 #endif

@@ -22,6 +22,8 @@
  *   preparing.json     exists until a new cluster is in its Kubernetes secret
  *                      (cli/prepare/volume.h)
  *   recovered.json     the report of `caisson cluster recover` (node/cluster/recover.h)
+ *   take-over.json     the pledge to a take-over (node/cluster/take_over_plan.h)
+ *   fenced.json        the notice that another site has taken over (node/cluster/fence_notice.h)
  *   lock               held by the process that uses the directory
  *   log/ snapshots/ meta/ blobs/ uploads/ quarantine/   the registry itself */
 

@@ -128,24 +128,28 @@ static void pack_bootstrap(const struct cluster_init *init, struct bytes ca_key,
     buffer_release(&command);
 }
 
-enum error cluster_make_certificates(struct cluster_files *files, struct buffer *ca_key,
-                                     struct reason *why)
+enum error cluster_sign_member(struct cluster_files *files, struct bytes ca_key, struct reason *why)
 {
     const struct node_identity *identity = &files->identity;
     struct buffer request;
-    enum error error = tls_make_ca(identity->cluster, &files->ca, ca_key, why);
+    enum error error;
 
     buffer_init(&request, CLUSTER_PEM_MAX);
+    error = tls_make_request(&files->key, &request, why);
     if (error == OK) {
-        error = tls_make_request(&files->key, &request, why);
-    }
-    if (error == OK) {
-        error = tls_sign_request(buffer_view(&files->ca), buffer_view(ca_key),
-                                 buffer_view(&request), identity->cluster, identity->member,
-                                 &files->certificate, why);
+        error = tls_sign_request(buffer_view(&files->ca), ca_key, buffer_view(&request),
+                                 identity->cluster, identity->member, &files->certificate, why);
     }
     buffer_release(&request);
     return error;
+}
+
+enum error cluster_make_certificates(struct cluster_files *files, struct buffer *ca_key,
+                                     struct reason *why)
+{
+    enum error error = tls_make_ca(files->identity.cluster, &files->ca, ca_key, why);
+
+    return error == OK ? cluster_sign_member(files, buffer_view(ca_key), why) : error;
 }
 
 enum error cluster_make_identity(struct cluster_files *files, struct buffer *ca_key,

@@ -27,6 +27,9 @@ enum error cluster_init(struct cluster_init *init, struct reason *why) MUST_USE;
  * caller initializes ca_key, and wipes it. */
 enum error cluster_make_certificates(struct cluster_files *files, struct buffer *ca_key,
                                      struct reason *why) MUST_USE;
+/* Create only the node's key and certificate, for the CA that is in files. */
+enum error cluster_sign_member(struct cluster_files *files, struct bytes ca_key,
+                               struct reason *why) MUST_USE;
 /* Create a join token for the cluster of files, also as text; the caller adds it to the log, and
  * wipes it. */
 enum error cluster_make_token(const struct cluster_files *files, struct join_token *out,

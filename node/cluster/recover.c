@@ -17,6 +17,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/random.h"
+#include "node/cluster/fence_notice.h"
 #include "node/cluster/files.h"
 #include "node/cluster/init.h"
 #include "node/cluster/recovery_files.h"
@@ -35,6 +36,7 @@
 #include "store/catalog/members.h"
 #include "store/catalog/placement.h"
 #include "store/catalog/recovery/catalog_copy.h"
+#include "store/catalog/recovery/fence.h"
 #include "store/catalog/recovery/recovery.h"
 #include "store/catalog/repositories/blob_commands.h"
 #include "store/catalog/table.h"
@@ -61,6 +63,7 @@ struct recover {
     struct cluster_files files; /* Of the new member, in recovery/. */
     struct buffer ca_key;
     struct join_token token;
+    struct buffer notice; /* Empty except in a take-over. */
     const struct command_row *rows[COMMAND_ROWS_MAX + 1];
     struct catalog *catalog;
     struct surviving_state surviving;
@@ -103,10 +106,15 @@ static enum error move_listener(const struct recover *recover, char address[80],
 static enum error make_identity(struct recover *recover, struct reason *why)
 {
     struct node_identity *new = &recover->files.identity;
+    const json_t *plan = recover->recovery->plan;
     enum error error;
 
     *new = recover->old;
-    random_hex(new->cluster, 16);
+    if (plan != NULL) {
+        snprintf(new->cluster, sizeof new->cluster, "%s", json_member_string(plan, "cluster"));
+    } else {
+        random_hex(new->cluster, 16);
+    }
     if (recover->recovery->host != NULL) {
         new->raft_before[0] = '\0';
     }
@@ -120,6 +128,7 @@ static enum error make_identity(struct recover *recover, struct reason *why)
 static enum error make_member(struct recover *recover, struct reason *why)
 {
     struct cluster_files *files = &recover->files;
+    const json_t *plan = recover->recovery->plan;
     enum error error;
 
     if (snprintf(files->directory, sizeof files->directory, "%s/" RECOVERY_DIRECTORY,
@@ -127,10 +136,14 @@ static enum error make_member(struct recover *recover, struct reason *why)
         return fail(why, ERROR_INVALID, "the path of the data directory is too long");
     }
     error = make_identity(recover, why);
-    if (error == OK) {
+    if (error == OK && plan != NULL) {
+        buffer_append(&files->ca, json_member_bytes(plan, "ca"));
+        buffer_append(&recover->ca_key, json_member_bytes(plan, "ca_key"));
+        error = cluster_sign_member(files, buffer_view(&recover->ca_key), why);
+    } else if (error == OK) {
         error = cluster_make_certificates(files, &recover->ca_key, why);
     }
-    if (error == OK) {
+    if (error == OK && plan == NULL) {
         error = cluster_make_token(files, &recover->token, recover->recovery->token, why);
     }
     return error == OK ? cluster_files_create(files, BYTES_NONE, why) : error;
@@ -174,7 +187,7 @@ static enum error read_state(struct recover *recover, struct reason *why)
                                                     .data = recover};
     enum error error = surviving_state_apply(&options, &recover->surviving, why);
 
-    if (error == OK && is_alone(&recover->surviving)) {
+    if (error == OK && recover->recovery->plan == NULL && is_alone(&recover->surviving)) {
         return fail(
             why, ERROR_EXISTS,
             "%s is the only node of its cluster that votes, so it needs no recovery: start it",
@@ -217,6 +230,18 @@ static struct buffer new_command(struct command_id *id)
     return command;
 }
 
+static enum error make_notice(struct recover *recover, struct reason *why)
+{
+    struct catalog_txn txn;
+    enum error error;
+
+    catalog_read(recover->catalog, &txn);
+    error = fence_notice_make(&txn, &recover->files.identity, &recover->surviving, &recover->notice,
+                              why);
+    catalog_read_end(&txn);
+    return error;
+}
+
 static enum error change_cluster(struct recover *recover, struct reason *why)
 {
     const struct node_identity *new = &recover->files.identity;
@@ -231,10 +256,12 @@ static enum error change_cluster(struct recover *recover, struct reason *why)
                   .raft_address = bytes_of_string(new->raft_address),
                   .data_address = bytes_of_string(new->data_address),
                   .client_address = bytes_of_string(new->client_address)},
-        .token_sha256 = bytes_of(token, sizeof token),
+        .token_sha256 = bytes_of(token, recover->recovery->plan == NULL ? sizeof token : 0),
         .token_expires_ms = (now_ms > last_ms ? now_ms : last_ms) +
                             (ttl_ms == 0 ? TOKEN_TTL_MAX_MS : ttl_ms),
         .committed = recover->surviving.committed,
+        .notice = buffer_view(&recover->notice),
+        .actor = json_member_bytes(recover->recovery->plan, "actor"),
     };
     struct command_id id;
     struct buffer command = new_command(&id);
@@ -397,6 +424,9 @@ static enum error make_all(struct recover *recover, struct reason *why)
     if (error == OK) {
         error = read_state(recover, why);
     }
+    if (error == OK && recover->recovery->plan != NULL) {
+        error = make_notice(recover, why);
+    }
     if (error == OK) {
         error = change_cluster(recover, why);
     }
@@ -420,11 +450,15 @@ static void release(struct recover *recover)
         memory_wipe(recover->ca_key.data, recover->ca_key.size);
     }
     buffer_release(&recover->ca_key);
+    buffer_release(&recover->notice);
     memory_wipe(&recover->token, sizeof recover->token);
     json_decref(recover->uncommitted);
 }
 
-static enum error begin(struct cluster_recovery *recovery, struct reason *why)
+/* make fills recovery/ with the new member's files. */
+static enum error begin(struct cluster_recovery *recovery,
+                        enum error (*make)(struct recover *recover, struct reason *why),
+                        struct reason *why)
 {
     struct recover recover = {.recovery = recovery, .directory = recovery->directory};
     struct reason inner = {""};
@@ -439,7 +473,8 @@ static enum error begin(struct cluster_recovery *recovery, struct reason *why)
     recover.uncommitted = json_array();
     cluster_files_init(&recover.files);
     buffer_init(&recover.ca_key, PEM_MAX);
-    error = make_all(&recover, why);
+    buffer_init(&recover.notice, FENCE_NOTICE_MAX);
+    error = make(&recover, why);
     release(&recover);
     if (error == OK && !recovery->is_check) {
         error = recovery_files_commit(recovery->directory, why);
@@ -497,7 +532,7 @@ enum error cluster_recover(struct cluster_recovery *recovery, struct reason *why
     }
     if (error == OK) { /* Another process may have finished it meanwhile. */
         error = recovery_is_interrupted(recovery->directory) ? go_on(recovery, why)
-                                                             : begin(recovery, why);
+                                                             : begin(recovery, make_all, why);
     }
     if (lock >= 0) {
         close(lock);
@@ -507,4 +542,10 @@ enum error cluster_recover(struct cluster_recovery *recovery, struct reason *why
         recovery->report = NULL;
     }
     return error;
+}
+
+enum error cluster_follow_recovery(const char *directory, const json_t *plan, struct reason *why)
+{
+    return begin(&(struct cluster_recovery){.directory = directory, .plan = plan}, make_member,
+                 why);
 }

@@ -35,6 +35,9 @@ struct cluster_recovery {
     const char *host;      /* The new address of this machine for others; NULL: unchanged. */
     uint64_t token_ttl_ms; /* 0: it does not expire. */
     bool is_check;         /* Only report, and change nothing. */
+    /* The plan of a take-over (node/cluster/take_over_plan.h), or NULL. It provides the id and the
+     * CA, the members of this one's site stay, and there is no join token. */
+    const json_t *plan;
     /* Out. */
     json_t *report;             /* The caller releases it; NULL after an error. */
     char token[JOIN_TOKEN_MAX]; /* For other nodes; "" after a check, and if is_continued. */
@@ -47,5 +50,11 @@ struct cluster_recovery {
  * be read. ERROR_FULL. After an error the directory is unchanged, or the next call continues from
  * there. */
 enum error cluster_recover(struct cluster_recovery *recovery, struct reason *why) MUST_USE;
+
+/* For the other members in a take-over, once the founder has recovered: the member keeps its id,
+ * name and blobs, and begins in the plan's cluster with an empty log. The caller has locked the
+ * directory. After an error the directory is unchanged, or recovery_is_interrupted(). */
+enum error cluster_follow_recovery(const char *directory, const json_t *plan,
+                                   struct reason *why) MUST_USE;
 
 #endif

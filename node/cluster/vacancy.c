@@ -12,6 +12,7 @@
 #include "base/tls/tls_context.h"
 #include "node/cluster/damaged_member.h"
 #include "node/cluster/discovery.h"
+#include "node/cluster/fence_notice.h"
 #include "node/cluster/files.h"
 #include "node/core/client_tls.h"
 #include "node/core/config.h"
@@ -50,6 +51,7 @@ struct vacancy {
     size_t n_visits;
     uv_mutex_t lock; /* Of text. */
     char text[1024];
+    char fence_path[80]; /* "" unless it is a fenced member. */
 };
 
 struct visit {
@@ -112,6 +114,9 @@ static void answer_request(struct visit *visit, const struct http_message *reque
 
     if (is_read && is_peer && bytes_equal_string(request->path, DISCOVERY_PATH)) {
         answer(visit, 200, has_body, state_of(vacancy->config));
+    } else if (is_peer && request->method == HTTP_POST_ && vacancy->fence_path[0] != '\0' &&
+               bytes_equal_string(request->path, vacancy->fence_path)) {
+        answer(visit, 200, has_body, json_pack("{s:s}", "state", "fenced"));
     } else if (is_read && !is_peer && bytes_equal_string(request->path, "/healthz")) {
         answer(visit, 200, has_body, json_pack("{s:s}", "status", "ok"));
     } else {
@@ -263,7 +268,9 @@ static enum error ports_open(struct vacancy *vacancy, struct reason *why)
     if (error != OK || config->data_listen[0] == '\0') {
         return error;
     }
-    error = make_tls(&vacancy->peers.tls, why);
+    if (vacancy->peers.tls == NULL) {
+        error = make_tls(&vacancy->peers.tls, why);
+    }
     return error == OK ? port_open(vacancy, &vacancy->peers, config->data_listen, why) : error;
 }
 
@@ -303,9 +310,10 @@ static void run(void *data)
     CHECK(uv_run(&vacancy->loop, UV_RUN_DEFAULT) == 0);
 }
 
-enum error vacancy_open(const struct config *config, struct vacancy **out, struct reason *why)
+/* Frees the vacancy after an error. */
+static enum error start(struct vacancy *vacancy, const struct config *config, const char *text,
+                        struct vacancy **out, struct reason *why)
 {
-    struct vacancy *vacancy = memory_zero(sizeof *vacancy);
     enum error error;
 
     vacancy->config = config;
@@ -314,7 +322,7 @@ enum error vacancy_open(const struct config *config, struct vacancy **out, struc
     CHECK(uv_loop_init(&vacancy->loop) == 0);
     CHECK(uv_async_init(&vacancy->loop, &vacancy->stop, stop_cb) == 0);
     vacancy->stop.data = vacancy;
-    vacancy_tell(vacancy, "this node is not a member of a cluster yet");
+    vacancy_tell(vacancy, text);
     error = ports_open(vacancy, why);
     CHECK(uv_thread_create(&vacancy->thread, run, vacancy) == 0);
     if (error != OK) {
@@ -323,6 +331,23 @@ enum error vacancy_open(const struct config *config, struct vacancy **out, struc
     }
     *out = vacancy;
     return error;
+}
+
+enum error vacancy_open(const struct config *config, struct vacancy **out, struct reason *why)
+{
+    return start(memory_zero(sizeof **out), config, "this node is not a member of a cluster yet",
+                 out, why);
+}
+
+enum error vacancy_open_fenced(const struct config *config, const char *cluster,
+                               struct tls_context *tls, const char *text, struct vacancy **out,
+                               struct reason *why)
+{
+    struct vacancy *vacancy = memory_zero(sizeof *vacancy);
+
+    vacancy->peers.tls = tls;
+    snprintf(vacancy->fence_path, sizeof vacancy->fence_path, FENCE_PATH "/%s", cluster);
+    return start(vacancy, config, text, out, why);
 }
 
 void vacancy_tell(struct vacancy *vacancy, const char *text)

@@ -9,11 +9,18 @@
  * While data_dir is not empty, as with a damaged node, peers take it for silent. */
 
 struct config;
+struct tls_context;
 struct vacancy;
 
 /* config is borrowed until the close. Fails if a port is taken. */
 enum error vacancy_open(const struct config *config, struct vacancy **out,
                         struct reason *why) MUST_USE;
+/* The same for a fenced member (node/cluster/fence_notice.h), with its first sentence. At
+ * data_listen it uses its own certificate, so that senders of the notice can believe that it is
+ * fenced. It takes over the reference to tls. */
+enum error vacancy_open_fenced(const struct config *config, const char *cluster,
+                               struct tls_context *tls, const char *text, struct vacancy **out,
+                               struct reason *why) MUST_USE;
 /* Set the sentence about what the node waits for; it is copied. */
 void vacancy_tell(struct vacancy *vacancy, const char *text);
 /* The ports are free afterwards. vacancy may be NULL. */

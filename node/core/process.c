@@ -4,12 +4,36 @@
 #include "base/durable.h"
 #include "base/error.h"
 
+#include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define ARGUMENTS_MAX 256
 #define COMMAND_MAX   (128u * 1024)
+
+/* libcurl's sockets would stay open, and their other ends would wait for nobody. */
+static void close_sockets_at_exec(void)
+{
+    DIR *descriptors = opendir("/proc/self/fd");
+    const struct dirent *entry;
+    struct stat info;
+
+    if (descriptors == NULL) {
+        return;
+    }
+    while ((entry = readdir(descriptors)) != NULL) {
+        int fd = (int)strtol(entry->d_name, NULL, 10);
+
+        if (fd > STDERR_FILENO && fstat(fd, &info) == 0 && S_ISSOCK(info.st_mode)) {
+            (void)fcntl(fd, F_SETFD, FD_CLOEXEC);
+        }
+    }
+    closedir(descriptors);
+}
 
 enum error process_reexec(struct reason *why)
 {
@@ -25,6 +49,7 @@ enum error process_reexec(struct reason *why)
     }
     arguments[n] = NULL;
     if (error == OK) {
+        close_sockets_at_exec();
         execv("/proc/self/exe", arguments);
         error = fail_errno(why, errno, "start again");
     }

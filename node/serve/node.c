@@ -24,6 +24,7 @@
 #include "node/serve/service_manager.h"
 #include "node/serve/state.h"
 #include "node/serve/stop_guard.h"
+#include "node/serve/take_over.h"
 #include "node/serve/worker_life.h"
 #include "node/serve/workers.h"
 #include "raft/consensus.h"
@@ -282,8 +283,9 @@ static void signals_setup(struct node *node)
 
 static enum error node_open(struct node *node, struct reason *why)
 {
-    enum error error = node_state_open(node, why);
+    enum error error = take_over_at_start(node, why);
 
+    error = error != OK ? error : node_state_open(node, why);
     return error == OK ? node_workers_open(node, why) : error;
 }
 

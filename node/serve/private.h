@@ -45,6 +45,7 @@ struct node {
     const struct config *config;
     const struct config_reader *reader;
     struct self self;
+    bool has_seceded; /* It was pledged to a take-over at the start (take_over.h). */
     /* state.c */
     struct cluster_files *files;
     struct tls_context *peer_tls, *greet_tls, *client_tls;
@@ -72,6 +73,7 @@ struct node {
     struct bucket *bucket;       /* node/bucket/bucket.h */
     struct site_link *site_link; /* node/core/control/site_link.h */
     struct cold *cold;           /* node/bucket/cold.h */
+    struct fence_sender *fence;  /* node/cluster/fence_sender.h */
     struct upkeep upkeep;
     struct traffic *traffic; /* node/core/traffic/traffic.h */
     struct log_time log_time;

@@ -19,9 +19,11 @@
 #include "node/api/cluster/cluster.h"
 #include "node/api/cluster/reach.h"
 #include "node/api/cluster/sites.h"
+#include "node/api/cluster/take_over.h"
 #include "node/api/config/config.h"
 #include "node/api/content/content.h"
 #include "node/api/content/gc.h"
+#include "node/api/content/lost_tags.h"
 #include "node/api/content/settings.h"
 #include "node/api/events/event_log.h"
 #include "node/api/events/webhook_test.h"
@@ -49,6 +51,7 @@
 #include "node/remotes/internal.h"
 #include "node/serve/cli_files.h"
 #include "node/serve/page/page.h"
+#include "node/serve/take_over.h"
 
 /* One per line, so that an addition changes one line. */
 /* clang-format off */
@@ -95,6 +98,7 @@
     routes_leader, \
     routes_members, \
     routes_sites, \
+    routes_take_over, \
     routes_member_update, \
     routes_ca, \
     routes_challenge, \
@@ -104,6 +108,7 @@
     routes_transfers, \
     routes_signing_keys, \
     routes_storage, \
+    routes_lost_tags, \
     routes_bucket, \
     routes_bucket_test, \
     routes_bucket_runs, \
@@ -133,8 +138,16 @@
 const struct route *const routes_of_clients[] = {CLIENT_ROUTES, NULL};
 const struct route *const routes_of_authorities[] = {routes_challenge, NULL};
 
-const struct route *const routes_of_peers[] = {
-    routes_internal,          routes_remote_of_peers, routes_cold_of_peers,
-    routes_uploads_of_peers,  routes_health_of_peers, routes_failures_of_peers,
-    routes_refusals_of_peers, routes_reach_of_peers,  routes_join,
-    routes_discovery,         CLIENT_ROUTES,          NULL};
+const struct route *const routes_of_peers[] = {routes_internal,
+                                               routes_remote_of_peers,
+                                               routes_cold_of_peers,
+                                               routes_uploads_of_peers,
+                                               routes_health_of_peers,
+                                               routes_failures_of_peers,
+                                               routes_refusals_of_peers,
+                                               routes_reach_of_peers,
+                                               routes_join,
+                                               routes_discovery,
+                                               routes_take_over_of_peers,
+                                               CLIENT_ROUTES,
+                                               NULL};

@@ -237,6 +237,9 @@ static enum error open_log(struct node *node, struct reason *why)
     if (error == ERROR_CORRUPT) {
         return begin_again(node, why);
     }
+    if (error == OK && node->has_seceded) {
+        consensus_secede(node->consensus);
+    }
     if (error == OK) {
         error = bootstrap_open(node->files, node->consensus, node->catalog, &node->bootstrap, why);
     }

@@ -19,6 +19,7 @@
 #include "node/bucket/bucket.h"
 #include "node/bucket/cold.h"
 #include "node/cluster/acme/acme.h"
+#include "node/cluster/fence_sender.h"
 #include "node/content/content.h"
 #include "node/content/filer.h"
 #include "node/content/repair.h"
@@ -63,7 +64,7 @@
  *
  *   survey --> lookout --> readiness --> site link --> remotes --> cold --> bucket --> recheck -->
  *   releaser --> prover --> sweep --> retainer --> collector --> scrub --> filer --> repair -->
- *   mirrors --> promoter --> acme --> uploads */
+ *   mirrors --> promoter --> acme --> fence --> uploads */
 
 #define AUTHORITIES_MAX 64u /* Connections for each worker. */
 
@@ -157,6 +158,7 @@ static void open_tasks(struct node *node)
     node->verifier = stage_verifier_open(&node->workers[0]);
     node->bucket = bucket_open(&node->workers[0]);
     node->cold = cold_open(&node->workers[0]);
+    node->fence = fence_sender_open(&node->workers[0]);
     node->site_link = site_link_open(&node->workers[0], node->config->data_dir);
     for (i = 0; i < node->n_workers; i++) {
         node->workers[i].site_link = node->site_link;
@@ -297,11 +299,18 @@ static void uploads_closed_cb(void *data)
     worker->done_cb(worker);
 }
 
-static void acme_closed_cb(void *data)
+static void fence_closed_cb(void *data)
 {
     struct worker *worker = data;
 
     uploads_close(worker->node->uploads, uploads_closed_cb, worker);
+}
+
+static void acme_closed_cb(void *data)
+{
+    struct worker *worker = data;
+
+    fence_sender_close(worker->node->fence, fence_closed_cb, worker);
 }
 
 static void promoter_closed_cb(void *data)

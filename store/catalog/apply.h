@@ -21,6 +21,7 @@ APPLY(member_update);
 APPLY(site_put);
 APPLY(site_delete);
 APPLY(site_switch_over);
+APPLY(fence_end);
 APPLY(join_token_put);
 APPLY(join_token_delete);
 APPLY(member_announce);

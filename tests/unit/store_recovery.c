@@ -12,6 +12,7 @@
 #include "store/catalog/content/replication.h"
 #include "store/catalog/members.h"
 #include "store/catalog/recovery/catalog_copy.h"
+#include "store/catalog/recovery/fence.h"
 #include "tests/lib/catalog_fixture.h"
 
 static const uint8_t old_token[32] = {3}, new_token[32] = {4};
@@ -119,6 +120,59 @@ static void test_recovery__one_member_stays_and_keeps_its_content(void **state)
     }
     assert_int_equal(n_records, 1);
     catalog_read_end(&txn);
+    fixture_end(&fixture);
+}
+
+static enum error end_fence(struct catalog_fixture *fixture, uint64_t target)
+{
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(fixture);
+
+    command_fence_end(&command, &id, text_of("admin"), target, true);
+    return fixture_apply(fixture, &command);
+}
+
+/* Returns the number of targets, or -1 if the cluster has no fence. */
+static int count_targets(struct catalog_fixture *fixture)
+{
+    struct fence_record fence;
+    struct catalog_txn txn;
+    int n;
+
+    catalog_read(fixture->catalog, &txn);
+    n = catalog_fence(&txn, &fence) ? (int)fence.n_targets : -1;
+    catalog_read_end(&txn);
+    return n;
+}
+
+static void test_recovery__a_take_over_keeps_the_site_and_only_its_own_cluster_fences(void **state)
+{
+    const struct recovery recovery = {
+        .cluster = {text_of("eeeeeeeeeeeeeeeeeeeeeeeeeeeeeeee"), text_of("other"), text_of("new")},
+        .first = member_of(2, "node-2", "127.0.0.1:1"),
+        .notice = text_of("notice")};
+    struct catalog_fixture fixture;
+    struct buffer command = fixture_command();
+    struct catalog_txn txn;
+    struct command_id id;
+
+    (void)state;
+    form(&fixture);
+    fixture_set_level(&fixture, LEVEL_VERIFIED);
+    assert_int_equal(count_targets(&fixture), -1);
+    id = fixture_id(&fixture);
+    command_cluster_recover(&command, &id, &recovery);
+    assert_int_equal(fixture_apply(&fixture, &command), OK);
+    catalog_read(fixture.catalog, &txn);
+    assert_int_equal(member_walk(&txn).n, 3);
+    catalog_read_end(&txn);
+    assert_int_equal(count_targets(&fixture), 2);
+    assert_int_equal(end_fence(&fixture, 2), ERROR_NOT_FOUND);
+    assert_int_equal(end_fence(&fixture, 1), OK);
+    assert_int_equal(end_fence(&fixture, 1), ERROR_NOT_FOUND);
+    assert_int_equal(count_targets(&fixture), 1);
+    assert_int_equal(recover_as(&fixture, 2, "node-2"), OK);
+    assert_int_equal(count_targets(&fixture), -1);
     fixture_end(&fixture);
 }
 
@@ -245,6 +299,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_recovery__one_member_stays_and_keeps_its_content),
+        cmocka_unit_test(test_recovery__a_take_over_keeps_the_site_and_only_its_own_cluster_fences),
         cmocka_unit_test(test_recovery__no_former_ca_is_trusted),
         cmocka_unit_test(test_recovery__content_of_others_is_lost),
         cmocka_unit_test(test_recovery__is_refused_without_a_cluster_and_to_former_members),

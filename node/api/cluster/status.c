@@ -4,6 +4,7 @@
 #include "node/api/cluster/cluster_view.h"
 #include "node/api/cluster/readiness.h"
 #include "node/api/cluster/site_view.h"
+#include "node/api/cluster/take_over.h"
 #include "node/api/service/service.h"
 #include "node/content/upkeep/upkeep.h"
 #include "node/core/route.h"
@@ -33,6 +34,7 @@ static void handle_cluster(struct exchange *exchange)
     if (view.sites.has_standby) {
         json_object_set_new(answer, "sites", sites_view_json(&view.sites));
     }
+    take_over_add_status(exchange_worker(exchange), answer);
     exchange_answer_json(exchange, 200, answer);
 }
 

@@ -13,6 +13,7 @@ const struct command_row catalog_commands[] = {
     {COMMAND_SITE_PUT, "site.put", apply_site_put, LEVEL_VERIFIED},
     {COMMAND_SITE_DELETE, "site.delete", apply_site_delete, LEVEL_VERIFIED},
     {COMMAND_SITE_SWITCH_OVER, "site.switch-over", apply_site_switch_over, LEVEL_VERIFIED},
+    {COMMAND_FENCE_END, "fence.end", apply_fence_end, LEVEL_VERIFIED},
     {COMMAND_JOIN_TOKEN_PUT, "join-token.put", apply_join_token_put},
     {COMMAND_JOIN_TOKEN_DELETE, "join-token.delete", apply_join_token_delete, LEVEL_GUARANTEES},
     {COMMAND_MEMBER_ANNOUNCE, "member.announce", apply_member_announce},

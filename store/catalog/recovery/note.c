@@ -15,7 +15,8 @@ void recovery_note(const struct command_context *context, const char *old_cluste
                                 (json_int_t)recovery->committed);
 
     CHECK(details != NULL);
-    audit_append(context, "cluster.recovered", BYTES_NONE, BYTES_NONE, details);
+    audit_append(context, recovery->notice.size > 0 ? "site.taken-over" : "cluster.recovered",
+                 BYTES_NONE, BYTES_NONE, details);
 }
 
 void adoption_note(const struct command_context *context, struct bytes old_cluster)

@@ -11,6 +11,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/events/webhooks.h"
 #include "store/catalog/members.h"
+#include "store/catalog/recovery/fence.h"
 #include "store/catalog/recovery/note.h"
 #include "store/catalog/sites.h"
 #include "store/catalog/table.h"
@@ -19,18 +20,50 @@
 
 /* Holders stay in the records of blobs: former members do not count. */
 
-/* --- cluster.recover: [[id, certificate, key], member, sha256, expires_ms, committed] --------- */
+/* --- cluster.recover: [[id, certificate, key], member, sha256, expires_ms, committed, notice] - */
 
 void command_cluster_recover(struct buffer *out, const struct command_id *id,
                              const struct recovery *recovery)
 {
-    command_begin(out, COMMAND_CLUSTER_RECOVER, id, BYTES_LITERAL("cluster"));
-    pack_array(out, 5);
+    command_begin(out, COMMAND_CLUSTER_RECOVER, id,
+                  recovery->actor.size > 0 ? recovery->actor : BYTES_LITERAL("cluster"));
+    pack_array(out, 6);
     cluster_pack(out, &recovery->cluster);
     member_pack(out, &recovery->first);
     pack_bin(out, recovery->token_sha256);
     pack_uint(out, recovery->token_expires_ms);
     pack_uint(out, recovery->committed);
+    pack_bin(out, recovery->notice);
+}
+
+static bool is_take_over(const struct recovery *recovery)
+{
+    return recovery->notice.size > 0;
+}
+
+/* Call it once the first member's site is the active one. */
+static bool stays(const struct recovery *recovery, const struct member_record *member)
+{
+    return member->id == recovery->first.id ||
+           (is_take_over(recovery) && !member->labels.is_standby);
+}
+
+/* The first member keeps its labels, except that it must vote and store content if no other member
+ * does. */
+static void settle_first(struct catalog_txn *txn, struct member_record *first)
+{
+    bool has_other = false, has_other_voter = false;
+    struct member_record member;
+
+    MEMBER_FOR_EACH (member, txn) {
+        has_other |= member.id != first->id;
+        has_other_voter |= member.id != first->id && member_should_vote(&member.labels);
+    }
+    if (catalog_member(txn, first->id, &member) == OK) {
+        first->labels = member.labels;
+        first->labels.is_nonvoting &= has_other_voter;
+        first->is_witness = member.is_witness && has_other;
+    }
 }
 
 static void recover(const struct command_context *context, struct recovery *recovery,
@@ -47,26 +80,26 @@ static void recover(const struct command_context *context, struct recovery *reco
     /* The new cluster does not trust the CAs of the old one. */
     certificates_clear(context->txn);
     backups_forget(context->txn);
-    webhooks_pause_recovered(context);
+    if (is_take_over(recovery)) {
+        fence_begin(context->txn, recovery->cluster.id, recovery->first.id, recovery->notice);
+    } else {
+        webhooks_pause_recovered(context);
+    }
     if (catalog_member_is_standby(context->txn, recovery->first.id)) {
         sites_exchange_roles(context);
     }
     MEMBER_FOR_EACH (member, context->txn) {
-        if (member.id != recovery->first.id) {
+        if (!stays(recovery, &member)) {
             json_array_append_new(leaving,
                                   json_stringn((const char *)member.name.data, member.name.size));
         }
     }
     MEMBER_FOR_EACH (member, context->txn) {
-        if (member.id != recovery->first.id) {
+        if (!stays(recovery, &member)) {
             member_retire(context, member.id);
         }
     }
-    /* It keeps its site, zone and weight, but as the only member it must vote. */
-    if (catalog_member(context->txn, recovery->first.id, &member) == OK) {
-        recovery->first.labels = member.labels;
-        recovery->first.labels.is_nonvoting = false;
-    }
+    settle_first(context->txn, &recovery->first);
     member_join(context, &recovery->first, outcome);
     join_tokens_clear(context);
     if (recovery->token_sha256.size > 0) {
@@ -83,12 +116,13 @@ static void apply_cluster_recover(const struct command_context *context, struct 
     struct cluster_record present;
     struct recovery recovery;
 
-    unpack_array_of(body, 5);
+    unpack_array_of(body, 6);
     cluster_unpack(body, &recovery.cluster);
     member_unpack(body, &recovery.first);
     recovery.token_sha256 = unpack_bin(body, JOIN_TOKEN_SHA256_SIZE);
     recovery.token_expires_ms = unpack_uint(body);
     recovery.committed = unpack_uint(body);
+    recovery.notice = unpack_bin(body, FENCE_NOTICE_MAX);
     if (!body_check(body, outcome) || !member_check(&recovery.first, outcome)) {
         return;
     }

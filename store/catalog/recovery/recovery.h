@@ -22,6 +22,10 @@ struct recovery {
     uint64_t token_expires_ms;
     /* For the audit trail: entries up to this index were known to be committed. */
     uint64_t committed;
+    /* For a take-over, the notice for the old members (store/catalog/recovery/fence.h) and the
+     * administrator who asked; otherwise empty. In a take-over, the other members of the first
+     * one's site stay, so pushes need as many copies as before, and webhooks are not paused. */
+    struct bytes notice, actor;
 };
 
 extern const struct command_row recovery_command;

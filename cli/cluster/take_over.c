@@ -1,0 +1,340 @@
+/* `caisson site take-over`: the standby site becomes a cluster of its own. The nodes do the work,
+ * and the request can be repeated, so the command sends it until the new cluster answers:
+ *
+ *   dry run --> ask --> request, again and again --> each node reports its files --> broken tags */
+
+#include "base/clock.h"
+#include "base/json.h"
+#include "cli/answers.h"
+#include "cli/change.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+#include "cli/output.h"
+#include "cli/place.h"
+#include "cli/progress.h"
+#include "cli/quantity.h"
+#include "cli/report.h"
+#include "store/catalog/member_labels.h"
+
+#include <string.h>
+#include <uv.h>
+
+#define POLL_MS   250
+#define SEARCH_MS (3600u * 1000) /* A node reads all records, and verifies the files it finds. */
+#define NAMES_MAX 1100
+
+static struct {
+    const char *timeout;
+    bool is_forced;
+} given;
+
+static bool is_in_state(const json_t *answer, const char *state)
+{
+    return strcmp(cli_text(answer, "state"), state) == 0;
+}
+
+static struct cli_call take_over_call(const char *path)
+{
+    return (struct cli_call){
+        .method = "POST", .path = path, .body = json_pack("{s:b}", "force", (int)given.is_forced)};
+}
+
+/* --- before ----------------------------------------------------------------------------------- */
+
+static void print_preview(const json_t *preview, void (*print)(const char *format, ...))
+{
+    const json_t *site = json_object_get(preview, "site");
+    int64_t lag_ms = json_member_int(site, "lag_ms", -1);
+    char names[NAMES_MAX];
+
+    if (is_in_state(preview, "done")) {
+        print("This site has already taken over.");
+        return;
+    }
+    if (is_in_state(preview, "begun")) {
+        print("A take-over has already begun, and this command continues it.");
+    }
+    print("The lag of %s is %s, and %s of known content has not arrived. Changes of that time are "
+          "lost.",
+          cli_text(site, "name"), lag_ms < 0 ? "unknown" : CLI_DURATION((uint64_t)lag_ms),
+          CLI_SIZE((uint64_t)json_member_int(site, "missing_bytes", 0)));
+    print("The new cluster continues the log of %s.", cli_text(preview, "founder"));
+    cli_join(json_object_get(preview, "absent"), ", ", names, sizeof names);
+    if (names[0] != '\0') {
+        print("These nodes do not respond: %s.", names);
+    }
+    print("While the link is down, the old site can still take writes, which are lost as well.");
+}
+
+/* --- waiting ---------------------------------------------------------------------------------- */
+
+/* Returns false, with what is left to do, unless the new cluster has all the nodes that it can
+ * have. With --force, those that were away at the start are not waited for. */
+static bool is_complete(const json_t *answer, const json_t *preview, struct reason *why)
+{
+    const json_t *name;
+    size_t i;
+
+    if (!is_in_state(answer, "done")) {
+        (void)fail(why, ERROR_BUSY,
+                   "%.63s has not founded the new cluster yet; if it is down, start it",
+                   cli_text(answer, "founder"));
+        return false;
+    }
+    json_array_foreach(json_object_get(answer, "absent"), i, name)
+    {
+        if (!given.is_forced ||
+            !json_list_has(json_object_get(preview, "absent"), json_bytes(name))) {
+            (void)fail(why, ERROR_BUSY,
+                       "%.63s has not arrived in the new cluster yet; if it is down, start it",
+                       json_string_value(name));
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Nodes restart meanwhile, so only a refusal ends the wait early. The caller owns *out. */
+static int drive(const struct cli_args *args, const json_t *preview, uint64_t timeout_ms,
+                 json_t **out)
+{
+    const char *path = CLI_PATH("/api/v1/sites/%s/take-over", args->items[0]);
+    uint64_t began_ms = clock_monotonic_ms();
+    struct reason why = {"the node does not respond"};
+
+    *out = NULL;
+    while (clock_monotonic_ms() - began_ms <= timeout_ms) {
+        struct cli_call call = take_over_call(path);
+        struct cli_reply reply;
+        int code;
+
+        call.is_quiet = call.is_repeated = true;
+        code = cli_request(args->client, &call, &reply);
+        if (code == CLI_OK && reply.status == 200 && is_complete(reply.body, preview, &why)) {
+            *out = json_incref(reply.body);
+        }
+        if (*out != NULL || (code == CLI_OK && reply.status >= 400 && reply.status < 500)) {
+            progress_wait_end();
+            code = cli_reply_check(&reply);
+            cli_reply_release(&reply);
+            return code;
+        }
+        if (reply.status != 200) {
+            const json_t *first = json_array_get(json_object_get(reply.body, "errors"), 0);
+
+            (void)fail(&why, ERROR_BUSY, "%.400s", cli_text_or(first, "message", reply.why.text));
+        }
+        cli_reply_release(&reply);
+        progress_wait(began_ms, "waiting: %s", why.text);
+        uv_sleep(POLL_MS);
+    }
+    progress_wait_end();
+    return cli_fail(CLI_WAITING,
+                    "the take-over is not finished: %s. Run this command again to continue it",
+                    why.text);
+}
+
+/* --- afterwards ------------------------------------------------------------------------------- */
+
+/* Adds "broken_tags" and "broken_tag_count" to the result. */
+static int count_losses(const struct cli_client *client, json_t *result)
+{
+    const json_t *name;
+    json_t *lost = NULL;
+    int code = CLI_OK;
+    size_t i;
+
+    json_array_foreach(json_object_get(result, "nodes"), i, name)
+    {
+        const struct cli_call call = {
+            .method = "POST",
+            .path = CLI_PATH("/api/v1/lost/claim/%s", json_string_value(name)),
+            .timeout_ms = SEARCH_MS};
+
+        code = code != CLI_OK ? code : cli_fetch(client, &call, NULL);
+    }
+    if (code == CLI_OK) {
+        code = cli_fetch(client,
+                         &(struct cli_call){
+                             .method = "GET", .path = "/api/v1/lost/tags", .timeout_ms = SEARCH_MS},
+                         &lost);
+    }
+    if (code != CLI_OK) {
+        return cli_fail(code, "the site has taken over, but its losses are unknown: run this "
+                              "command again to count them");
+    }
+    json_object_set(result, "broken_tags", json_object_get(lost, "tags"));
+    json_object_set(result, "broken_tag_count", json_object_get(lost, "count"));
+    json_decref(lost);
+    return CLI_OK;
+}
+
+static void print_broken(const json_t *tag)
+{
+    const char *repository = cli_text(tag, "repository"), *name = cli_text(tag, "tag");
+    const char *whole = json_member_string(tag, "whole_digest");
+
+    if (whole == NULL) {
+        cli_line("  %s:%s has no earlier image that is whole. Push it again.", repository, name);
+    } else if (json_is_true(json_object_get(tag, "is_promoted"))) {
+        cli_line("  %s:%s was promoted. Its newest whole image is %s. Push the image again, or go "
+                 "back with `caisson rollback`.",
+                 repository, name, whole);
+    } else {
+        cli_line("  %s:%s can go back to its newest whole image:", repository, name);
+        cli_line("    caisson tag update %s:%s --image %s@%s", repository, name, repository, whole);
+    }
+}
+
+static void print_result(const json_t *result, const char *site)
+{
+    const json_t *tags = json_object_get(result, "broken_tags"), *item;
+    int64_t n = json_member_int(result, "broken_tag_count", 0);
+    size_t i;
+
+    cli_line("%s is the active site of the new cluster %s. Point your clients to it.", site,
+             cli_text(result, "cluster"));
+    json_array_foreach(json_object_get(result, "absent"), i, item)
+    {
+        cli_line("%s is away, and pushes fail if they need its disk. Join it again with `caisson "
+                 "cluster join --keep-content`, or run `caisson node delete %s`.",
+                 json_string_value(item), json_string_value(item));
+    }
+    if (json_array_size(json_object_get(result, "unfenced")) > 0) {
+        cli_line(
+            "Old nodes are fenced as soon as they can be reached. `caisson status` lists those "
+            "that are not fenced yet.");
+    }
+    if (json_is_true(json_object_get(result, "has_bucket"))) {
+        cli_line("The new cluster only reads the bucket until you run `caisson bucket take-over`.");
+    }
+    if (n == 0) {
+        cli_line("The content of all tags is here.");
+        return;
+    }
+    cli_line("The content of %lld tag%s had not arrived:", (long long)n, cli_plural(n));
+    json_array_foreach(tags, i, item)
+    {
+        print_broken(item);
+    }
+    if ((size_t)n > json_array_size(tags)) {
+        cli_line("Repair these, and run this command again to list the rest.");
+    }
+}
+
+static int report(const struct cli_args *args, json_t *result)
+{
+    int code = count_losses(args->client, result);
+
+    if (code != CLI_OK) {
+        return code;
+    }
+    if (cli_wants_data()) {
+        cli_print_data(result);
+    } else if (cli_is_quiet()) {
+        cli_line("%s", args->items[0]);
+    } else {
+        print_result(result, args->items[0]);
+    }
+    return json_member_int(result, "broken_tag_count", 1) == 0
+               ? CLI_OK
+               : cli_fail(CLI_FAILED, "the site has taken over, but some tags cannot be pulled");
+}
+
+/* --- the commands ----------------------------------------------------------------------------- */
+
+static int confirm_and_run(const struct cli_args *args, const json_t *preview, uint64_t timeout_ms)
+{
+    json_t *result = NULL;
+    int code = CLI_OK;
+
+    if (!is_in_state(preview, "done")) {
+        print_preview(preview, cli_note);
+        code = cli_confirm(args, CLI_TEXT_OF("Make %s a cluster of its own? This cannot be undone.",
+                                             args->items[0]));
+    }
+    code = code != CLI_OK ? code : drive(args, preview, timeout_ms, &result);
+    code = code != CLI_OK ? code : report(args, result);
+    json_decref(result);
+    return code;
+}
+
+static int run_take_over(const struct cli_args *args)
+{
+    const char *path = CLI_PATH("/api/v1/dry-run/sites/%s/take-over", args->items[0]);
+    struct cli_call call;
+    uint64_t timeout_ms;
+    struct reason why;
+    json_t *preview;
+    int code;
+
+    if (cli_parse_duration(given.timeout != NULL ? given.timeout : "5m", &timeout_ms, &why) != OK) {
+        return cli_fail(CLI_USAGE, "--timeout: %s", why.text);
+    }
+    call = take_over_call(path);
+    code = cli_fetch(args->client, &call, &preview);
+    if (code == CLI_OK && !args->is_dry_run) {
+        code = confirm_and_run(args, preview, timeout_ms);
+    } else if (code == CLI_OK && cli_wants_data()) {
+        cli_print_data(preview);
+    } else if (code == CLI_OK && !cli_is_quiet()) {
+        print_preview(preview, cli_line);
+        cli_line("Nothing was changed.");
+    }
+    json_decref(preview);
+    return code;
+}
+
+static int run_forget(const struct cli_args *args)
+{
+    const char *name = args->items[0];
+
+    return cli_change(
+        args, &(struct cli_change){
+                  .call = {.method = "DELETE", .path = CLI_PATH("/api/v1/unfenced/%s", name)},
+                  .name = name,
+                  .done = CLI_TEXT_OF("The cluster no longer tries to fence %s.", name),
+                  .question = CLI_TEXT_OF("Stop trying to fence %s? If it ever starts again, it "
+                                          "may serve old data.",
+                                          name)});
+}
+
+/* The names of nodes have no other characters than those of sites. */
+static bool is_name(const char *name)
+{
+    return site_name_check(bytes_of_string(name), NULL) == OK;
+}
+
+static const struct cli_option options[] = {
+    CLI_OPTION("--force", given.is_forced), CLI_OPTION("--timeout", given.timeout), {0}};
+
+const struct cli_command cli_take_over_commands[] = {
+    {"site take-over", CLI_NEW, "make the standby site a new cluster if the active one is lost",
+     "Usage: caisson site take-over NAME [OPTIONS]\n"
+     "\n"
+     "  --force             go on although nodes of the site do not respond. Make sure\n"
+     "                      that they are off, and never force it at two nodes that\n"
+     "                      cannot reach each other\n"
+     "  --timeout DURATION  how long to wait for the end (default 5m)\n"
+     "\n"
+     "Send the command to a node of the standby site, as a local administrator. It\n"
+     "refuses while the active site has a leader. Changes that had not reached the\n"
+     "site are lost. The old nodes are fenced once they can be reached, and can take\n"
+     "writes until then. If the command is interrupted, run it again.\n"
+     "\n"
+     "The command exits with 1 and lists the tags if their content had not arrived,\n"
+     "with 3 if it is not finished within the timeout, and with 4 if it refuses.\n"
+     "\n"
+     "Example:\n  caisson site take-over dr --dry-run\n",
+     CLI_ACTION(run_take_over, {1, 1, "specify the name of the standby site", is_name}, options,
+                .changes = true)},
+    {"site forget", CLI_NEW, "stop trying to fence an old node that is gone for good",
+     "Usage: caisson site forget NODE\n"
+     "\n"
+     "After a take-over, the cluster keeps trying to fence each node of the old\n"
+     "cluster, and `caisson status` warns of it. This command ends both.\n"
+     "\n"
+     "Example:\n  caisson site forget node-1\n",
+     CLI_ACTION(run_forget, {1, 1, "specify the name of one old node", is_name}, .changes = true)},
+    {0},
+};

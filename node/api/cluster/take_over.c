@@ -1,0 +1,278 @@
+#include "node/api/cluster/take_over.h"
+
+#include "base/assert.h"
+#include "base/json.h"
+#include "base/memory.h"
+#include "base/text/document.h"
+#include "node/api/cluster/site_view.h"
+#include "node/api/operation.h"
+#include "node/cluster/take_over.h"
+#include "node/cluster/tls_identity.h"
+#include "node/core/config.h"
+#include "node/core/control/control.h"
+#include "node/core/self.h"
+#include "node/core/worker.h"
+#include "node/http/dry_run.h"
+#include "node/http/exchange.h"
+#include "node/http/handler/pool_answer.h"
+#include "node/http/response.h"
+#include "store/catalog/catalog_read.h"
+#include "store/catalog/command.h"
+#include "store/catalog/content/bucket_record.h"
+#include "store/catalog/recovery/fence.h"
+#include "store/catalog/table.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#define PLACE "the take-over"
+
+struct request {
+    struct pool_answer job;
+    struct take_over take_over;
+    struct cluster_cas cas;
+    struct sites_view sites;
+    char actor[ACTOR_MAX + 1];
+};
+
+/* --- in the new cluster ----------------------------------------------------------------------- */
+
+static json_t *unfenced_json(const struct fence_record *fence)
+{
+    json_t *list = json_array();
+
+    for (size_t i = 0; i < fence->n_targets; i++) {
+        json_array_append_new(list,
+                              json_pack("{s:o, s:o}", "name", json_of_text(fence->targets[i].name),
+                                        "address", json_of_text(fence->targets[i].data_address)));
+    }
+    return list;
+}
+
+void take_over_add_status(struct worker *worker, json_t *cluster)
+{
+    struct fence_record fence;
+    struct catalog_txn txn;
+
+    catalog_read(worker->catalog, &txn);
+    if (catalog_fence(&txn, &fence)) {
+        json_object_set_new(cluster, "unfenced", unfenced_json(&fence));
+        for (size_t i = 0; i < fence.n_targets; i++) {
+            json_array_append_new(
+                json_object_get(cluster, "warnings"),
+                json_sprintf(BYTES_FMT " of the old cluster is not fenced yet, and may still serve "
+                                       "clients. If it is gone for good, run `caisson site "
+                                       "forget " BYTES_FMT "`",
+                             BYTES_ARG(fence.targets[i].name), BYTES_ARG(fence.targets[i].name)));
+        }
+    }
+    catalog_read_end(&txn);
+}
+
+static bool has_arrived(const struct consensus_status *log, const struct member_record *member)
+{
+    for (size_t i = 0; i < log->n_members; i++) {
+        const struct member_status *status = &log->members[i];
+
+        if (status->member.id == member->id) {
+            return status->connected && status->progress.applied_index > 0 &&
+                   (status->role == MEMBER_VOTER || !member_should_vote(&member->labels));
+        }
+    }
+    return false;
+}
+
+/* Returns NULL unless this cluster began with a take-over by the site. */
+static json_t *done_json(struct worker *worker, struct catalog_txn *txn, struct bytes site)
+{
+    struct member_record member;
+    struct consensus_status log;
+    struct fence_record fence;
+    json_t *nodes, *absent;
+
+    if (!catalog_fence(txn, &fence) || !bytes_equal(fence.site, site)) {
+        return NULL;
+    }
+    nodes = json_array();
+    absent = json_array();
+    control_status(worker->control, &log);
+    MEMBER_FOR_EACH (member, txn) {
+        if (!member.labels.is_standby) {
+            json_array_append_new(has_arrived(&log, &member) ? nodes : absent,
+                                  json_of_text(member.name));
+        }
+    }
+    return json_pack("{s:s, s:s, s:o, s:o, s:o, s:b}", "state", "done", "cluster",
+                     worker->self->cluster, "nodes", nodes, "absent", absent, "unfenced",
+                     unfenced_json(&fence), "has_bucket", (int)catalog_has_bucket(txn));
+}
+
+static enum error unfenced_delete(struct api_call *call)
+{
+    struct fence_record fence;
+
+    if (!catalog_fence(call->txn, &fence)) {
+        fence.n_targets = 0;
+    }
+    for (size_t i = 0; i < fence.n_targets; i++) {
+        if (bytes_equal(fence.targets[i].name, call->name)) {
+            command_fence_end(call->command, call->id, call->actor, fence.targets[i].id, true);
+            return OK;
+        }
+    }
+    return fail(call->why, ERROR_NOT_FOUND,
+                "no node of that name waits to be fenced: `caisson status` lists those that do");
+}
+
+/* --- in the old cluster ----------------------------------------------------------------------- */
+
+static enum error lead(struct pool_answer *job)
+{
+    struct request *request = container_of(job, struct request, job);
+    struct take_over *take_over = &request->take_over;
+    enum error error = take_over_lead(take_over, &job->why);
+    json_t *nodes, *absent;
+
+    if (error != OK) {
+        return error;
+    }
+    nodes = json_array();
+    absent = json_array();
+    for (size_t i = 0; i < take_over->n_standby; i++) {
+        json_array_append_new(take_over->is_absent[i] ? absent : nodes,
+                              json_string(take_over->members[i].name));
+    }
+    job->answer = json_pack("{s:s, s:s, s:o, s:o, s:o}", "state",
+                            take_over->has_begun ? "begun" : "possible", "founder",
+                            take_over->founder, "nodes", nodes, "absent", absent, "site",
+                            site_view_json(&request->sites.standby));
+    return OK;
+}
+
+static void add_members(struct take_over *take_over, struct catalog_txn *txn, bool is_standby)
+{
+    struct member_record member;
+
+    MEMBER_FOR_EACH (member, txn) {
+        if (member.labels.is_standby == is_standby) {
+            struct member_call *call = &take_over->members[take_over->n_members++];
+
+            call->id = member.id;
+            snprintf(call->name, sizeof call->name, BYTES_FMT, BYTES_ARG(member.name));
+            snprintf(call->address, sizeof call->address, BYTES_FMT,
+                     BYTES_ARG(member.data_address));
+        }
+    }
+}
+
+/* It sets job.answer if the take-over is over, and otherwise prepares it. */
+static enum error prepare(struct exchange *exchange, struct request *request,
+                          struct catalog_txn *txn, struct reason *why)
+{
+    struct bytes site = exchange_parameter(exchange, "site");
+    struct worker *worker = exchange_worker(exchange);
+    struct take_over *take_over = &request->take_over;
+    struct member_record self;
+
+    if (cluster_cas_read(txn, &request->cas) != OK ||
+        catalog_member(txn, worker->self->id, &self) != OK) {
+        return fail(why, ERROR_UNAVAILABLE,
+                    "this node has not caught up with its cluster: try again, or ask another node");
+    }
+    if (!bytes_equal(member_site(&self.labels), site)) {
+        return fail(why, ERROR_CONFLICT,
+                    "%s is in the site " BYTES_FMT
+                    ": send the command to a node of the site that is to take over, with --server",
+                    worker->self->name, BYTES_ARG(member_site(&self.labels)));
+    }
+    if (!self.labels.is_standby) {
+        request->job.answer = done_json(worker, txn, site);
+        return request->job.answer != NULL
+                   ? OK
+                   : fail(why, ERROR_CONFLICT,
+                          "that site is already the active one. If it has lost most of its nodes "
+                          "for good, use `caisson cluster recover`");
+    }
+    snprintf(request->actor, sizeof request->actor, BYTES_FMT, BYTES_ARG(exchange_actor(exchange)));
+    take_over->directory = worker->self->config->data_dir;
+    take_over->cluster = worker->self->cluster;
+    take_over->cas = buffer_view(&request->cas.all);
+    take_over->actor = request->actor;
+    take_over->is_dry_run = exchange_is_dry_run(exchange);
+    add_members(take_over, txn, true);
+    take_over->n_standby = take_over->n_members;
+    add_members(take_over, txn, false);
+    return OK;
+}
+
+static enum error read_force(struct bytes text, bool *is_forced, struct reason *why)
+{
+    static const char *const allowed[] = {"force", NULL};
+    json_t *body = NULL;
+    enum error error;
+
+    if (text.size == 0) {
+        return OK;
+    }
+    error = json_parse(text, API_BODY_MAX, &body, why);
+    if (error == OK && !json_is_object(body)) {
+        error = fail(why, ERROR_INVALID, "the body must be a JSON object");
+    }
+    error = error != OK ? error : document_check_members(body, PLACE, allowed, NULL, why);
+    error = error != OK ? error : document_bool(body, PLACE, "force", is_forced, why);
+    json_decref(body);
+    return error;
+}
+
+static void request_free(void *data)
+{
+    struct request *request = data;
+
+    member_calls_release(request->take_over.members, MEMBERS_MAX);
+    cluster_cas_release(&request->cas);
+    free(request);
+}
+
+static void body_cb(struct exchange *exchange, struct bytes body)
+{
+    struct worker *worker = exchange_worker(exchange);
+    struct request *request;
+    struct catalog_txn txn;
+    bool is_forced = false;
+    struct reason why = {""};
+    enum error error = read_force(body, &is_forced, &why);
+
+    if (error != OK) {
+        exchange_fail(exchange, error, &why);
+        return;
+    }
+    request = memory_zero(sizeof *request);
+    request->job.run = lead;
+    request->take_over.is_forced = is_forced;
+    exchange_set_data(exchange, request, request_free);
+    sites_view_take(worker, &request->sites);
+    catalog_read(worker->catalog, &txn);
+    error = prepare(exchange, request, &txn, &why);
+    catalog_read_end(&txn);
+    if (error == ERROR_CONFLICT) {
+        exchange_fail_as(exchange, 409, "CONFLICT", NULL, "%s", why.text);
+    } else if (error != OK) {
+        exchange_fail(exchange, error, &why);
+    } else if (request->job.answer != NULL) {
+        exchange_answer_json(exchange, 200, request->job.answer);
+    } else {
+        pool_answer_start(exchange, &request->job);
+    }
+}
+
+static void post_take_over(struct exchange *exchange)
+{
+    exchange_read_body(exchange, API_BODY_MAX, body_cb);
+}
+
+const struct route routes_take_over[] = {
+    ROUTE_WITH_DRY_RUN(HTTP_POST_, "/api/v1/sites/{site}/take-over", ACCESS_ADMIN, post_take_over),
+    API_ROUTE(HTTP_DELETE_, "/api/v1/unfenced/{node}", ACCESS_ADMIN, .reads_first = true,
+              .change = unfenced_delete),
+    {0},
+};

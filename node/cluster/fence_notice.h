@@ -1,0 +1,51 @@
+#ifndef NODE_CLUSTER_FENCE_NOTICE_H
+#define NODE_CLUSTER_FENCE_NOTICE_H
+
+#include "base/bytes.h"
+#include "base/error.h"
+
+#include <jansson.h>
+
+/* The notice that tells the members of a cluster that their standby site has taken over. It is
+ * {"text", "signature"}, signed by the old cluster's CA, and it holds no secret. The text is JSON
+ * with these facts:
+ *
+ *   {"from", "cluster"              the ids of the old and the new cluster
+ *    "site", "address"              the site that took over, and its founder's address for clients
+ *    "term", "index", "committed"   the end of the old log at the founder
+ *    "ca"                           the old CAs, by which a sender knows the old members
+ *    "members": [{"id", "name", "address"}]   all but the founder, with their data addresses}
+ *
+ *   POST FENCE_PATH/<from>   delivers it; 200 means that the member has left the old cluster
+ *   GET  FENCE_PATH/<from>   fetches it from a member of the new cluster
+ *
+ * The functions that take a directory or calls block. */
+
+#define FENCE_PATH "/internal/v1/fence"
+#define FENCE_FILE "fenced.json"
+
+struct catalog_txn;
+struct member_call;
+struct node_identity;
+struct surviving_state;
+
+/* Appends the notice. txn is the state of the old cluster, and founder has its new identity. */
+enum error fence_notice_make(struct catalog_txn *txn, const struct node_identity *founder,
+                             const struct surviving_state *log, struct buffer *out,
+                             struct reason *why) MUST_USE;
+/* Returns the facts, which the caller owns, or NULL if it is no notice. It checks no signature. */
+json_t *fence_notice_facts(struct bytes notice);
+/* Checks a notice for the member of the cluster `from` in the directory. The caller owns *facts,
+ * which is NULL after an error. Returns ERROR_INVALID if it is no notice, and ERROR_DENIED if it is
+ * about another cluster, or if none of the member's CAs signed it. */
+enum error fence_notice_verify(const char *directory, const char *from, struct bytes notice,
+                               json_t **facts, struct reason *why) MUST_USE;
+/* Reads the stored notice into out, which it initializes. Returns ERROR_NOT_FOUND if there is none
+ * about the cluster `from`, and ERROR_CORRUPT if the file is damaged. */
+enum error fence_notice_read(const char *directory, const char *from, struct buffer *out,
+                             struct reason *why) MUST_USE;
+/* Delivers the notice to these members of the old cluster, and takes at most two seconds. Those
+ * that have an answer afterwards have left that cluster. */
+void fence_notice_send(struct bytes notice, struct member_call *calls, size_t n);
+
+#endif

@@ -1,0 +1,234 @@
+#include "node/serve/take_over.h"
+
+#include "base/assert.h"
+#include "base/durable.h"
+#include "base/json.h"
+#include "base/log.h"
+#include "base/log_writer.h"
+#include "base/memory.h"
+#include "node/cluster/fence_notice.h"
+#include "node/cluster/take_over.h"
+#include "node/cluster/take_over_plan.h"
+#include "node/core/config.h"
+#include "node/core/control/site_link.h"
+#include "node/core/process.h"
+#include "node/core/worker.h"
+#include "node/http/exchange.h"
+#include "node/http/handler/pool_answer.h"
+#include "node/http/response.h"
+#include "node/serve/private.h"
+#include "raft/consensus.h"
+#include "store/catalog/catalog_read.h"
+#include "store/catalog/recovery/fence.h"
+#include "store/catalog/table.h"
+
+#include <stdlib.h>
+
+/* For the responses that are on their way to leave before the restart. */
+#define RESTART_PAUSE_MS 200
+
+struct step {
+    struct pool_answer job;
+    struct node *node;
+    const char *directory, *cluster;
+    struct buffer text; /* The body. */
+    json_t *body;       /* NULL if it is not JSON. */
+};
+
+static struct step *step_of(struct pool_answer *job)
+{
+    return container_of(job, struct step, job);
+}
+
+/* An orderly stop would wait for the lost site, and the files are made to survive a crash. */
+static void restart(struct pool_answer *job)
+{
+    struct reason why;
+
+    uv_sleep(RESTART_PAUSE_MS);
+    if (step_of(job)->node->self.is_stopping) {
+        return;
+    }
+    LOG_INFO("restarting because of a take-over");
+    log_writer_flush();
+    if (process_reexec(&why) != OK) {
+        fail_stop("%s: start this node again, to continue the take-over", why.text);
+    }
+}
+
+static enum error end_with_restart(struct step *step, const char *state)
+{
+    consensus_secede(step->node->consensus);
+    step->job.answer = json_pack("{s:s}", "state", state);
+    step->job.afterwards = restart;
+    return OK;
+}
+
+/* --- the steps, which run in the pool --------------------------------------------------------- */
+
+/* A member that has just lost the leader may only be waiting for an election. */
+static bool hears_leader(const struct consensus_status *log)
+{
+    for (size_t i = 0; i < log->n_members; i++) {
+        if (log->members[i].member.id == log->id &&
+            log->members[i].current_ms_ago < SITE_LINK_CUT_OFF_MS) {
+            return true;
+        }
+    }
+    return log->has_quorum;
+}
+
+static enum error survey(struct pool_answer *job)
+{
+    const struct step *step = step_of(job);
+    struct consensus_status log;
+    json_t *plan;
+    enum error error = take_over_plan_read(step->directory, step->cluster, &plan, &job->why);
+
+    if (error == OK) {
+        consensus_status(step->node->consensus, &log);
+        job->answer = json_pack("{s:b, s:I, s:I, s:o*}", "hears_leader",
+                                (int)(plan == NULL && hears_leader(&log)), "last_term",
+                                (json_int_t)log.last_term, "last_index",
+                                (json_int_t)log.progress.last_index, "plan", plan);
+    }
+    return error;
+}
+
+static enum error pledge(struct pool_answer *job)
+{
+    const struct step *step = step_of(job);
+    enum error error =
+        take_over_plan_pledge(step->directory, step->cluster, step->body, &job->answer, &job->why);
+
+    if (error == OK) {
+        consensus_secede(step->node->consensus);
+        LOG_WARN("%s has begun a take-over, so this node follows the active site no more",
+                 json_member_string(job->answer, "actor"));
+    }
+    return error;
+}
+
+static enum error decide(struct pool_answer *job)
+{
+    struct step *step = step_of(job);
+    enum error error;
+
+    if (!take_over_plan_is_valid(step->body, step->cluster) ||
+        !bytes_equal_string(json_member_bytes(step->body, "founder"), step->node->self.name)) {
+        return fail(&job->why, ERROR_INVALID, "this node is not the founder of that take-over");
+    }
+    error = take_over_plan_decide(step->directory, step->cluster,
+                                  json_member_string(step->body, "cluster"), &job->why);
+    return error == OK ? end_with_restart(step, "moving") : error;
+}
+
+/* The notice proves that the new cluster exists. A member that is pledged to it moves there, and
+ * any other one is fenced. */
+static enum error take_notice(struct pool_answer *job)
+{
+    struct step *step = step_of(job);
+    struct bytes notice = buffer_view(&step->text);
+    const char *state = "moving";
+    json_t *facts;
+    enum error error =
+        fence_notice_verify(step->directory, step->cluster, notice, &facts, &job->why);
+
+    if (error != OK) {
+        return error;
+    }
+    error = take_over_plan_decide(step->directory, step->cluster,
+                                  json_member_string(facts, "cluster"), &job->why);
+    json_decref(facts);
+    if (error == ERROR_NOT_FOUND) {
+        state = "fenced";
+        /* Even if its disk cannot store the notice, it must take no more writes. */
+        consensus_secede(step->node->consensus);
+        error = durable_write(step->directory, FENCE_FILE, 0600, notice, &job->why);
+    }
+    return error == OK ? end_with_restart(step, state) : error;
+}
+
+/* --- the routes ------------------------------------------------------------------------------- */
+
+static void step_free(void *data)
+{
+    struct step *step = data;
+
+    json_decref(step->body);
+    buffer_release(&step->text);
+    free(step);
+}
+
+static void body_cb(struct exchange *exchange, struct bytes body)
+{
+    struct step *step = exchange_data(exchange);
+
+    buffer_append(&step->text, body);
+    if (json_parse(body, FENCE_NOTICE_MAX, &step->body, NULL) != OK) {
+        step->body = NULL;
+    }
+    pool_answer_start(exchange, &step->job);
+}
+
+static void step_start(struct exchange *exchange, enum error (*run)(struct pool_answer *job))
+{
+    struct step *step = memory_zero(sizeof *step);
+
+    step->job.run = run;
+    step->node = exchange_worker(exchange)->node;
+    step->directory = step->node->config->data_dir;
+    step->cluster = step->node->self.cluster;
+    buffer_init(&step->text, FENCE_NOTICE_MAX);
+    exchange_set_data(exchange, step, step_free);
+    exchange_read_body(exchange, FENCE_NOTICE_MAX, body_cb);
+}
+
+static void get_survey(struct exchange *exchange)
+{
+    step_start(exchange, survey);
+}
+
+static void post_pledge(struct exchange *exchange)
+{
+    step_start(exchange, pledge);
+}
+
+static void post_decide(struct exchange *exchange)
+{
+    step_start(exchange, decide);
+}
+
+static void post_notice(struct exchange *exchange)
+{
+    step_start(exchange, take_notice);
+}
+
+/* For an old member that was off until it joins: the notice tells it where the histories part. */
+static void get_notice(struct exchange *exchange)
+{
+    struct fence_record fence;
+    struct catalog_txn txn;
+    json_t *facts;
+
+    catalog_read(exchange_worker(exchange)->catalog, &txn);
+    facts = catalog_fence(&txn, &fence) ? fence_notice_facts(fence.notice) : NULL;
+    if (facts != NULL &&
+        bytes_equal(json_member_bytes(facts, "from"), exchange_parameter(exchange, "from"))) {
+        exchange_answer(exchange, 200, "application/json", fence.notice);
+    } else {
+        exchange_fail(exchange, ERROR_NOT_FOUND,
+                      &(struct reason){"this cluster has not taken over from that one"});
+    }
+    catalog_read_end(&txn);
+    json_decref(facts);
+}
+
+const struct route routes_take_over_of_peers[] = {
+    ROUTE(HTTP_GET_, TAKE_OVER_PATH, ACCESS_PEER, get_survey),
+    ROUTE(HTTP_POST_, TAKE_OVER_PATH "/pledge", ACCESS_PEER, post_pledge),
+    ROUTE(HTTP_POST_, TAKE_OVER_PATH "/decide", ACCESS_PEER, post_decide),
+    ROUTE(HTTP_POST_, FENCE_PATH "/{from}", ACCESS_JOIN, post_notice),
+    ROUTE(HTTP_GET_, FENCE_PATH "/{from}", ACCESS_JOIN, get_notice),
+    {0},
+};

@@ -1,0 +1,42 @@
+#ifndef STORE_CATALOG_RECOVERY_FENCE_H
+#define STORE_CATALOG_RECOVERY_FENCE_H
+
+#include "base/bytes.h"
+#include "store/catalog/members.h"
+
+/* What a cluster that began with a take-over still owes the members of the old cluster: a notice
+ * that ends their service there (docs/decisions/0076-take-over.md). The record belongs to one
+ * cluster id, so a cluster that is recovered or restored from this one does not inherit it. */
+
+struct command_id;
+
+#define FENCE_NOTICE_MAX (64u * 1024)
+
+struct fence_target {
+    uint64_t id; /* In the old cluster. */
+    struct bytes name, data_address;
+};
+
+struct fence_record {
+    struct bytes cluster; /* The id of the new cluster. */
+    struct bytes site;    /* The site that took over. */
+    struct bytes notice;  /* The catalog does not read it. */
+    /* The members that are not known to have the notice. */
+    struct fence_target targets[MEMBERS_MAX];
+    size_t n_targets;
+};
+
+/* Returns false unless this cluster began with a take-over. out is borrowed from the transaction.
+ */
+bool catalog_fence(struct catalog_txn *txn, struct fence_record *out);
+
+/* Removes a target, because it has left the old cluster, or because an administrator says that it
+ * is gone for good (is_forgotten). The result has ERROR_NOT_FOUND if it is no target. */
+void command_fence_end(struct buffer *out, const struct command_id *id, struct bytes actor,
+                       uint64_t target, bool is_forgotten);
+
+/* For the recovery, before any member leaves: all members but the founder become targets. */
+void fence_begin(struct catalog_txn *txn, struct bytes cluster, uint64_t founder,
+                 struct bytes notice);
+
+#endif

@@ -1,0 +1,295 @@
+"""`caisson site take-over`, the fence and the failback, on loopback. A site that is paused looks to the other one like a
+link that is down."""
+import concurrent.futures
+import json
+import os
+import shlex
+import signal
+import ssl
+import time
+import urllib.error
+import urllib.request
+
+import pytest
+
+import caisson
+
+LARGE = 300_000  # Too large for the log.
+
+
+class Sites(caisson.Cluster):
+    """Node 1 is the active site, and the others are the standby site."""
+
+    def __init__(self, run, standby, **options):
+        super().__init__(nodes=1, standby=standby, **options)
+        self.run = run
+
+    def cli(self, node, *arguments):
+        return self.run(*arguments, "--server", self.url(node), "--user", "admin", timeout=180,
+                        env={"CAISSON_PASSWORD": self.admin[1], "PATH": "/usr/bin"})
+
+    def take_over(self, node, *options):
+        return self.cli(node, "site", "take-over", "standby", *options)
+
+    def wait_in_step(self):
+        def is_in_step():
+            views = [self.call(node, "/api/v1/sites").json()["sites"] for node in (1, self.nodes)]
+            return all(len(view) == 2 and view[1]["lag_ms"] == 0 and
+                       all(site["nodes_up"] == site["nodes"] and not site["unsafe_blobs"] for site in view) for view in views)
+        caisson.wait_until(is_in_step, 60, "the standby site has everything")
+
+    def wait_cut_off(self, *nodes):
+        caisson.wait_until(lambda: not any(self.call(node, "/api/v1/sites").json()["has_quorum"] for node in nodes), 30,
+                           "the standby site hears no leader")
+        caisson.let_pass(2.1)  # For that long, a node assumes an election.
+
+    def wait_fenced(self, node):
+        def is_fenced():
+            try:
+                answer = self.call(node, "/readyz", auth=None, timeout=3)
+            except OSError:
+                return False
+            return answer.status == 503 and b"fenced" in answer.body
+        caisson.wait_until(is_fenced, 30, f"node {node} is fenced")
+
+    def push(self, node, repository, tag):
+        """Returns the digests of the manifest and of the layer."""
+        config, layer, manifest = self.image(os.urandom(8).hex(), LARGE)
+        self.push_blob(node, repository, config)
+        self.push_blob(node, repository, layer)
+        caisson.expect(self.put_manifest(node, repository, tag, manifest), 201)
+        return caisson.digest_of(manifest), caisson.digest_of(layer)
+
+    def pull(self, node, repository, tag):
+        """Returns the digest of the manifest, after it has read all parts."""
+        answer = self.call(node, f"/v2/{repository}/manifests/{tag}", headers={"Accept": caisson.MANIFEST})
+        caisson.expect(answer, 200)
+        for part in [answer.json()["config"], *answer.json()["layers"]]:
+            assert caisson.digest_of(self.call(node, f"/v2/{repository}/blobs/{part['digest']}").body) == part["digest"]
+        return caisson.digest_of(answer.body)
+
+    def blob_file(self, node, digest):
+        name = digest.removeprefix("sha256:")
+        return self.data_dir(node) / "blobs" / "sha256" / name[:2] / name
+
+    def identity(self, node):
+        return json.loads((self.data_dir(node) / "node.json").read_text())
+
+    def at_data_port(self, node, path, body=None):
+        """Returns the status and the body. It presents no certificate, like a node of another cluster."""
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=context))
+        try:
+            with opener.open(f"https://{self.identity(node)['data_address']}{path}", body, 10) as answer:
+                return answer.status, answer.read()
+        except urllib.error.HTTPError as error:
+            return error.code, error.read()
+
+    def join_again(self, node, peer):
+        """Lets the stopped node join the peer's cluster with its content."""
+        token = self.cli(peer, "join-token", "create", "-o", "json")
+        assert token.returncode == 0, token
+        return self.run("cluster", "join", "--keep-content", "--data-dir", str(self.data_dir(node)), "--token",
+                        json.loads(token.stdout)["token"], "--peer", self.identity(peer)["data_address"], timeout=60)
+
+
+@pytest.fixture
+def make(binary, run):
+    made = []
+
+    def make_sites(standby, **options):
+        made.append(Sites(run, standby, **options))
+        return made[-1]
+    yield make_sites
+    for sites in made:
+        sites.close()
+
+
+def labels(status):
+    return {member["name"]: (member["site"], member["zone"], member["weight"]) for member in status["members"]}
+
+
+def test_two_take_overs_at_once_make_one_cluster_which_fences_the_old_site_and_gives_the_work_back(make):
+    sites = make(2, zones="a,b,c", weights="1,2,3")
+    old, before = sites.identity(1)["cluster"], labels(sites.status(1))
+    manifest, layer = sites.push(1, "shop/web", "stable")
+    assert sites.cli(1, "robot", "create", "deployer", "--person", "admin").returncode == 0
+    sites.wait_in_step()
+    for node, text in ((2, "heard a leader"), (1, "is in the site main")):
+        refused = sites.take_over(node, "--force")
+        assert refused.returncode == 4 and text in refused.stderr, refused
+    assert sites.call(2, "/api/v1/sites/standby/take-over", "POST", {}, auth=None).status == 401
+
+    # The old site takes these changes while the link is down.
+    sites.script("kill", "--site", "standby")
+    sites.push(1, "shop/web", "late")
+    assert sites.cli(1, "robot", "delete", "deployer").returncode == 0
+    sites.pause(1)
+    sites.script("restart", "--site", "standby")
+    sites.wait_cut_off(2, 3)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        results = list(pool.map(lambda node: sites.take_over(node, "-o", "json"), (2, 3)))
+    assert [result.returncode for result in results] == [0, 0], (results, sites.logs())
+    new = sites.identity(2)["cluster"]
+    assert {json.loads(result.stdout)["cluster"] for result in results} == {new} != {old}
+    assert labels(sites.status(2)) == {name: value for name, value in before.items() if name != "node-1"}
+    assert sites.pull(3, "shop/web", "stable") == manifest
+    newer, newer_layer = sites.push(3, "shop/web", "newer")
+    assert sites.blob_file(2, newer_layer).exists() and sites.blob_file(3, newer_layer).exists()
+    entry, = sites.call(2, "/api/v1/audit/entries?action=site.taken-over").json()["entries"]
+    assert entry["actor"] == "admin"
+    assert "node-1 of the old cluster is not fenced" in sites.cli(2, "status").stdout
+
+    status, notice = sites.at_data_port(2, f"/internal/v1/fence/{old}")
+    assert status == 200
+    forged = json.loads(notice)
+    forged["text"] = forged["text"].replace(old, new)
+    for body, text in ((notice, b"another cluster"), (json.dumps(forged).encode(), b"not signed")):
+        status, answer = sites.at_data_port(3, f"/internal/v1/fence/{new}", body)
+        assert status == 403 and text in answer
+    assert not (sites.data_dir(3) / "fenced.json").exists()
+
+    sites.resume(1)
+    sites.wait_fenced(1)
+    caisson.wait_until(lambda: sites.status(2)["unfenced"] == [], 30, "the new site knows of the fence")
+    sites.restart(1)
+    refused = sites.call(1, "/v2/shop/web/blobs/uploads/", "POST", b"")
+    assert refused.status == 503 and any(sites.identity(i)["client_address"] in refused.body.decode() for i in (2, 3))
+
+    sites.kill(1)
+    inode = sites.blob_file(1, layer).stat().st_ino
+    joined = sites.join_again(1, 2)
+    assert joined.returncode == 0, joined
+    assert 0 < joined.stdout.index("user.removed") < joined.stdout.index("shop/web:late"), joined
+    assert "user.added" not in joined.stdout and "shop/web:stable" not in joined.stdout
+    assert json.loads((sites.data_dir(1) / f"after-fork-{old}.json").read_text())["cluster"] == new
+    sites.restart(1)
+    sites.wait_in_step()
+    assert labels(sites.status(2)) == before and sites.blob_file(1, layer).stat().st_ino == inode
+    assert sites.pull(1, "shop/web", "newer") == newer
+
+
+def test_a_forced_take_over_names_broken_tags_and_fences_the_node_that_was_off(make):
+    sites = make(2)
+    whole, _ = sites.push(1, "shop/web", "stable")
+    sites.wait_in_step()
+    sites.kill(3)
+    late = {tag: sites.image(tag, LARGE) for tag in ("stable", "unreported")}
+    files = {tag: sites.blob_file(2, caisson.digest_of(layer)) for tag, (_, layer, _) in late.items()}
+    for tag, (config, layer, manifest) in late.items():
+        files[tag].parent.rename(sites.dir / tag)  # Without its directory, the layer cannot arrive.
+        files[tag].parent.touch()
+        sites.push_blob(1, "shop/web", config)
+        sites.push_blob(1, "shop/web", layer)
+        caisson.expect(sites.put_manifest(1, "shop/web", tag, manifest), 201)
+    for _, _, manifest in late.values():
+        caisson.wait_until(sites.blob_file(2, caisson.digest_of(manifest)).exists, 30, "the manifest arrives")
+    caisson.expect(sites.call(2, "/v2/shop/web/tags/list"), 200)
+    sites.kill(1)
+    for tag, file in files.items():
+        file.parent.unlink()
+        (sites.dir / tag).rename(file.parent)
+    files["unreported"].write_bytes(late["unreported"][1])  # As if it had arrived in the last moment.
+    sites.wait_cut_off(2)
+
+    refused = sites.take_over(2)
+    assert refused.returncode == 4 and "node-3 does not respond" in refused.stderr, refused
+    tried = sites.take_over(2, "--force", "--dry-run")
+    assert tried.returncode == 0 and "The lag of standby is" in tried.stdout, tried
+    assert not (sites.data_dir(2) / "take-over.json").exists()
+    done = sites.take_over(2, "--force")
+    assert done.returncode == 1 and "node-3 is away" in done.stdout, (done, sites.logs())
+    assert "1 tag had not arrived" in done.stdout and "unreported" not in done.stdout, done
+    assert sites.pull(2, "shop/web", "unreported") == caisson.digest_of(late["unreported"][2])
+    with pytest.raises(caisson.Unavailable):
+        sites.push_blob(2, "shop/web", os.urandom(LARGE))
+
+    sites.restart(3)
+    sites.wait_fenced(3)
+    sites.kill(3)
+    joined = sites.join_again(3, 2)
+    assert joined.returncode == 0, joined
+    sites.restart(3)
+    sites.wait_ready([2, 3])
+    command, = (shlex.split(line) for line in done.stdout.splitlines() if "caisson tag update" in line)
+    repaired = sites.cli(2, *command[1:])
+    assert repaired.returncode == 0, repaired
+    assert sites.pull(3, "shop/web", "stable") == whole
+    again = sites.take_over(3)
+    assert again.returncode == 0, again
+    assert sites.cli(2, "site", "forget", "node-1").returncode == 0
+    caisson.wait_until(lambda: sites.status(2)["unfenced"] == [], 30, "no node is left to fence")
+
+
+def has_plan(sites, node, text=b""):
+    try:
+        return text in (sites.data_dir(node) / "take-over.json").read_bytes()
+    except FileNotFoundError:
+        return False
+
+
+# What shows in a node's data directory that it has reached each step. A step that is over too soon to be seen counts
+# as reached at the next one.
+STEPS = {
+    "pledged": has_plan,
+    "decided": lambda sites, node: has_plan(sites, node, b'"is_decided":true'),
+    "recovering": lambda sites, node: (sites.data_dir(node) / "recovery" / "node.json").exists(),
+    "exchanging": lambda sites, node: not (sites.data_dir(node) / "node.json").exists(),
+    "moved": lambda sites, node: (sites.data_dir(node) / "quarantine" / "member" / "node.json").exists(),
+}
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("victim", [2, 3])
+@pytest.mark.parametrize("step", STEPS)
+def test_a_crash_at_any_step_is_mended_by_a_start_and_the_same_command(make, step, victim):
+    sites = make(2)
+    old = sites.identity(1)["cluster"]
+    manifest, _ = sites.push(1, "shop/web", "stable")
+    sites.wait_in_step()
+    sites.kill(1)
+    sites.wait_cut_off(2, 3)
+    signs, process = list(STEPS.values())[list(STEPS).index(step):], sites.watched()[victim]
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        first = pool.submit(sites.take_over, 2, "--timeout", "3s")
+        end = time.monotonic() + 30
+        while not any(sign(sites, victim) for sign in signs):
+            assert time.monotonic() < end, sites.logs()
+        process.signal(signal.SIGKILL)
+        assert first.result().returncode != 0, first.result()
+    sites.restart(victim)
+    again = sites.take_over(5 - victim)
+    assert again.returncode == 0, (again, sites.logs())
+    assert sites.identity(2)["cluster"] == sites.identity(3)["cluster"] != old
+    assert not has_plan(sites, 2) and not has_plan(sites, 3)
+    assert sites.pull(victim, "shop/web", "stable") == manifest
+    sites.push(victim, "shop/web", "newer")
+    sites.restart(1)
+    sites.wait_fenced(1)
+
+
+@pytest.mark.long
+def test_a_pledged_node_does_not_follow_the_old_site_when_it_returns(make):
+    sites = make(2)
+    sites.wait_in_step()
+    sites.pause(1)
+    sites.wait_cut_off(2, 3)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        interrupted = pool.submit(sites.call, 2, "/api/v1/sites/standby/take-over", "POST", {})
+        caisson.let_pass(1.5)  # Node 3 has answered the survey, which waits three seconds for node 1.
+        sites.signal(3, signal.SIGKILL)
+        assert interrupted.result().status == 503 and b"interrupted at node-3" in interrupted.result().body
+    sites.restart(3)
+    sites.resume(1)
+    for tag in ("running", "restarted"):
+        sites.wait_ready([1, 3])
+        manifest, _ = sites.push(1, "shop/web", tag)
+        assert sites.pull(3, "shop/web", tag) == manifest
+        caisson.let_pass(1)
+        assert sites.call(2, f"/v2/shop/web/manifests/{manifest}", headers={"Accept": caisson.MANIFEST}).status != 200
+        sites.restart(2)
+    refused = sites.take_over(3)
+    assert refused.returncode == 4 and "use --force" in refused.stderr, refused
+    assert sites.take_over(3, "--force").returncode == 0
+    sites.wait_fenced(1)
