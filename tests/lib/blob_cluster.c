@@ -58,6 +58,12 @@ void control_signs(struct control *control, uint64_t signs)
     (void)signs;
 }
 
+void control_note_current(struct control *control, uint64_t age_ms)
+{
+    (void)control;
+    (void)age_ms;
+}
+
 void control_status(struct control *control, struct consensus_status *out)
 {
     (void)control;
