@@ -71,7 +71,8 @@ bool fetch_can_wait(struct worker *worker, const struct blob_record *blob, const
     size_t n_up = 0;
 
     for (size_t i = 0; i < n; i++) {
-        n_up += !peers_avoids(worker->peers, holders[i]);
+        n_up += !peers_avoids(worker->peers, holders[i]) &&
+                !peers_is_far(worker->peers, holders[i]);
     }
     return n_up >= 2 && blob->size >= WAIT_SIZE && now_ms >= blob->created_ms &&
            now_ms - blob->created_ms < WAIT_MS;

@@ -17,8 +17,9 @@ struct worker;
 void fetch_call(struct worker *worker, const struct session *session, uint64_t index);
 
 /* The third copy of a large layer must not slow the client's next layer. So for its first five
- * seconds, content that two of these holders can give is not fetched by or from a node where
- * uploads_are_streaming(). The GET then has the header, and such a holder answers FETCH_LATER. */
+ * seconds, content that two of these holders in this site can give is not fetched by or from a node
+ * where uploads_are_streaming(). The GET then has the header, and such a holder answers
+ * FETCH_LATER. */
 bool fetch_can_wait(struct worker *worker, const struct blob_record *blob, const uint64_t *holders,
                     size_t n);
 #define FETCH_CAN_WAIT_HEADER "Caisson-Can-Wait"

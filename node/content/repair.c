@@ -8,7 +8,11 @@
  * At most `concurrency` fetches run at a time. Copies that other members finished late are reported
  * in the same batches, each for one member. A walk that fills the queue continues later where it
  * stopped. Content with enough copies elsewhere is moved here only while no content lacks copies, a
- * few blobs at a time, with a separate rate limit. */
+ * few blobs at a time, with a separate rate limit.
+ *
+ * In a standby site, the walk is how all new content arrives, and its delay is the site's lag. So
+ * there it runs at every tick, and also while fetches run, since a large layer may take minutes.
+ * More fetches run at a time, too, because each one waits for a long round trip. */
 
 #include "node/content/repair.h"
 
@@ -44,6 +48,7 @@
 #include "store/catalog/members.h"
 #include "store/catalog/placement.h"
 #include "store/catalog/repositories/blob_commands.h"
+#include "store/catalog/sites.h"
 #include "store/catalog/table.h"
 
 #include <inttypes.h>
@@ -85,6 +90,7 @@ struct repair {
     struct transfer_limit repairing, moving;
     uint64_t told_index; /* Index of the last reported facts; do not walk an older catalog. */
     unsigned concurrency;
+    bool is_standby; /* This node's site, as of the last tick. */
     struct periodic job;
     struct list queue; /* Wants, on the loop only. */
     size_t n_queue;
@@ -247,7 +253,7 @@ static uint64_t repair_bytes_in_flight(const struct repair *repair, uint64_t *co
 {
     uint64_t received = 0, size = 0;
 
-    for (size_t i = 0; i < repair->concurrency; i++) {
+    for (size_t i = 0; i < REPAIR_FETCHES_MAX; i++) {
         received += repair->slots[i].is_busy ? repair->slots[i].fetch.received : 0;
         size += repair->slots[i].is_busy ? repair->slots[i].fetch.size : 0;
     }
@@ -353,7 +359,7 @@ static void update_status(struct repair *repair, uint64_t now)
 /* Is the content queued, or being fetched? */
 static bool is_wanted(struct repair *repair, const struct digest *digest)
 {
-    for (size_t i = 0; i < repair->concurrency; i++) {
+    for (size_t i = 0; i < REPAIR_FETCHES_MAX; i++) {
         if (repair->slots[i].is_busy && digest_equal(&repair->slots[i].fetch.digest, digest)) {
             return true;
         }
@@ -411,7 +417,8 @@ static void repair_walk(struct repair *repair, uint64_t now)
         return;
     }
     repair_walk_for(repair, DUTY_REPAIR, copies, &repair->cursor);
-    if (repair->n_queue > 0 || transfer_limit_is_reached(&repair->moving, now)) {
+    if (repair->n_queue > 0 || repair->n_busy > 0 ||
+        transfer_limit_is_reached(&repair->moving, now)) {
         return;
     }
     repair_walk_for(repair, DUTY_MOVE, copies, &repair->move_cursor);
@@ -420,11 +427,12 @@ static void repair_walk(struct repair *repair, uint64_t now)
     }
 }
 
-/* Walk only if no work is in progress and the catalog has all reported facts: otherwise it would
- * list content as missing that is here. */
+/* Walk only if the queue is empty and the catalog has all reported facts: otherwise it would list
+ * content as missing that is here. */
 static bool may_walk(struct repair *repair, uint64_t now)
 {
-    return list_is_empty(&repair->queue) && repair->n_busy == 0 && !repair->is_proposing &&
+    return list_is_empty(&repair->queue) && (repair->n_busy == 0 || repair->is_standby) &&
+           !repair->is_proposing &&
            (now >= repair->next_walk_ms || repair->cursor.size > 0 ||
             repair->move_cursor.size > 0) &&
            holder_updates_count(&repair->notes) == 0 &&
@@ -434,7 +442,7 @@ static bool may_walk(struct repair *repair, uint64_t now)
 static void walk_if_due(struct repair *repair, uint64_t now)
 {
     if (!periodic_is_closing(&repair->job) && may_walk(repair, now)) {
-        repair->next_walk_ms = now + repair->interval_ms;
+        repair->next_walk_ms = now + (repair->is_standby ? 0 : repair->interval_ms);
         repair_walk(repair, now);
     }
 }
@@ -582,7 +590,7 @@ static void repair_begin(struct repair *repair, const struct want *want)
     while (repair->slots[i].is_busy) {
         i++;
     }
-    CHECK(i < repair->concurrency);
+    CHECK(i < REPAIR_FETCHES_MAX);
     repair->slots[i].is_busy = true;
     repair->slots[i].fetch.size = blob.size;
     repair->slots[i].fetch.has_object = has_object;
@@ -598,7 +606,7 @@ static void repair_fill(struct repair *repair)
     LIST_FOR_EACH (item, &repair->queue) {
         struct want *want = container_of(item, struct want, link);
 
-        if (repair->n_busy == repair->concurrency) {
+        if (repair->n_busy >= (repair->is_standby ? REPAIR_FETCHES_MAX : repair->concurrency)) {
             return;
         }
         if (transfer_limit_is_reached(limit_of(repair, want), clock_monotonic_ms())) {
@@ -625,7 +633,7 @@ static void repair_disown(struct repair *repair, const struct digest *digest)
 
 static bool is_moving(struct repair *repair)
 {
-    for (size_t i = 0; i < repair->concurrency; i++) {
+    for (size_t i = 0; i < REPAIR_FETCHES_MAX; i++) {
         if (repair->slots[i].is_busy && repair->slots[i].fetch.limit == &repair->moving) {
             return true;
         }
@@ -679,7 +687,11 @@ static void tick(struct periodic *job)
 {
     struct repair *repair = container_of(job, struct repair, job);
     uint64_t now = clock_monotonic_ms();
+    struct catalog_txn txn;
 
+    catalog_read(repair->worker->catalog, &txn);
+    repair->is_standby = catalog_member_is_standby(&txn, peers_self(repair->worker->peers));
+    catalog_read_end(&txn);
     repair_take_urgent(repair, now);
     walk_if_due(repair, now);
     if (now >= repair->next_count_ms) {
@@ -687,7 +699,7 @@ static void tick(struct periodic *job)
         update_status(repair, now);
     }
     repair_fill(repair);
-    for (size_t i = 0; i < repair->concurrency; i++) {
+    for (size_t i = 0; i < REPAIR_FETCHES_MAX; i++) {
         if (repair->slots[i].is_busy) {
             repair_fetch_resume(&repair->slots[i].fetch);
         }

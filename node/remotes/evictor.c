@@ -18,6 +18,7 @@
 #include "node/content/content.h"
 #include "node/core/control/control.h"
 #include "node/core/log_time.h"
+#include "node/core/peers/peers.h"
 #include "node/core/worker.h"
 #include "node/remotes/private.h"
 #include "raft/consensus.h"
@@ -64,8 +65,9 @@ static uint64_t lacking(uint64_t free_bytes, uint64_t mark, uint64_t content)
     return free_bytes < wanted ? wanted - free_bytes : 0;
 }
 
-/* How many bytes the fullest disk lacks. Content is spread evenly, so each member frees about as
- * much. */
+/* How many bytes the fullest disk of this site lacks. Content is spread evenly, so each member
+ * frees about as much. A full disk in the standby site must not empty the cache of the active one.
+ */
 static uint64_t room_wanted(const struct remotes *remotes, const struct consensus_status *log)
 {
     struct blob_store_space space;
@@ -76,7 +78,8 @@ static uint64_t room_wanted(const struct remotes *remotes, const struct consensu
     for (size_t i = 0; i < log->n_members; i++) {
         const struct member_status *member = &log->members[i];
 
-        if (member->member.id != log->id && member->has_told) {
+        if (member->member.id != log->id && member->has_told &&
+            !peers_is_far(remotes->home->peers, member->member.id)) {
             other = lacking(member->free_bytes, member->kept_free, 0);
             wanted = other > wanted ? other : wanted;
         }
@@ -156,7 +159,10 @@ static void choose(struct evictor *evictor, const struct consensus_status *log)
     if (evictor->n == 0 && clock_monotonic_ms() >= evictor->settled_ms) {
         goal.bytes = room_wanted(remotes, log);
         if (goal.bytes == 0) {
-            goal.bytes = content_wanted(evictor, cached, log->n_members);
+            uint64_t members[PEERS_MAX];
+
+            goal.bytes =
+                content_wanted(evictor, cached, peers_of_site(remotes->home->peers, members));
         }
         if (goal.bytes > 0) {
             evictor->n =

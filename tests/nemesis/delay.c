@@ -64,6 +64,10 @@ int main(int argc, char **argv)
     base = atoll(argv[1]);
     spread = atoll(argv[2]);
     nfq_set_queue_maxlen(queue, WAITING_MAX);
+    /* Without these two, this program would limit a fast transfer, and lose some of its packets. */
+    nfq_set_queue_flags(queue, NFQA_CFG_F_GSO, NFQA_CFG_F_GSO);
+    setsockopt(nfq_fd(netlink), SOL_SOCKET, SO_RCVBUFFORCE, &(int){WAITING_MAX * 1024},
+               sizeof(int));
     poller = (struct pollfd){.fd = nfq_fd(netlink), .events = POLLIN};
     for (;;) {
         long long rest = head == tail ? 1000 : waiting[head % WAITING_MAX].due - now_ms();

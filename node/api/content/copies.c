@@ -10,6 +10,7 @@
 #include "node/api/operation.h"
 #include "node/api/pattern.h"
 #include "node/api/readable.h"
+#include "node/content/wanted_copies.h"
 #include "node/core/control/control.h"
 #include "node/core/worker.h"
 #include "raft/consensus.h"
@@ -110,18 +111,21 @@ json_t *copies_export(struct catalog_txn *txn)
 
 /* --- changing --------------------------------------------------------------------------------- */
 
-/* Members that can take a copy, this node included. */
+/* Members that can take a copy of a push, this node included. */
 static size_t count_up(struct worker *worker)
 {
     struct consensus_status log;
+    struct placement active;
     size_t n = 0;
 
+    placement_now(worker, &active);
     control_status(worker->control, &log);
     for (size_t i = 0; i < log.n_members; i++) {
         const struct member_status *member = &log.members[i];
 
-        n += member->member.id == log.id || member->connected ||
-             (member->has_told && member->told_ms_ago < DOWN_MS);
+        n += placement_count_far(&active, &member->member.id, 1) == 0 &&
+             (member->member.id == log.id || member->connected ||
+              (member->has_told && member->told_ms_ago < DOWN_MS));
     }
     return n;
 }
@@ -170,7 +174,7 @@ static void find_lack_of_room(struct api_call *call, struct bytes glob, unsigned
         uint64_t room = one->free_bytes > one->kept_free ? one->free_bytes - one->kept_free : 0;
 
         if (one->has_told && !placement_is_witness(&placement, one->member.id) &&
-            share > cached + room) {
+            placement_count_far(&placement, &one->member.id, 1) == 0 && share > cached + room) {
             byte_size_format(share - cached, needed);
             byte_size_format(room, left);
             (void)fail(warning, ERROR_INVALID,

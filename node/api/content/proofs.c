@@ -190,8 +190,9 @@ static json_t *proof_whole(struct catalog_txn *txn, const struct proof *proof)
     PROOF_STATEMENT_FOR_EACH (statement, txn, proof->id) {
         json_array_append_new(statements, statement_json(&statement));
     }
+    /* Copies in the standby site do not count, so nobody has to wait for its statements. */
     MEMBER_FOR_EACH (member, txn) {
-        if (!proof_is_answered(txn, proof->id, member.id)) {
+        if (!member.labels.is_standby && !proof_is_answered(txn, proof->id, member.id)) {
             json_array_append_new(waiting, json_of_text(member.name));
         }
     }

@@ -195,10 +195,10 @@ static void add_members(struct catalog_txn *txn, const struct blob_record *recor
 /* The blob's state of replication. */
 static const char *blob_state(const struct blob_record *record, const struct placement_state *state)
 {
-    return state->live == 0 && !blob_needs_no_holder(record) ? "lost"
-           : state->live < state->wanted                     ? "under-replicated"
-           : state->right < state->wanted                    ? "moving"
-                                                             : "replicated";
+    return state->live + state->far == 0 && !blob_needs_no_holder(record) ? "lost"
+           : state->live < state->wanted                                  ? "under-replicated"
+           : state->right < state->wanted                                 ? "moving"
+                                                                          : "replicated";
 }
 
 static json_t *unreadable_json(const struct bucket_record *bucket,

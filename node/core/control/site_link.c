@@ -52,6 +52,7 @@ struct site_link {
     struct reason save_why;
     /* For all threads. */
     _Atomic int64_t current_at_ms;
+    _Atomic int64_t asking_since_ms; /* When the node started, or last was in the active site. */
     _Atomic uint64_t stale_for_ms;
 };
 
@@ -165,6 +166,9 @@ static void tick(struct periodic *job)
     is_standby = catalog_standby_site(&txn, &site) &&
                  catalog_member_is_standby(&txn, worker->self->id);
     catalog_read_end(&txn);
+    if (!is_standby) {
+        atomic_store(&link->asking_since_ms, now_ms());
+    }
     atomic_store(&link->stale_for_ms, is_standby ? site.stale_for_ms : 0);
     save_if_due(link);
     if (is_standby && !link->is_asking) {
@@ -184,6 +188,7 @@ struct site_link *site_link_open(struct worker *first, const char *directory)
     link->worker = first;
     link->directory = directory;
     atomic_init(&link->current_at_ms, NEVER);
+    atomic_init(&link->asking_since_ms, now_ms());
     load(link);
     periodic_init(&link->job, &first->loop, tick, NULL);
     periodic_every(&link->job, TICK_MS);
@@ -216,5 +221,7 @@ bool site_link_serves_stale(const struct site_link *link)
 {
     uint64_t age_ms;
 
-    return site_link_allows_stale(link, &age_ms) && age_ms > SITE_LINK_CUT_OFF_MS;
+    /* After a start or a switch-over, the last proof is old although the link may be up. */
+    return site_link_allows_stale(link, &age_ms) && age_ms > SITE_LINK_CUT_OFF_MS &&
+           now_ms() - atomic_load(&link->asking_since_ms) > SITE_LINK_CUT_OFF_MS;
 }

@@ -289,6 +289,18 @@ size_t peers_to_wait_for(struct peers *peers, uint64_t ids[PEERS_MAX])
     return list_members(peers, OWN_AND_ACTIVE_SITE, ids);
 }
 
+bool peers_is_far(struct peers *peers, uint64_t member)
+{
+    struct catalog_txn txn;
+    bool is_far;
+
+    catalog_read(peers->catalog, &txn);
+    is_far = catalog_member_is_standby(&txn, member) !=
+             catalog_member_is_standby(&txn, peers->self);
+    catalog_read_end(&txn);
+    return is_far;
+}
+
 void peers_near_first(struct peers *peers, uint64_t *ids, size_t n)
 {
     size_t n_near = 0, n_far = 0;

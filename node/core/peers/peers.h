@@ -69,6 +69,8 @@ size_t peers_of_site(struct peers *peers, uint64_t ids[PEERS_MAX]);
 /* The same for the members that this node may wait for: the active site never waits for the standby
  * site. */
 size_t peers_to_wait_for(struct peers *peers, uint64_t ids[PEERS_MAX]);
+/* Returns true if the member is in the other site than this node. */
+bool peers_is_far(struct peers *peers, uint64_t member);
 /* Moves the members of this node's site to the front of a list of at most PEERS_MAX, and otherwise
  * keeps its order. */
 void peers_near_first(struct peers *peers, uint64_t *ids, size_t n);

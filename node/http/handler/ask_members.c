@@ -98,8 +98,14 @@ void ask_members(struct exchange *exchange, const struct ask_members *ask)
     asking->ask = *ask;
     asking->n_pending = 1;
     for (size_t i = 0; i < n; i++) {
-        if (members[i] != peers_self(peers) &&
-            (!ask->skips_silent || is_connected(exchange, members[i]))) {
+        bool is_silent = !is_connected(exchange, members[i]);
+
+        if (members[i] == peers_self(peers) || (is_silent && ask->skips_silent)) {
+            continue;
+        }
+        if (is_silent && peers_is_far(peers, members[i])) {
+            ask->answered(exchange, members[i], NULL);
+        } else {
             question_start(asking, peers, members[i]);
         }
     }

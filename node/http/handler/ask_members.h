@@ -5,7 +5,9 @@
 
 #include <stdbool.h>
 
-/* Sends one request to all other members at once, for an exchange that combines their answers. */
+/* Sends one request to all other members at once, for an exchange that combines their answers.
+ * Members of the other site whose link is down count as failed at once, since that may last for
+ * days. */
 
 struct exchange;
 

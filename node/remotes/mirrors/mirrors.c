@@ -7,6 +7,7 @@
 #include "base/memory.h"
 #include "node/core/control/control.h"
 #include "node/core/log_time.h"
+#include "node/core/peers/peers.h"
 #include "node/core/periodic.h"
 #include "node/core/worker.h"
 #include "node/download/fetch_owner.h"
@@ -155,9 +156,10 @@ static bool is_being_synced(const struct mirrors *mirrors, const struct planned 
 static uint64_t share_of_pulls(const struct turn *turn, const struct planned *entry)
 {
     uint64_t left = mirror_pulls_left(&entry->state, &entry->settings, turn->now_ms);
-    size_t n = turn->log->n_members > 0 ? turn->log->n_members : 1;
+    uint64_t members[PEERS_MAX];
+    size_t n = peers_of_site(turn->mirrors->worker->peers, members);
 
-    return left == UINT64_MAX || left == 0 ? left : left < n ? 1 : left / n;
+    return left == UINT64_MAX || left == 0 || n == 0 ? left : left < n ? 1 : left / n;
 }
 
 static void consider(struct turn *turn, const struct mirrored *record)

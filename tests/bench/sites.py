@@ -1,0 +1,193 @@
+"""The section `sites` of scripts/bench: a standby site of three nodes behind a link with a round trip of 80 ms. Each
+part takes the cluster with its sites in step, and yields rows of (what, measured, target, whether it is met)."""
+import contextlib
+import hashlib
+import itertools
+import os
+import statistics
+import time
+
+import caisson
+import harness
+import rivals
+import two_sites
+from distribution import table
+from two_sites import MAIN, NODES, STANDBY, not_pulled, push, pushing, repeating
+
+LAYER = 1_000_000
+STEADY_LAYER, STEADY_PAUSE = 4_000_000, 0.2
+SMALL_LAYER = 100_000  # Still too large for the log.
+SLOW = "10mbit"
+PIECE = 10_000_000
+
+
+def at_most(what, value, limit, unit=""):
+    return what, f"{value:.2f}{unit}", f"at most {limit:g}{unit}", value <= limit
+
+
+def none_of(what, count, total):
+    return what, f"{count} of {total}", "0", count == 0
+
+
+def noted(what, text):
+    return what, text, "", True
+
+
+# --- the lag ------------------------------------------------------------------------------------------------------
+
+@contextlib.contextmanager
+def watching_arrivals(cluster, images):
+    """Yields the seconds from the 201 of each image until its layer is on a standby disk, in a view that is complete
+    after the block. This does not rely on the lag that the cluster reports."""
+    delays = {}
+
+    def look():
+        for image in list(images):
+            if image not in delays and cluster.on_disks(image.layer) & set(STANDBY):
+                delays[image] = time.monotonic() - image.acknowledged
+
+    with repeating(look, 0.05):
+        yield delays.values()
+        n_images = len(images)
+        caisson.wait_until(lambda: len(delays) >= n_images, 120, "all layers arrive")
+
+
+def steady_pushes(cluster, options):
+    before = cluster.link.bytes_carried()
+    with pushing(cluster, MAIN[0], "bench/steady", STEADY_LAYER, STEADY_PAUSE) as (images, errors), \
+            watching_arrivals(cluster, images) as delays, \
+            repeating(lambda: cluster.sites(MAIN[1])[1]["lag_ms"] / 1000, 0.1) as (lags, _):
+        time.sleep(3 * options.seconds)
+    assert not errors, errors
+    cluster.wait_in_step()
+    caisson.wait_until(lambda: all(cluster.on_disks(image.layer) >= set(STANDBY) for image in images), 60,
+                       "the standby site has all copies")
+    carried = cluster.link.bytes_carried() - before
+    yield at_most("bytes over the link for each byte pushed", carried / sum(image.size for image in images), 1.15)
+    yield at_most("highest reported lag under steady pushes", max(lags), 2, " s")
+    yield at_most("longest time from a 201 until the layer is on a standby disk", max(delays), 2, " s")
+
+
+def push_large(cluster, size):
+    """Pushes a layer that is never in memory as a whole; returns its digest."""
+    piece, hashed = os.urandom(PIECE), hashlib.sha256()
+    n_pieces = max(1, round(size / PIECE))
+    for _ in range(n_pieces):
+        hashed.update(piece)
+    digest = "sha256:" + hashed.hexdigest()
+    caisson.expect(cluster.call(MAIN[0], f"/v2/bench/large/blobs/uploads/?digest={digest}", "POST",
+                                itertools.repeat(piece, n_pieces), {"Content-Length": str(n_pieces * PIECE)},
+                                timeout=600), 201)
+    return digest
+
+
+def large_layer(cluster, options):
+    size = options.layer_gb * 1e9
+    digest = push_large(cluster, size)
+    begun = time.monotonic()
+    with pushing(cluster, MAIN[1], "bench/beside", SMALL_LAYER, 0.1) as (images, errors), \
+            watching_arrivals(cluster, images) as delays:
+        while not (cluster.on_disks(digest) & set(STANDBY) and images):
+            assert time.monotonic() - begun < 600, "the large layer does not arrive"
+            time.sleep(0.05)
+        seconds = time.monotonic() - begun
+    assert not errors, errors
+    yield noted(f"a layer of {options.layer_gb:g} GB arrives", f"{seconds:.1f} s, {size / seconds / 1e6:.0f} MB/s")
+    yield at_most("longest time until a small layer arrives meanwhile", max(delays), 2, " s")
+
+
+# --- pushes at the active site ------------------------------------------------------------------------------------
+
+def pushes_per_second(cluster, seconds):
+    begun = time.monotonic()
+    for count in itertools.count(1):
+        push(cluster, MAIN[count % len(MAIN)], "bench/pushes", f"t{count}", LAYER)
+        if time.monotonic() - begun >= seconds:
+            return count / (time.monotonic() - begun)
+
+
+def pushes_beside_one_site(cluster, options):
+    link, seconds = cluster.link, options.seconds / 10
+    with contextlib.closing(harness.Nodes(len(MAIN), network=link, base_port=6000)) as alone:
+        def ratios(settle):
+            """Short rounds by turns, because the machine's speed drifts. The first one warms up."""
+            found = []
+            for _ in range(2 * options.turns + 1):
+                without = pushes_per_second(alone, seconds)
+                found.append(pushes_per_second(cluster, seconds) / without)
+                settle()
+            return found[1:]
+
+        def row(state, found, least=None):
+            median = statistics.median(found)
+            return (f"pushes with the link {state}, as a share of those without a standby site",
+                    f"{median:.2f} ({min(found):.2f} to {max(found):.2f})", f"at least {least}" if least else "",
+                    median >= (least or 0))
+
+        yield row("up", ratios(cluster.wait_in_step))
+        link.set_rate(SLOW)
+        yield row("at 10 Mbit/s", ratios(lambda: None), 0.9)
+        link.go_down()
+        yield row("down", ratios(lambda: None), 0.9)
+    missing = cluster.sites(MAIN[0])[1]["missing_bytes"]
+    link.come_up()
+    begun = time.monotonic()
+    cluster.wait_in_step(120)
+    yield noted("catching up after that", f"{time.monotonic() - begun:.1f} s for {missing / 1e6:.0f} MB")
+
+
+# --- moves --------------------------------------------------------------------------------------------------------
+
+def switch_overs(cluster, _options):
+    """A tag write is one request, so the time between two of them shows how long writes stop."""
+    _, _, manifest = cluster.image("switch")
+    cluster.push_image(MAIN[0], "bench/tags", "first", "switch")
+
+    def write_tag(node):
+        tag = os.urandom(8).hex()
+        caisson.expect(cluster.put_manifest(node, "bench/tags", tag, manifest), 201)
+        return tag, time.monotonic()
+
+    times = []
+    with contextlib.ExitStack() as stack:
+        nodes = (MAIN[1], STANDBY[1])
+        taggers = [stack.enter_context(repeating(lambda node=node: write_tag(node), 0.02)) for node in nodes]
+        pushers = [stack.enter_context(pushing(cluster, node, "bench/moving", SMALL_LAYER, 0.2)) for node in nodes]
+        for name in ("dr", "main") * 2:
+            time.sleep(2)
+            begun = time.monotonic()
+            with cluster.cli(NODES[name][0], "site", "switch-over", name) as command:
+                said = command.communicate()[0]
+            assert command.returncode == 0, said
+            times.append(time.monotonic() - begun)
+        time.sleep(1)
+    tags = {tag for written, _ in taggers for tag, _ in written}
+    images = [image for pushed, _ in pushers for image in pushed]
+    listed = cluster.call(MAIN[0], f"/v2/bench/tags/tags/list?n={len(tags) + 1000}").json()["tags"]
+    lost = len(tags - set(listed)) + len(not_pulled(cluster, MAIN[0], images))
+    n_errors = sum(len(errors) for _, errors in taggers + pushers)
+    gap = max(later[1] - earlier[1] for written, _ in taggers for earlier, later in itertools.pairwise(written))
+    yield none_of(f"writes lost in {len(times)} switch-overs", lost, len(tags) + len(images))
+    yield none_of("writes that failed", n_errors, len(tags) + len(images) + n_errors)
+    yield at_most("longest time between two writes of a client, at either site", gap, 1, " s")
+    yield at_most("longest switch-over", max(times), 5, " s")
+
+
+PARTS = [steady_pushes, large_layer, pushes_beside_one_site, switch_overs]
+
+
+def bench_sites(options, say):
+    if two_sites.lacks():
+        raise rivals.Missing(two_sites.lacks())
+    rows = []
+    with contextlib.closing(two_sites.Link()) as link, contextlib.closing(two_sites.TwoSites(link)) as cluster:
+        for part in PARTS:
+            cluster.wait_in_step()
+            rows += part(cluster, options)
+    say("## A standby site")
+    say()
+    say(f"Two sites of three nodes on one machine, with a round trip of {two_sites.ROUND_TRIP_MS} ms between them; "
+        f"{options.busy()}.")
+    say()
+    table(say, ["benchmark", "measured", "target"],
+          [[what, measured, target if is_met else f"{target}: **missed**"] for what, measured, target, is_met in rows])
