@@ -6287,7 +6287,7 @@ components:
         key: {type: string, description: 'The cluster''s public key (Ed25519), in hex'}
         copies: {type: integer, description: The lowest number of proven copies of any blob}
         cold_blobs: {type: integer, description: Blobs that are in the bucket and may leave the disks; absent if there are none}
-        waiting: {type: array, items: {type: string}, description: Nodes that have not responded}
+        waiting: {type: array, items: {type: string}, description: Nodes of the active site that have not responded}
         statements:
           type: array
           items:

@@ -13,7 +13,8 @@ bool member_is_away(struct worker *worker, uint64_t member)
 {
     struct consensus_status log;
 
-    if (!peers_is_down(worker->peers, member)) {
+    /* Without the link, every member of the other site would cost a time-out before it is down. */
+    if (!peers_is_down(worker->peers, member) && !peers_is_far(worker->peers, member)) {
         return false;
     }
     control_status(worker->control, &log);

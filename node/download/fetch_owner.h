@@ -14,7 +14,8 @@ struct digest;
 struct worker;
 
 /* True if a connection to the member failed during the last seconds, and it has not returned since.
- * When it starts again, the log's link to it is soon up. */
+ * When it starts again, the log's link to it is soon up. For a member of the other site, it is
+ * enough that this link is down. */
 bool member_is_away(struct worker *worker, uint64_t member);
 /* All members that may be asked, in order, up to this one, which asks the upstream itself. Returns
  * their number, at least 1. */

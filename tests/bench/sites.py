@@ -156,9 +156,7 @@ def switch_overs(cluster, _options):
         for name in ("dr", "main") * 2:
             time.sleep(2)
             begun = time.monotonic()
-            with cluster.cli(NODES[name][0], "site", "switch-over", name) as command:
-                said = command.communicate()[0]
-            assert command.returncode == 0, said
+            cluster.run(NODES[name][0], "site", "switch-over", name)
             times.append(time.monotonic() - begun)
         time.sleep(1)
     tags = {tag for written, _ in taggers for tag, _ in written}

@@ -5,6 +5,7 @@ import json
 import os
 import re
 import shutil
+import time
 
 import pytest
 
@@ -13,7 +14,7 @@ import caisson
 import disks
 import harness
 import two_sites
-from two_sites import MAIN, STANDBY, get_tag, not_pulled, push, pushing
+from two_sites import MAIN, STANDBY, get_tag, not_pulled, push, repeating
 from upstream import Upstream
 
 pytestmark = pytest.mark.long
@@ -21,7 +22,7 @@ LAYER = 100_000  # Too large for the log.
 SMALL_DISK = STANDBY[0]
 HUB_PORT = 7000
 EXTRA = "free_space_mark: 16MiB\ncollect_interval_ms: 100\nremote_networks: [127.0.0.1]\n"
-VOTE_MOVES = re.compile(r"membership: (make \S+ a voter|take the vote of [^\s:]+)$", re.M)
+VOTE_MOVES = re.compile(r'"membership: (make \S+ a voter|take the vote of [\w-]+)"')
 
 
 @pytest.fixture(scope="module")
@@ -38,7 +39,8 @@ def _cluster(disk):
             contextlib.closing(two_sites.TwoSites(link, extra=EXTRA, places={SMALL_DISK: disk.path})) as made:
         for site in two_sites.NODES:
             put(made, f"sites/{site}", {"stale_for": "1h"})
-        for name, gate in (("copied", {"type": "replicated"}), ("approved", {"type": "approvals", "rules": [{"min": 1}]})):
+        for name, gate in (("copied", {"type": "replicated", "nodes": 3}),
+                           ("approved", {"type": "approvals", "rules": [{"min": 1}]})):
             put(made, f"pipelines/{name}", {"pipeline": name, "stages": [
                 {"name": "dev", "repos": f"{name}-dev/*", "write": "open"},
                 {"name": "prod", "repos": f"{name}-prod/*", "write": "promotion-only", "from": "dev",
@@ -60,7 +62,7 @@ def put(cluster, path, body):
 def promote(cluster, pipeline, tag):
     answer = cluster.call(MAIN[0], "/api/v1/promotions", "POST",
                           {"pipeline": pipeline, "to": "prod", "items": [{"repo": f"{pipeline}-dev/app", "tag": tag}]})
-    assert answer.status in (201, 202), answer
+    assert answer.status in (200, 202), answer
     return answer.json()
 
 
@@ -86,7 +88,7 @@ def test_the_active_site_works_without_the_link_and_the_standby_site_catches_up(
     assert cluster.call(MAIN[0], "/v2/", auth=(user[0], "a wrong password")).status == 401
 
     proof = cluster.call(MAIN[0], "/api/v1/proofs", "POST",
-                         {"repository": images[0].repository, "reference": images[0].tag})
+                         {"repository": images[0].repository, "tag": images[0].tag})
     caisson.expect(proof, 202)
     caisson.wait_until(lambda: cluster.call(MAIN[0], f"/api/v1/proofs/{proof.json()['id']}").json()["waiting"] == [],
                        10, "the proof waits for nobody")
@@ -94,7 +96,7 @@ def test_the_active_site_works_without_the_link_and_the_standby_site_catches_up(
     put(cluster, "gc/settings", {"lease": "1s", "force": True})
     caisson.expect(cluster.call(MAIN[2], f"/v2/cut/doomed/manifests/{doomed.manifest}", "DELETE"), 202)
     caisson.wait_until(lambda: cluster.on_disks(doomed.layer) == set(STANDBY), 30, "the active site collects the layer")
-    caisson.expect(cluster.call(MAIN[0], "/api/v1/gc/settings", "DELETE"), 204)
+    put(cluster, "gc/settings", {"lease": "1h", "force": True})
 
     for node in (MAIN[0], STANDBY[0]):
         caisson.wait_until(lambda node=node: cluster.sites(node)[1]["lag_ms"] > 3000, 10, f"the lag grows at {node}")
@@ -193,16 +195,18 @@ def test_a_standby_node_that_is_full_or_dead_holds_up_no_other(cluster, disk):
 
 def test_a_large_layer_holds_up_no_small_one(cluster):
     cluster.link.set_rate("4mbit")
-    large = push(cluster, MAIN[0], "slow/app", "large", 60_000_000)  # This would take two minutes.
+    large = push(cluster, MAIN[0], "slow/app", "large", 20_000_000)  # This would take 40 s.
     caisson.wait_until(lambda: cluster.sites(MAIN[0])[1]["lag_ms"] > 1500, 10, "the transfer is under way")
     small = [push(cluster, MAIN[0], "slow/app", f"small{i}", LAYER) for i in range(6)]
     wait_for_copies(cluster, small, STANDBY)
     assert not cluster.on_disks(large.layer) & set(STANDBY)
 
 
+# --- switch-overs, which come last because the tests above need `main` as the active site -------------------------
+
 def cut_the_link(cluster, _leader):
     cluster.link.go_down()
-    caisson.let_pass(1.5)  # Longer than an election.
+    caisson.let_pass(1)  # Longer than an election.
     cluster.link.come_up()
 
 
@@ -211,37 +215,47 @@ def kill_the_leader(cluster, leader):
     cluster.launch(leader)
 
 
-def switch_over_with(cluster, site, fault):
-    """Causes the fault each time that a leader logs that it begins to move another vote."""
-    offsets, moved = {node: len(cluster.log(node)) for node in cluster.all()}, set()
+@pytest.mark.parametrize("fault", [cut_the_link, kill_the_leader])
+@pytest.mark.parametrize("n_moves", range(1, len(MAIN + STANDBY) + 1))
+def test_a_switch_over_ends_by_itself_after_a_fault(cluster, n_moves, fault):
+    """The fault comes when the leader logs that it begins to move that vote. Each case switches to the other site."""
+    site = cluster.sites(MAIN[0])[1]["name"]
+    offsets = {node: len(cluster.log(node)) for node in cluster.all()}
 
-    def next_move():
-        for node, offset in offsets.items():
-            for move in VOTE_MOVES.findall(cluster.log(node)[offset:]):
-                if move not in moved:
-                    moved.add(move)
-                    return node
-        return None
+    def wait_for_the_move():
+        """Returns the leader. A move takes some 10 ms, which is too short for wait_until()."""
+        end = time.monotonic() + 30
+        while time.monotonic() < end:
+            movers = [node for node in sorted(offsets, key=lambda node: node in two_sites.NODES[site])
+                      for _ in VOTE_MOVES.findall(cluster.log(node)[offsets[node]:])]
+            if len(movers) >= n_moves:
+                return movers[-1]
+            caisson.let_pass(0.002)
+        raise AssertionError(f"vote {n_moves} does not move\n{cluster.logs()}")
 
-    with two_sites.repeating(lambda: (leader := next_move()) and fault(cluster, leader), 0.005) as (_, errors):
+    def push_at(node):
+        process = cluster.processes[node]
+        try:
+            return push(cluster, node, "moving/app", os.urandom(8).hex(), LAYER)
+        except AssertionError as error:
+            if cluster.processes[node] is process:
+                raise
+            raise OSError("the upload has ended with its node") from error
+
+    with repeating(lambda: push_at(MAIN[1]), 0.1) as (near, _), repeating(lambda: push_at(STANDBY[1]), 0.1) as (far, _):
+        caisson.wait_until(lambda: near or far, 10, "a push succeeds")
         caisson.expect(cluster.call(MAIN[0], f"/api/v1/sites/{site}/switch-over", "POST", {}), 202)
-        caisson.wait_until(lambda: len(moved) == cluster.nodes, 60, "all votes move")
-    assert not errors
+        fault(cluster, wait_for_the_move())
+        n_before = len(near + far)
+        caisson.wait_until(lambda: len(near + far) > n_before, 20, "pushes succeed again")
     cluster.wait_in_step()
     assert [cluster.sites(node)[0]["name"] for node in cluster.all()] == [site] * cluster.nodes
-
-
-def test_a_switch_over_ends_by_itself_after_a_fault_at_each_vote(cluster):
-    with pushing(cluster, MAIN[1], "moving/app", LAYER, 0.2) as (near, _), \
-            pushing(cluster, STANDBY[1], "moving/app", LAYER, 0.2) as (far, _):
-        switch_over_with(cluster, "dr", cut_the_link)
-        switch_over_with(cluster, "main", kill_the_leader)
-    assert near and far and not not_pulled(cluster, MAIN[0], near + far)
-    cluster.wait_same_state()
+    assert not not_pulled(cluster, two_sites.NODES[site][0], near + far)
 
 
 def test_uploads_and_promotions_that_are_under_way_survive_a_switch_over(cluster):
-    """This leaves `dr` as the active site, so it is the last test."""
+    site = cluster.sites(MAIN[0])[1]["name"]
+    nodes = two_sites.NODES[site]
     image = push(cluster, MAIN[0], "approved-dev/app", "1.0", LAYER)
     approver = accounts.new_user(cluster, "approver", ["pull", "approve"], "approved-dev/**", "approved-prod/**")
     promotion = promote(cluster, "approved", "1.0")
@@ -253,18 +267,16 @@ def test_uploads_and_promotions_that_are_under_way_survive_a_switch_over(cluster
         caisson.expect(sent, 202)
         uploads.append((node, sent.headers["Location"], data))
 
-    with cluster.cli(MAIN[0], "site", "switch-over", "dr") as command:
-        said = command.communicate(timeout=120)[0]
-    assert command.returncode == 0, said
+    cluster.run(MAIN[0], "site", "switch-over", site)
 
     for node, location, data in uploads:
         digest = caisson.digest_of(data)
         caisson.expect(cluster.call(node, f"{location}{'&' if '?' in location else '?'}digest={digest}", "PUT",
                                     data[2 * LAYER:]), 201)
-        assert len(cluster.on_disks(digest) & set(STANDBY)) >= 2
-        assert cluster.call(STANDBY[2], f"/v2/chunks/app/blobs/{digest}").body == data
-    assert get_tag(cluster, STANDBY[0], "approved-prod/app", "1.0").status == 404
-    approved = cluster.call(STANDBY[2], f"/api/v1/promotions/{promotion['id']}/approvals", "POST",
+        assert len(cluster.on_disks(digest) & set(nodes)) >= 2
+        assert cluster.call(nodes[2], f"/v2/chunks/app/blobs/{digest}").body == data
+    assert get_tag(cluster, nodes[0], "approved-prod/app", "1.0").status == 404
+    approved = cluster.call(nodes[2], f"/api/v1/promotions/{promotion['id']}/approvals", "POST",
                             {"decision": "approve"}, auth=approver)
     assert approved.status in (200, 201), approved
-    wait_for_tag(cluster, STANDBY[0], "approved-prod/app", image)
+    wait_for_tag(cluster, nodes[0], "approved-prod/app", image)

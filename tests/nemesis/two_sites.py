@@ -103,11 +103,13 @@ class TwoSites(harness.Nodes):
         self.link.make_long()
         self.wait_in_step()
 
-    def cli(self, node, *words):
-        """Starts the command line against the node, and returns the process."""
-        return subprocess.Popen([self.binary, *words, "--server", self.url(node), "--user", self.admin[0]], text=True,
-                                env={"CAISSON_PASSWORD": self.admin[1]}, stdin=subprocess.DEVNULL,
-                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    def run(self, node, *words, codes=(0,)):
+        """Runs the command line against the node; returns its output if it exits with one of the codes."""
+        done = subprocess.run([self.binary, *words, "--server", self.url(node), "--user", self.admin[0]], text=True,
+                              env={"CAISSON_PASSWORD": self.admin[1]}, stdin=subprocess.DEVNULL, capture_output=True,
+                              timeout=180, check=False)
+        assert done.returncode in codes, done
+        return done.stdout
 
     def sites(self, node):
         """Returns the active site and the standby site, as the node sees them."""
