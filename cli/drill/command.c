@@ -19,6 +19,7 @@
 #include "cli/drill/health.h"
 #include "cli/drill/history.h"
 #include "cli/drill/local.h"
+#include "cli/drill/nodes.h"
 #include "cli/drill/report.h"
 #include "cli/drill/repository.h"
 #include "cli/drill/run.h"
@@ -36,7 +37,7 @@
 
 static struct {
     const char *hook, *directory, *nodes, *repository, *hold, *calm, *timeout, *report, *zone;
-    const char *write_gap, *read_gap, *errors;
+    const char *write_gap, *read_gap, *errors, *lag, *recovery;
     bool is_local, is_unrecorded;
 } given;
 
@@ -63,15 +64,19 @@ static const char *const usage =
     "  hang-disk         the leader's disk hangs\n"
     "  rolling-restart   every node is restarted, the leader last\n"
     "  zone              all nodes of one zone are killed at once and started again\n"
+    "  standby           measures the standby site's recovery point, and rehearses a\n"
+    "                    recovery on one of its nodes\n"
+    "  switch-over       the standby site becomes the active one, and then returns\n"
     "\n"
-    "Access to the nodes (not needed for handover):\n"
+    "Access to the nodes (not needed for handover and switch-over):\n"
     "  --hook COMMAND        called as COMMAND ACTION NODE with ACTION one of kill,\n"
     "                        start, pause, resume, cut, heal, fill, free, freeze,\n"
-    "                        thaw, restart; must exit with 0 within 60s\n"
+    "                        thaw, restart, rehearse; must exit with 0 within 60s\n"
     "  --cluster-dir DIR     the directory of a cluster that scripts/cluster started\n"
     "  --local               use a temporary cluster\n"
     "  --nodes N             the size of the temporary cluster (default 3; with\n"
-    "                        the kind zone, 6 nodes in the zones a, b and c)\n"
+    "                        the kind zone, 6 nodes in the zones a, b and c);\n"
+    "                        standby and switch-over add a site of 2 nodes\n"
     "\n"
     "  --zone ZONE           the zone to kill (default: that of the leader)\n"
     "  --repository NAME     the repository for test images (default caisson/drill)\n"
@@ -82,6 +87,8 @@ static const char *const usage =
     "  --max-read-gap TIME   fail if reads are interrupted for longer than this\n"
     "  --max-errors N        fail if more than N requests fail, excluding requests to\n"
     "                        the faulty nodes\n"
+    "  --max-lag TIME        standby: the limit of the recovery point (default 1m)\n"
+    "  --max-recovery TIME   standby: the limit of the rehearsed time (default 5m)\n"
     "  --report DIR          write report.txt, report.json, report.html and\n"
     "                        operations.jsonl to this directory\n"
     "  --no-record           do not store the result in the cluster\n"
@@ -136,6 +143,23 @@ static bool wants(const struct drill_command *drill, enum drill_fault fault)
     return false;
 }
 
+static bool wants_standby_site(const struct drill_command *drill)
+{
+    return wants(drill, DRILL_STANDBY) || wants(drill, DRILL_SWITCH_OVER);
+}
+
+static enum error read_standby_limits(struct drill_command *drill, struct reason *why)
+{
+    enum error error = read_time(given.lag, 60000, &drill->setup.max_lag_ms, why);
+
+    if ((given.lag != NULL || given.recovery != NULL) && !wants(drill, DRILL_STANDBY)) {
+        return fail(why, ERROR_INVALID,
+                    "--max-lag and --max-recovery are only for `caisson drill run standby`");
+    }
+    return error == OK ? read_time(given.recovery, 300000, &drill->setup.max_recovery_ms, why)
+                       : error;
+}
+
 /* The kinds must have been read. */
 static enum error read_options(struct drill_command *drill, struct reason *why)
 {
@@ -153,6 +177,7 @@ static enum error read_options(struct drill_command *drill, struct reason *why)
                         : error;
     error = error == OK ? read_number(given.nodes, "--nodes", DRILL_LOCAL_NODES_MAX, n, &n, why)
                         : error;
+    error = error == OK ? read_standby_limits(drill, why) : error;
     drill->n_local = (size_t)n;
     if (error == OK && (n == 0 || drill->setup.timeout_ms == 0 || drill->setup.hold_ms > 600000 ||
                         drill->setup.calm_ms > 600000)) {
@@ -200,64 +225,38 @@ static enum error make_local(struct drill_command *drill, struct reason *why)
     enum drill_disk disk = wants(drill, DRILL_HANG_DISK)   ? DRILL_DISK_FREEZABLE
                            : wants(drill, DRILL_FULL_DISK) ? DRILL_DISK_SMALL
                                                            : DRILL_DISK_SHARED;
+    const struct drill_local_plan plan = {
+        .n_nodes = drill->n_local,
+        .n_standby = wants_standby_site(drill) ? DRILL_LOCAL_STANDBY : 0,
+        .has_zones = wants(drill, DRILL_ZONE),
+        .has_network = wants(drill, DRILL_PARTITION),
+        .disk = disk};
     enum error error;
 
-    fprintf(stderr, "Creating a temporary cluster of %zu nodes\n", drill->n_local);
-    error = drill_local_start(&drill->local, setup, drill->n_local, wants(drill, DRILL_ZONE),
-                              wants(drill, DRILL_PARTITION), disk, why);
+    fprintf(stderr, "Creating a temporary cluster of %zu nodes\n", plan.n_nodes + plan.n_standby);
+    error = drill_local_start(&drill->local, setup, &plan, why);
     drill->injector.freezer = disk == DRILL_DISK_FREEZABLE ? &drill->local.freezer : NULL;
     drill->injector.directory = drill->local.directory;
     drill->injector.is_ours = true;
     drill->injector.disk = drill->local.disk;
     memcpy(drill->injector.network, drill->local.network, sizeof drill->injector.network);
-    drill->password = memory_string(drill->local.password);
-    setup->user = "admin";
-    setup->password = drill->password;
     return error;
-}
-
-/* Read the names, ids and addresses of the members from any node. */
-static enum error read_members(struct drill_command *drill, const json_t *view, struct reason *why)
-{
-    struct drill_setup *setup = &drill->setup;
-    const char *scheme = strncmp(drill->client.server, "https:", 6) == 0 ? "https" : "http";
-    const char *cluster = json_member_string(view, "cluster");
-    const json_t *member;
-    size_t i;
-
-    snprintf(setup->cluster, sizeof setup->cluster, "%s", cluster == NULL ? "" : cluster);
-    setup->n_nodes = 0;
-    json_array_foreach(json_object_get(view, "members"), i, member)
-    {
-        struct drill_node *node = &setup->nodes[setup->n_nodes];
-        const char *name = json_member_string(member, "name");
-        const char *id = json_member_string(member, "id");
-        const char *address = json_member_string(member, "address");
-
-        if (name == NULL || id == NULL || address == NULL || setup->n_nodes == DRILL_NODES_MAX) {
-            return fail(why, ERROR_UNSUPPORTED, "cannot read the cluster's list of nodes");
-        }
-        snprintf(node->name, sizeof node->name, "%s", name);
-        snprintf(node->id, sizeof node->id, "%s", id);
-        snprintf(node->url, sizeof node->url, "%s://%s", scheme, address);
-        snprintf(node->zone, sizeof node->zone, "%s", cli_text_or(member, "zone", ""));
-        node->is_nonvoting = json_is_false(json_object_get(member, "votes"));
-        setup->n_nodes++;
-    }
-    return setup->n_nodes > 0 ? OK : fail(why, ERROR_UNAVAILABLE, "the cluster has no nodes");
 }
 
 static int find_cluster(struct drill_command *drill, struct reason *why)
 {
     const struct cli_call call = {.method = "GET", .path = "/api/v1/cluster"};
     struct cli_reply reply;
+    const char *scheme;
     int code;
 
     if (given.is_local) {
         drill->client.server = drill->setup.nodes[0].url;
     }
+    scheme = strncmp(drill->client.server, "https:", 6) == 0 ? "https" : "http";
     code = cli_send(&drill->client, &call, &reply);
-    if (code == CLI_OK && read_members(drill, reply.body, why) != OK) {
+    if (code == CLI_OK &&
+        drill_nodes_read(&drill->setup, reply.body, scheme, wants_standby_site(drill), why) != OK) {
         code = cli_fail(CLI_FAILED, "%s", why->text);
     }
     cli_reply_release(&reply);
@@ -290,7 +289,7 @@ static void write_operations(const struct drill_command *drill, const struct dri
 {
     const char *names[DRILL_NODES_MAX];
 
-    for (size_t i = 0; i < drill->setup.n_nodes; i++) {
+    for (size_t i = 0; i < drill_count_nodes(&drill->setup); i++) {
         names[i] = drill->setup.nodes[i].name;
     }
     for (size_t i = 0; i < result->history.n; i++) {
@@ -407,7 +406,7 @@ static int run_faults(struct drill_command *drill, struct reason *why)
     random_hex(drill->setup.id, 16);
     drill->setup.start_wall_ms = clock_wall_ms();
     drill->setup.start_ns = clock_monotonic_ns();
-    fprintf(stderr, "Drilling %zu nodes\n", drill->setup.n_nodes);
+    fprintf(stderr, "Drilling %zu nodes\n", drill_count_nodes(&drill->setup));
     error = drill_run(&drill->setup, &drill->injector, drill->faults, drill->n_faults, tell, result,
                       why);
     if (error != OK) {
@@ -428,7 +427,9 @@ static int run_faults(struct drill_command *drill, struct reason *why)
 static int show_dry_run(const struct drill_command *drill)
 {
     json_t *kinds = json_array();
-    size_t n_nodes = given.is_local ? drill->n_local : drill->setup.n_nodes;
+    size_t n_nodes = given.is_local
+                         ? drill->n_local + (wants_standby_site(drill) ? DRILL_LOCAL_STANDBY : 0)
+                         : drill_count_nodes(&drill->setup);
 
     for (size_t i = 0; i < drill->n_faults; i++) {
         json_array_append_new(kinds, json_string(drill_fault_name(drill->faults[i])));
@@ -522,6 +523,8 @@ static const struct cli_option options[] = {
     CLI_OPTION("--max-write-gap", given.write_gap),
     CLI_OPTION("--max-read-gap", given.read_gap),
     CLI_OPTION("--max-errors", given.errors),
+    CLI_OPTION("--max-lag", given.lag),
+    CLI_OPTION("--max-recovery", given.recovery),
     CLI_OPTION("--report", given.report),
     CLI_OPTION("--no-record", given.is_unrecorded),
     {0},
@@ -531,10 +534,15 @@ static const struct cli_option options[] = {
 static int confirm(const struct cli_args *args, const struct drill_command *drill)
 {
     for (size_t i = 0; !given.is_local && i < drill->n_faults; i++) {
-        if (drill->faults[i] != DRILL_HANDOVER) {
+        if (drill->faults[i] != DRILL_HANDOVER && drill->faults[i] != DRILL_SWITCH_OVER) {
             return cli_confirm(args, CLI_TEXT_OF("Make nodes of the cluster at %s fail on purpose?",
                                                  drill->client.server));
         }
+    }
+    if (!given.is_local && wants(drill, DRILL_SWITCH_OVER)) {
+        return cli_confirm(args,
+                           CLI_TEXT_OF("Switch the cluster at %s to its standby site and back?",
+                                       drill->client.server));
     }
     return CLI_OK;
 }

@@ -31,14 +31,18 @@ struct drill_node {
 struct drill_setup {
     char id[33];      /* The id of this run, part of canary tags. */
     char cluster[33]; /* 32 hex digits. */
+    /* The n_nodes of the active site come first, and only they get the test clients. The n_standby
+     * of the standby site follow, but only if a kind of this drill is about that site. */
     struct drill_node nodes[DRILL_NODES_MAX];
-    size_t n_nodes;
-    const char *user, *password, *ca_file; /* NULL: none. */
+    size_t n_nodes, n_standby;
+    char active_site[64], standby_site[64]; /* Only valid if n_standby is not 0. */
+    const char *user, *password, *ca_file;  /* NULL: none. */
     const char *repository;
-    const char *zone;    /* The zone to kill; NULL: that of the leader. */
-    uint64_t hold_ms;    /* Least duration of a fault. */
-    uint64_t calm_ms;    /* Pause before the first fault, and after each. */
-    uint64_t timeout_ms; /* Limit for one canary operation. */
+    const char *zone;                     /* The zone to kill; NULL: that of the leader. */
+    uint64_t hold_ms;                     /* Least duration of a fault. */
+    uint64_t calm_ms;                     /* Pause before the first fault, and after each. */
+    uint64_t timeout_ms;                  /* Limit for one canary operation. */
+    uint64_t max_lag_ms, max_recovery_ms; /* The limits of the kind standby. */
     uint64_t start_ns, start_wall_ms;
 };
 

@@ -58,7 +58,7 @@ enum error drill_fault_parse(const char *name, enum drill_fault *out, struct rea
     }
     return fail(why, ERROR_NOT_FOUND,
                 "'%.40s' is not a valid kind of drill; choose from handover, kill-leader, pause, "
-                "partition, full-disk, hang-disk, rolling-restart and zone",
+                "partition, full-disk, hang-disk, rolling-restart, zone, standby and switch-over",
                 name);
 }
 
@@ -80,7 +80,13 @@ enum error drill_faults_can(const struct drill_faults *injector, enum drill_faul
     if (fault == DRILL_ZONE && drill_zone_check(injector->setup, why) != OK) {
         return ERROR_UNSUPPORTED;
     }
-    if (fault == DRILL_HANDOVER || injector->hook != NULL) {
+    if ((fault == DRILL_STANDBY || fault == DRILL_SWITCH_OVER) && injector->setup->n_standby == 0) {
+        return fail(why, ERROR_UNSUPPORTED,
+                    "%s needs a standby site with nodes, and this cluster has none: see `caisson "
+                    "site create --help`, or use --local",
+                    name);
+    }
+    if (fault == DRILL_HANDOVER || fault == DRILL_SWITCH_OVER || injector->hook != NULL) {
         return OK;
     }
     if (injector->directory == NULL) {
@@ -109,21 +115,36 @@ enum error drill_faults_can(const struct drill_faults *injector, enum drill_faul
 
 /* --- the hook --------------------------------------------------------------------------------- */
 
-static enum error call_hook(const struct drill_faults *injector, const char *action,
-                            unsigned number, struct reason *why)
-{
-    const struct drill_node *node = &injector->setup->nodes[number];
-    const char *const arguments[] = {injector->hook, action, node->name, NULL};
+struct hook_call {
+    const char *arguments[4], *environment[5];
+    uint64_t timeout_ms;
     char text[4][TEXT];
-    const char *const environment[] = {text[0], text[1], text[2], text[3], NULL};
-    enum error error;
+};
 
+static void prepare_call(const struct drill_faults *injector, const char *action,
+                         const struct drill_node *node, struct hook_call *call)
+{
+    char(*text)[TEXT] = call->text;
+
+    *call = (struct hook_call){.arguments = {injector->hook, action, node->name},
+                               .environment = {text[0], text[1], text[2], text[3]},
+                               .timeout_ms = injector->hook_ms == 0 ? DRILL_HOOK_MS
+                                                                    : injector->hook_ms};
     snprintf(text[0], TEXT, "CAISSON_DRILL_ACTION=%s", action);
     snprintf(text[1], TEXT, "CAISSON_DRILL_MEMBER=%s", node->name);
     snprintf(text[2], TEXT, "CAISSON_DRILL_MEMBER_ID=%s", node->id);
     snprintf(text[3], TEXT, "CAISSON_DRILL_URL=%s", node->url);
-    error = drill_run_program(arguments, environment,
-                              injector->hook_ms == 0 ? DRILL_HOOK_MS : injector->hook_ms, why);
+}
+
+static enum error call_hook(const struct drill_faults *injector, const char *action,
+                            unsigned number, struct reason *why)
+{
+    const struct drill_node *node = &injector->setup->nodes[number];
+    struct hook_call call;
+    enum error error;
+
+    prepare_call(injector, action, node, &call);
+    error = drill_run_program(call.arguments, call.environment, call.timeout_ms, why);
     if (error != OK) {
         reason_prefix(why, "hook, %s %s", action, node->name);
     }
@@ -319,9 +340,29 @@ static enum error do_here(const struct drill_faults *injector, const char *actio
 enum error drill_faults_do(const struct drill_faults *injector, const char *action, unsigned node,
                            struct reason *why)
 {
-    PRE(node < injector->setup->n_nodes);
+    PRE(node < drill_count_nodes(injector->setup));
     return injector->hook != NULL ? call_hook(injector, action, node, why)
                                   : do_here(injector, action, node, why);
+}
+
+enum error drill_faults_rehearse(const struct drill_faults *injector, unsigned node,
+                                 bool with_errors, struct buffer *output, struct reason *why)
+{
+    const struct drill_setup *setup = injector->setup;
+    char directory[TEXT];
+    const char *const here[] = {"/proc/self/exe", "cluster", "recover", "--data-dir", directory,
+                                "--dry-run",      "-o",      "json",    NULL};
+    struct hook_call call;
+
+    prepare_call(injector, "rehearse", &setup->nodes[node], &call);
+    if (injector->hook == NULL) {
+        snprintf(directory, sizeof directory, "%s/%s", injector->directory,
+                 setup->nodes[node].name);
+    }
+    return drill_read_program(injector->hook != NULL ? call.arguments : here, call.environment,
+                              setup->max_recovery_ms > call.timeout_ms ? setup->max_recovery_ms
+                                                                       : call.timeout_ms,
+                              with_errors, output, why);
 }
 
 /* --- several nodes at once -------------------------------------------------------------------- */
@@ -349,7 +390,7 @@ enum error drill_faults_do_all(const struct drill_faults *injector, const char *
     enum error error = OK;
     size_t n = 0;
 
-    for (unsigned node = 0; node < injector->setup->n_nodes; node++) {
+    for (unsigned node = 0; node < drill_count_nodes(injector->setup); node++) {
         if (drill_nodes_have(*nodes, node)) {
             struct job *job = &jobs[n++];
             int rv;

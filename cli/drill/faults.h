@@ -10,6 +10,7 @@
 /* The faults of a drill, and the two ways to inject them: a program that the operator names (the
  * hook), or directly, in a directory made by scripts/cluster (D/node-1.pid, D/node-1.yaml). */
 
+struct buffer;
 struct drill_freezer;
 struct drill_setup;
 
@@ -21,7 +22,9 @@ struct drill_setup;
     X(DRILL_FULL_DISK, "full-disk", "fill", "free")                                                \
     X(DRILL_HANG_DISK, "hang-disk", "freeze", "thaw")                                              \
     X(DRILL_ROLLING_RESTART, "rolling-restart", "restart", "")                                     \
-    X(DRILL_ZONE, "zone", "kill", "start")
+    X(DRILL_ZONE, "zone", "kill", "start")                                                         \
+    X(DRILL_STANDBY, "standby", "kill", "start")                                                   \
+    X(DRILL_SWITCH_OVER, "switch-over", "", "")
 
 enum drill_fault {
 #define X(id, name, begin, end) id,
@@ -58,6 +61,12 @@ enum error drill_faults_can(const struct drill_faults *injector, enum drill_faul
  * restart. Blocking, bounded in time. */
 enum error drill_faults_do(const struct drill_faults *injector, const char *action, unsigned node,
                            struct reason *why) MUST_USE;
+/* Perform the action "rehearse", which is `caisson cluster recover --dry-run -o json` on the node's
+ * data directory. It may take as long as setup->max_recovery_ms, if that is longer than the limit
+ * of a hook. with_errors and output are as for drill_read_program(). */
+enum error drill_faults_rehearse(const struct drill_faults *injector, unsigned node,
+                                 bool with_errors, struct buffer *output,
+                                 struct reason *why) MUST_USE;
 /* Perform an action on a set of nodes (cli/drill/nodes.h) at the same time, and wait for all of
  * them. Afterwards, *nodes has those on which it failed, and why describes the first failure. */
 enum error drill_faults_do_all(const struct drill_faults *injector, const char *action,

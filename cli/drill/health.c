@@ -20,6 +20,8 @@ struct wait {
     /* Tests one node's view of the cluster. If it returns false, it has written what. */
     bool (*holds)(struct wait *wait, unsigned node, const json_t *view);
     uint32_t asked; /* The nodes at which it must hold. */
+    const char *site;
+    bool had_copies;
     struct drill_http http;
     uint64_t from_ms, asked_ms; /* The start of the wait, and of the last request. */
     char what[DRILL_HEALTH_SIZE];
@@ -51,7 +53,7 @@ static enum error wait_until(const struct drill_setup *setup, struct wait *wait,
 
     wait->from_ms = clock_monotonic_ms();
     drill_http_open(&wait->http, setup);
-    while (error == OK && node < setup->n_nodes) {
+    while (error == OK && node < drill_count_nodes(setup)) {
         if (!drill_nodes_have(wait->asked, node) || holds_at(wait, node)) {
             node++;
         } else if (clock_monotonic_ms() >= wait->from_ms + timeout_ms) {
@@ -67,19 +69,27 @@ static enum error wait_until(const struct drill_setup *setup, struct wait *wait,
 
 /* --- ready ------------------------------------------------------------------------------------ */
 
-static bool is_ready(struct wait *wait, unsigned node, const json_t *view)
+static bool answers_ready(struct wait *wait, unsigned node)
 {
     const struct drill_call call = {
         .method = "GET", .node = node, .path = "/readyz", .timeout_ms = REQUEST_MS};
     struct drill_http *http = &wait->http;
     long status = drill_http_call(http, &call);
-    const json_t *member;
-    size_t i;
 
     if (status != 200) { /* The body of a 503 starts with the reason. */
         snprintf(wait->what, sizeof wait->what, "%s: %.*s", http->setup->nodes[node].name,
                  status == 503 ? (int)strcspn(buffer_string(&http->body), "\n") : -1,
                  status == 503 ? buffer_string(&http->body) : http->error);
+    }
+    return status == 200;
+}
+
+static bool is_ready(struct wait *wait, unsigned node, const json_t *view)
+{
+    const json_t *member;
+    size_t i;
+
+    if (!answers_ready(wait, node)) {
         return false;
     }
     json_array_foreach(json_object_get(view, "members"), i, member)
@@ -88,6 +98,9 @@ static bool is_ready(struct wait *wait, unsigned node, const json_t *view)
         /* Earlier versions have no "votes", and all their members vote. */
         bool votes = !json_is_false(json_object_get(member, "votes"));
 
+        if (json_is_true(json_object_get(member, "standby"))) {
+            continue;
+        }
         if (role == NULL || (strcmp(role, "learner") != 0) != votes ||
             !json_is_true(json_object_get(member, "reachable"))) {
             snprintf(wait->what, sizeof wait->what, "%s is not a reachable %s",
@@ -101,7 +114,7 @@ static bool is_ready(struct wait *wait, unsigned node, const json_t *view)
 enum error drill_wait_ready(const struct drill_setup *setup, uint64_t timeout_ms,
                             char what[DRILL_HEALTH_SIZE], struct reason *why)
 {
-    struct wait wait = {.holds = is_ready, .asked = DRILL_ALL_NODES};
+    struct wait wait = {.holds = is_ready, .asked = drill_active_nodes(setup)};
     enum error error = wait_until(setup, &wait, timeout_ms, why);
 
     memcpy(what, wait.what, sizeof wait.what);
@@ -145,7 +158,7 @@ static bool reaches_only_asked(struct wait *wait, unsigned node, const json_t *v
 enum error drill_wait_unreachable(const struct drill_setup *setup, uint32_t nodes,
                                   uint64_t timeout_ms, struct reason *why)
 {
-    struct wait wait = {.holds = reaches_only_asked, .asked = ~nodes};
+    struct wait wait = {.holds = reaches_only_asked, .asked = drill_active_nodes(setup) & ~nodes};
 
     return wait_until(setup, &wait, timeout_ms, why);
 }
@@ -187,11 +200,80 @@ static bool has_copies(struct wait *wait, unsigned node, const json_t *view)
 enum error drill_wait_copies(const struct drill_setup *setup, uint64_t timeout_ms,
                              struct reason *why)
 {
-    struct wait wait = {.holds = has_copies, .asked = DRILL_ALL_NODES};
+    struct wait wait = {.holds = has_copies, .asked = drill_active_nodes(setup)};
     enum error error = wait_until(setup, &wait, timeout_ms, why);
 
     if (error == ERROR_IO) {
         reason_prefix(why, "the copies are not complete after %" PRIu64 " s", timeout_ms / 1000);
+    }
+    return error;
+}
+
+/* --- sites ------------------------------------------------------------------------------------ */
+
+static bool is_standby_up(struct wait *wait, unsigned node, const json_t *view)
+{
+    const json_t *site = json_array_get(json_object_get(view, "sites"), 1);
+    int64_t n_up = json_member_int(site, "nodes_up", 0), n = json_member_int(site, "nodes", -1);
+    const char *name = wait->http.setup->nodes[node].name;
+
+    if (!json_is_true(json_object_get(view, "has_quorum"))) {
+        snprintf(wait->what, sizeof wait->what, "%s does not reach the leader", name);
+        return false;
+    }
+    snprintf(wait->what, sizeof wait->what, "%s reports that %" PRId64 " of its %zu nodes are up",
+             name, n_up, wait->http.setup->n_standby);
+    return n_up == n && answers_ready(wait, node);
+}
+
+enum error drill_wait_standby(const struct drill_setup *setup, uint32_t nodes, uint64_t timeout_ms,
+                              struct reason *why)
+{
+    struct wait wait = {.holds = is_standby_up, .asked = nodes};
+    enum error error = wait_until(setup, &wait, timeout_ms, why);
+
+    if (error == ERROR_IO) {
+        reason_prefix(why, "the site %s is not healthy", setup->standby_site);
+    }
+    return error;
+}
+
+static bool is_active(struct wait *wait, unsigned node, const json_t *view)
+{
+    const json_t *sites = json_object_get(view, "sites");
+    const json_t *active = json_array_get(sites, 0), *standby = json_array_get(sites, 1);
+    const char *obstacle = NULL;
+
+    if (!json_is_true(json_object_get(view, "has_quorum"))) {
+        obstacle = "no quorum";
+    } else if (strcmp(cli_text(active, "name"), wait->site) != 0) {
+        obstacle = "that the other site is active";
+    } else if (json_member_int(active, "voters", 0) !=
+                   json_member_int(active, "wanted_voters", -1) ||
+               json_member_int(standby, "voters", -1) != 0) {
+        obstacle = "that the votes have not all moved";
+    } else if (!wait->had_copies && json_member_int(active, "unsafe_blobs", -1) != 0) {
+        obstacle = "blobs with too few copies there";
+    }
+    if (obstacle != NULL) {
+        snprintf(wait->what, sizeof wait->what, "%s reports %s", wait->http.setup->nodes[node].name,
+                 obstacle);
+        return false;
+    }
+    /* The count comes from the log, and new pushes raise it again, so one sighting is enough. */
+    wait->had_copies = true;
+    return true;
+}
+
+enum error drill_wait_active(const struct drill_setup *setup, const char *site, uint32_t nodes,
+                             uint64_t timeout_ms, struct reason *why)
+{
+    struct wait wait = {.holds = is_active, .asked = nodes, .site = site};
+    enum error error = wait_until(setup, &wait, timeout_ms, why);
+
+    if (error == ERROR_IO) {
+        reason_prefix(why, "the switch-over to %s is not complete after %" PRIu64 " s", site,
+                      timeout_ms / 1000);
     }
     return error;
 }

@@ -13,8 +13,9 @@ struct drill_setup;
 
 #define DRILL_HEALTH_SIZE 300
 
-/* Wait until every node has a quorum, all reach each other, and those that should vote do so. When
- * the time is up, this one returns ERROR_TIMEOUT, and what has the obstacle alone. */
+/* Wait until every node of the active site has a quorum, all of them reach each other, and those
+ * that should vote do so. When the time is up, this one returns ERROR_TIMEOUT, and what has the
+ * obstacle alone. */
 enum error drill_wait_ready(const struct drill_setup *setup, uint64_t timeout_ms,
                             char what[DRILL_HEALTH_SIZE], struct reason *why) MUST_USE;
 /* Wait until all other nodes say that they cannot reach this set of nodes (cli/drill/nodes.h). */
@@ -26,5 +27,13 @@ enum error drill_wait_zone_safe(const struct drill_setup *setup, uint64_t timeou
 /* Wait until all content from before this call has its copies. */
 enum error drill_wait_copies(const struct drill_setup *setup, uint64_t timeout_ms,
                              struct reason *why) MUST_USE;
+/* Wait until every node of this set (cli/drill/nodes.h) is ready, has a quorum, and reports that
+ * all nodes of the standby site are up. */
+enum error drill_wait_standby(const struct drill_setup *setup, uint32_t nodes, uint64_t timeout_ms,
+                              struct reason *why) MUST_USE;
+/* Wait until the nodes of this set report that the site is active, has all the votes, and has had
+ * two copies of all content. */
+enum error drill_wait_active(const struct drill_setup *setup, const char *site, uint32_t nodes,
+                             uint64_t timeout_ms, struct reason *why) MUST_USE;
 
 #endif

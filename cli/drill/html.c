@@ -170,6 +170,12 @@ static void card(const json_t *report, const char *key, const char *what, bool i
 static void write_cards(const json_t *report, struct buffer *out)
 {
     buffer_append_string(out, "<div class=\"cards\">");
+    if (json_is_integer(json_object_get(report, "recovery_point_ms"))) {
+        card(report, "recovery_point_ms", "recovery point", true, false, out);
+    }
+    if (json_is_integer(json_object_get(report, "rehearsed_recovery_ms"))) {
+        card(report, "rehearsed_recovery_ms", "recovery time, rehearsed", true, false, out);
+    }
     card(report, "lost", "acknowledged writes lost", false, true, out);
     card(report, "stale", "stale reads", false, true, out);
     card(report, "write_gap_ms", "longest time without a write", true, false, out);
@@ -464,7 +470,7 @@ static void write_steps(const json_t *report, struct buffer *out)
     {
         char sentence[DRILL_SENTENCE_SIZE];
 
-        if (drill_step_describe_zone(step, sentence)) {
+        if (drill_step_describe(step, sentence)) {
             buffer_append_string(out, "<p>");
             escape(out, sentence);
             buffer_append_string(out, "</p>");

@@ -7,6 +7,7 @@
 #include "base/json.h"
 #include "cli/client.h"
 #include "cli/drill/drill.h"
+#include "cli/drill/nodes.h"
 #include "node/core/peers/blocking.h"
 
 #include <stdio.h>
@@ -72,7 +73,7 @@ long drill_http_call(struct drill_http *http, const struct drill_call *call)
 {
     struct blocking *blocking = http->blocking;
 
-    PRE(call->node < http->setup->n_nodes && call->path[0] == '/');
+    PRE(call->node < drill_count_nodes(http->setup) && call->path[0] == '/');
     begin(http, call);
     buffer_clear(&http->body);
     http->error[0] = '\0';

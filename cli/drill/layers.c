@@ -233,7 +233,7 @@ struct drill_layers *drill_layers_start(const struct drill_setup *setup,
 
     layers->setup = setup;
     layers->history = history;
-    layers->capacity = setup->n_nodes *
+    layers->capacity = drill_count_nodes(setup) *
                        (1 + DRILL_STEPS_MAX * (DRILL_LAYERS_PER_STEP + DRILL_LAYERS_PER_RUSH + 2));
     layers->all = memory_zero(layers->capacity * sizeof *layers->all);
     open_client(layers, DRILL_NODES_MAX, &layers->own);
@@ -300,31 +300,52 @@ static enum error insist(struct drill_layers *layers,
     return error;
 }
 
-static enum error pull_everywhere(struct drill_layers *layers, uint32_t except, struct layer *layer,
-                                  struct reason *why)
+static enum error pull_through(struct drill_layers *layers, uint32_t nodes, struct layer *layer,
+                               struct reason *why)
 {
     enum error error = OK;
 
-    for (unsigned node = 0; error == OK && node < layers->setup->n_nodes; node++) {
-        error = drill_nodes_have(except, node) ? OK : insist(layers, pull, node, layer, why);
+    for (unsigned node = 0; error == OK && node < drill_count_nodes(layers->setup); node++) {
+        error = drill_nodes_have(nodes, node) ? insist(layers, pull, node, layer, why) : OK;
+    }
+    return error;
+}
+
+static enum error prove_through(struct drill_layers *layers, uint32_t nodes, struct reason *why)
+{
+    enum error error = OK;
+
+    for (unsigned from = 0; error == OK && from < drill_count_nodes(layers->setup); from++) {
+        struct layer *layer;
+
+        if (!drill_nodes_have(nodes, from)) {
+            continue;
+        }
+        layer = new_layer(&layers->own);
+        error = insist(layers, push, from, layer, why);
+        error = error == OK ? pull_through(layers, nodes, layer, why) : error;
     }
     return error;
 }
 
 enum error drill_layers_prove(struct drill_layers *layers, uint32_t except, struct reason *why)
 {
-    enum error error = OK;
+    return prove_through(layers, drill_active_nodes(layers->setup) & ~except, why);
+}
 
-    for (unsigned from = 0; error == OK && from < layers->setup->n_nodes; from++) {
-        struct layer *layer;
+enum error drill_layers_prove_standby(struct drill_layers *layers, struct reason *why)
+{
+    return prove_through(layers, drill_standby_nodes(layers->setup), why);
+}
 
-        if (drill_nodes_have(except, from)) {
-            continue;
-        }
-        layer = new_layer(&layers->own);
-        error = insist(layers, push, from, layer, why);
-        error = error == OK ? pull_everywhere(layers, except, layer, why) : error;
-    }
+enum error drill_layers_push(struct drill_layers *layers, unsigned node, struct digest *layer,
+                             struct digest *manifest, struct reason *why)
+{
+    struct layer *pushed = new_layer(&layers->own);
+    enum error error = insist(layers, push, node, pushed, why);
+
+    *layer = pushed->digest;
+    *manifest = pushed->manifest;
     return error;
 }
 
@@ -339,7 +360,8 @@ enum error drill_layers_verify(struct drill_layers *layers, uint32_t except, siz
     }
     for (size_t i = 0; error == OK && i < atomic_load(&layers->n); i++) {
         if (atomic_load(&layers->all[i].is_acknowledged)) {
-            error = pull_everywhere(layers, except, &layers->all[i], why);
+            error = pull_through(layers, drill_active_nodes(layers->setup) & ~except,
+                                 &layers->all[i], why);
             *verified += error == OK;
         }
         /* An interrupt must not wait for all layers while nodes are down. */

@@ -13,6 +13,7 @@
  * One thread for each node pushes and pulls throughout. All functions are for the thread of
  * drill_run(). */
 
+struct digest;
 struct drill_history;
 struct drill_layers;
 struct drill_setup;
@@ -43,6 +44,13 @@ enum error drill_layers_rush(struct drill_layers *layers, struct reason *why) MU
  */
 enum error drill_layers_prove(struct drill_layers *layers, uint32_t except,
                               struct reason *why) MUST_USE;
+/* The same through the nodes of the standby site, at most once for each step. */
+enum error drill_layers_prove_standby(struct drill_layers *layers, struct reason *why) MUST_USE;
+/* Push one new image through the node, and return the digests of its layer and its manifest. At
+ * most DRILL_LAYERS_PER_RUSH times in a step without a rush. The errors are as for
+ * drill_layers_prove(). */
+enum error drill_layers_push(struct drill_layers *layers, unsigned node, struct digest *layer,
+                             struct digest *manifest, struct reason *why) MUST_USE;
 /* Wait for the pushes under way, and pull every acknowledged layer through each node. Sets
  * *verified to the number of layers that all of them returned. except and the errors are as for
  * drill_layers_prove(). */

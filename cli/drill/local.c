@@ -33,6 +33,7 @@
 #define IP_MS        10000
 #define LOG_MAX      (1024 * 1024)
 #define PORT_TRIES   200
+#define STANDBY_SITE "standby"
 
 /* --- addresses -------------------------------------------------------------------------------- */
 
@@ -217,7 +218,9 @@ static enum error write_config(const struct drill_local *local, size_t node, str
             buffer_print(&yaml, "    - %s\n", text[0]);
         }
     }
-    if (local->has_zones) {
+    if (node > local->n_active) {
+        buffer_print(&yaml, "  site: " STANDBY_SITE "\n");
+    } else if (local->has_zones) {
         buffer_print(&yaml, "  zone: %s\n  votes: %s\n", zone_of(node),
                      node <= DRILL_LOCAL_ZONES ? "true" : "false");
     }
@@ -346,6 +349,32 @@ static enum error wait_healthy(const struct drill_local *local, const struct dri
     return status == 200 ? OK : fail_start(local, setup->nodes[node].name, why);
 }
 
+/* A new cluster refuses this until it has reached the newest feature level. */
+static enum error create_site(const struct drill_setup *setup, struct reason *why)
+{
+    const struct drill_call call = {.method = "PUT",
+                                    .path = "/api/v1/sites/" STANDBY_SITE,
+                                    .content_type = "application/json",
+                                    .body = BYTES_LITERAL("{}"),
+                                    .timeout_ms = 5000};
+    uint64_t end = clock_monotonic_ms() + READY_MS;
+    struct drill_http http;
+    enum error error = OK;
+    struct reason said;
+
+    drill_http_open(&http, setup);
+    while (error == OK && drill_http_call(&http, &call) / 100 != 2) {
+        if (clock_monotonic_ms() >= end) {
+            error = fail(why, ERROR_IO,
+                         "cannot create the standby site of the temporary cluster: %s",
+                         drill_http_reason(&http, &said));
+        }
+        uv_sleep(50);
+    }
+    drill_http_close(&http);
+    return error;
+}
+
 /* Start them one after the other, so that the members are listed in the order of their numbers. */
 static enum error start_nodes(struct drill_local *local, struct drill_setup *setup,
                               struct reason *why)
@@ -357,7 +386,8 @@ static enum error start_nodes(struct drill_local *local, struct drill_setup *set
 
     memcpy(copy.network, local->network, sizeof copy.network);
     for (size_t i = 1; error == OK && i <= local->n_nodes; i++) {
-        error = write_config(local, i, why);
+        error = i == local->n_active + 1 ? create_site(setup, why) : OK;
+        error = error == OK ? write_config(local, i, why) : error;
         if (error == OK) {
             error = drill_faults_do(&copy, "start", (unsigned)i - 1, why);
         }
@@ -368,19 +398,21 @@ static enum error start_nodes(struct drill_local *local, struct drill_setup *set
     return error;
 }
 
-enum error drill_local_start(struct drill_local *local, struct drill_setup *setup, size_t n_nodes,
-                             bool has_zones, bool has_network, enum drill_disk disk,
-                             struct reason *why)
+enum error drill_local_start(struct drill_local *local, struct drill_setup *setup,
+                             const struct drill_local_plan *plan, struct reason *why)
 {
-    bool has_disk = disk != DRILL_DISK_SHARED;
-    unsigned n_voters = has_zones && n_nodes > DRILL_LOCAL_ZONES ? DRILL_LOCAL_ZONES
-                                                                 : (unsigned)n_nodes;
+    size_t n_nodes = plan->n_nodes;
+    enum drill_disk disk = plan->disk;
+    bool has_disk = disk != DRILL_DISK_SHARED, has_network = plan->has_network;
+    unsigned n_voters = plan->has_zones && n_nodes > DRILL_LOCAL_ZONES ? DRILL_LOCAL_ZONES
+                                                                       : (unsigned)n_nodes;
     enum error error;
 
-    *local = (struct drill_local){.n_nodes = n_nodes,
+    *local = (struct drill_local){.n_nodes = n_nodes + plan->n_standby,
+                                  .n_active = n_nodes,
                                   .disk = has_disk ? n_voters : 0,
                                   .disk_kind = disk,
-                                  .has_zones = has_zones};
+                                  .has_zones = plan->has_zones};
     if ((has_network || has_disk) && geteuid() != 0) {
         return fail(why, ERROR_UNSUPPORTED,
                     "%s on a temporary cluster requires root, because it %s: run it as root, or "
@@ -396,7 +428,10 @@ enum error drill_local_start(struct drill_local *local, struct drill_setup *setu
         error = has_network ? make_network(local, why) : find_ports(local, why);
     }
     setup->n_nodes = n_nodes;
-    for (size_t i = 0; i < n_nodes; i++) {
+    setup->n_standby = plan->n_standby;
+    setup->user = "admin";
+    setup->password = local->password;
+    for (size_t i = 0; i < local->n_nodes; i++) {
         char address[80];
 
         address_of(local, i + 1, 0, address);

@@ -18,28 +18,39 @@ struct drill_setup;
 
 #define DRILL_LOCAL_NODES_MAX 9
 #define DRILL_LOCAL_ZONES     3u
+#define DRILL_LOCAL_STANDBY   2u /* The fewest nodes that can take over the pushes. */
 
 enum drill_disk { DRILL_DISK_SHARED, DRILL_DISK_SMALL, DRILL_DISK_FREEZABLE };
 
+struct drill_local_plan {
+    size_t n_nodes;   /* Of the active site. */
+    size_t n_standby; /* Further nodes, in the site "standby". */
+    /* The nodes of the active site are dealt to the zones a, b and c, and only the first of each
+     * zone votes. */
+    bool has_zones;
+    bool has_network;
+    enum drill_disk disk;
+};
+
 struct drill_local {
     char directory[128], network[16];
-    char password[33]; /* The admin's. */
-    size_t n_nodes;
+    char password[33];            /* The admin's. */
+    size_t n_nodes;               /* Of both sites. */
     unsigned disk;                /* From 1; 0: none. */
     struct drill_freezer freezer; /* Open with DRILL_DISK_FREEZABLE. */
     /* Private. */
     enum drill_disk disk_kind;
+    size_t n_active;
     unsigned base_port, subnet;
     bool has_zones, has_network, has_mount;
     size_t n_namespaces;
 };
 
-/* Fills in the names and URLs of setup->nodes. Call drill_local_stop() even after an error.
- * has_zones: the nodes are dealt to the zones a, b and c, and only the first of each zone votes.
- * ERROR_UNSUPPORTED: has_network or a disk of its own without root. */
-enum error drill_local_start(struct drill_local *local, struct drill_setup *setup, size_t n_nodes,
-                             bool has_zones, bool has_network, enum drill_disk disk,
-                             struct reason *why) MUST_USE;
+/* Fills in the names and URLs of setup->nodes, and the login, which borrows local->password. Call
+ * drill_local_stop() even after an error. ERROR_UNSUPPORTED: has_network or a disk of its own
+ * without root. */
+enum error drill_local_start(struct drill_local *local, struct drill_setup *setup,
+                             const struct drill_local_plan *plan, struct reason *why) MUST_USE;
 /* injector: those that the drill used. */
 void drill_local_stop(struct drill_local *local, const struct drill_faults *injector);
 

@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 
+#include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -17,7 +18,17 @@ struct drill_setup;
 #define DRILL_ALL_NODES  UINT32_MAX
 #define DRILL_NAMES_SIZE 160
 
+/* Fills in the cluster, its nodes and its sites from a response of /api/v1/cluster. scheme is
+ * "http" or "https". Without with_standby, the members of a standby site are left out. */
+enum error drill_nodes_read(struct drill_setup *setup, const json_t *view, const char *scheme,
+                            bool with_standby, struct reason *why) MUST_USE;
+
 bool drill_nodes_have(uint32_t nodes, unsigned node);
+/* The number of nodes of both sites. */
+size_t drill_count_nodes(const struct drill_setup *setup);
+/* The sets of the nodes that were in each site when the drill began. */
+uint32_t drill_active_nodes(const struct drill_setup *setup);
+uint32_t drill_standby_nodes(const struct drill_setup *setup);
 size_t drill_count_voters(const struct drill_setup *setup, uint32_t nodes);
 /* Writes "node-1, node-4" to out, cut off if it is too long, and returns out. */
 const char *drill_nodes_text(const struct drill_setup *setup, uint32_t nodes,

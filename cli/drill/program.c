@@ -2,14 +2,17 @@
 
 #include "cli/drill/program.h"
 
+#include "base/bytes.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <uv.h>
@@ -68,8 +71,9 @@ static enum error wait_for(pid_t pid, const char *name, uint64_t timeout_ms, str
                 WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status));
 }
 
-enum error drill_run_program(const char *const *arguments, const char *const *environment,
-                             uint64_t timeout_ms, struct reason *why)
+/* output and errors are the descriptors that the program writes to. */
+static enum error run_into(const char *const *arguments, const char *const *environment,
+                           uint64_t timeout_ms, int output, int errors, struct reason *why)
 {
     char **variables = make_environment(environment);
     posix_spawn_file_actions_t actions;
@@ -80,7 +84,8 @@ enum error drill_run_program(const char *const *arguments, const char *const *en
     set_attributes(&attributes, POSIX_SPAWN_SETPGROUP);
     posix_spawn_file_actions_init(&actions);
     posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-    posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
+    posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO);
+    posix_spawn_file_actions_adddup2(&actions, errors, STDERR_FILENO);
     rv = posix_spawnp(&pid, arguments[0], &actions, &attributes,
                       (char *const *)(uintptr_t)arguments, variables);
     posix_spawn_file_actions_destroy(&actions);
@@ -88,6 +93,34 @@ enum error drill_run_program(const char *const *arguments, const char *const *en
     free(variables);
     return rv != 0 ? fail_errno(why, rv, "cannot run %s", arguments[0])
                    : wait_for(pid, arguments[0], timeout_ms, why);
+}
+
+enum error drill_run_program(const char *const *arguments, const char *const *environment,
+                             uint64_t timeout_ms, struct reason *why)
+{
+    return run_into(arguments, environment, timeout_ms, STDERR_FILENO, STDERR_FILENO, why);
+}
+
+enum error drill_read_program(const char *const *arguments, const char *const *environment,
+                              uint64_t timeout_ms, bool with_errors, struct buffer *output,
+                              struct reason *why)
+{
+    /* Unlike a pipe, a file needs no reader while the program runs. */
+    int fd = memfd_create("output", MFD_CLOEXEC);
+    char part[4096];
+    enum error error;
+    ssize_t n;
+
+    if (fd < 0) {
+        return fail_errno(why, errno, "cannot keep the output of %s", arguments[0]);
+    }
+    error = run_into(arguments, environment, timeout_ms, fd, with_errors ? fd : STDERR_FILENO, why);
+    for (off_t at = 0; buffer_status(output) == OK && (n = pread(fd, part, sizeof part, at)) > 0;
+         at += n) {
+        buffer_append(output, bytes_of(part, (size_t)n));
+    }
+    close(fd);
+    return error;
 }
 
 enum error drill_start_program(const char *const *arguments, const char *output, pid_t *pid,

@@ -22,6 +22,7 @@ static const struct rule {
     [DRILL_ROLLING_RESTART] = {SIGN(RESTARTED), false, "did not restart", "restarts the process"},
     /* The leader may be in another zone. If it is not, the writes prove an election. */
     [DRILL_ZONE] = {SIGN(AWAY), false, "kept answering", "stops the process"},
+    [DRILL_STANDBY] = {SIGN(AWAY), false, "kept answering", "stops the process"},
 };
 
 static const char *const sign_names[DRILL_SIGN_N] = {

@@ -9,6 +9,7 @@
 #include "cli/drill/measure.h"
 #include "cli/drill/nodes.h"
 #include "cli/drill/run.h"
+#include "cli/drill/standby.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -58,7 +59,7 @@ static json_t *nodes_json(const struct drill_setup *setup, uint32_t nodes)
 {
     json_t *names = json_array();
 
-    for (unsigned i = 0; i < setup->n_nodes; i++) {
+    for (unsigned i = 0; i < drill_count_nodes(setup); i++) {
         if (drill_nodes_have(nodes, i)) {
             json_array_append_new(names, json_string(setup->nodes[i].name));
         }
@@ -72,6 +73,35 @@ static json_t *zone_step_json(const struct drill_setup *setup, const struct dril
                      nodes_json(setup, step->victims), "down_from_ms",
                      moment_of(step->down.from_us), "down_to_ms", moment_of(step->down.to_us),
                      "layers_verified", (json_int_t)step->layers_verified);
+}
+
+/* 0: the rehearsal did not end. */
+static uint64_t rehearsed_us(const struct drill_standby *standby)
+{
+    return standby->dry_run_us > 0 && standby->start_us > 0
+               ? standby->dry_run_us + standby->start_us
+               : 0;
+}
+
+static json_t *standby_step_json(const struct drill_setup *setup, const struct drill_step *step)
+{
+    const struct drill_standby *standby = &step->standby;
+
+    return json_pack("{s:s, s:s, s:I, s:o, s:o, s:o, s:o, s:o}", "site", setup->standby_site,
+                     "node", step->victims == DRILL_NO_NODES ? "-" : setup->nodes[step->node].name,
+                     "images_arrived", (json_int_t)standby->n_whole, "lag_seen_ms",
+                     ms_of(standby->lag_us), "recovery_point_ms",
+                     standby->is_measured ? ms_of(standby->lag_us) : json_null(), "dry_run_ms",
+                     moment_of(standby->dry_run_us), "start_ms", moment_of(standby->start_us),
+                     "rehearsed_recovery_ms", moment_of(rehearsed_us(standby)));
+}
+
+static json_t *switch_step_json(const struct drill_setup *setup, const struct drill_step *step)
+{
+    return json_pack("{s:s, s:s?, s:o, s:o}", "site", setup->standby_site, "leader_between",
+                     step->forth_us > 0 ? setup->nodes[step->leader_between].name : NULL,
+                     "switch_ms", moment_of(step->forth_us), "switch_back_ms",
+                     moment_of(step->back_us));
 }
 
 static json_t *steps_json(const struct drill_setup *setup, const struct drill_result *result)
@@ -96,6 +126,10 @@ static json_t *steps_json(const struct drill_setup *setup, const struct drill_re
                       "served", (int)step->has_served));
         if (step->fault == DRILL_ZONE) {
             json_object_update_new(object, zone_step_json(setup, step));
+        } else if (step->fault == DRILL_STANDBY) {
+            json_object_update_new(object, standby_step_json(setup, step));
+        } else if (step->fault == DRILL_SWITCH_OVER) {
+            json_object_update_new(object, switch_step_json(setup, step));
         }
         /* A rolling restart reaches the leader last. */
         json_object_set_new(object, "election_from_ms",
@@ -233,6 +267,39 @@ static void add_counts(json_t *report, const struct drill_history *history)
                           (json_int_t)counts.layers_pulled, "size", (json_int_t)DRILL_LAYER_SIZE));
 }
 
+/* Copy the worst value of the standby steps to the report. It is null if one of them has none. */
+static void add_worst(json_t *report, const char *key)
+{
+    json_t *worst = NULL;
+    const json_t *step;
+    size_t i;
+
+    json_array_foreach(json_object_get(report, "steps"), i, step)
+    {
+        json_t *value = json_object_get(step, key);
+
+        if (value != NULL && !json_is_null(worst) &&
+            (json_is_null(value) || json_integer_value(value) >= json_integer_value(worst))) {
+            worst = value;
+        }
+    }
+    if (worst != NULL) {
+        json_object_set(report, key, worst);
+    }
+}
+
+static void add_standby(json_t *report, const struct drill_setup *setup)
+{
+    add_worst(report, "recovery_point_ms");
+    add_worst(report, "rehearsed_recovery_ms");
+    if (json_object_get(report, "recovery_point_ms") != NULL) {
+        json_object_update_new(json_object_get(report, "limits"),
+                               json_pack("{s:o, s:o}", "recovery_point_ms",
+                                         limit_of(setup->max_lag_ms), "rehearsed_recovery_ms",
+                                         limit_of(setup->max_recovery_ms)));
+    }
+}
+
 /* --- the verdict ------------------------------------------------------------------------------ */
 
 static void judge_limit(json_t *why, const json_t *report, const char *key, uint64_t limit,
@@ -246,26 +313,60 @@ static void judge_limit(json_t *why, const json_t *report, const char *key, uint
     }
 }
 
+static void judge_standby(json_t *why, const struct drill_setup *setup,
+                          const struct drill_result *result, const struct drill_step *step)
+{
+    uint64_t lag_ms = step->standby.lag_us / 1000,
+             recovery_ms = rehearsed_us(&step->standby) / 1000;
+    uint64_t errors =
+        drill_errors_in(&result->history, (struct drill_span){step->from_us, step->to_us}, false);
+
+    if (lag_ms > setup->max_lag_ms) {
+        json_array_append_new(
+            why, json_sprintf("the site %s is further behind than the limit of %" PRIu64
+                              " ms, so no node was stopped: check it with `caisson site list`",
+                              setup->standby_site, setup->max_lag_ms));
+    }
+    if (recovery_ms > setup->max_recovery_ms) {
+        json_array_append_new(
+            why, json_sprintf("the rehearsed recovery took longer than the limit of %" PRIu64 " ms",
+                              setup->max_recovery_ms));
+    }
+    if (errors > 0) {
+        json_array_append_new(why, json_sprintf("%" PRIu64 " request%s failed at the active site "
+                                                "during the standby drill, which allows none",
+                                                errors, errors == 1 ? "" : "s"));
+    }
+}
+
 static bool is_proven(const struct drill_result *result)
 {
     for (size_t i = 0; i < result->n_steps; i++) {
         const struct drill_step *step = &result->steps[i];
 
         if (step->proof.seen == NULL || !step->has_served ||
-            (step->fault == DRILL_ZONE && step->layers_verified == 0)) {
+            (step->fault == DRILL_ZONE && step->layers_verified == 0) ||
+            (step->fault == DRILL_STANDBY &&
+             (!step->standby.is_measured || rehearsed_us(&step->standby) == 0)) ||
+            (step->fault == DRILL_SWITCH_OVER && step->back_us == 0)) {
             return false;
         }
     }
     return result->n_steps > 0;
 }
 
-static void judge(json_t *report, const struct drill_result *result,
-                  const struct drill_limits *limits)
+static void judge(json_t *report, const struct drill_setup *setup,
+                  const struct drill_result *result, const struct drill_limits *limits)
 {
     const struct drill_check *check = &result->check;
     uint64_t lost = check->lost + result->lost_content;
     json_t *why = json_array();
 
+    for (size_t i = 0; i < result->n_steps; i++) {
+        if (result->steps[i].fault == DRILL_STANDBY) {
+            judge_standby(why, setup, result, &result->steps[i]);
+        }
+    }
     if (result->failure.text[0] != '\0') {
         json_array_append_new(why, json_string(result->failure.text));
     } else if (!is_proven(result)) {
@@ -335,7 +436,8 @@ json_t *drill_report_json(const struct drill_setup *setup, const struct drill_re
                         json_pack("{s:o, s:o, s:o}", "write_gap_ms", limit_of(limits->write_gap_ms),
                                   "read_gap_ms", limit_of(limits->read_gap_ms), "errors",
                                   limit_of(limits->errors)));
-    judge(report, result, limits);
+    add_standby(report, setup);
+    judge(report, setup, result, limits);
     return report;
 }
 

@@ -34,9 +34,9 @@ bool drill_report_has_proof_fields(const json_t *report);
 /* Reports are signed, so their reasons keep the stored wording. Returns the text to show instead:
  * either stored itself, which may be NULL, or the text of shown, which must not overlap it. */
 const char *drill_reason_shown(const char *stored, struct reason *shown);
-/* Writes a sentence that names the zone of a report's step and its nodes, and says what was proven.
- * Returns false if the step has no zone. */
-bool drill_step_describe_zone(const json_t *step, char out[DRILL_SENTENCE_SIZE]);
+/* Writes a sentence that says what a report's step has proven about a zone or a site. Returns false
+ * if the step is about neither. */
+bool drill_step_describe(const json_t *step, char out[DRILL_SENTENCE_SIZE]);
 /* The report as text for a terminal. Missing members are shown as "-", since another version may
  * have written the document. */
 void drill_report_text(const json_t *report, struct buffer *out);

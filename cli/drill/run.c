@@ -17,6 +17,8 @@
 #include "cli/drill/proof.h"
 #include "cli/drill/repository.h"
 #include "cli/drill/signals.h"
+#include "cli/drill/standby.h"
+#include "cli/drill/switch.h"
 #include "cli/drill/watch.h"
 
 #include <stdarg.h>
@@ -27,6 +29,7 @@
 #define READY_POLL_MS  50
 #define LEADER_MS      15000
 #define OBSERVE_MS     15000 /* How much longer than --hold a fault may take to show. */
+#define STANDBY_MS     5000  /* For reports of health to reach the standby nodes. */
 #define CANARY_MS      30000
 #define HANDOVER_TRIES 3
 #define REPAIR_TRIES   3
@@ -39,6 +42,7 @@ struct run {
     void (*tell)(const char *sentence);
     struct drill_http http;
     struct drill_layers *layers;
+    uint64_t repair_from_us; /* When the last repair began. */
 };
 
 static void tell(const struct run *run, const char *format, ...)
@@ -178,7 +182,7 @@ static enum error prove(struct run *run, struct drill_step *step, uint32_t nodes
     enum error error = OK;
 
     step->proof = (struct drill_proof){NULL, 0};
-    for (unsigned node = 0; error == OK && node < setup->n_nodes; node++) {
+    for (unsigned node = 0; error == OK && node < drill_count_nodes(setup); node++) {
         struct drill_sightings sightings;
         struct drill_proof proof;
 
@@ -343,6 +347,13 @@ static enum error hold(struct run *run, struct drill_step *step, struct reason *
     }
     if (step->fault == DRILL_ZONE) {
         error = prove_zone_loss(run, step, why);
+    } else if (step->fault == DRILL_STANDBY) {
+        tell(run, "rehearse the recovery on %s", setup->nodes[step->node].name);
+        error = drill_standby_rehearse(run->injector, step->node, &step->standby, why);
+        if (error != OK) {
+            return error;
+        }
+        error = prove_service(run, DRILL_NO_NODES, why);
     } else if (drill_others_must_serve(drill_count_voters(setup, DRILL_ALL_NODES))) {
         error = prove_service(run, step->victims, why);
     }
@@ -398,6 +409,10 @@ static enum error break_and_repair(struct run *run, struct drill_step *step, str
         proven = proven == OK ? ERROR_IO : proven;
         step->proof.seen = NULL;
     }
+    if (step->standby.is_recovered) {
+        return error; /* A second cluster must not start. */
+    }
+    run->repair_from_us = drill_now_us(run->setup);
     repaired = repair(run, fault, step->victims, &later);
     step->repaired_us = repaired == OK ? drill_now_us(run->setup) : 0;
     if (error == OK) {
@@ -456,6 +471,89 @@ static enum error prove_restart(struct run *run, struct drill_step *step, unsign
     return error;
 }
 
+/* --- the standby site ------------------------------------------------------------------------- */
+
+/* A node is stopped only in a site that is whole and in step. The report judges the limits. */
+static enum error drill_the_standby(struct run *run, struct drill_step *step, struct reason *why)
+{
+    const struct drill_setup *setup = run->setup;
+    struct drill_standby *standby = &step->standby;
+    enum error error;
+
+    tell(run, "measure how long images take to reach the site %s", setup->standby_site);
+    error = drill_standby_measure(&run->http, run->layers, standby, why);
+    if (error != OK || !standby->is_measured || standby->lag_us / 1000 > setup->max_lag_ms) {
+        return error;
+    }
+    error = drill_wait_standby(setup, drill_standby_nodes(setup), STANDBY_MS, why);
+    error = error == OK ? drill_standby_choose(&run->http, run->injector, standby, &step->node, why)
+                        : error;
+    if (error != OK) {
+        return error;
+    }
+    step->victims = DRILL_NODE(step->node);
+    drill_watch_expect(&run->result->watch, step->node);
+    error = break_and_repair(run, step, why);
+    error = error == OK
+                ? drill_wait_standby(setup, step->victims, READY_MS + setup->max_recovery_ms, why)
+                : error;
+    standby->start_us = error == OK ? drill_now_us(setup) - run->repair_from_us : 0;
+    return error == OK ? prove_restart(run, step, step->node, why) : error;
+}
+
+/* Wait until one of these nodes says itself that it leads. */
+static enum error find_leader_in(struct run *run, uint32_t nodes, unsigned *leader,
+                                 struct reason *why)
+{
+    uint64_t end = clock_monotonic_ms() + LEADER_MS;
+    enum error error = OK;
+
+    while (error == OK &&
+           !(drill_watch_leader(&run->result->watch, leader) && drill_nodes_have(nodes, *leader))) {
+        error = clock_monotonic_ms() < end
+                    ? drill_sleep(READY_POLL_MS, why)
+                    : fail(why, ERROR_IO, "no node of the active site leads");
+    }
+    return error;
+}
+
+/* Switch over, test both sites, and always switch back. */
+static enum error switch_and_return(struct run *run, struct drill_step *step, struct reason *why)
+{
+    const struct drill_setup *setup = run->setup;
+    struct reason later = {""};
+    enum error error, returned;
+    uint64_t from_us;
+
+    tell(run, "switch over to %s", setup->standby_site);
+    error = drill_switch_to_standby(&run->http, why);
+    error = error == OK
+                ? find_leader_in(run, drill_standby_nodes(setup), &step->leader_between, why)
+                : error;
+    if (error == OK) {
+        step->proof = (struct drill_proof){"switched", drill_now_us(setup)};
+        step->forth_us = step->proof.seen_us - step->from_us;
+        error = drill_sleep(setup->hold_ms, why);
+    }
+    error = error == OK ? drill_layers_prove_standby(run->layers, why) : error;
+    error = error == OK ? prove_service(run, DRILL_NO_NODES, why) : error;
+    tell(run, "switch back to %s", setup->active_site);
+    from_us = drill_now_us(setup);
+    returned = drill_switch_back(&run->http, &later);
+    if (returned == OK && error == OK) {
+        returned = find_leader_in(run, drill_active_nodes(setup), &step->leader_after, &later);
+        step->back_us = returned == OK ? drill_now_us(setup) - from_us : 0;
+    }
+    /* That the wrong site may be active matters most. */
+    if (returned != OK && (error == OK || returned != ERROR_CANCELED)) {
+        *why = later;
+        return returned;
+    }
+    return error == OK ? wait_ready(setup, READY_MS, why) : error;
+}
+
+/* --- steps ------------------------------------------------------------------------------------ */
+
 /* Returns when all nodes are ready again. */
 static enum error make_fault(struct run *run, struct drill_step *step, struct reason *why)
 {
@@ -464,6 +562,12 @@ static enum error make_fault(struct run *run, struct drill_step *step, struct re
 
     if (step->fault == DRILL_ROLLING_RESTART) {
         return restart_all(run, step, why);
+    }
+    if (step->fault == DRILL_STANDBY) {
+        return drill_the_standby(run, step, why);
+    }
+    if (step->fault == DRILL_SWITCH_OVER) {
+        return switch_and_return(run, step, why);
     }
     if (step->fault == DRILL_HANDOVER) {
         tell(run, "leadership leaves %s", run->setup->nodes[step->node].name);
@@ -542,6 +646,9 @@ static enum error run_step(struct run *run, enum drill_fault fault, struct reaso
     error = fault == DRILL_ZONE ? aim_at_zone(run, step, why) : aim_at_leader(run, step, why);
     if (error != OK) {
         return error;
+    }
+    if (fault == DRILL_STANDBY) { /* It chooses its node later, if at all. */
+        step->victims = DRILL_NO_NODES;
     }
     drill_layers_begin_step(run->layers);
     step->from_us = drill_now_us(run->setup);

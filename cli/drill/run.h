@@ -8,6 +8,7 @@
 #include "cli/drill/history.h"
 #include "cli/drill/measure.h"
 #include "cli/drill/proof.h"
+#include "cli/drill/standby.h"
 
 /* One run of a drill: start the canary, inject and heal each fault in turn, stop the canary, check
  * the history. */
@@ -26,6 +27,10 @@ struct drill_step {
      * number of layers that all others returned in it. Both are 0 unless that test passed. */
     struct drill_span down;
     size_t layers_verified;
+    struct drill_standby standby; /* For the kind standby. */
+    /* For a switch-over: how long each way took (0: it did not end), and who led in between. */
+    uint64_t forth_us, back_us;
+    unsigned leader_between;
 };
 
 struct drill_result {

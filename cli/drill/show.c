@@ -53,7 +53,15 @@ static void verdict_cell(struct cli_table *table, const json_t *drill)
     cli_table_cell(table, "%s", drill_report_passed(drill) ? passed : "not passed");
 }
 
-/* "handover,zone (a: node-1,node-4)". */
+static const char *figure_text(const json_t *drill, const char *key, char out[32])
+{
+    int64_t ms = json_member_int(drill, key, -1);
+
+    snprintf(out, 32, "%" PRId64 " ms", ms);
+    return ms < 0 ? "unknown" : out;
+}
+
+/* "handover,zone (a: node-1,node-4)", or "standby (point 900 ms, rehearsed 400 ms)". */
 static void kinds_cell(struct cli_table *table, const json_t *drill)
 {
     const json_t *nodes;
@@ -67,6 +75,14 @@ static void kinds_cell(struct cli_table *table, const json_t *drill)
 
         cli_join(nodes, ",", names, sizeof names);
         snprintf(text + used, sizeof text - used, " (%s: %s)", zone, names);
+    }
+    if (json_object_get(drill, "recovery_point_ms") != NULL) {
+        size_t used = strlen(text);
+        char point[32], time[32];
+
+        snprintf(text + used, sizeof text - used, " (point %s, rehearsed %s)",
+                 figure_text(drill, "recovery_point_ms", point),
+                 figure_text(drill, "rehearsed_recovery_ms", time));
     }
     cli_table_cell(table, "%s", text);
 }

@@ -33,15 +33,11 @@ const char *drill_reason_shown(const char *stored, struct reason *shown)
     return stored;
 }
 
-bool drill_step_describe_zone(const json_t *step, char out[DRILL_SENTENCE_SIZE])
+static void describe_zone(const json_t *step, const char *zone, char out[DRILL_SENTENCE_SIZE])
 {
-    const char *zone = json_member_string(step, "zone");
     int64_t layers = json_member_int(step, "layers_verified", 0);
     char nodes[DRILL_SENTENCE_SIZE - 256];
 
-    if (zone == NULL) {
-        return false;
-    }
     cli_join(json_object_get(step, "nodes"), ", ", nodes, sizeof nodes);
     if (layers > 0 && json_member_string(step, "observed") != NULL) {
         snprintf(out, DRILL_SENTENCE_SIZE,
@@ -52,6 +48,52 @@ bool drill_step_describe_zone(const json_t *step, char out[DRILL_SENTENCE_SIZE])
         snprintf(out, DRILL_SENTENCE_SIZE,
                  "The drill did not prove that the cluster works without zone %.64s (%s).", zone,
                  nodes);
+    }
+}
+
+static void describe_standby(const json_t *step, const char *site, char out[DRILL_SENTENCE_SIZE])
+{
+    if (json_member_int(step, "rehearsed_recovery_ms", -1) < 0) {
+        snprintf(out, DRILL_SENTENCE_SIZE,
+                 "The site %.64s was up to %" PRId64 " ms behind while the drill watched it. A "
+                 "recovery was not rehearsed to its end.",
+                 site, json_member_int(step, "lag_seen_ms", 0));
+        return;
+    }
+    snprintf(out, DRILL_SENTENCE_SIZE,
+             "All %" PRId64
+             " test images arrived whole at the site %.64s. On %.64s, the dry run of a "
+             "recovery took %" PRId64 " ms, and the start %" PRId64 " ms.",
+             json_member_int(step, "images_arrived", 0), site, cli_text(step, "node"),
+             json_member_int(step, "dry_run_ms", 0), json_member_int(step, "start_ms", 0));
+}
+
+static void describe_switch(const json_t *step, const char *site, char out[DRILL_SENTENCE_SIZE])
+{
+    if (json_member_int(step, "switch_back_ms", -1) < 0) {
+        snprintf(out, DRILL_SENTENCE_SIZE,
+                 "The drill did not prove a switch-over to the site %.64s and back.", site);
+        return;
+    }
+    snprintf(out, DRILL_SENTENCE_SIZE,
+             "The switch-over to the site %.64s, where %.64s led, took %" PRId64
+             " ms, and the way back %" PRId64 " ms.",
+             site, cli_text(step, "leader_between"), json_member_int(step, "switch_ms", 0),
+             json_member_int(step, "switch_back_ms", 0));
+}
+
+bool drill_step_describe(const json_t *step, char out[DRILL_SENTENCE_SIZE])
+{
+    const char *kind = cli_text(step, "kind");
+
+    if (json_member_string(step, "zone") != NULL) {
+        describe_zone(step, cli_text(step, "zone"), out);
+    } else if (strcmp(kind, "standby") == 0) {
+        describe_standby(step, cli_text(step, "site"), out);
+    } else if (strcmp(kind, "switch-over") == 0) {
+        describe_switch(step, cli_text(step, "site"), out);
+    } else {
+        return false;
     }
     controls_hide(out);
     return true;
@@ -85,7 +127,7 @@ static void write_steps(const json_t *report, struct buffer *out)
     }
 }
 
-static void write_zones(const json_t *report, struct buffer *out)
+static void write_sentences(const json_t *report, struct buffer *out)
 {
     const json_t *step;
     size_t i;
@@ -94,7 +136,7 @@ static void write_zones(const json_t *report, struct buffer *out)
     {
         char sentence[DRILL_SENTENCE_SIZE];
 
-        if (drill_step_describe_zone(step, sentence)) {
+        if (drill_step_describe(step, sentence)) {
             buffer_print(out, "\n%s\n", sentence);
         }
     }
@@ -110,6 +152,23 @@ static void write_limit(const json_t *report, const char *key, const char *unit,
     buffer_append_byte(out, '\n');
 }
 
+/* Writes nothing unless the drill had the kind standby. */
+static void write_recovery(const json_t *report, const char *key, const char *label,
+                           struct buffer *out)
+{
+    const json_t *value = json_object_get(report, key);
+
+    if (value == NULL) {
+        return;
+    }
+    if (json_is_integer(value)) {
+        buffer_print(out, "%-26s%" JSON_INTEGER_FORMAT " ms", label, json_integer_value(value));
+    } else {
+        buffer_print(out, "%-26sunknown", label);
+    }
+    write_limit(report, key, " ms", out);
+}
+
 static void write_figures(const json_t *report, struct buffer *out)
 {
     const json_t *operations = json_object_get(report, "operations");
@@ -117,7 +176,10 @@ static void write_figures(const json_t *report, struct buffer *out)
     bool is_new = drill_report_has_proof_fields(report);
     const char *name;
 
-    buffer_print(out, "\nLongest without a write   %" PRId64 " ms",
+    buffer_append_byte(out, '\n');
+    write_recovery(report, "recovery_point_ms", "Recovery point", out);
+    write_recovery(report, "rehearsed_recovery_ms", "Recovery time, rehearsed", out);
+    buffer_print(out, "Longest without a write   %" PRId64 " ms",
                  json_member_int(report, "write_gap_ms", 0));
     write_limit(report, "write_gap_ms", " ms", out);
     buffer_print(out, "Longest without a read    %" PRId64 " ms",
@@ -166,7 +228,7 @@ void drill_report_text(const json_t *report, struct buffer *out)
         cli_text_or(report, "started", "-"), json_member_int(report, "duration_ms", 0) / 1000,
         json_member_int(report, "duration_ms", 0) / 100 % 10);
     write_steps(report, out);
-    write_zones(report, out);
+    write_sentences(report, out);
     write_figures(report, out);
     buffer_print(out, "\n%s\n", drill_report_passed(report) ? "PASSED" : "NOT PASSED");
     if (!drill_report_has_proof_fields(report)) {

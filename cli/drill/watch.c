@@ -7,6 +7,7 @@
 #include "base/json.h"
 #include "cli/drill/drill.h"
 #include "cli/drill/http.h"
+#include "cli/drill/nodes.h"
 #include "cli/drill/proof.h"
 #include "raft/consensus.h"
 
@@ -84,7 +85,7 @@ static void note(struct drill_watcher *watcher, const json_t *view, uint64_t ask
             watch->term = term;
             watch->leader = watcher->node;
             add_event(watch, DRILL_LEADER, watcher->node, term);
-            for (unsigned i = 0; i < watch->setup->n_nodes; i++) {
+            for (unsigned i = 0; i < drill_count_nodes(watch->setup); i++) {
                 see(watch, &watch->watchers[i].sightings.elected_us, i != watcher->node);
             }
         }
@@ -162,10 +163,10 @@ void drill_watch_start(struct drill_watch *watch, const struct drill_setup *setu
     atomic_init(&watch->is_stopping, false);
     rv = uv_mutex_init(&watch->lock);
     CHECK(rv == 0);
-    for (unsigned i = 0; i < setup->n_nodes; i++) {
+    for (unsigned i = 0; i < drill_count_nodes(setup); i++) {
         watch->watchers[i] = (struct drill_watcher){.watch = watch, .node = i, .is_there = true};
     }
-    for (unsigned i = 0; i < setup->n_nodes; i++) {
+    for (unsigned i = 0; i < drill_count_nodes(setup); i++) {
         rv = uv_thread_create(&watch->threads[i], watch_thread, &watch->watchers[i]);
         CHECK(rv == 0);
     }
@@ -174,7 +175,7 @@ void drill_watch_start(struct drill_watch *watch, const struct drill_setup *setu
 void drill_watch_stop(struct drill_watch *watch)
 {
     atomic_store(&watch->is_stopping, true);
-    for (size_t i = 0; i < watch->setup->n_nodes; i++) {
+    for (size_t i = 0; i < drill_count_nodes(watch->setup); i++) {
         int rv = uv_thread_join(&watch->threads[i]);
 
         CHECK(rv == 0);

@@ -30,9 +30,16 @@ static const struct known_kind {
     const char *name;
     unsigned level;
 } known_kinds[] = {
-    {"handover", 0},          {"kill-leader", 0},     {"pause", 0},
-    {"partition", 0},         {"full-disk", 0},       {"hang-disk", LEVEL_VERIFIED},
-    {"zone", LEVEL_VERIFIED}, {"rolling-restart", 0},
+    {"handover", 0},
+    {"kill-leader", 0},
+    {"pause", 0},
+    {"partition", 0},
+    {"full-disk", 0},
+    {"hang-disk", LEVEL_VERIFIED},
+    {"zone", LEVEL_VERIFIED},
+    {"rolling-restart", 0},
+    {"standby", LEVEL_VERIFIED},
+    {"switch-over", LEVEL_VERIFIED},
 };
 
 #define KNOWN_KINDS (sizeof known_kinds / sizeof known_kinds[0])
@@ -66,11 +73,12 @@ static enum error check_kinds(const json_t *kinds, const struct gate_document *d
         const struct known_kind *known = find_kind(name, document->level);
 
         if (known == NULL) {
-            return fail(why, ERROR_INVALID,
-                        "%s: unknown kind of drill \"%.40s\"; the kinds are handover, kill-leader, "
-                        "pause, partition, full-disk%s and rolling-restart",
-                        place, name == NULL ? "?" : name,
-                        document->level >= LEVEL_VERIFIED ? ", hang-disk, zone" : "");
+            return fail(
+                why, ERROR_INVALID,
+                "%s: unknown kind of drill \"%.40s\"; the kinds are handover, kill-leader, "
+                "pause, partition, full-disk%s and rolling-restart",
+                place, name == NULL ? "?" : name,
+                document->level >= LEVEL_VERIFIED ? ", hang-disk, zone, standby, switch-over" : "");
         }
         gate->level = known->level > gate->level ? known->level : gate->level;
     }

@@ -191,6 +191,8 @@ static void test_gate_drill__wants_proof_and_knows_hangs_from_its_level_on(void 
     static const char *const hangs =
         "\"type\":\"drill\",\"kinds\":[\"hang-disk\"],\"maxAge\":\"2h\"";
     static const char *const zone = "\"type\":\"drill\",\"kinds\":[\"zone\"],\"maxAge\":\"2h\"";
+    static const char *const sites =
+        "\"type\":\"drill\",\"kinds\":[\"standby\",\"switch-over\"],\"maxAge\":\"2h\"";
     struct catalog_fixture *fixture = *state;
     uint8_t key[SIGNATURE_KEY_SIZE];
     struct manifest_put put = fixture_put_of("dev/shop/web", "image");
@@ -199,6 +201,7 @@ static void test_gate_drill__wants_proof_and_knows_hangs_from_its_level_on(void 
     put.tags = &tag;
     put.n_tags = 1;
     assert_int_equal(fixture_put(fixture, &put), OK);
+    assert_int_equal(shop_gate(fixture, sites), ERROR_INVALID);
     assert_int_equal(shop_gate(fixture, hangs), ERROR_INVALID);
     assert_int_equal(shop_gate(fixture, zone), ERROR_INVALID);
     guard(fixture);
@@ -216,6 +219,7 @@ static void test_gate_drill__wants_proof_and_knows_hangs_from_its_level_on(void 
     assert_string_equal(attempt(fixture, "3"), "");
     assert_int_equal(shop_gate(fixture, hangs), OK);
     assert_int_equal(shop_gate(fixture, zone), OK);
+    assert_int_equal(shop_gate(fixture, sites), OK);
 }
 
 static void push(struct catalog_fixture *fixture, const char *content)

@@ -49,9 +49,19 @@ static json_t *report_of(const struct drill_record *record)
 
 static enum error drills_view(struct api_call *call)
 {
-    static const char *const keys[] = {"kinds", "started",          "duration_ms", "write_gap_ms",
-                                       "lost",  "read_gap_ms",      "errors",      "stale",
-                                       "nodes", "not_linearizable", "zones"};
+    static const char *const keys[] = {"kinds",
+                                       "started",
+                                       "duration_ms",
+                                       "write_gap_ms",
+                                       "lost",
+                                       "read_gap_ms",
+                                       "errors",
+                                       "stale",
+                                       "nodes",
+                                       "not_linearizable",
+                                       "zones",
+                                       "recovery_point_ms",
+                                       "rehearsed_recovery_ms"};
     json_t *drills = json_array();
     struct drill_record record;
 
