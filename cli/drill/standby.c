@@ -17,6 +17,7 @@
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
+#include <string.h>
 
 #define PUSH_PACE_US 200000u
 #define POLL_MS      20
@@ -122,6 +123,9 @@ static enum error follow_images(struct drill_http *http, struct drill_layers *la
             note_lag(standby, drill_now_us(setup) - oldest->acknowledged_us);
             standby->n_whole += has_arrived;
             turn += !has_arrived;
+        }
+        if (strncmp(http->error, "403", 3) == 0) {
+            return fail(why, ERROR_DENIED, "only an administrator can see which nodes have a blob");
         }
         if (standby->n_pushed < DRILL_STANDBY_IMAGES && drill_now_us(setup) >= next_push_us) {
             error = push_image(setup, layers, standby, why);

@@ -43,7 +43,7 @@ struct drill_standby {
 
 /* Pushes images at the active site, and waits until the standby site has them. Returns OK, too, if
  * it gives up because the lag is over setup->max_lag_ms. ERROR_IO: a push failed, or the site's own
- * lag is unknown. ERROR_CANCELED: a signal arrived. */
+ * lag is unknown. ERROR_DENIED: the user is no administrator. ERROR_CANCELED: a signal arrived. */
 enum error drill_standby_measure(struct drill_http *http, struct drill_layers *layers,
                                  struct drill_standby *standby, struct reason *why) MUST_USE;
 /* Chooses the node to stop, and checks while it still runs that the action "rehearse" reaches its
