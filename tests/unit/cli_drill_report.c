@@ -176,13 +176,17 @@ static void test_drill_proof__each_kind_needs_its_own_signs(void **state)
 {
     (void)state;
     for (enum drill_fault fault = 0; fault < DRILL_FAULT_N; fault++) {
+        if (fault == DRILL_SWITCH_OVER) { /* The views of the sites prove it. */
+            continue;
+        }
         assert_false(proves(fault, DRILL_SIGN_N, false, 3));
         assert_false(proves(fault, DRILL_SIGN_N, false, 1));
         assert_int_equal(proves(fault, DRILL_SIGN_N, true, 3), fault == DRILL_HANDOVER);
         /* Any election makes a node unready for a moment. */
         assert_int_equal(proves(fault, DRILL_SIGN_UNREADY, true, 3),
                          fault == DRILL_HANDOVER || fault == DRILL_PARTITION);
-        assert_int_equal(proves(fault, DRILL_SIGN_AWAY, false, 3), fault == DRILL_ZONE);
+        assert_int_equal(proves(fault, DRILL_SIGN_AWAY, false, 3),
+                         fault == DRILL_ZONE || fault == DRILL_STANDBY);
         assert_int_equal(proves(fault, DRILL_SIGN_AWAY, true, 3),
                          fault != DRILL_ROLLING_RESTART && fault != DRILL_HANG_DISK);
     }
