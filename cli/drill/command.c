@@ -67,6 +67,8 @@ static const char *const usage =
     "  standby           measures the standby site's recovery point, and rehearses a\n"
     "                    recovery on one of its nodes\n"
     "  switch-over       the standby site becomes the active one, and then returns\n"
+    "  take-over         the active site is killed, and the standby site takes over;\n"
+    "                    only with --local, and only as the last kind\n"
     "\n"
     "Access to the nodes (not needed for handover and switch-over):\n"
     "  --hook COMMAND        called as COMMAND ACTION NODE with ACTION one of kill,\n"
@@ -76,7 +78,7 @@ static const char *const usage =
     "  --local               use a temporary cluster\n"
     "  --nodes N             the size of the temporary cluster (default 3; with\n"
     "                        the kind zone, 6 nodes in the zones a, b and c);\n"
-    "                        standby and switch-over add a site of 2 nodes\n"
+    "                        the last three kinds add a standby site of 2 nodes\n"
     "\n"
     "  --zone ZONE           the zone to kill (default: that of the leader)\n"
     "  --repository NAME     the repository for test images (default caisson/drill)\n"
@@ -87,8 +89,8 @@ static const char *const usage =
     "  --max-read-gap TIME   fail if reads are interrupted for longer than this\n"
     "  --max-errors N        fail if more than N requests fail, excluding requests to\n"
     "                        the faulty nodes\n"
-    "  --max-lag TIME        standby: the limit of the recovery point (default 1m)\n"
-    "  --max-recovery TIME   standby: the limit of the rehearsed time (default 5m)\n"
+    "  --max-lag TIME        the limit of the recovery point (default 1m)\n"
+    "  --max-recovery TIME   the limit of the recovery time (default 5m)\n"
     "  --report DIR          write report.txt, report.json, report.html and\n"
     "                        operations.jsonl to this directory\n"
     "  --no-record           do not store the result in the cluster\n"
@@ -145,16 +147,18 @@ static bool wants(const struct drill_command *drill, enum drill_fault fault)
 
 static bool wants_standby_site(const struct drill_command *drill)
 {
-    return wants(drill, DRILL_STANDBY) || wants(drill, DRILL_SWITCH_OVER);
+    return wants(drill, DRILL_STANDBY) || wants(drill, DRILL_SWITCH_OVER) ||
+           wants(drill, DRILL_TAKE_OVER);
 }
 
 static enum error read_standby_limits(struct drill_command *drill, struct reason *why)
 {
     enum error error = read_time(given.lag, 60000, &drill->setup.max_lag_ms, why);
 
-    if ((given.lag != NULL || given.recovery != NULL) && !wants(drill, DRILL_STANDBY)) {
+    if ((given.lag != NULL || given.recovery != NULL) && !wants(drill, DRILL_STANDBY) &&
+        !wants(drill, DRILL_TAKE_OVER)) {
         return fail(why, ERROR_INVALID,
-                    "--max-lag and --max-recovery are only for `caisson drill run standby`");
+                    "--max-lag and --max-recovery are only for the kinds standby and take-over");
     }
     return error == OK ? read_time(given.recovery, 300000, &drill->setup.max_recovery_ms, why)
                        : error;
@@ -213,6 +217,11 @@ static enum error read_faults(struct drill_command *drill, size_t n, char *const
     drill->n_faults = n == 0 ? 1 : n;
     for (size_t i = 0; error == OK && i < n; i++) {
         error = drill_fault_parse(names[i], &drill->faults[i], why);
+        if (error == OK && drill->faults[i] == DRILL_TAKE_OVER && (!given.is_local || i + 1 < n)) {
+            error = fail(why, ERROR_INVALID,
+                         "take-over destroys the cluster, so it needs --local and must be the last "
+                         "kind; for your own cluster, use the kind standby");
+        }
     }
     return error;
 }

@@ -42,7 +42,7 @@ struct drill_setup {
     uint64_t hold_ms;                     /* Least duration of a fault. */
     uint64_t calm_ms;                     /* Pause before the first fault, and after each. */
     uint64_t timeout_ms;                  /* Limit for one canary operation. */
-    uint64_t max_lag_ms, max_recovery_ms; /* The limits of the kind standby. */
+    uint64_t max_lag_ms, max_recovery_ms; /* The limits of standby and take-over. */
     uint64_t start_ns, start_wall_ms;
 };
 

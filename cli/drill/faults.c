@@ -58,7 +58,8 @@ enum error drill_fault_parse(const char *name, enum drill_fault *out, struct rea
     }
     return fail(why, ERROR_NOT_FOUND,
                 "'%.40s' is not a valid kind of drill; choose from handover, kill-leader, pause, "
-                "partition, full-disk, hang-disk, rolling-restart, zone, standby and switch-over",
+                "partition, full-disk, hang-disk, rolling-restart, zone, standby, switch-over and "
+                "take-over",
                 name);
 }
 

@@ -24,7 +24,8 @@ struct drill_setup;
     X(DRILL_ROLLING_RESTART, "rolling-restart", "restart", "")                                     \
     X(DRILL_ZONE, "zone", "kill", "start")                                                         \
     X(DRILL_STANDBY, "standby", "kill", "start")                                                   \
-    X(DRILL_SWITCH_OVER, "switch-over", "", "")
+    X(DRILL_SWITCH_OVER, "switch-over", "", "")                                                    \
+    X(DRILL_TAKE_OVER, "take-over", "kill", "")
 
 enum drill_fault {
 #define X(id, name, begin, end) id,

@@ -176,6 +176,9 @@ static void write_cards(const json_t *report, struct buffer *out)
     if (json_is_integer(json_object_get(report, "rehearsed_recovery_ms"))) {
         card(report, "rehearsed_recovery_ms", "recovery time, rehearsed", true, false, out);
     }
+    if (json_is_integer(json_object_get(report, "recovery_ms"))) {
+        card(report, "recovery_ms", "recovery time", true, false, out);
+    }
     card(report, "lost", "acknowledged writes lost", false, true, out);
     card(report, "stale", "stale reads", false, true, out);
     card(report, "write_gap_ms", "longest time without a write", true, false, out);

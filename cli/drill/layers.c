@@ -421,9 +421,8 @@ static size_t delete_all(struct drill_layers *layers)
     return left;
 }
 
-void drill_layers_finish(struct drill_layers *layers, struct drill_layers_end *out)
+static void stop_threads(struct drill_layers *layers)
 {
-    *out = (struct drill_layers_end){.lost = 0};
     atomic_store(&layers->is_stopping, true);
     for (size_t i = 0; i < layers->setup->n_nodes; i++) {
         int rv = uv_thread_join(&layers->clients[i].thread);
@@ -432,6 +431,25 @@ void drill_layers_finish(struct drill_layers *layers, struct drill_layers_end *o
         uv_mutex_destroy(&layers->clients[i].pushing);
         drill_http_close(&layers->clients[i].http);
     }
+}
+
+static void release(struct drill_layers *layers)
+{
+    drill_http_close(&layers->own.http);
+    free(layers->all);
+    free(layers);
+}
+
+void drill_layers_abandon(struct drill_layers *layers)
+{
+    stop_threads(layers);
+    release(layers);
+}
+
+void drill_layers_finish(struct drill_layers *layers, struct drill_layers_end *out)
+{
+    *out = (struct drill_layers_end){.lost = 0};
+    stop_threads(layers);
     for (unsigned node = 0; node < layers->setup->n_nodes; node++) {
         out->unread += !pull_all(layers, node);
     }
@@ -439,7 +457,5 @@ void drill_layers_finish(struct drill_layers *layers, struct drill_layers_end *o
         out->lost += atomic_load(&layers->all[i].is_lost);
     }
     out->not_deleted = delete_all(layers);
-    drill_http_close(&layers->own.http);
-    free(layers->all);
-    free(layers);
+    release(layers);
 }

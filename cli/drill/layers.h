@@ -59,5 +59,7 @@ enum error drill_layers_verify(struct drill_layers *layers, uint32_t except, siz
 /* Stop the threads, pull every acknowledged layer at every node, delete the manifests, and free
  * layers. */
 void drill_layers_finish(struct drill_layers *layers, struct drill_layers_end *out);
+/* Stop the threads and free layers, without any request. */
+void drill_layers_abandon(struct drill_layers *layers);
 
 #endif

@@ -248,6 +248,7 @@ static enum error make_first(struct drill_local *local, struct reason *why)
                 : OK;
     error = error == OK ? cluster_init(&init, why) : error;
     cluster_files_release(&init.files);
+    error = error == OK ? write_file(local, DRILL_LOCAL_PASSWORD, local->password, why) : error;
     return error == OK ? write_file(local, "join-token", init.token, why) : error;
 }
 

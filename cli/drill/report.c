@@ -1,6 +1,7 @@
 #include "cli/drill/report.h"
 
 #include "base/clock.h"
+#include "base/json.h"
 #include "cli/drill/check.h"
 #include "cli/drill/drill.h"
 #include "cli/drill/faults.h"
@@ -10,6 +11,7 @@
 #include "cli/drill/nodes.h"
 #include "cli/drill/run.h"
 #include "cli/drill/standby.h"
+#include "cli/drill/take_over.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -104,6 +106,28 @@ static json_t *switch_step_json(const struct drill_setup *setup, const struct dr
                      moment_of(step->back_us));
 }
 
+/* 0: the take-over did not end. */
+static uint64_t recovery_us(const struct drill_take_over *take_over)
+{
+    return take_over->served_us > 0 ? take_over->served_us - take_over->killed_us : 0;
+}
+
+/* No canary runs in this step, so both gaps last from the kill until the new cluster has served. */
+static json_t *take_over_step_json(const struct drill_setup *setup, const struct drill_step *step)
+{
+    const struct drill_take_over *take_over = &step->take_over;
+    uint64_t time_us = recovery_us(take_over);
+    uint64_t gap_us = time_us > 0 ? time_us : step->to_us - step->from_us;
+
+    return json_pack("{s:s, s:I, s:I, s:o, s:o, s:o, s:o, s:o, s:o}", "site", setup->standby_site,
+                     "images", (json_int_t)take_over->n_images, "images_missing",
+                     (json_int_t)take_over->n_late + (json_int_t)take_over->n_lost,
+                     "recovery_point_ms", time_us > 0 ? ms_of(take_over->lag_us) : json_null(),
+                     "recovery_ms", moment_of(time_us), "write_gap_from_ms", ms_of(step->from_us),
+                     "write_gap_ms", ms_of(gap_us), "read_gap_from_ms", ms_of(step->from_us),
+                     "read_gap_ms", ms_of(gap_us));
+}
+
 static json_t *steps_json(const struct drill_setup *setup, const struct drill_result *result)
 {
     json_t *steps = json_array();
@@ -138,6 +162,9 @@ static json_t *steps_json(const struct drill_setup *setup, const struct drill_re
                                       : step->from_us));
         add_measures(object, &result->history, (struct drill_span){step->from_us, step->to_us},
                      i + 1 == result->n_steps);
+        if (step->fault == DRILL_TAKE_OVER) {
+            json_object_update_new(object, take_over_step_json(setup, step));
+        }
         json_array_append_new(steps, object);
     }
     return steps;
@@ -267,7 +294,8 @@ static void add_counts(json_t *report, const struct drill_history *history)
                           (json_int_t)counts.layers_pulled, "size", (json_int_t)DRILL_LAYER_SIZE));
 }
 
-/* Copy the worst value of the standby steps to the report. It is null if one of them has none. */
+/* Copy the worst value of the steps that have this key to the report. It is null if one of them has
+ * none. */
 static void add_worst(json_t *report, const char *key)
 {
     json_t *worst = NULL;
@@ -286,6 +314,25 @@ static void add_worst(json_t *report, const char *key)
     if (worst != NULL) {
         json_object_set(report, key, worst);
     }
+}
+
+/* A take-over comes after the canary, whose figures therefore do not cover it. */
+static void add_take_over(json_t *report, const struct drill_setup *setup,
+                          const struct drill_step *step)
+{
+    static const char *const gaps[] = {"write_gap_ms", "read_gap_ms"};
+    const json_t *steps = json_object_get(report, "steps");
+    const json_t *last = json_array_get(steps, json_array_size(steps) - 1);
+
+    for (size_t i = 0; i < sizeof gaps / sizeof gaps[0]; i++) {
+        if (json_member_int(last, gaps[i], 0) > json_member_int(report, gaps[i], 0)) {
+            json_object_set(report, gaps[i], json_object_get(last, gaps[i]));
+        }
+    }
+    json_object_set_new(report, "duration_ms", ms_of(step->to_us));
+    json_object_set(report, "recovery_ms", json_object_get(last, "recovery_ms"));
+    json_object_set_new(json_object_get(report, "limits"), "recovery_ms",
+                        limit_of(setup->max_recovery_ms));
 }
 
 static void add_standby(json_t *report, const struct drill_setup *setup)
@@ -395,6 +442,12 @@ static void judge(json_t *report, const struct drill_setup *setup,
                                            " of the nodes",
                                            result->unread));
     }
+    if (json_object_get(report, "recovery_ms") != NULL) {
+        judge_limit(why, report, "recovery_point_ms", setup->max_lag_ms, "the recovery point is",
+                    " ms");
+        judge_limit(why, report, "recovery_ms", setup->max_recovery_ms, "the take-over took",
+                    " ms");
+    }
     judge_limit(why, report, "write_gap_ms", limits->write_gap_ms, "no write for", " ms");
     judge_limit(why, report, "read_gap_ms", limits->read_gap_ms, "no read for", " ms");
     judge_limit(why, report, "unexpected_errors", limits->errors, "unexpected errors:", "");
@@ -437,6 +490,9 @@ json_t *drill_report_json(const struct drill_setup *setup, const struct drill_re
                                   "read_gap_ms", limit_of(limits->read_gap_ms), "errors",
                                   limit_of(limits->errors)));
     add_standby(report, setup);
+    if (result->n_steps > 0 && result->steps[result->n_steps - 1].fault == DRILL_TAKE_OVER) {
+        add_take_over(report, setup, &result->steps[result->n_steps - 1]);
+    }
     judge(report, setup, result, limits);
     return report;
 }

@@ -19,6 +19,7 @@
 #include "cli/drill/signals.h"
 #include "cli/drill/standby.h"
 #include "cli/drill/switch.h"
+#include "cli/drill/take_over.h"
 #include "cli/drill/watch.h"
 
 #include <stdarg.h>
@@ -686,6 +687,34 @@ static void finish(struct run *run, struct drill_canary *canary)
     }
 }
 
+/* This step comes after finish(), because the old cluster does not survive it. */
+static enum error run_take_over(struct run *run, struct reason *why)
+{
+    struct drill_result *result = run->result;
+    struct drill_step *step = &result->steps[result->n_steps++];
+    enum error error;
+
+    *step =
+        (struct drill_step){.fault = DRILL_TAKE_OVER, .victims = drill_active_nodes(run->setup)};
+    (void)drill_watch_leader(&result->watch, &step->leader_before);
+    step->node = step->leader_after = step->leader_before;
+    tell(run, "kill the site %s, and take over at %s", run->setup->active_site,
+         run->setup->standby_site);
+    error = drill_take_over(&run->http, run->injector, &step->take_over, why);
+    step->healed_us = step->to_us = drill_now_us(run->setup);
+    step->from_us = step->take_over.killed_us > 0 ? step->take_over.killed_us : step->to_us;
+    result->lost_content += step->take_over.n_lost;
+    if (error != OK) {
+        reason_prefix(why, "%s", drill_fault_name(step->fault));
+        result->failure = *why;
+        return error;
+    }
+    (void)drill_watch_leader(&result->watch, &step->leader_after);
+    step->proof = (struct drill_proof){"new cluster", step->take_over.served_us};
+    step->has_served = true;
+    return OK;
+}
+
 enum error drill_run(const struct drill_setup *setup, const struct drill_faults *injector,
                      const enum drill_fault *faults, size_t n_faults,
                      void (*tell_cb)(const char *sentence), struct drill_result *result,
@@ -693,8 +722,10 @@ enum error drill_run(const struct drill_setup *setup, const struct drill_faults 
 {
     struct run run = {.setup = setup, .injector = injector, .result = result, .tell = tell_cb};
     struct drill_canary *canary = NULL;
+    bool takes_over = n_faults > 0 && faults[n_faults - 1] == DRILL_TAKE_OVER;
     enum error error;
 
+    PRE(!takes_over || injector->is_ours);
     PRE(n_faults <= DRILL_STEPS_MAX);
     result->n_steps = 0;
     drill_history_init(&result->history);
@@ -712,7 +743,7 @@ enum error drill_run(const struct drill_setup *setup, const struct drill_faults 
     if (error == OK) {
         error = drill_sleep(setup->calm_ms, why);
     }
-    for (size_t i = 0; error == OK && i < n_faults; i++) {
+    for (size_t i = 0; error == OK && i + takes_over < n_faults; i++) {
         error = run_step(&run, faults[i], why);
     }
     result->to_us = drill_now_us(setup);
@@ -721,6 +752,9 @@ enum error drill_run(const struct drill_setup *setup, const struct drill_faults 
     }
     if (canary != NULL) {
         finish(&run, canary);
+    }
+    if (error == OK && takes_over) {
+        error = run_take_over(&run, why);
     }
     drill_watch_stop(&result->watch);
     drill_http_close(&run.http);

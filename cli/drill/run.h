@@ -9,6 +9,7 @@
 #include "cli/drill/measure.h"
 #include "cli/drill/proof.h"
 #include "cli/drill/standby.h"
+#include "cli/drill/take_over.h"
 
 /* One run of a drill: start the canary, inject and heal each fault in turn, stop the canary, check
  * the history. */
@@ -31,6 +32,7 @@ struct drill_step {
     /* For a switch-over: how long each way took (0: it did not end), and who led in between. */
     uint64_t forth_us, back_us;
     unsigned leader_between;
+    struct drill_take_over take_over;
 };
 
 struct drill_result {
@@ -47,6 +49,7 @@ struct drill_result {
 };
 
 /* result is filled as far as the run got, even on failure; always drill_result_release() it.
+ * Only the last fault may be a take-over, and only in a temporary cluster.
  * ERROR_CANCELED: one of drill_signals() arrived (they must be blocked in all threads); the fault
  * under way is healed first. tell: gets a sentence about each step. */
 enum error drill_run(const struct drill_setup *setup, const struct drill_faults *injector,

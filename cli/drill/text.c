@@ -82,6 +82,19 @@ static void describe_switch(const json_t *step, const char *site, char out[DRILL
              json_member_int(step, "switch_back_ms", 0));
 }
 
+static void describe_take_over(const json_t *step, const char *site, char out[DRILL_SENTENCE_SIZE])
+{
+    if (json_member_int(step, "recovery_ms", -1) < 0) {
+        snprintf(out, DRILL_SENTENCE_SIZE, "The drill did not prove a take-over by the site %.64s.",
+                 site);
+        return;
+    }
+    snprintf(out, DRILL_SENTENCE_SIZE,
+             "The site %.64s took over, and lacks %" PRId64 " of the %" PRId64
+             " images that were acknowledged in the seconds before the active site was killed.",
+             site, json_member_int(step, "images_missing", 0), json_member_int(step, "images", 0));
+}
+
 bool drill_step_describe(const json_t *step, char out[DRILL_SENTENCE_SIZE])
 {
     const char *kind = cli_text(step, "kind");
@@ -92,6 +105,8 @@ bool drill_step_describe(const json_t *step, char out[DRILL_SENTENCE_SIZE])
         describe_standby(step, cli_text(step, "site"), out);
     } else if (strcmp(kind, "switch-over") == 0) {
         describe_switch(step, cli_text(step, "site"), out);
+    } else if (strcmp(kind, "take-over") == 0) {
+        describe_take_over(step, cli_text(step, "site"), out);
     } else {
         return false;
     }
@@ -152,7 +167,7 @@ static void write_limit(const json_t *report, const char *key, const char *unit,
     buffer_append_byte(out, '\n');
 }
 
-/* Writes nothing unless the drill had the kind standby. */
+/* Writes nothing unless a kind of the drill measures this figure. */
 static void write_recovery(const json_t *report, const char *key, const char *label,
                            struct buffer *out)
 {
@@ -179,6 +194,7 @@ static void write_figures(const json_t *report, struct buffer *out)
     buffer_append_byte(out, '\n');
     write_recovery(report, "recovery_point_ms", "Recovery point", out);
     write_recovery(report, "rehearsed_recovery_ms", "Recovery time, rehearsed", out);
+    write_recovery(report, "recovery_ms", "Recovery time", out);
     buffer_print(out, "Longest without a write   %" PRId64 " ms",
                  json_member_int(report, "write_gap_ms", 0));
     write_limit(report, "write_gap_ms", " ms", out);

@@ -119,3 +119,14 @@ def test_other_kinds_ignore_the_standby_site(sites, cli, hook):
         sites.restart(5)
     assert done.returncode == 0, done.stdout + done.stderr
     assert latest(sites)["zones"] == {"a": ["node-1"]} and sites.pid(4) == before
+
+
+def test_a_take_over_is_drilled_only_in_a_temporary_cluster(run):
+    for refused in (("take-over",), ("--local", "take-over", "handover")):
+        assert run("drill", "run", *refused, *QUICK).returncode == 64
+    done = run("drill", "run", "--local", "--nodes", "1", "take-over", *QUICK, "-o", "json", timeout=300)
+    assert done.returncode == 0, done.stdout + done.stderr
+    report = json.loads(done.stdout)
+    step, = report["steps"]
+    assert step["observed"] == "new cluster" and step["images_missing"] <= 4 and report["lost"] == 0
+    assert (report["recovery_point_ms"] > 0) == (step["images_missing"] > 0) and report["recovery_ms"] > 0

@@ -176,7 +176,7 @@ static void test_drill_proof__each_kind_needs_its_own_signs(void **state)
 {
     (void)state;
     for (enum drill_fault fault = 0; fault < DRILL_FAULT_N; fault++) {
-        if (fault == DRILL_SWITCH_OVER) { /* The views of the sites prove it. */
+        if (fault == DRILL_SWITCH_OVER || fault == DRILL_TAKE_OVER) { /* They have no signs. */
             continue;
         }
         assert_false(proves(fault, DRILL_SIGN_N, false, 3));

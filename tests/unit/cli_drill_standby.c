@@ -1,5 +1,5 @@
 /* Which nodes a drill uses in a cluster with a standby site, which dry runs it believes, and how it
- * judges the kinds standby and switch-over. */
+ * judges the kinds standby, switch-over and take-over. */
 
 #include "base/bytes.h"
 #include "base/digest.h"
@@ -12,6 +12,7 @@
 #include "cli/drill/report.h"
 #include "cli/drill/run.h"
 #include "cli/drill/standby.h"
+#include "cli/drill/take_over.h"
 #include "tests/lib/test.h"
 
 #include <stdlib.h>
@@ -174,6 +175,21 @@ static void test_drill_standby__a_switch_over_must_return(void **state)
     expect_report(step, false, false, "did not prove a switch-over", "did not prove a switch-over");
 }
 
+static void test_drill_standby__a_take_over_has_both_limits(void **state)
+{
+    struct drill_step step = good_step(DRILL_TAKE_OVER);
+
+    (void)state;
+    step.take_over = (struct drill_take_over){
+        .killed_us = 1000, .served_us = 2001000, .n_images = 12, .n_late = 3, .lag_us = 1000000};
+    expect_report(step, false, true, "Longest without a write   2000 ms",
+                  "lacks 3 of the 12 images");
+    step.take_over.lag_us += 1000;
+    expect_report(step, false, false, "the recovery point is 1001 ms", "card no");
+    step.take_over.served_us += 1000;
+    expect_report(step, false, false, "the take-over took 2001 ms", "card no");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -182,6 +198,7 @@ int main(void)
         cmocka_unit_test(test_drill_standby__a_real_recovery_is_recognized),
         cmocka_unit_test(test_drill_standby__it_passes_within_both_limits_and_without_errors),
         cmocka_unit_test(test_drill_standby__a_switch_over_must_return),
+        cmocka_unit_test(test_drill_standby__a_take_over_has_both_limits),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
