@@ -106,6 +106,12 @@ void control_wait_applied(struct worker *worker, struct control_read *request, u
     control_read(worker, request, cb);
 }
 
+void control_note_current(struct control *control, uint64_t age_ms)
+{
+    (void)control;
+    (void)age_ms;
+}
+
 void control_status(struct control *control, struct consensus_status *out)
 {
     (void)control;

@@ -121,7 +121,7 @@ static void add_members(unsigned level)
         struct member_record member = {i, text_of(names[i - 1]), text_of("127.0.0.1:1"),
                                        text_of("127.0.0.1:2"), text_of("127.0.0.1:3")};
 
-        MUST(command_member_put, text_of("node/1"), &member, BYTES_NONE);
+        MUST(command_member_put, text_of("node/1"), &member, BYTES_NONE, NULL);
     }
     for (uint64_t i = 1; i <= 3; i++) {
         MUST(command_member_announce, text_of("node/1"), i,
