@@ -204,7 +204,7 @@ static void find_cut_off(const json_t *cluster, struct findings *out)
                  stale_for != NULL ? " after the last contact" : "");
     findings_fix(out, "Run caisson status at the active site, which may still be working, and "
                       "check the link between the sites. Only if that site is permanently lost, "
-                      "see caisson site --help.");
+                      "see caisson site take-over --help.");
 }
 
 /* Storage nodes and standby members are no part of the quorum, so starting one would not help. */
