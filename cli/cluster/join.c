@@ -145,6 +145,11 @@ static enum error find_place(struct join_request *request, struct reason *why)
                        place.raft_listen != NULL || place.data_listen != NULL;
     enum error error = OK;
 
+    if (given.keeps_content && !has_old && place.name == NULL) {
+        return fail(why, ERROR_INVALID,
+                    "--keep-content needs the --data-dir of a node. If an earlier attempt was "
+                    "interrupted, also specify the node's --name and addresses");
+    }
     if (place.name == NULL && has_old) {
         place.name = old.name;
     } else if (place.name == NULL) {

@@ -140,7 +140,7 @@ static enum error take_notice(struct pool_answer *job)
     error = take_over_plan_decide(step->directory, step->cluster,
                                   json_member_string(facts, "cluster"), &job->why);
     json_decref(facts);
-    if (error == ERROR_NOT_FOUND) {
+    if (error == ERROR_NOT_FOUND || error == ERROR_CORRUPT) {
         state = "fenced";
         /* Even if its disk cannot store the notice, it must take no more writes. */
         consensus_secede(step->node->consensus);

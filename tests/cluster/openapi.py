@@ -20,7 +20,7 @@ GOOD = {
     "testBucket": BUCKET,
     "verifyBucket": {"bucket": BUCKET},
     "putSite": {"copies": 2, "stale_for": "1h"},
-    "switchOver": {"max_lag": "5s"},
+    "takeOver": {}, "switchOver": {"max_lag": "5s"},
     "updateMember": {"zone": "a", "weight": 1, "votes": True},
     "transferLeader": {"member": "node-1"},
     "startScrub": {"bytes_per_second": 0},

@@ -115,6 +115,13 @@ def test_two_take_overs_at_once_make_one_cluster_which_fences_the_old_site_and_g
     old, before = sites.identity(1)["cluster"], labels(sites.status(1))
     manifest, layer = sites.push(1, "shop/web", "stable")
     assert sites.cli(1, "robot", "create", "deployer", "--person", "admin").returncode == 0
+    stages = [{"name": "dev", "repos": "shop/*", "write": "open"},
+              {"name": "prod", "repos": "prod/*", "write": "promotion-only", "from": "dev",
+               "gates": [{"id": "dr", "type": "replicated", "sites": ["standby"]}]}]
+    assert sites.call(1, "/api/v1/pipelines/p", "PUT", {"pipeline": "p", "stages": stages}).status in (200, 201)
+    sites.call(1, "/api/v1/promotions", "POST",
+               {"pipeline": "p", "to": "prod", "items": [{"repo": "shop/web", "tag": "stable"}]})
+    caisson.wait_until(lambda: sites.call(1, "/v2/prod/web/tags/list").status == 200, 30, "the promotion commits")
     sites.wait_in_step()
     for node, text in ((2, "heard a leader"), (1, "is in the site main")):
         refused = sites.take_over(node, "--force")
@@ -134,7 +141,7 @@ def test_two_take_overs_at_once_make_one_cluster_which_fences_the_old_site_and_g
     new = sites.identity(2)["cluster"]
     assert {json.loads(result.stdout)["cluster"] for result in results} == {new} != {old}
     assert labels(sites.status(2)) == {name: value for name, value in before.items() if name != "node-1"}
-    assert sites.pull(3, "shop/web", "stable") == manifest
+    assert sites.pull(3, "shop/web", "stable") == sites.pull(3, "prod/web", "stable") == manifest
     newer, newer_layer = sites.push(3, "shop/web", "newer")
     assert sites.blob_file(2, newer_layer).exists() and sites.blob_file(3, newer_layer).exists()
     entry, = sites.call(2, "/api/v1/audit/entries?action=site.taken-over").json()["entries"]

@@ -199,6 +199,8 @@ static const struct expected {
     {GET, "/api/v1/sites/{site}", ACCESS_STATUS},
     {PUT | DELETE, "/api/v1/sites/{site}", ACCESS_ADMIN},
     {POST, "/api/v1/sites/{site}/switch-over", ACCESS_ADMIN},
+    {POST, "/api/v1/sites/{site}/take-over", ACCESS_ADMIN},
+    {DELETE, "/api/v1/unfenced/{node}", ACCESS_ADMIN},
     {GET, "/api/v1/read-only", ACCESS_LOGIN},
     {PUT | DELETE, "/api/v1/read-only", ACCESS_ADMIN},
     {GET | POST, "/api/v1/gc", ACCESS_ADMIN},
@@ -211,6 +213,8 @@ static const struct expected {
     {GET, "/api/v1/backups/{backup}/blobs/{digest}", ACCESS_ADMIN},
     {GET, "/api/v1/lost/blobs", ACCESS_ADMIN},
     {DELETE, "/api/v1/lost/blobs/{digest}", ACCESS_ADMIN},
+    {GET, "/api/v1/lost/tags", ACCESS_ADMIN},
+    {POST, "/api/v1/lost/claim/{node}", ACCESS_ADMIN},
     {POST, "/api/v1/lost/search/{node}", ACCESS_ADMIN},
     {POST, "/api/v1/blobs/{digest}/repair", ACCESS_ADMIN},
     {GET | PUT | DELETE, "/api/v1/leases", ACCESS_LOGIN},
@@ -286,6 +290,11 @@ static const struct expected {
     {POST, "/internal/v1/join", ACCESS_JOIN},
     {POST, "/internal/v1/join/witness", ACCESS_JOIN},
     {POST, "/internal/v1/join/labels", ACCESS_JOIN},
+    {GET, "/internal/v1/take-over", ACCESS_PEER},
+    {POST, "/internal/v1/take-over/pledge", ACCESS_PEER},
+    {POST, "/internal/v1/take-over/decide", ACCESS_PEER},
+    /* The notice is signed, and holds no secret. */
+    {GET | POST, "/internal/v1/fence/{from}", ACCESS_JOIN},
 };
 
 /* With HEAD where there is GET, as the router does it. */

@@ -158,7 +158,13 @@ static void test_recovery__a_take_over_keeps_the_site_and_only_its_own_cluster_f
 
     (void)state;
     form(&fixture);
-    fixture_set_level(&fixture, LEVEL_VERIFIED);
+    for (uint64_t member = 1; member <= 3; member++) {
+        id = fixture_id(&fixture);
+        command_member_announce(&command, &id, text_of("node/x"), member, LEVEL_VERIFIED,
+                                text_of("1.0"));
+        assert_int_equal(fixture_apply(&fixture, &command), OK);
+        command = fixture_command();
+    }
     assert_int_equal(count_targets(&fixture), -1);
     id = fixture_id(&fixture);
     command_cluster_recover(&command, &id, &recovery);
