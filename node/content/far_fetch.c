@@ -42,7 +42,17 @@ static bool can_fetch(const struct consensus_status *log, uint64_t id,
     return false;
 }
 
-bool far_fetch_is_left_to_another(struct worker *worker, const struct blob_record *blob)
+static bool reaches_a_holder(const struct consensus_status *log, const struct blob_record *blob)
+{
+    for (size_t i = 0; i < blob->n_holders; i++) {
+        if (blob->holders[i] != log->id && consensus_is_connected(log, blob->holders[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool far_fetch_must_wait(struct worker *worker, const struct blob_record *blob)
 {
     uint64_t rank[MEMBERS_MAX], self = peers_self(worker->peers);
     struct consensus_status log;
@@ -60,8 +70,12 @@ bool far_fetch_is_left_to_another(struct worker *worker, const struct blob_recor
             return false;
         }
     }
-    /* The members before this one in the order should hold the blob, too. */
+    /* The link may be down for days, and each attempt would log a warning and pause the repair. */
     control_status(worker->control, &log);
+    if (!blob->has_object && !reaches_a_holder(&log, blob)) {
+        return true;
+    }
+    /* The members before this one in the order should hold the blob, too. */
     for (size_t i = 0; i < n && rank[i] != self; i++) {
         if (!peers_avoids(worker->peers, rank[i]) && can_fetch(&log, rank[i], blob)) {
             return true;

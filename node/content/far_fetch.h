@@ -11,7 +11,8 @@ struct blob_record;
 struct worker;
 
 /* Returns true if this node should not fetch the blob yet, because its site has no copy that can be
- * read and another member of the site is about to get one. Always false without a second site. */
-bool far_fetch_is_left_to_another(struct worker *worker, const struct blob_record *blob);
+ * read, and either the link is down or another member of the site is about to get one. Always false
+ * without a second site. */
+bool far_fetch_must_wait(struct worker *worker, const struct blob_record *blob);
 
 #endif

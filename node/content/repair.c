@@ -576,7 +576,7 @@ static void repair_begin(struct repair *repair, const struct want *want)
     bool has_object = blob.has_object && repair->worker->content->cold != NULL;
     bool can_wait = !want->is_urgent && fetch_can_wait(repair->worker, &blob, holders, n);
 
-    if ((n == 0 && !has_object) || far_fetch_is_left_to_another(repair->worker, &blob)) {
+    if ((n == 0 && !has_object) || far_fetch_must_wait(repair->worker, &blob)) {
         return;
     }
     if (can_wait && uploads_are_streaming(repair->worker->content->uploads)) {

@@ -3,6 +3,7 @@ part takes the cluster with its sites in step, and yields rows of (what, measure
 import contextlib
 import hashlib
 import itertools
+import json
 import os
 import statistics
 import time
@@ -171,7 +172,59 @@ def switch_overs(cluster, _options):
     yield at_most("longest switch-over", max(times), 5, " s")
 
 
-PARTS = [steady_pushes, large_layer, pushes_beside_one_site, switch_overs]
+def take_over_and_failback(cluster, options):
+    """The link is slow before the loss of the site, so that some images are on their way."""
+    stages = [{"name": "dev", "repos": "dev/*", "write": "open"},
+              {"name": "prod", "repos": "prod/*", "write": "promotion-only", "from": "dev",
+               "gates": [{"id": "dr", "type": "replicated", "sites": ["dr"]}]}]
+    caisson.expect(cluster.call(MAIN[0], "/api/v1/pipelines/p", "PUT", {"pipeline": "p", "stages": stages}), 200)
+
+    def release():
+        image = push(cluster, MAIN[0], "dev/app", os.urandom(8).hex(), LAYER // 2)
+        answer = cluster.call(MAIN[0], "/api/v1/promotions", "POST",
+                              {"pipeline": "p", "to": "prod", "items": [{"repo": "dev/app", "tag": image.tag}]})
+        assert answer.status in (200, 202), answer
+        return image._replace(repository="prod/app")
+
+    def promoted(node):
+        return cluster.call(node, "/v2/prod/app/tags/list").json().get("tags") or []
+
+    cluster.link.set_rate(SLOW)
+    with repeating(release, 0.25) as (images, _):
+        time.sleep(options.seconds)
+        caisson.wait_until(lambda: promoted(STANDBY[0]), 30, "an image passes the gate")
+    cluster.link.go_down()
+    for node in MAIN:
+        cluster.kill(node)
+    lost_at = time.monotonic()
+    with pushing(cluster, STANDBY[1], "bench/after", SMALL_LAYER) as (pushed, _):
+        # The command refuses (4) until the leader has been silent for a while. It exits with 1 if tags are broken.
+        caisson.wait_until(lambda: cluster.run(STANDBY[0], "site", "take-over", "dr", "--dry-run",
+                                               codes=(0, 4)).returncode == 0, 30, "a take-over is allowed")
+        cluster.run(STANDBY[0], "site", "take-over", "dr", codes=(0, 1))
+        caisson.wait_until(lambda: pushed, 60, "a push succeeds")
+    yield at_most("from the loss of the active site to the first push after a take-over",
+                  pushed[0].acknowledged - lost_at, 30, " s")
+    tags = promoted(STANDBY[0])
+    assert tags, "the take-over has lost all promotions"
+    broken = not_pulled(cluster, STANDBY[0], [image for image in images if image.tag in tags])
+    yield none_of("tags that passed the site gate and do not pull", len(broken), len(tags))
+
+    cluster.link.come_up()
+    kept = sum(path.stat().st_size for path in (cluster.data_dir(MAIN[0]) / "blobs" / "sha256").glob("*/*"))
+    before = cluster.link.bytes_carried()
+    for node in MAIN:
+        token = json.loads(cluster.run(STANDBY[0], "join-token", "create", "-o", "json").stdout)["token"]
+        harness.command(*cluster.in_place(node), cluster.binary, "cluster", "join", "--keep-content", "--data-dir",
+                        cluster.data_dir(node), "--token", token, "--peer", cluster.address(STANDBY[0], 200))
+        cluster.launch(node)
+    cluster.wait_in_step(120)
+    cluster.run(MAIN[0], "site", "switch-over", "main")
+    yield at_most(f"bytes over the link in a failback, as a share of the {kept / 1e6:.0f} MB of content",
+                  100 * (cluster.link.bytes_carried() - before) / kept, 5, " %")
+
+
+PARTS = [steady_pushes, large_layer, pushes_beside_one_site, switch_overs, take_over_and_failback]
 
 
 def bench_sites(options, say):

@@ -104,12 +104,12 @@ class TwoSites(harness.Nodes):
         self.wait_in_step()
 
     def run(self, node, *words, codes=(0,)):
-        """Runs the command line against the node; returns its output if it exits with one of the codes."""
+        """Runs the command line against the node, and insists on one of these exit codes."""
         done = subprocess.run([self.binary, *words, "--server", self.url(node), "--user", self.admin[0]], text=True,
                               env={"CAISSON_PASSWORD": self.admin[1]}, stdin=subprocess.DEVNULL, capture_output=True,
                               timeout=180, check=False)
         assert done.returncode in codes, done
-        return done.stdout
+        return done
 
     def sites(self, node):
         """Returns the active site and the standby site, as the node sees them."""
