@@ -309,7 +309,7 @@ static const struct cli_option options[] = {
     CLI_OPTION("--force", given.is_forced), CLI_OPTION("--timeout", given.timeout), {0}};
 
 const struct cli_command cli_take_over_commands[] = {
-    {"site take-over", CLI_NEW, "make the standby site a new cluster if the active one is lost",
+    {"site take-over", CLI_NEW, "make a standby site the cluster after a disaster",
      "Usage: caisson site take-over NAME [OPTIONS]\n"
      "\n"
      "  --force             go on although nodes of the site do not respond. Make sure\n"
