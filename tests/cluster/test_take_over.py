@@ -220,8 +220,8 @@ def test_a_forced_take_over_names_broken_tags_and_fences_the_node_that_was_off(m
     sites.restart(3)
     sites.wait_ready([2, 3])
     command, = (shlex.split(line) for line in done.stdout.splitlines() if "caisson tag update" in line)
-    repaired = sites.cli(2, *command[1:])
-    assert repaired.returncode == 0, repaired
+    # Like any push, it needs a second copy, which node 3 has yet to report.
+    caisson.wait_until(lambda: sites.cli(2, *command[1:]).returncode == 0, 30, "the printed command succeeds")
     assert sites.pull(3, "shop/web", "stable") == whole
     again = sites.take_over(3)
     assert again.returncode == 0, again
