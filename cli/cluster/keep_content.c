@@ -96,15 +96,18 @@ enum error keep_content_prepare(struct cluster_files *files, struct join_options
         return fail(why, ERROR_EXISTS, "%s is already a node of that cluster: start it", old.name);
     }
     error = error != OK ? error : fork_report_make(&fork, why);
+    if (error == OK) {
+        print_report(&fork);
+    }
     if (error == OK && cluster[0] != '\0' &&
         strcmp(cluster, cli_text(fork.report, "cluster")) != 0) {
         error = fail(why, ERROR_FOREIGN,
                      "the token is for cluster %s, but %s has taken over from this node's cluster: "
-                     "create a token there",
+                     "create a token there. If that cluster was taken over as well, join with an "
+                     "empty data directory",
                      cluster, cli_text(fork.report, "cluster"));
     }
     if (error == OK) {
-        print_report(&fork);
         snprintf(cluster, 33, "%s", cli_text(fork.report, "cluster"));
         keep_labels(&fork.labels, &files->labels);
         join->cluster = cluster;

@@ -47,8 +47,12 @@ static void print_preview(const json_t *preview, void (*print)(const char *forma
     int64_t lag_ms = json_member_int(site, "lag_ms", -1);
     char names[NAMES_MAX];
 
+    cli_join(json_object_get(preview, "absent"), ", ", names, sizeof names);
     if (is_in_state(preview, "done")) {
         print("This site has already taken over.");
+        if (names[0] != '\0' && !given.is_forced) {
+            print("The command waits for %s, unless you use --force.", names);
+        }
         return;
     }
     if (is_in_state(preview, "begun")) {
@@ -59,9 +63,15 @@ static void print_preview(const json_t *preview, void (*print)(const char *forma
           cli_text(site, "name"), lag_ms < 0 ? "unknown" : CLI_DURATION((uint64_t)lag_ms),
           CLI_SIZE((uint64_t)json_member_int(site, "missing_bytes", 0)));
     print("The new cluster continues the log of %s.", cli_text(preview, "founder"));
-    cli_join(json_object_get(preview, "absent"), ", ", names, sizeof names);
     if (names[0] != '\0') {
         print("These nodes do not respond: %s.", names);
+    }
+    if (json_member_int(site, "nodes", 0) == 1) {
+        print("The site has one node, so the new cluster keeps pushes on one disk until you add "
+              "nodes.");
+    } else if (json_member_int(site, "wanted_voters", 0) < 3) {
+        print("Fewer than three nodes of the site will vote, so the new cluster stops if a voter "
+              "fails.");
     }
     print("While the link is down, the old site can still take writes, which are lost as well.");
 }
@@ -86,7 +96,8 @@ static bool is_complete(const json_t *answer, const json_t *preview, struct reas
         if (!given.is_forced ||
             !json_list_has(json_object_get(preview, "absent"), json_bytes(name))) {
             (void)fail(why, ERROR_BUSY,
-                       "%.63s has not arrived in the new cluster yet; if it is down, start it",
+                       "%.63s has not arrived in the new cluster yet; if it is down, start it, or "
+                       "use --force if the site took over without it",
                        json_string_value(name));
             return false;
         }
@@ -248,8 +259,8 @@ static int confirm_and_run(const struct cli_args *args, const json_t *preview, u
     json_t *result = NULL;
     int code = CLI_OK;
 
+    print_preview(preview, cli_note);
     if (!is_in_state(preview, "done")) {
-        print_preview(preview, cli_note);
         code = cli_confirm(args, CLI_TEXT_OF("Make %s a cluster of its own? This cannot be undone.",
                                              args->items[0]));
     }

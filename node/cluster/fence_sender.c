@@ -19,7 +19,8 @@
 #include <stdlib.h>
 
 /* A round: read the targets --> send in the pool --> propose fence.end for each that is done. A
- * proposal that fails is repeated by a later round, since a fenced member answers again. */
+ * proposal that fails is repeated by a later round, since a fenced member answers again. A round
+ * sends one notice, so the targets of different take-overs take turns. */
 
 #define ROUND_MS 500
 
@@ -29,7 +30,8 @@ struct fence_sender {
     struct control_propose propose;
     uint64_t done[MEMBERS_MAX];
     size_t n_done;
-    uv_work_t work; /* While it runs, the pool owns the fields below. */
+    size_t next_target; /* Where the next round begins. */
+    uv_work_t work;     /* While it runs, the pool owns the fields below. */
     struct buffer notice;
     struct member_call calls[MEMBERS_MAX];
     size_t n_calls;
@@ -111,15 +113,18 @@ static bool has_come_over(struct catalog_txn *txn, const struct consensus_status
 static void take_targets(struct fence_sender *sender, struct catalog_txn *txn,
                          const struct fence_record *fence)
 {
+    size_t i = sender->next_target < fence->n_targets ? sender->next_target : 0;
+    struct bytes notice = fence->targets[i].notice;
     struct consensus_status log;
 
     control_status(sender->worker->control, &log);
     buffer_clear(&sender->notice);
-    buffer_append(&sender->notice, fence->notice);
-    for (size_t i = 0; i < fence->n_targets; i++) {
+    buffer_append(&sender->notice, notice);
+    for (; i < fence->n_targets && bytes_equal(fence->targets[i].notice, notice); i++) {
         const struct fence_target *target = &fence->targets[i];
         struct member_call *call = &sender->calls[sender->n_calls];
 
+        CHECK(sender->n_calls + sender->n_done < MEMBERS_MAX);
         if (has_come_over(txn, &log, target)) {
             sender->done[sender->n_done++] = target->id;
             continue;
@@ -129,6 +134,7 @@ static void take_targets(struct fence_sender *sender, struct catalog_txn *txn,
         snprintf(call->address, sizeof call->address, BYTES_FMT, BYTES_ARG(target->data_address));
         sender->n_calls++;
     }
+    sender->next_target = i;
 }
 
 static void tick(struct periodic *job)

@@ -204,24 +204,46 @@ static void post_notice(struct exchange *exchange)
     step_start(exchange, take_notice);
 }
 
+static bool is_notice_from(struct bytes notice, struct bytes from)
+{
+    json_t *facts = fence_notice_facts(notice);
+    bool is_match = facts != NULL && bytes_equal(json_member_bytes(facts, "from"), from);
+
+    json_decref(facts);
+    return is_match;
+}
+
+/* The result is empty if there is none. */
+static struct bytes find_notice(struct catalog_txn *txn, struct bytes from)
+{
+    struct fence_record fence;
+
+    if (!catalog_fence(txn, &fence)) {
+        return BYTES_NONE;
+    }
+    for (size_t i = 0; i < fence.n_targets; i++) {
+        if (is_notice_from(fence.targets[i].notice, from)) {
+            return fence.targets[i].notice;
+        }
+    }
+    return is_notice_from(fence.notice, from) ? fence.notice : BYTES_NONE;
+}
+
 /* For an old member that was off until it joins: the notice tells it where the histories part. */
 static void get_notice(struct exchange *exchange)
 {
-    struct fence_record fence;
     struct catalog_txn txn;
-    json_t *facts;
+    struct bytes notice;
 
     catalog_read(exchange_worker(exchange)->catalog, &txn);
-    facts = catalog_fence(&txn, &fence) ? fence_notice_facts(fence.notice) : NULL;
-    if (facts != NULL &&
-        bytes_equal(json_member_bytes(facts, "from"), exchange_parameter(exchange, "from"))) {
-        exchange_answer(exchange, 200, "application/json", fence.notice);
+    notice = find_notice(&txn, exchange_parameter(exchange, "from"));
+    if (notice.size > 0) {
+        exchange_answer(exchange, 200, "application/json", notice);
     } else {
         exchange_fail(exchange, ERROR_NOT_FOUND,
                       &(struct reason){"this cluster has not taken over from that one"});
     }
     catalog_read_end(&txn);
-    json_decref(facts);
 }
 
 const struct route routes_take_over_of_peers[] = {

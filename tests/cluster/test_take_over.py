@@ -1,5 +1,5 @@
-"""`caisson site take-over`, the fence and the failback, on loopback. A site that is paused looks to the other one like a
-link that is down."""
+"""`caisson site take-over`, the fence and the failback, on loopback. A site that is paused looks to the other one like
+a link that is down."""
 import concurrent.futures
 import json
 import os
@@ -18,10 +18,10 @@ LARGE = 300_000  # Too large for the log.
 
 
 class Sites(caisson.Cluster):
-    """Node 1 is the active site, and the others are the standby site."""
+    """The first nodes are the active site, and the others are the standby site."""
 
-    def __init__(self, run, standby, **options):
-        super().__init__(nodes=1, standby=standby, **options)
+    def __init__(self, run, standby, active=1, **options):
+        super().__init__(nodes=active, standby=standby, **options)
         self.run = run
 
     def cli(self, node, *arguments):
@@ -31,11 +31,12 @@ class Sites(caisson.Cluster):
     def take_over(self, node, *options):
         return self.cli(node, "site", "take-over", "standby", *options)
 
-    def wait_in_step(self):
+    def wait_in_step(self, first=1):
         def is_in_step():
-            views = [self.call(node, "/api/v1/sites").json()["sites"] for node in (1, self.nodes)]
+            views = [self.call(node, "/api/v1/sites").json()["sites"] for node in (first, self.nodes)]
             return all(len(view) == 2 and view[1]["lag_ms"] == 0 and
-                       all(site["nodes_up"] == site["nodes"] and not site["unsafe_blobs"] for site in view) for view in views)
+                       all(site["nodes_up"] == site["nodes"] and not site["unsafe_blobs"] for site in view)
+                       for view in views)
         caisson.wait_until(is_in_step, 60, "the standby site has everything")
 
     def wait_cut_off(self, *nodes):
@@ -79,7 +80,8 @@ class Sites(caisson.Cluster):
         """Returns the status and the body. It presents no certificate, like a node of another cluster."""
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=context))
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}),
+                                             urllib.request.HTTPSHandler(context=context))
         try:
             with opener.open(f"https://{self.identity(node)['data_address']}{path}", body, 10) as answer:
                 return answer.status, answer.read()
@@ -227,6 +229,38 @@ def test_a_forced_take_over_names_broken_tags_and_fences_the_node_that_was_off(m
     assert again.returncode == 0, again
     assert sites.cli(2, "site", "forget", "node-1").returncode == 0
     caisson.wait_until(lambda: sites.status(2)["unfenced"] == [], 30, "no node is left to fence")
+
+
+@pytest.mark.long
+def test_a_second_take_over_still_fences_the_nodes_of_the_first_cluster(make):
+    sites = make(1, active=2)
+    first = sites.identity(1)["cluster"]
+    sites.wait_in_step()
+    sites.script("kill", "--site", "main")
+    sites.wait_cut_off(3)
+    done = sites.take_over(3)
+    assert done.returncode == 0 and "keeps pushes on one disk" in done.stderr, done
+    assert sites.join_again(2, 3).returncode == 0
+    sites.restart(2)
+    sites.wait_ready([2, 3])
+    caisson.wait_until(lambda: [node["name"] for node in sites.status(2)["unfenced"]] == ["node-1"], 30,
+                       "node 2 is back")
+    sites.wait_in_step(2)
+    sites.kill(3)
+    sites.wait_cut_off(2)
+    done = sites.cli(2, "site", "take-over", "main")
+    assert done.returncode == 0, (done, sites.logs())
+
+    assert [node["name"] for node in sites.status(2)["unfenced"]] == ["node-1", "node-3"]
+    assert sites.at_data_port(2, f"/internal/v1/fence/{first}")[0] == 200
+    for node in (3, 1):
+        sites.restart(node)
+        sites.wait_fenced(node)
+    caisson.wait_until(lambda: sites.status(2)["unfenced"] == [], 30, "no node is left to fence")
+    sites.kill(1)
+    refused = sites.join_again(1, 2)
+    assert refused.returncode == 1 and "join with an empty data directory" in refused.stderr, refused
+    assert f"after-fork-{first}.json" in refused.stdout
 
 
 def has_plan(sites, node, text=b""):

@@ -8,7 +8,10 @@
 #include "store/catalog/command.h"
 #include "store/catalog/table.h"
 
-/* In TABLE_META: [cluster, site, notice, [[id, name, data_address], ...]]. */
+#include <string.h>
+
+/* In TABLE_META: [cluster, site, notice, [[id, name, data_address, notice], ...]]. A target's
+ * notice is empty unless it is that of an earlier take-over. */
 #define FENCE_KEY BYTES_LITERAL("fence")
 #define TEXT_MAX  255
 
@@ -16,17 +19,20 @@ static void fence_store(struct catalog_txn *txn, const struct fence_record *fenc
 {
     struct buffer value;
 
-    buffer_init(&value, 2 * FENCE_NOTICE_MAX);
+    buffer_init(&value, (size_t)(FENCE_TARGETS_MAX + 2) * FENCE_NOTICE_MAX);
     pack_array(&value, 4);
     pack_string(&value, fence->cluster);
     pack_string(&value, fence->site);
     pack_bin(&value, fence->notice);
     pack_array(&value, fence->n_targets);
     for (size_t i = 0; i < fence->n_targets; i++) {
-        pack_array(&value, 3);
-        pack_uint(&value, fence->targets[i].id);
-        pack_string(&value, fence->targets[i].name);
-        pack_string(&value, fence->targets[i].data_address);
+        const struct fence_target *target = &fence->targets[i];
+
+        pack_array(&value, 4);
+        pack_uint(&value, target->id);
+        pack_string(&value, target->name);
+        pack_string(&value, target->data_address);
+        pack_bin(&value, bytes_equal(target->notice, fence->notice) ? BYTES_NONE : target->notice);
     }
     CHECK(buffer_status(&value) == OK);
     table_put(txn, TABLE_META, FENCE_KEY, buffer_view(&value));
@@ -48,31 +54,52 @@ bool catalog_fence(struct catalog_txn *txn, struct fence_record *out)
     out->site = unpack_string(&in, TEXT_MAX);
     out->notice = unpack_bin(&in, FENCE_NOTICE_MAX);
     out->n_targets = 0;
-    for (size_t n = unpack_array(&in); out->n_targets < n && out->n_targets < MEMBERS_MAX;) {
+    for (size_t n = unpack_array(&in); out->n_targets < n && out->n_targets < FENCE_TARGETS_MAX;) {
         struct fence_target *target = &out->targets[out->n_targets++];
 
-        unpack_array_of(&in, 3);
+        unpack_array_of(&in, 4);
         target->id = unpack_uint(&in);
         target->name = unpack_string(&in, TEXT_MAX);
         target->data_address = unpack_string(&in, TEXT_MAX);
+        target->notice = unpack_bin(&in, FENCE_NOTICE_MAX);
+        if (target->notice.size == 0) {
+            target->notice = out->notice;
+        }
     }
     record_check(&in, TABLE_META);
     return catalog_cluster(txn, &cluster) == OK && bytes_equal(cluster.id, out->cluster);
 }
 
+/* It keeps the order. A member can be a target of two take-overs, and only the later one may
+ * remain when it answers, because the earlier notice can move it into the lost cluster. */
+static void remove_target(struct fence_record *fence, size_t i)
+{
+    fence->n_targets--;
+    memmove(&fence->targets[i], &fence->targets[i + 1],
+            (fence->n_targets - i) * sizeof fence->targets[0]);
+}
+
 void fence_begin(struct catalog_txn *txn, struct bytes cluster, uint64_t founder,
                  struct bytes notice)
 {
-    struct fence_record fence = {.cluster = cluster, .notice = notice};
     struct member_record member;
+    struct fence_record fence;
 
+    if (!catalog_fence(txn, &fence)) {
+        fence = (struct fence_record){0};
+    }
+    fence.cluster = cluster;
+    fence.notice = notice;
     MEMBER_FOR_EACH (member, txn) {
         if (member.id == founder) {
             fence.site = member_site(&member.labels);
-        } else {
-            fence.targets[fence.n_targets++] =
-                (struct fence_target){member.id, member.name, member.data_address};
+            continue;
         }
+        if (fence.n_targets == FENCE_TARGETS_MAX) {
+            remove_target(&fence, 0);
+        }
+        fence.targets[fence.n_targets++] =
+            (struct fence_target){member.id, member.name, member.data_address, notice};
     }
     fence_store(txn, &fence);
 }
@@ -108,7 +135,7 @@ void apply_fence_end(const struct command_context *context, struct unpacker *bod
         if (fence.targets[i].id == id) {
             json_t *details = json_pack("{s:o}", "node", json_of_text(fence.targets[i].name));
 
-            fence.targets[i] = fence.targets[--fence.n_targets];
+            remove_target(&fence, i);
             fence_store(context->txn, &fence);
             audit_append(context, is_forgotten ? "site.node-forgotten" : "site.node-fenced",
                          BYTES_NONE, BYTES_NONE, details);

@@ -6,23 +6,27 @@
 
 /* What a cluster that began with a take-over still owes the members of the old cluster: a notice
  * that ends their service there (docs/decisions/0076-take-over.md). The record belongs to one
- * cluster id, so a cluster that is recovered or restored from this one does not inherit it. */
+ * cluster id, so a cluster that is recovered or restored from this one does not inherit it. One
+ * that takes over from this one does. */
 
 struct command_id;
 
-#define FENCE_NOTICE_MAX (64u * 1024)
+#define FENCE_NOTICE_MAX  (64u * 1024)
+#define FENCE_TARGETS_MAX (4 * MEMBERS_MAX)
 
 struct fence_target {
     uint64_t id; /* In the old cluster. */
     struct bytes name, data_address;
+    struct bytes notice; /* That of the take-over from its cluster. */
 };
 
 struct fence_record {
     struct bytes cluster; /* The id of the new cluster. */
     struct bytes site;    /* The site that took over. */
     struct bytes notice;  /* The catalog does not read it. */
-    /* The members that are not known to have the notice. */
-    struct fence_target targets[MEMBERS_MAX];
+    /* The members that are not known to have their notice, with those of earlier take-overs first.
+     */
+    struct fence_target targets[FENCE_TARGETS_MAX];
     size_t n_targets;
 };
 
@@ -30,12 +34,14 @@ struct fence_record {
  */
 bool catalog_fence(struct catalog_txn *txn, struct fence_record *out);
 
-/* Removes a target, because it has left the old cluster, or because an administrator says that it
- * is gone for good (is_forgotten). The result has ERROR_NOT_FOUND if it is no target. */
+/* Removes the first target with this id, because it has left the old cluster, or because an
+ * administrator says that it is gone for good (is_forgotten). The result has ERROR_NOT_FOUND if it
+ * is no target. */
 void command_fence_end(struct buffer *out, const struct command_id *id, struct bytes actor,
                        uint64_t target, bool is_forgotten);
 
-/* For the recovery, before any member leaves: all members but the founder become targets. */
+/* For the recovery, before any member leaves: all members but the founder become targets. The
+ * targets of the old cluster stay, and the oldest of them give way beyond FENCE_TARGETS_MAX. */
 void fence_begin(struct catalog_txn *txn, struct bytes cluster, uint64_t founder,
                  struct bytes notice);
 

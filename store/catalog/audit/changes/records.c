@@ -235,10 +235,12 @@ static void show_member(struct shown *out, struct bytes key, struct bytes value,
     }
     if (!member_labels_are_default(&member.labels) ||
         !member_labels_are_default(&other_version.labels)) {
-        json_object_update_new(out->fields,
-                               json_pack("{s:o, s:i, s:b}", "zone", record_text(member.labels.zone),
-                                         "weight", (int)member_weight(&member.labels), "votes",
-                                         (int)!member.labels.is_nonvoting));
+        json_object_update_new(out->fields, json_pack("{s:o, s:i, s:b}", "zone",
+                                                      member.labels.zone.size > 0
+                                                          ? record_text(member.labels.zone)
+                                                          : json_string(""),
+                                                      "weight", (int)member_weight(&member.labels),
+                                                      "votes", (int)!member.labels.is_nonvoting));
     }
     if (member.labels.is_standby ||
         !bytes_equal_string(member_site(&member.labels), SITE_DEFAULT)) {
