@@ -17,6 +17,7 @@ typedef void (*print_line)(const char *format, ...);
 static void print_records(const json_t *audit, bool is_urgent, const char *heading,
                           print_line print)
 {
+    bool is_first = true;
     const json_t *record;
     size_t i;
 
@@ -25,9 +26,9 @@ static void print_records(const json_t *audit, bool is_urgent, const char *headi
         if (json_is_true(json_object_get(record, "is_urgent")) != is_urgent) {
             continue;
         }
-        if (heading != NULL) {
+        if (is_first) {
             print("%s", heading);
-            heading = NULL;
+            is_first = false;
         }
         print("  %s  %s  %s  %s", cli_text(record, "time"), cli_text(record, "actor"),
               cli_text(record, "action"), cli_text(record, "object"));

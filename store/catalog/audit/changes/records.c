@@ -235,12 +235,11 @@ static void show_member(struct shown *out, struct bytes key, struct bytes value,
     }
     if (!member_labels_are_default(&member.labels) ||
         !member_labels_are_default(&other_version.labels)) {
-        json_object_update_new(out->fields, json_pack("{s:o, s:i, s:b}", "zone",
-                                                      member.labels.zone.size > 0
-                                                          ? record_text(member.labels.zone)
-                                                          : json_string(""),
+        struct bytes zone = member.labels.zone.size > 0 ? member.labels.zone : BYTES_LITERAL("");
+
+        json_object_update_new(out->fields, json_pack("{s:o, s:i, s:b}", "zone", record_text(zone),
                                                       "weight", (int)member_weight(&member.labels),
-                                                      "votes", (int)!member.labels.is_nonvoting));
+                                                      "votes", !member.labels.is_nonvoting));
     }
     if (member.labels.is_standby ||
         !bytes_equal_string(member_site(&member.labels), SITE_DEFAULT)) {
