@@ -350,7 +350,7 @@ enum error drill_layers_push(struct drill_layers *layers, unsigned node, struct 
 }
 
 enum error drill_layers_verify(struct drill_layers *layers, uint32_t except, size_t *verified,
-                               struct reason *why)
+                               uint64_t *until_us, struct reason *why)
 {
     enum error error = OK;
 
@@ -367,6 +367,7 @@ enum error drill_layers_verify(struct drill_layers *layers, uint32_t except, siz
         /* An interrupt must not wait for all layers while nodes are down. */
         error = error == OK ? drill_sleep(0, why) : error;
     }
+    *until_us = drill_now_us(layers->setup);
     for (size_t i = 0; i < layers->setup->n_nodes; i++) {
         uv_mutex_unlock(&layers->clients[i].pushing);
     }

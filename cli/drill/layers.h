@@ -52,10 +52,11 @@ enum error drill_layers_prove_standby(struct drill_layers *layers, struct reason
 enum error drill_layers_push(struct drill_layers *layers, unsigned node, struct digest *layer,
                              struct digest *manifest, struct reason *why) MUST_USE;
 /* Wait for the pushes under way, and pull every acknowledged layer through each node. Sets
- * *verified to the number of layers that all of them returned. except and the errors are as for
+ * *verified to the number of layers that all of them returned, and *until_us to the time
+ * (drill_now_us()) up to which no other layer was acknowledged. except and the errors are as for
  * drill_layers_prove(). */
 enum error drill_layers_verify(struct drill_layers *layers, uint32_t except, size_t *verified,
-                               struct reason *why) MUST_USE;
+                               uint64_t *until_us, struct reason *why) MUST_USE;
 /* Stop the threads, pull every acknowledged layer at every node, delete the manifests, and free
  * layers. */
 void drill_layers_finish(struct drill_layers *layers, struct drill_layers_end *out);

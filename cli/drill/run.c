@@ -318,8 +318,9 @@ static enum error prove_zone_loss(struct run *run, struct drill_step *step, stru
         return zone_was_not_down(step, error, why);
     }
     error = prove_service(run, step->victims, why);
-    error = error == OK ? drill_layers_verify(run->layers, step->victims, &verified, why) : error;
-    down.to_us = drill_now_us(run->setup);
+    error = error == OK
+                ? drill_layers_verify(run->layers, step->victims, &verified, &down.to_us, why)
+                : error;
     if (error != OK) {
         return error;
     }

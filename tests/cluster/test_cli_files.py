@@ -302,7 +302,7 @@ def test_show_prints_what_apply_reads_to_whoever_may_see_it(node, tmp_path):
         show = (kind, "show", *[document["name"]] * (kind != "bucket"), "-o", "yaml")  # There is one at most.
         text = ask(node, *show).stdout
         assert yaml.safe_load(text) == document
-        is_open = kind in ("pipeline", "quota", "replication", "signing-key", "exception")
+        is_open = kind in ("pipeline", "quota", "replication", "signing-key", "exception", "site")
         assert ask(node, *show, auth=reader, code=0 if is_open else 2).stdout == (text if is_open else "")
         if kind in ("directory", "mirror", "retention", "remote"):
             (tmp_path / "shown.yaml").write_text(text)

@@ -91,7 +91,7 @@ def test_the_leader_loses_its_vote_under_load(six):
 def test_the_last_voter_stays_and_a_storage_node_can_be_recovered(fresh_cluster):
     cluster = fresh_cluster(nodes=2)
     assert "only one node votes" in update(cluster, 2, "--votes", "no", "--zone", "b")
-    assert "a cluster needs a node that votes" in update(cluster, 1, "--votes", "no", code=2)
+    assert "needs a node that votes" in update(cluster, 1, "--votes", "no", code=2)
     command.run(cluster, "node", "delete", "node-1", "--force", code=4)
     layers = [os.urandom(size) for size in SIZES]
     for data in layers:

@@ -167,8 +167,9 @@ def test_a_wiped_node_keeps_its_labels_and_a_differing_configuration_is_reported
 def test_bad_updates_change_nothing(lopsided):
     before = member(lopsided, 2, 1)
     for body in ({}, [], {"zone": "a b"}, {"zone": "z" * 64}, {"weight": 0}, {"weight": 101}, {"votes": "no"},
-                 {"zone": "b", "site": "x"}):
+                 {"zone": "b", "rack": "x"}):
         assert patch(lopsided, 2, body).status == 400, body
+    assert patch(lopsided, 2, {"zone": "b", "site": "x"}).status == 403
     assert patch(lopsided, 9, {"zone": "b"}).status == 404
     assert lopsided.call(1, "/api/v1/cluster/members/node-2", "PATCH", {"zone": "b"}, auth=None).status == 401
     for options in ((), ("--zone", "a b"), ("--weight", "x"), ("--votes", "maybe"),
