@@ -120,10 +120,11 @@ class TwoSites(harness.Nodes):
     def wait_in_step(self, seconds=60):
         """Waits until the votes are at the active site, and both sites are whole and have everything."""
         def is_in_step(node):
+            if not self.is_ready(node):  # While it replays its log, it may not know the second site yet.
+                return False
             active, standby = self.sites(node)
             return (standby["lag_ms"] == 0 and active["voters"] == active["nodes"] and standby["voters"] == 0 and
-                    all(site["nodes_up"] == site["nodes"] and site["unsafe_blobs"] == 0 for site in (active, standby))
-                    and self.is_ready(node))
+                    all(site["nodes_up"] == site["nodes"] and site["unsafe_blobs"] == 0 for site in (active, standby)))
         try:
             caisson.wait_until(lambda: all(map(is_in_step, self.all())), seconds, "the sites are in step")
         except AssertionError as late:
