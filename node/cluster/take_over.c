@@ -49,7 +49,7 @@ static enum error fail_two_plans(const struct member_call *member, struct reason
 /* The caller owns *out, which stays NULL if no member has a plan. */
 static enum error find_plan(const struct take_over *take_over, json_t **out, struct reason *why)
 {
-    for (size_t i = 0; i < take_over->n_standby; i++) {
+    for (size_t i = 0; i < take_over->n_in_site; i++) {
         json_t *plan = json_object_get(take_over->members[i].answer, "plan");
 
         if (!take_over_plan_is_valid(plan, take_over->cluster)) {
@@ -69,7 +69,7 @@ static struct member_call *find_founder(struct take_over *take_over, const json_
 {
     snprintf(take_over->founder, sizeof take_over->founder, "%s",
              json_member_string(plan, "founder"));
-    for (size_t i = 0; i < take_over->n_standby; i++) {
+    for (size_t i = 0; i < take_over->n_in_site; i++) {
         if (strcmp(take_over->members[i].name, take_over->founder) == 0 &&
             !take_over->is_absent[i]) {
             return &take_over->members[i];
@@ -99,7 +99,7 @@ static enum error check_no_leader(const struct take_over *take_over, struct reas
 
 static enum error check_presence(const struct take_over *take_over, struct reason *why)
 {
-    for (size_t i = 0; i < take_over->n_standby; i++) {
+    for (size_t i = 0; i < take_over->n_in_site; i++) {
         const struct member_call *member = &take_over->members[i];
 
         if (member->is_foreign) {
@@ -133,7 +133,7 @@ static enum error make_plan(const struct take_over *take_over, json_t **out, str
 {
     const struct member_call *best = &take_over->members[0];
 
-    for (size_t i = 1; i < take_over->n_standby; i++) {
+    for (size_t i = 1; i < take_over->n_in_site; i++) {
         if (has_longer_log(take_over->members[i].answer, best->answer)) {
             best = &take_over->members[i];
         }
@@ -161,7 +161,7 @@ static enum error gather_pledges(struct take_over *take_over, json_t **plan, str
 {
     bool is_first = true;
 
-    for (size_t i = 0; i < take_over->n_standby; i++) {
+    for (size_t i = 0; i < take_over->n_in_site; i++) {
         struct member_call *member = &take_over->members[i];
 
         if (take_over->is_absent[i]) {
@@ -228,12 +228,12 @@ enum error take_over_lead(struct take_over *take_over, struct reason *why)
         return error;
     }
     if (plan != NULL) { /* Waiting for the lost site again would only delay the rest. */
-        take_over->n_members = take_over->n_standby;
+        take_over->n_members = take_over->n_in_site;
         json_decref(plan);
         plan = NULL;
     }
     ask(take_over, TAKE_OVER_PATH, NULL, take_over->members, take_over->n_members);
-    for (size_t i = 0; i < take_over->n_standby; i++) {
+    for (size_t i = 0; i < take_over->n_in_site; i++) {
         take_over->is_absent[i] = take_over->members[i].answer == NULL;
     }
     error = lead(take_over, &plan, why);

@@ -6,7 +6,7 @@
 #include "node/cluster/member_calls.h"
 #include "store/catalog/members.h"
 
-/* The standby node that is asked for a take-over leads it up to the decision
+/* The node that is asked for a take-over leads it up to the decision
  * (docs/decisions/0076-take-over.md). It sends these requests to the members, itself included:
  *
  *   GET  TAKE_OVER_PATH           {"hears_leader", "last_term", "last_index", "plan"}
@@ -22,10 +22,10 @@ struct take_over {
     struct bytes cas; /* In PEM. */
     const char *actor;
     bool is_forced, is_dry_run;
-    /* The members of the standby site in the order of joining, and then those to ask only whether
-     * they hear a leader. The caller releases them. */
+    /* The members of the site that takes over in the order of joining, and then those to ask only
+     * whether they hear a leader. The caller releases them. */
     struct member_call members[MEMBERS_MAX];
-    size_t n_standby, n_members;
+    size_t n_in_site, n_members;
     /* The results. */
     char founder[64];
     bool has_begun; /* Members have pledged themselves, in this call or before. */

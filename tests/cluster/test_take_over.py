@@ -232,6 +232,38 @@ def test_a_forced_take_over_names_broken_tags_and_fences_the_node_that_was_off(m
 
 
 @pytest.mark.long
+def test_a_site_takes_over_if_the_other_is_lost_while_the_votes_move(make):
+    sites = make(2, active=2)
+    manifest, _ = sites.push(1, "shop/web", "stable")
+
+    def switch_over_without_node_4():
+        """The votes stop moving until node 4 has one. The request must arrive before its absence is noticed."""
+        sites.wait_in_step()
+        sites.pause(4)
+        status = sites.call(1, "/api/v1/sites/standby/switch-over", "POST", {}).status
+        if status == 409:
+            sites.resume(4)
+        return status == 202
+    caisson.wait_until(switch_over_without_node_4, 60, "the switch-over begins")
+    caisson.wait_until(lambda: [(site["name"], site["voters"]) for site in sites.call(3, "/api/v1/sites").json()["sites"]]
+                       == [("standby", 1), ("main", 2)], 30, "one vote has moved")
+    refused = sites.take_over(3, "--force")
+    assert refused.returncode == 4 and "heard a leader" in refused.stderr, refused
+    sites.script("kill", "--site", "main")
+    sites.restart(4)  # It knows nothing of the switch-over.
+    sites.wait_cut_off(3, 4)
+
+    done = sites.take_over(3)
+    assert done.returncode == 0, (done, sites.logs())
+    assert sites.pull(4, "shop/web", "stable") == manifest
+    _, layer = sites.push(4, "shop/web", "newer")
+    assert sites.blob_file(3, layer).exists() and sites.blob_file(4, layer).exists()
+    sites.script("restart", "--site", "main")
+    for node in (1, 2):
+        sites.wait_fenced(node)
+
+
+@pytest.mark.long
 def test_a_second_take_over_still_fences_the_nodes_of_the_first_cluster(make):
     sites = make(1, active=2)
     first = sites.identity(1)["cluster"]

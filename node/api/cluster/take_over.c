@@ -31,7 +31,7 @@ struct request {
     struct pool_answer job;
     struct take_over take_over;
     struct cluster_cas cas;
-    struct sites_view sites;
+    struct site_view site; /* The one that takes over. */
     char actor[ACTOR_MAX + 1];
 };
 
@@ -138,14 +138,14 @@ static enum error lead(struct pool_answer *job)
     }
     nodes = json_array();
     absent = json_array();
-    for (size_t i = 0; i < take_over->n_standby; i++) {
+    for (size_t i = 0; i < take_over->n_in_site; i++) {
         json_array_append_new(take_over->is_absent[i] ? absent : nodes,
                               json_string(take_over->members[i].name));
     }
     job->answer = json_pack("{s:s, s:s, s:o, s:o, s:o}", "state",
                             take_over->has_begun ? "begun" : "possible", "founder",
                             take_over->founder, "nodes", nodes, "absent", absent, "site",
-                            site_view_json(&request->sites.standby));
+                            site_view_json(&request->site));
     return OK;
 }
 
@@ -167,11 +167,12 @@ static void add_members(struct take_over *take_over, struct catalog_txn *txn, bo
 
 /* It sets job.answer if the take-over is over, and otherwise prepares it. */
 static enum error prepare(struct exchange *exchange, struct request *request,
-                          struct catalog_txn *txn, struct reason *why)
+                          const struct sites_view *sites, struct catalog_txn *txn)
 {
     struct bytes site = exchange_parameter(exchange, "site");
     struct worker *worker = exchange_worker(exchange);
     struct take_over *take_over = &request->take_over;
+    struct reason *why = &request->job.why;
     struct member_record self;
 
     if (cluster_cas_read(txn, &request->cas) != OK ||
@@ -185,7 +186,10 @@ static enum error prepare(struct exchange *exchange, struct request *request,
                     ": send the command to a node of the site that is to take over, with --server",
                     worker->self->name, BYTES_ARG(member_site(&self.labels)));
     }
-    if (!self.labels.is_standby) {
+    /* A switch-over makes a site the active one before the votes move. If the other site is lost
+     * while it still has votes, the active site has no quorum either, and takes over like a standby
+     * site. */
+    if (!self.labels.is_standby && sites->standby.n_voters == 0) {
         request->job.answer = done_json(worker, txn, site);
         return request->job.answer != NULL
                    ? OK
@@ -199,9 +203,10 @@ static enum error prepare(struct exchange *exchange, struct request *request,
     take_over->cas = buffer_view(&request->cas.all);
     take_over->actor = request->actor;
     take_over->is_dry_run = exchange_is_dry_run(exchange);
-    add_members(take_over, txn, true);
-    take_over->n_standby = take_over->n_members;
-    add_members(take_over, txn, false);
+    request->site = self.labels.is_standby ? sites->standby : sites->active;
+    add_members(take_over, txn, self.labels.is_standby);
+    take_over->n_in_site = take_over->n_members;
+    add_members(take_over, txn, !self.labels.is_standby);
     return OK;
 }
 
@@ -236,32 +241,24 @@ static void request_free(void *data)
 static void body_cb(struct exchange *exchange, struct bytes body)
 {
     struct worker *worker = exchange_worker(exchange);
-    struct request *request;
-    struct catalog_txn txn;
-    bool is_forced = false;
-    struct reason why = {""};
-    enum error error = read_force(body, &is_forced, &why);
+    struct request *request = memory_zero(sizeof *request);
+    enum error error = read_force(body, &request->take_over.is_forced, &request->job.why);
 
-    if (error != OK) {
-        exchange_fail(exchange, error, &why);
-        return;
-    }
-    request = memory_zero(sizeof *request);
     request->job.run = lead;
-    request->take_over.is_forced = is_forced;
     exchange_set_data(exchange, request, request_free);
-    sites_view_take(worker, &request->sites);
-    catalog_read(worker->catalog, &txn);
-    error = prepare(exchange, request, &txn, &why);
-    catalog_read_end(&txn);
-    if (error == ERROR_CONFLICT) {
-        exchange_fail_as(exchange, 409, "CONFLICT", NULL, "%s", why.text);
-    } else if (error != OK) {
-        exchange_fail(exchange, error, &why);
-    } else if (request->job.answer != NULL) {
-        exchange_answer_json(exchange, 200, request->job.answer);
-    } else {
+    if (error == OK) {
+        struct sites_view sites;
+        struct catalog_txn txn;
+
+        sites_view_take(worker, &sites);
+        catalog_read(worker->catalog, &txn);
+        error = prepare(exchange, request, &sites, &txn);
+        catalog_read_end(&txn);
+    }
+    if (error == OK && request->job.answer == NULL) {
         pool_answer_start(exchange, &request->job);
+    } else {
+        pool_answer_send(exchange, &request->job, error);
     }
 }
 

@@ -25,18 +25,23 @@ static void run_work(uv_work_t *work)
     job->error = job->run(job);
 }
 
+void pool_answer_send(struct exchange *exchange, struct pool_answer *job, enum error error)
+{
+    if (error == OK) {
+        exchange_answer_json(exchange, 200, job->answer);
+    } else if (error == ERROR_CONFLICT) {
+        exchange_fail_as(exchange, 409, "CONFLICT", NULL, "%s", job->why.text);
+    } else {
+        exchange_fail(exchange, error, &job->why);
+    }
+}
+
 static void run_cb(uv_work_t *work, int result)
 {
     struct pool_answer *job = container_of(work, struct pool_answer, work);
 
     CHECK(result == 0);
-    if (job->error == OK) {
-        exchange_answer_json(job->exchange, 200, job->answer);
-    } else if (job->error == ERROR_CONFLICT) {
-        exchange_fail_as(job->exchange, 409, "CONFLICT", NULL, "%s", job->why.text);
-    } else {
-        exchange_fail(job->exchange, job->error, &job->why);
-    }
+    pool_answer_send(job->exchange, job, job->error);
     if (job->afterwards != NULL) {
         CHECK(uv_queue_work(work->loop, work, afterwards_work, afterwards_cb) == 0);
     } else {

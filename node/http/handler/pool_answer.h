@@ -27,5 +27,7 @@ struct pool_answer {
 /* Holds the exchange until the end. The response is 200 with the answer, 409 for ERROR_CONFLICT, or
  * that of any other error. */
 void pool_answer_start(struct exchange *exchange, struct pool_answer *job);
+/* Sends that response at once, for a job that turns out to need no work in the pool. */
+void pool_answer_send(struct exchange *exchange, struct pool_answer *job, enum error error);
 
 #endif
