@@ -50,12 +50,13 @@
 #define HEARTBEAT_MS        80u
 #define SNAPSHOT_THRESHOLD  16384u
 #define SNAPSHOT_TRAILING   16384u
-#define INSTALL_SNAPSHOT_TIMEOUT_MS                                                                \
-    120000u                    /* raft/catch_up.h restarts it while there is progress. */
-#define CUT_OFF_MS        500u /* In addition to the limit of membership_is_reachable(). */
-#define ALONE_MS          10000u
-#define CATCH_UP_ROUNDS   100u
-#define CATCH_UP_ROUND_MS 5000u /* Only a member close to the end becomes a voter. */
+#define CUT_OFF_MS          500u /* In addition to the limit of membership_is_reachable(). */
+#define ALONE_MS            10000u
+#define CATCH_UP_ROUNDS     100u
+#define CATCH_UP_ROUND_MS   5000u /* Only a member close to the end becomes a voter. */
+
+/* raft/catch_up.h restarts this time while there is progress. */
+#define INSTALL_SNAPSHOT_TIMEOUT_MS 120000u
 
 /* --- role and leader ------------------------------------------------------------------------- */
 

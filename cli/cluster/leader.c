@@ -4,6 +4,7 @@
 #include "cli/client.h"
 #include "cli/cluster/local_change.h"
 #include "cli/cluster/members.h"
+#include "cli/member_labels.h"
 #include "cli/output.h"
 #include "cli/report.h"
 
@@ -154,7 +155,13 @@ static int run_transfer(const struct cli_args *args)
         code = cli_member_find(cluster, args->items[0], &member);
         wanted = cli_text(member, "name");
     }
-    if (code == CLI_OK && args->is_dry_run && json_is_false(json_object_get(member, "votes"))) {
+    if (code == CLI_OK && args->is_dry_run && cli_member_is_standby(member)) {
+        code = cli_fail(CLI_FAILED,
+                        "%s is in the standby site and cannot lead: specify another node, or run "
+                        "`caisson site switch-over`",
+                        wanted);
+    } else if (code == CLI_OK && args->is_dry_run &&
+               json_is_false(json_object_get(member, "votes"))) {
         code = cli_fail(CLI_FAILED,
                         "%s has no vote and cannot lead: specify another node, or first run "
                         "`caisson node update %s --votes yes`",
