@@ -68,6 +68,7 @@ static const struct {
     {"REPLICAS_MISSING", "copies are missing"},
     {"REPLICAS_UNPROVEN", "copies are not proven"},
     {"SITE_BEHIND", "not yet at the site"},
+    {"SITE_KEEPS_NO_COPY", "the site would not keep it"},
     {"REQUESTER_NOT_ELIGIBLE", "its requester lost the permission"},
     {"REQUESTER_UNCONFIRMED", "its requester's directory is unreachable"},
     {"RESOURCE_DENIED", "verified for another resource"},

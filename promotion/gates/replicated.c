@@ -11,6 +11,7 @@
 #include "promotion/gates/gates.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/content/holders.h"
+#include "store/catalog/content/settings.h"
 #include "store/catalog/level.h"
 #include "store/catalog/member_labels.h"
 #include "store/catalog/placement.h"
@@ -175,6 +176,31 @@ static void refuse_unproven(const struct gate_input *input, const struct copies_
 
 /* --- with sites ------------------------------------------------------------------------------- */
 
+/* A standby site drops its files of content that is kept only in the bucket, and does not fetch
+ * them again, so they prove nothing. Returns false after setting a refusal. */
+static bool check_is_kept(const struct gate_input *input, const struct site_record *site,
+                          struct gate_outcome *out)
+{
+    for (size_t i = 0; site->is_standby && i < input->promotion->n_items; i++) {
+        struct bytes target = input->promotion->items[i].target;
+        struct replication_setting setting;
+
+        catalog_setting(input->txn, target, &setting);
+        if (setting.store == STORE_BUCKET) {
+            gate_refuse(out, GATE_FAIL, "SITE_KEEPS_NO_COPY");
+            snprintf(out->text, sizeof out->text,
+                     "the layers of " BYTES_FMT
+                     " are kept only in the bucket, so the site " BYTES_FMT " would not keep them",
+                     BYTES_ARG(target), BYTES_ARG(site->name));
+            snprintf(out->next, sizeof out->next,
+                     "set --store both for that repository with `caisson replication`, or remove "
+                     "sites from the gate");
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Returns false after setting a refusal. */
 static bool check_site(const struct gate_input *input, const struct site_record *site,
                        struct gate_outcome *out)
@@ -234,7 +260,7 @@ static void decide_for_sites(const struct gate_input *input, struct gate_outcome
     size_t n = find_sites(input, sites, out);
 
     for (size_t i = 0; i < n; i++) {
-        if (!check_site(input, &sites[i], out)) {
+        if (!check_is_kept(input, &sites[i], out) || !check_site(input, &sites[i], out)) {
             return;
         }
     }

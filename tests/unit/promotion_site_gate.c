@@ -2,7 +2,10 @@
 
 #include "base/digest.h"
 #include "base/error.h"
+#include "store/catalog/bucket/bucket.h"
+#include "store/catalog/content/bucket_record.h"
 #include "store/catalog/content/holders.h"
+#include "store/catalog/content/settings.h"
 #include "tests/lib/promotion_fixture.h"
 #include "tests/lib/site_fixture.h"
 
@@ -71,11 +74,43 @@ static void test_site_gate__needs_every_file_at_the_site(void **state)
     assert_int_equal(put_gate(fixture, "\"sites\":[7]"), ERROR_INVALID);
 }
 
+static void store_prod_as(struct catalog_fixture *fixture, enum content_store store)
+{
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(fixture);
+
+    command_settings_put(&command, &id, text_of("admin"), text_of("prod/**"),
+                         &(struct replication_setting){3, 2, store});
+    assert_int_equal(fixture_apply(fixture, &command), OK);
+}
+
+static void test_site_gate__fails_for_a_target_that_is_only_in_the_bucket(void **state)
+{
+    const struct bucket_record bucket = {text_of("images"), text_of("a"), text_of("http://[::1]:9"),
+                                         text_of("eu"), .keep_deleted_ms = 24 * HOUR_MS};
+    struct catalog_fixture *fixture = *state;
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(fixture);
+
+    command_bucket_put(&command, &id, text_of("admin"), &bucket, false);
+    assert_int_equal(fixture_apply(fixture, &command), OK);
+    assert_int_equal(site_create(fixture, "dr", 0), OK);
+    site_join(fixture, STANDBY, (struct label_change){.site = "dr"});
+    store_prod_as(fixture, STORE_BUCKET);
+    assert_string_equal(gate_says(fixture, "\"sites\":[\"dr\"]", 3), "SITE_KEEPS_NO_COPY");
+    assert_string_equal(gate_says(fixture, "\"sites\":[\"main\"]", 3), "");
+    store_prod_as(fixture, STORE_BOTH);
+    assert_string_equal(gate_says(fixture, "\"sites\":[\"dr\"]", 3), "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_site_gate__needs_every_file_at_the_site, shop_setup,
                                         shop_teardown),
+        cmocka_unit_test_setup_teardown(
+            test_site_gate__fails_for_a_target_that_is_only_in_the_bucket, shop_setup,
+            shop_teardown),
     };
 
     return cmocka_run_group_tests_name("promotion/site_gate", tests, NULL, NULL);
