@@ -709,6 +709,8 @@ paths:
       operationId: listLostTags
       tags: [Storage]
       x-caisson-right: admin
+      parameters:
+        - {name: without_bucket, in: query, description: Also list the tags that depend on the bucket, schema: {type: boolean}}
       responses:
         '200':
           description: The first 10,000 of these tags
@@ -3696,6 +3698,7 @@ paths:
                   absent: {type: array, items: {type: string}, description: The other nodes of the site}
                   founder: {type: string, description: 'Until it is done: the node whose log the new cluster continues'}
                   site: {$ref: '#/components/schemas/Site'}
+                  voters: {type: integer, description: 'Until it is done: how many nodes of the site will vote'}
                   cluster: {type: string, description: 'Once it is done: the id of the new cluster'}
                   unfenced: {type: array, items: {type: object}, description: 'Once it is done: as in /api/v1/cluster'}
                   has_bucket: {type: boolean, description: 'Once it is done: the cluster has a bucket, which needs its own take-over'}

@@ -166,7 +166,8 @@ static int wait_for_switch(const struct cli_client *client, const char *name, ui
         if (is_done && cli_wants_data()) {
             cli_print_data(answer);
         } else if (is_done && !cli_is_quiet()) {
-            cli_line("%s is the active site. It has all votes and all content.", name);
+            cli_line("%s is the active site. It has all votes, and no content is left to copy.",
+                     name);
         }
         json_decref(answer);
         if (is_done) {

@@ -1,11 +1,13 @@
 /* `caisson site take-over`: the standby site becomes a cluster of its own. The nodes do the work,
  * and the request can be repeated, so the command sends it until the new cluster answers:
  *
- *   dry run --> ask --> request, again and again --> each node reports its files --> broken tags */
+ *   dry run --> ask --> request, again and again --> each node reports its files
+ *           --> the bucket is verified --> broken tags */
 
 #include "base/clock.h"
 #include "base/json.h"
 #include "cli/answers.h"
+#include "cli/backup/bucket_check.h"
 #include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
@@ -45,6 +47,7 @@ static void print_preview(const json_t *preview, void (*print)(const char *forma
 {
     const json_t *site = json_object_get(preview, "site");
     int64_t lag_ms = json_member_int(site, "lag_ms", -1);
+    int64_t cold_bytes = json_member_int(site, "bucket_only_bytes", 0);
     char names[NAMES_MAX];
 
     cli_join(json_object_get(preview, "absent"), ", ", names, sizeof names);
@@ -62,6 +65,11 @@ static void print_preview(const json_t *preview, void (*print)(const char *forma
           "lost.",
           cli_text(site, "name"), lag_ms < 0 ? "unknown" : CLI_DURATION((uint64_t)lag_ms),
           CLI_SIZE((uint64_t)json_member_int(site, "missing_bytes", 0)));
+    if (cold_bytes > 0) {
+        print("%s of content is only in the bucket, and can be pulled only if this site can read "
+              "the bucket.",
+              CLI_SIZE((uint64_t)cold_bytes));
+    }
     print("The new cluster continues the log of %s.", cli_text(preview, "founder"));
     if (names[0] != '\0') {
         print("These nodes do not respond: %s.", names);
@@ -69,7 +77,7 @@ static void print_preview(const json_t *preview, void (*print)(const char *forma
     if (json_member_int(site, "nodes", 0) == 1) {
         print("The site has one node, so the new cluster keeps pushes on one disk until you add "
               "nodes.");
-    } else if (json_member_int(site, "wanted_voters", 0) < 3) {
+    } else if (json_member_int(preview, "voters", 0) < 3) {
         print("Fewer than three nodes of the site will vote, so the new cluster stops if a voter "
               "fails.");
     }
@@ -147,6 +155,18 @@ static int drive(const struct cli_args *args, const json_t *preview, uint64_t ti
 
 /* --- afterwards ------------------------------------------------------------------------------- */
 
+/* The bucket may have been lost with the old site, and that site may have deleted objects since the
+ * link failed. So objects count only after a verification, which records those that are gone. */
+static bool verify_bucket(const struct cli_client *client, json_t *result)
+{
+    bool is_verified = backup_check_bucket(client, false) == BUCKET_CHECK_DONE;
+
+    if (json_is_true(json_object_get(result, "has_bucket"))) {
+        json_object_set_new(result, "is_bucket_verified", json_boolean(is_verified));
+    }
+    return is_verified;
+}
+
 /* Adds "broken_tags" and "broken_tag_count" to the result. */
 static int count_losses(const struct cli_client *client, json_t *result)
 {
@@ -165,9 +185,11 @@ static int count_losses(const struct cli_client *client, json_t *result)
         code = code != CLI_OK ? code : cli_fetch(client, &call, NULL);
     }
     if (code == CLI_OK) {
+        const char *path = verify_bucket(client, result) ? "/api/v1/lost/tags"
+                                                         : "/api/v1/lost/tags?without_bucket=true";
+
         code = cli_fetch(client,
-                         &(struct cli_call){
-                             .method = "GET", .path = "/api/v1/lost/tags", .timeout_ms = SEARCH_MS},
+                         &(struct cli_call){.method = "GET", .path = path, .timeout_ms = SEARCH_MS},
                          &lost);
     }
     if (code != CLI_OK) {
@@ -200,6 +222,7 @@ static void print_broken(const json_t *tag)
 static void print_result(const json_t *result, const char *site)
 {
     const json_t *tags = json_object_get(result, "broken_tags"), *item;
+    const json_t *is_verified = json_object_get(result, "is_bucket_verified");
     int64_t n = json_member_int(result, "broken_tag_count", 0);
     size_t i;
 
@@ -220,10 +243,16 @@ static void print_result(const json_t *result, const char *site)
         cli_line("The new cluster only reads the bucket until you run `caisson bucket take-over`.");
     }
     if (n == 0) {
-        cli_line("The content of all tags is here.");
+        cli_line("The content of all tags is here%s.",
+                 json_is_true(is_verified) ? " or in the bucket" : "");
         return;
     }
-    cli_line("The content of %lld tag%s had not arrived:", (long long)n, cli_plural(n));
+    if (json_is_false(is_verified)) {
+        cli_line("The bucket could not be verified, so content that is only there counts as "
+                 "missing. If you can make the bucket reachable, do that and run this command "
+                 "again before you change any tag.");
+    }
+    cli_line("The content of %lld tag%s is missing:", (long long)n, cli_plural(n));
     json_array_foreach(tags, i, item)
     {
         print_broken(item);
@@ -333,8 +362,9 @@ const struct cli_command cli_take_over_commands[] = {
      "site are lost. The old nodes are fenced once they can be reached, and can take\n"
      "writes until then. If the command is interrupted, run it again.\n"
      "\n"
-     "The command exits with 1 and lists the tags if their content had not arrived,\n"
-     "with 3 if it is not finished within the timeout, and with 4 if it refuses.\n"
+     "The command exits with 1 and lists the tags if their content is missing, with\n"
+     "3 if it is not finished within the timeout, and with 4 if it refuses. Content in\n"
+     "a bucket counts only if the bucket can be verified.\n"
      "\n"
      "Example:\n  caisson site take-over dr --dry-run\n",
      CLI_ACTION(run_take_over, {1, 1, "specify the name of the standby site", is_name}, options,

@@ -370,9 +370,11 @@ static void judge_standby(json_t *why, const struct drill_setup *setup,
 
     if (lag_ms > setup->max_lag_ms) {
         json_array_append_new(
-            why, json_sprintf("the site %s is further behind than the limit of %" PRIu64
-                              " ms, so no node was stopped: check it with `caisson site list`",
-                              setup->standby_site, setup->max_lag_ms));
+            why,
+            json_sprintf("the site %s is further behind than the limit of %" PRIu64
+                         " ms, so no node was stopped: check it with `caisson site list`. If that "
+                         "shows no lag, use a --repository that is not kept only in the bucket",
+                         setup->standby_site, setup->max_lag_ms));
     }
     if (recovery_ms > setup->max_recovery_ms) {
         json_array_append_new(

@@ -135,7 +135,7 @@ def test_old_tags_are_served_only_within_stale_for(sites, cli):
         sites.script("resume", "--site", "main")
 
 
-def test_a_switch_over_and_back_loses_no_push(sites, cli):
+def test_a_switch_over_and_back_loses_no_push(sites, cli, tmp_path):
     acknowledged, failures, is_over = [], [], threading.Event()
 
     def keep_pushing(node):
@@ -146,6 +146,9 @@ def test_a_switch_over_and_back_loses_no_push(sites, cli):
             except OSError as error:
                 failures.append(error)
 
+    exported = cli("config", "export", "--kind", "site").stdout
+    (tmp_path / "both.yaml").write_text(exported)
+    (tmp_path / "one.yaml").write_text(exported.split("---")[-1])
     writers = [threading.Thread(target=keep_pushing, args=(node,)) for node in (MAIN[1], STANDBY[1])]
     for writer in writers:
         writer.start()
@@ -160,6 +163,10 @@ def test_a_switch_over_and_back_loses_no_push(sites, cli):
             assert voters == {f"node-{i}" for i in nodes}
             assert all(len(on_disks(sites, layer) & set(nodes)) >= 2 for _, _, layer in earlier)
             caisson.wait_until(lambda: standby_of(sites)["lag_ms"] is not None, 30, "the old site follows")
+            assert cli("config", "export", "--kind", "site").stdout == exported and "name: main" in exported
+            for file in ("both.yaml", "one.yaml"):
+                compared = cli("config", "diff", "--prune", "-f", str(tmp_path / file))
+                assert compared.returncode == 0, compared
     finally:
         is_over.set()
         for writer in writers:

@@ -12,7 +12,9 @@ import urllib.request
 
 import pytest
 
+import buckets
 import caisson
+import cold_content
 
 LARGE = 300_000  # Too large for the log.
 
@@ -206,10 +208,11 @@ def test_a_forced_take_over_names_broken_tags_and_fences_the_node_that_was_off(m
     assert refused.returncode == 4 and "node-3 does not respond" in refused.stderr, refused
     tried = sites.take_over(2, "--force", "--dry-run")
     assert tried.returncode == 0 and "The lag of standby is" in tried.stdout, tried
+    assert "Fewer than three" in tried.stdout, tried
     assert not (sites.data_dir(2) / "take-over.json").exists()
     done = sites.take_over(2, "--force")
     assert done.returncode == 1 and "node-3 is away" in done.stdout, (done, sites.logs())
-    assert "1 tag had not arrived" in done.stdout and "unreported" not in done.stdout, done
+    assert "1 tag is missing" in done.stdout and "unreported" not in done.stdout, done
     assert sites.pull(2, "shop/web", "unreported") == caisson.digest_of(late["unreported"][2])
     with pytest.raises(caisson.Unavailable):
         sites.push_blob(2, "shop/web", os.urandom(LARGE))
@@ -245,8 +248,10 @@ def test_a_site_takes_over_if_the_other_is_lost_while_the_votes_move(make):
             sites.resume(4)
         return status == 202
     caisson.wait_until(switch_over_without_node_4, 60, "the switch-over begins")
-    caisson.wait_until(lambda: [(site["name"], site["voters"]) for site in sites.call(3, "/api/v1/sites").json()["sites"]]
-                       == [("standby", 1), ("main", 2)], 30, "one vote has moved")
+
+    def votes():
+        return [(site["name"], site["voters"]) for site in sites.call(3, "/api/v1/sites").json()["sites"]]
+    caisson.wait_until(lambda: votes() == [("standby", 1), ("main", 2)], 30, "one vote has moved")
     refused = sites.take_over(3, "--force")
     assert refused.returncode == 4 and "heard a leader" in refused.stderr, refused
     sites.script("kill", "--site", "main")
@@ -261,6 +266,48 @@ def test_a_site_takes_over_if_the_other_is_lost_while_the_votes_move(make):
     sites.script("restart", "--site", "main")
     for node in (1, 2):
         sites.wait_fenced(node)
+
+
+@pytest.mark.long
+def test_content_in_the_bucket_counts_only_if_the_new_site_finds_it_there(make, bucket):
+    sites = make(3, extra=bucket.node_keys + "bucket_cache: 1\n")
+    bucket.give_to(sites, store="bucket")
+    layers = {tag: sites.push(1, "cold/web", tag)[1] for tag in ("kept", "deleted")}
+    for layer in layers.values():
+        cold_content.wait_cold(sites, layer)
+    sites.wait_in_step()
+    sites.kill(1)
+    sites.wait_cut_off(2, 3, 4)
+
+    bucket.proxy.rule = lambda _: buckets.error(403, "AccessDenied")
+    blind = sites.take_over(2)
+    assert blind.returncode == 1 and "only in the bucket" in blind.stderr, blind
+    assert "Fewer than three" not in blind.stderr, blind
+    assert "could not be verified" in blind.stdout and "content of 2 tags" in blind.stdout, blind
+    bucket.proxy.rule = None
+    caisson.wait_until(lambda: sites.take_over(2).returncode == 0, 60, "the bucket has all layers")
+    bucket.delete(*bucket.objects(layers["deleted"]))
+    done = sites.take_over(2, "-o", "json")
+    assert done.returncode == 1 and json.loads(done.stdout)["is_bucket_verified"], done
+    assert [tag["tag"] for tag in json.loads(done.stdout)["broken_tags"]] == ["deleted"]
+    sites.pull(3, "cold/web", "kept")
+
+
+@pytest.mark.long
+def test_no_switch_over_to_a_site_that_cannot_reach_the_only_copy(make, bucket):
+    sites = make(1, extra=bucket.node_keys + "bucket_cache: 1\n")
+    bucket.give_to(sites, store="bucket")
+    cold_content.wait_cold(sites, sites.push(1, "cold/web", "stable")[1])
+    sites.wait_in_step()
+    assert sites.cli(1, "site", "switch-over", "standby", "--dry-run").returncode == 0
+    config = sites.dir / "node-2.yaml"
+    config.write_text(config.read_text().replace(bucket.node_keys, ""))
+    sites.restart(2)
+    caisson.wait_until(lambda: "down" in [member["condition"] for member in sites.status(1)["bucket"]["members"]], 60,
+                       "node 2 reports that it cannot use the bucket")
+    sites.wait_in_step()
+    refused = sites.cli(1, "site", "switch-over", "standby")
+    assert refused.returncode == 4 and "only in the bucket" in refused.stderr, refused
 
 
 @pytest.mark.long

@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/text/duration.h"
 #include "node/api/cluster/cluster.h"
+#include "node/bucket/bucket.h"
 #include "node/core/control/control.h"
 #include "node/core/control/site_link.h"
 #include "node/core/log_time.h"
@@ -64,6 +65,7 @@ static void add_member(struct site_view *site, const struct consensus_status *lo
     site->n_wanted_voters += member_should_vote(&member->labels);
     if (status != NULL) {
         site->n_voters += status->role == MEMBER_VOTER;
+        site->n_without_bucket += (status->signs & BUCKET_SIGN_DOWN) != 0;
         add_progress(site, log, status);
     }
     if (status != NULL && status->connected && !status->is_leaving &&

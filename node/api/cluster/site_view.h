@@ -31,6 +31,7 @@ struct site_view {
     size_t n_nodes;
     size_t n_up;     /* The members that are connected, and have just reported good health. */
     char absent[64]; /* The name of a member that is not up; "": there is none. */
+    size_t n_without_bucket; /* The members that last reported the bucket as down. */
     /* The members that have a vote in the log now, and those that should have one. */
     size_t n_voters, n_wanted_voters;
     struct site_content content;

@@ -64,16 +64,23 @@ static json_t *settings_json(const struct site_record *site)
                      site->stale_for_ms > 0 ? stale_for : NULL);
 }
 
+static bool has_settings(const struct site_record *site)
+{
+    return site->copies > 0 || site->stale_for_ms > 0;
+}
+
+/* Two sites are both listed, by name, so that the list does not depend on their roles. */
 json_t *sites_export(struct catalog_txn *txn)
 {
-    json_t *list = json_array();
-    struct site_record site;
+    struct site_record active, standby;
 
-    SITE_FOR_EACH(site, txn)
-    {
-        json_array_append_new(list, settings_json(&site));
+    catalog_active_site(txn, &active);
+    if (!catalog_standby_site(txn, &standby)) {
+        return json_pack("[o*]", has_settings(&active) ? settings_json(&active) : NULL);
     }
-    return list;
+    return bytes_compare(active.name, standby.name) < 0
+               ? json_pack("[o, o]", settings_json(&active), settings_json(&standby))
+               : json_pack("[o, o]", settings_json(&standby), settings_json(&active));
 }
 
 json_t *site_find_active(struct catalog_txn *txn, struct bytes name)
@@ -115,16 +122,23 @@ static enum error site_delete(struct api_call *call)
     return OK;
 }
 
-/* The active site cannot be deleted, so it only loses its settings. */
+/* Nodes are no settings, so a site that has some stays, and only loses its settings. */
 enum error site_remove(struct api_call *call)
 {
+    struct placement placement;
     struct site_record site;
 
-    if (catalog_site(call->txn, call->name, &site) != OK || site.is_standby) {
+    if (catalog_site(call->txn, call->name, &site) != OK) {
         return site_delete(call);
     }
-    command_site_put(call->command, call->id, call->actor,
-                     &(struct site_record){.name = call->name});
+    catalog_site_placement(call->txn, site.is_standby, &placement);
+    if (placement.n == 0) {
+        return site_delete(call);
+    }
+    if (has_settings(&site)) {
+        command_site_put(call->command, call->id, call->actor,
+                         &(struct site_record){.name = call->name});
+    }
     return OK;
 }
 
@@ -165,6 +179,15 @@ static enum error check_ready(struct api_call *call, const struct sites_view *vi
                     "%s of the site %s is unreachable or unhealthy: start it, or delete it with "
                     "`caisson node delete`",
                     site->absent, site->name);
+    }
+    /* If the bucket is down for both sites, the move makes nothing worse. */
+    if (site->content.cold.blobs > 0 && site->n_without_bucket > 0 &&
+        view->active.n_without_bucket < view->active.n_nodes) {
+        return fail(call->why, ERROR_BUSY,
+                    "some content is only in the bucket, which %zu of the nodes of the site %s "
+                    "cannot reach: "
+                    "fix that first; `caisson bucket test` shows the reason",
+                    site->n_without_bucket, site->name);
     }
     if (site->lag_ms == SITE_LAG_UNKNOWN) {
         return fail(

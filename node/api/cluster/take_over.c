@@ -32,6 +32,7 @@ struct request {
     struct take_over take_over;
     struct cluster_cas cas;
     struct site_view site; /* The one that takes over. */
+    size_t n_voters;       /* Its members that will vote. */
     char actor[ACTOR_MAX + 1];
 };
 
@@ -142,16 +143,18 @@ static enum error lead(struct pool_answer *job)
         json_array_append_new(take_over->is_absent[i] ? absent : nodes,
                               json_string(take_over->members[i].name));
     }
-    job->answer = json_pack("{s:s, s:s, s:o, s:o, s:o}", "state",
-                            take_over->has_begun ? "begun" : "possible", "founder",
-                            take_over->founder, "nodes", nodes, "absent", absent, "site",
-                            site_view_json(&request->site));
+    job->answer = json_pack(
+        "{s:s, s:s, s:o, s:o, s:o, s:I}", "state", take_over->has_begun ? "begun" : "possible",
+        "founder", take_over->founder, "nodes", nodes, "absent", absent, "site",
+        site_view_json(&request->site), "voters", (json_int_t)request->n_voters);
     return OK;
 }
 
-static void add_members(struct take_over *take_over, struct catalog_txn *txn, bool is_standby)
+/* Returns how many of the added members vote whenever their site is the active one. */
+static size_t add_members(struct take_over *take_over, struct catalog_txn *txn, bool is_standby)
 {
     struct member_record member;
+    size_t n_voters = 0;
 
     MEMBER_FOR_EACH (member, txn) {
         if (member.labels.is_standby == is_standby) {
@@ -161,8 +164,10 @@ static void add_members(struct take_over *take_over, struct catalog_txn *txn, bo
             snprintf(call->name, sizeof call->name, BYTES_FMT, BYTES_ARG(member.name));
             snprintf(call->address, sizeof call->address, BYTES_FMT,
                      BYTES_ARG(member.data_address));
+            n_voters += !member.labels.is_nonvoting;
         }
     }
+    return n_voters;
 }
 
 /* It sets job.answer if the take-over is over, and otherwise prepares it. */
@@ -204,9 +209,9 @@ static enum error prepare(struct exchange *exchange, struct request *request,
     take_over->actor = request->actor;
     take_over->is_dry_run = exchange_is_dry_run(exchange);
     request->site = self.labels.is_standby ? sites->standby : sites->active;
-    add_members(take_over, txn, self.labels.is_standby);
+    request->n_voters = add_members(take_over, txn, self.labels.is_standby);
     take_over->n_in_site = take_over->n_members;
-    add_members(take_over, txn, !self.labels.is_standby);
+    (void)add_members(take_over, txn, !self.labels.is_standby);
     return OK;
 }
 

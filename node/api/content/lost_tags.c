@@ -105,6 +105,7 @@ struct tag_search {
     struct catalog_txn *txn;
     struct consensus_status log;
     struct bytes repository;
+    bool counts_bucket; /* An object in the bucket is as good as a copy. */
 };
 
 /* Content without a record was never pushed, as with foreign layers, so it is not missed. */
@@ -112,8 +113,8 @@ static bool is_missing(const struct tag_search *search, const struct digest *dig
 {
     struct blob_record blob;
 
-    if (catalog_blob(search->txn, digest, &blob) != OK || blob.is_replaceable ||
-        blob_needs_no_holder(&blob)) {
+    if (catalog_blob(search->txn, digest, &blob) != OK || blob.is_replaceable || blob.is_unfiled ||
+        (blob.has_object && search->counts_bucket)) {
         return false;
     }
     for (size_t i = 0; i < blob.n_holders; i++) {
@@ -167,7 +168,9 @@ static json_t *tag_json(const struct tag_search *search, struct bytes tag,
 
 static enum error tags_get(struct api_call *call)
 {
-    struct tag_search search = {.txn = call->txn};
+    struct tag_search search = {
+        .txn = call->txn,
+        .counts_bucket = !bytes_equal_string(api_query(call, "without_bucket"), "true")};
     json_t *tags = json_array();
     struct bytes repository, tag;
     struct tag_record record;
