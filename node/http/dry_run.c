@@ -39,23 +39,67 @@ void dry_run_refuse(struct exchange *exchange)
                      "this request does not support a dry run; nothing was done");
 }
 
-void dry_run_foresee(struct exchange *exchange, struct bytes command)
+static void add_warning(json_t *answer, json_t *warning)
 {
-    struct catalog_txn txn;
+    const json_t *other;
+    size_t i;
 
-    if (exchange_is_dry_run(exchange)) {
-        json_decref(exchange->receipt_warnings);
-        catalog_read(exchange->worker->catalog, &txn);
-        exchange->receipt_warnings = receipt_warnings_of_command(&txn, command);
-        catalog_read_end(&txn);
+    if (json_object_get(answer, "warnings") == NULL) {
+        json_object_set_new(answer, "warnings", json_array());
+    }
+    /* A request that starts again repeats its warnings. */
+    json_array_foreach(json_object_get(answer, "warnings"), i, other)
+    {
+        if (json_equal(other, warning)) {
+            return;
+        }
+    }
+    json_array_append(json_object_get(answer, "warnings"), warning);
+}
+
+static void add_fields(json_t *answer, json_t *fields)
+{
+    json_t *value, *warning;
+    const char *key;
+    size_t i;
+
+    json_object_foreach(fields, key, value)
+    {
+        if (strcmp(key, "warnings") != 0) {
+            json_object_set(answer, key, value);
+        }
+    }
+    json_array_foreach(json_object_get(fields, "warnings"), i, warning)
+    {
+        add_warning(answer, warning);
     }
 }
 
 void dry_run_add(struct exchange *exchange, json_t *fields)
 {
     if (exchange_is_dry_run(exchange)) {
-        json_decref(exchange->foreseen);
-        exchange->foreseen = json_incref(fields);
+        exchange->foreseen = exchange->foreseen != NULL ? exchange->foreseen : json_object();
+        add_fields(exchange->foreseen, fields);
+    }
+}
+
+void dry_run_foresee(struct exchange *exchange, struct bytes command)
+{
+    struct catalog_txn txn;
+    json_t *warnings;
+
+    if (!exchange_is_dry_run(exchange)) {
+        return;
+    }
+    catalog_read(exchange->worker->catalog, &txn);
+    warnings = receipt_warnings_of_command(&txn, command);
+    catalog_read_end(&txn);
+    /* Only administrators can try a command that has them. */
+    if (warnings != NULL) {
+        json_t *fields = json_pack("{s:o, s:b}", "warnings", warnings, "withdraws_receipts", 1);
+
+        dry_run_add(exchange, fields);
+        json_decref(fields);
     }
 }
 
@@ -66,30 +110,6 @@ static bool is_visible(const struct exchange *exchange, struct catalog_txn *txn,
 
     return json_is_true(json_object_get(change, "is_own")) ||
            (repository.size > 0 && exchange_may_in(exchange, txn, ACTION_PULL, repository));
-}
-
-static void add_warnings(json_t *answer, json_t *warnings)
-{
-    if (warnings == NULL) {
-        return;
-    }
-    if (json_object_get(answer, "warnings") == NULL) {
-        json_object_set_new(answer, "warnings", json_array());
-    }
-    json_array_extend(json_object_get(answer, "warnings"), warnings);
-}
-
-static void add_foreseen(const struct exchange *exchange, json_t *answer)
-{
-    /* Only administrators can try a command that has them. */
-    if (exchange->receipt_warnings != NULL) {
-        add_warnings(answer, exchange->receipt_warnings);
-        json_object_set_new(answer, "withdraws_receipts", json_true());
-    }
-    if (exchange->foreseen != NULL) {
-        add_warnings(answer, json_object_get(exchange->foreseen, "warnings"));
-        json_object_update_missing(answer, exchange->foreseen);
-    }
 }
 
 void dry_run_answer(struct exchange *exchange, const json_t *difference, bool more,
@@ -120,6 +140,6 @@ void dry_run_answer(struct exchange *exchange, const json_t *difference, bool mo
     catalog_read_end(&txn);
     answer = json_pack("{s:o, s:o*, s:o*, s:o*}", "changes", changes, "warnings", warnings, "more",
                        more ? json_true() : NULL, "waits", waits_taken);
-    add_foreseen(exchange, answer);
+    add_fields(answer, exchange->foreseen);
     exchange_answer_json(exchange, 200, answer);
 }

@@ -15,8 +15,8 @@ bool exchange_is_dry_run(const struct exchange *exchange);
 /* Before a command is proposed: in a dry run, keep the warnings that follow from the command
  * itself, for the answer. */
 void dry_run_foresee(struct exchange *exchange, struct bytes command);
-/* In a dry run, adds the fields of this object to the answer, and its "warnings" to the others.
- * It keeps a reference, and replaces the object of an earlier call. */
+/* In a dry run, sets the fields of this object in the answer, and adds its "warnings" to the
+ * others. The caller keeps its reference. */
 void dry_run_add(struct exchange *exchange, json_t *fields);
 /* Answer 200 with those changes of a tried command that the caller may see. difference: see
  * struct control_propose; NULL: there was no command. more: the request would go on with further

@@ -95,7 +95,6 @@ void exchange_release(struct exchange *exchange)
     free(exchange->mirror_path);
     free(exchange->dry_run_path);
     json_decref(exchange->foreseen);
-    json_decref(exchange->receipt_warnings);
     buffer_release(&exchange->rights);
     buffer_release(&exchange->headers);
     buffer_release(&exchange->body);

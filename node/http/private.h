@@ -152,7 +152,6 @@ struct exchange {
     char *mirror_path;                /* The path below /mirror/ on a mirror's port; owned. */
     char *dry_run_path;               /* The route's path, if this is a dry run; owned. */
     json_t *foreseen;                 /* See dry_run_add(); NULL: nothing. */
-    json_t *receipt_warnings;         /* See dry_run_foresee(); NULL: none. */
     bool is_mirror;                   /* Requested below /mirror/. */
     bool is_settled;                  /* http_listener_options.settle has had its answers. */
     bool shows_repository;            /* The refusal may name it: node/http/hidden_names.h. */
