@@ -12,10 +12,15 @@ def test_a_long_turn_names_its_route(fresh_cluster):
     cluster = fresh_cluster(nodes=1, extra="log_level: debug\n")
     # A manifest is parsed after its body has arrived in many turns, so the route must be remembered until then.
     manifest = json.loads(cluster.image("stall")[2]) | {"annotations": {f"a{i}": "" for i in range(200_000)}}
-    assert cluster.put_manifest(1, "secret/name", "one", json.dumps(manifest).encode()).status == 400
     line = rf"long turn: loop=(worker-\d+) ms=([\d.]+) cpu_ms=([\d.]+) cause={re.escape(ROUTE)}"
-    caisson.wait_until(lambda: any(float(cpu) > 5 for _, _, cpu in re.findall(line, cluster.log(1))), 10,
-                       "the log names the route")
+
+    def is_named():
+        assert cluster.put_manifest(1, "secret/name", "one", json.dumps(manifest).encode()).status == 400
+        return any(float(cpu) > 5 for _, _, cpu in re.findall(line, cluster.log(1)))
+
+    # The cause is what took most of the elapsed time. If a busy machine suspends the thread while it reads from the
+    # socket, that is rightly "other", so one request may not be enough.
+    caisson.wait_until(is_named, 10, "the log names the route")
     loop, ms, cpu_ms = max(re.findall(line, cluster.log(1)), key=lambda found: float(found[1]))
     assert float(cpu_ms) <= float(ms)
 
