@@ -121,8 +121,7 @@ static const struct cli_setting site_setting = {"site", PATH, .prepare = prepare
 
 /* --- switch-over ------------------------------------------------------------------------------ */
 
-/* Returns false, with what is left to do, unless the answer shows that the move is complete. */
-static bool has_switched(const json_t *answer, const char *name, struct reason *why)
+bool cli_site_has_all_votes(const json_t *answer, const char *name, struct reason *why)
 {
     const json_t *sites = json_object_get(answer, "sites");
     const json_t *active = json_array_get(sites, 0), *standby = json_array_get(sites, 1);
@@ -139,12 +138,21 @@ static bool has_switched(const json_t *answer, const char *name, struct reason *
                    name, (long long)number(active, "voters"),
                    (long long)number(active, "wanted_voters"), cli_text(standby, "name"),
                    (long long)number(standby, "voters"));
-    } else if (json_member_int(active, "unsafe_blobs", 1) > 0) {
-        (void)fail(why, ERROR_BUSY, "%lld blobs still have too few copies in %.63s",
-                   (long long)number(active, "unsafe_blobs"), name);
     } else {
         return true;
     }
+    return false;
+}
+
+bool cli_site_has_all_content(const json_t *answer, struct reason *why)
+{
+    const json_t *active = json_array_get(json_object_get(answer, "sites"), 0);
+
+    if (json_member_int(active, "unsafe_blobs", 1) == 0) {
+        return true;
+    }
+    (void)fail(why, ERROR_BUSY, "%lld blobs still have too few copies in %.63s",
+               (long long)number(active, "unsafe_blobs"), cli_text(active, "name"));
     return false;
 }
 
@@ -157,7 +165,8 @@ static int wait_for_switch(const struct cli_client *client, const char *name, ui
     for (;; read_sites.is_repeated = true) {
         json_t *answer;
         int code = cli_fetch(client, &read_sites, &answer);
-        bool is_done = code == CLI_OK && has_switched(answer, name, &why);
+        bool is_done = code == CLI_OK && cli_site_has_all_votes(answer, name, &why) &&
+                       cli_site_has_all_content(answer, &why);
         bool is_late = clock_monotonic_ms() - began_ms >= timeout_ms;
 
         if (is_done || is_late || code != CLI_OK) {
@@ -184,6 +193,35 @@ static int wait_for_switch(const struct cli_client *client, const char *name, ui
     }
 }
 
+/* Takes over the body of the call. */
+static int try_switch_over(const struct cli_args *args, const struct cli_call *call)
+{
+    const char *name = args->items[0];
+    const json_t *old;
+    json_t *trial;
+    int code;
+
+    if (cli_wants_data() || cli_is_quiet()) {
+        return cli_change(args, &(struct cli_change){.call = *call, .name = name});
+    }
+    code = cli_dry_run(args->client, call, &trial);
+    json_decref(call->body);
+    if (code != CLI_OK) {
+        json_decref(trial);
+        return code;
+    }
+    old = json_array_get(json_object_get(trial, "changes"), 1);
+    if (old != NULL) {
+        cli_line("The site %s would become the active site, and %s would become the standby site.",
+                 name, cli_text(old, "name"));
+    } else {
+        cli_line("The site %s is already the active site.", name);
+    }
+    cli_line("This was a dry run: nothing was changed.");
+    json_decref(trial);
+    return CLI_OK;
+}
+
 static int run_switch_over(const struct cli_args *args)
 {
     const char *name = args->items[0];
@@ -197,7 +235,7 @@ static int run_switch_over(const struct cli_args *args)
     }
     call.body = json_pack("{s:s*}", "max_lag", given.max_lag);
     if (args->is_dry_run) {
-        return cli_change(args, &(struct cli_change){.call = call, .name = name});
+        return try_switch_over(args, &call);
     }
     code = cli_confirm(args, CLI_TEXT_OF("Make %s the active site? If the link between the sites "
                                          "fails during the move, writes stop until it is back.",

@@ -5,10 +5,12 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "cli/answers.h"
+#include "cli/cluster/sites.h"
 #include "cli/drill/drill.h"
 #include "cli/drill/http.h"
 #include "cli/drill/nodes.h"
 #include "cli/drill/signals.h"
+#include "cli/member_labels.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -98,7 +100,7 @@ static bool is_ready(struct wait *wait, unsigned node, const json_t *view)
         /* Earlier versions have no "votes", and all their members vote. */
         bool votes = !json_is_false(json_object_get(member, "votes"));
 
-        if (json_is_true(json_object_get(member, "standby"))) {
+        if (cli_member_is_standby(member)) {
             continue;
         }
         if (role == NULL || (strcmp(role, "learner") != 0) != votes ||
@@ -240,24 +242,12 @@ enum error drill_wait_standby(const struct drill_setup *setup, uint32_t nodes, u
 
 static bool is_active(struct wait *wait, unsigned node, const json_t *view)
 {
-    const json_t *sites = json_object_get(view, "sites");
-    const json_t *active = json_array_get(sites, 0), *standby = json_array_get(sites, 1);
-    const char *obstacle = NULL;
+    struct reason left;
 
-    if (!json_is_true(json_object_get(view, "has_quorum"))) {
-        obstacle = "no quorum";
-    } else if (strcmp(cli_text(active, "name"), wait->site) != 0) {
-        obstacle = "that the other site is active";
-    } else if (json_member_int(active, "voters", 0) !=
-                   json_member_int(active, "wanted_voters", -1) ||
-               json_member_int(standby, "voters", -1) != 0) {
-        obstacle = "that the votes have not all moved";
-    } else if (!wait->had_copies && json_member_int(active, "unsafe_blobs", -1) != 0) {
-        obstacle = "blobs with too few copies there";
-    }
-    if (obstacle != NULL) {
-        snprintf(wait->what, sizeof wait->what, "%s reports %s", wait->http.setup->nodes[node].name,
-                 obstacle);
+    if (!cli_site_has_all_votes(view, wait->site, &left) ||
+        !(wait->had_copies || cli_site_has_all_content(view, &left))) {
+        snprintf(wait->what, sizeof wait->what, "%s reports that %.200s",
+                 wait->http.setup->nodes[node].name, left.text);
         return false;
     }
     /* The count comes from the log, and new pushes raise it again, so one sighting is enough. */

@@ -4,6 +4,7 @@
 #include "base/json.h"
 #include "cli/answers.h"
 #include "cli/drill/drill.h"
+#include "cli/member_labels.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -23,7 +24,7 @@ static enum error read_site(struct drill_setup *setup, const json_t *view, const
         const char *address = json_member_string(member, "address");
         struct drill_node *node;
 
-        if (json_is_true(json_object_get(member, "standby")) != is_standby) {
+        if (cli_member_is_standby(member) != is_standby) {
             continue;
         }
         if (name == NULL || id == NULL || address == NULL ||

@@ -100,14 +100,19 @@ static enum error prepare(struct run *run, const enum drill_fault *faults, size_
 
 /* --- faults ----------------------------------------------------------------------------------- */
 
-static enum error find_leader(struct run *run, unsigned *leader, struct reason *why)
+/* Wait until one of these nodes says itself that it leads. */
+static enum error find_leader(struct run *run, uint32_t nodes, unsigned *leader, struct reason *why)
 {
     uint64_t end = clock_monotonic_ms() + LEADER_MS;
     enum error error = OK;
 
-    while (error == OK && !drill_watch_leader(&run->result->watch, leader)) {
-        error = clock_monotonic_ms() < end ? drill_sleep(READY_POLL_MS, why)
-                                           : fail(why, ERROR_UNAVAILABLE, "no node names a leader");
+    while (error == OK &&
+           !(drill_watch_leader(&run->result->watch, leader) && drill_nodes_have(nodes, *leader))) {
+        error = clock_monotonic_ms() < end
+                    ? drill_sleep(READY_POLL_MS, why)
+                    : fail(why, ERROR_UNAVAILABLE,
+                           nodes == DRILL_ALL_NODES ? "no node names a leader"
+                                                    : "no node of the active site leads");
     }
     return error;
 }
@@ -273,24 +278,43 @@ static enum error prove_service(struct run *run, uint32_t except, struct reason 
     return error == OK ? wait_for_canary(run, why) : error;
 }
 
+typedef bool (*is_seen_cb)(const struct drill_sightings *sightings, const void *data);
+
+/* Wait until the node's sightings satisfy is_seen. Returns ERROR_TIMEOUT, without a reason, after
+ * OBSERVE_MS. */
+static enum error await_sighting(struct run *run, unsigned node, is_seen_cb is_seen,
+                                 const void *data, struct drill_sightings *out, struct reason *why)
+{
+    uint64_t end = clock_monotonic_ms() + OBSERVE_MS;
+    enum error error = OK;
+
+    while (error == OK) {
+        drill_watch_sightings(&run->result->watch, node, out);
+        if (is_seen(out, data)) {
+            break;
+        }
+        error = clock_monotonic_ms() < end ? drill_sleep(READY_POLL_MS, why) : ERROR_TIMEOUT;
+    }
+    return error;
+}
+
+static bool is_silence_decided(const struct drill_sightings *sightings, const void *data)
+{
+    const struct drill_span *span = data;
+
+    return sightings->answered_us >= span->from_us || sightings->silent_us >= span->to_us;
+}
+
 /* Wait until the node is known to have been silent for the whole span. */
 static enum error prove_silence(struct run *run, unsigned node, struct drill_span span,
                                 struct reason *why)
 {
-    uint64_t end = clock_monotonic_ms() + OBSERVE_MS;
     struct drill_sightings sightings;
-    enum error error = OK;
+    enum error error = await_sighting(run, node, is_silence_decided, &span, &sightings, why);
 
-    while (error == OK) {
-        drill_watch_sightings(&run->result->watch, node, &sightings);
-        if (drill_stayed_away(&sightings, span.from_us, span.to_us)) {
-            return OK;
-        }
-        error = sightings.answered_us < span.from_us && clock_monotonic_ms() < end
-                    ? drill_sleep(READY_POLL_MS, why)
-                    : fail(why, ERROR_IO, "%s answered again", run->setup->nodes[node].name);
-    }
-    return error;
+    return error == ERROR_CANCELED || drill_stayed_away(&sightings, span.from_us, span.to_us)
+               ? error
+               : fail(why, ERROR_IO, "%s answered again", run->setup->nodes[node].name);
 }
 
 static enum error zone_was_not_down(struct drill_step *step, enum error error, struct reason *why)
@@ -449,28 +473,28 @@ static enum error choose_node(struct run *run, enum drill_fault fault, unsigned 
     return error;
 }
 
+static bool has_restarted(const struct drill_sightings *sightings, const void *data)
+{
+    (void)data;
+    return sightings->signs_us[DRILL_SIGN_RESTARTED] > 0;
+}
+
 /* A node that was away may only have been cut off. That it was killed shows once it is back. */
 static enum error prove_restart(struct run *run, struct drill_step *step, unsigned node,
                                 struct reason *why)
 {
-    uint64_t end = clock_monotonic_ms() + OBSERVE_MS;
     struct drill_sightings sightings;
-    enum error error = OK;
+    enum error error = await_sighting(run, node, has_restarted, NULL, &sightings, why);
 
-    while (error == OK) {
-        drill_watch_sightings(&run->result->watch, node, &sightings);
-        if (sightings.signs_us[DRILL_SIGN_RESTARTED] > 0) {
-            return OK;
-        }
-        error = clock_monotonic_ms() < end
-                    ? drill_sleep(READY_POLL_MS, why)
-                    : fail(why, ERROR_IO,
-                           "the fault was not observed: %s was away, but did not restart. Check "
-                           "that the hook's action 'kill' stops the process on that machine",
-                           run->setup->nodes[node].name);
+    if (error != OK) {
+        step->proof.seen = NULL;
     }
-    step->proof.seen = NULL;
-    return error;
+    return error != ERROR_TIMEOUT
+               ? error
+               : fail(why, ERROR_IO,
+                      "the fault was not observed: %s was away, but did not restart. Check that "
+                      "the hook's action 'kill' stops the process on that machine",
+                      run->setup->nodes[node].name);
 }
 
 /* --- the standby site ------------------------------------------------------------------------- */
@@ -503,22 +527,6 @@ static enum error drill_the_standby(struct run *run, struct drill_step *step, st
     return error == OK ? prove_restart(run, step, step->node, why) : error;
 }
 
-/* Wait until one of these nodes says itself that it leads. */
-static enum error find_leader_in(struct run *run, uint32_t nodes, unsigned *leader,
-                                 struct reason *why)
-{
-    uint64_t end = clock_monotonic_ms() + LEADER_MS;
-    enum error error = OK;
-
-    while (error == OK &&
-           !(drill_watch_leader(&run->result->watch, leader) && drill_nodes_have(nodes, *leader))) {
-        error = clock_monotonic_ms() < end
-                    ? drill_sleep(READY_POLL_MS, why)
-                    : fail(why, ERROR_IO, "no node of the active site leads");
-    }
-    return error;
-}
-
 /* Switch over, test both sites, and always switch back. */
 static enum error switch_and_return(struct run *run, struct drill_step *step, struct reason *why)
 {
@@ -529,9 +537,8 @@ static enum error switch_and_return(struct run *run, struct drill_step *step, st
 
     tell(run, "switch over to %s", setup->standby_site);
     error = drill_switch_to_standby(&run->http, why);
-    error = error == OK
-                ? find_leader_in(run, drill_standby_nodes(setup), &step->leader_between, why)
-                : error;
+    error = error == OK ? find_leader(run, drill_standby_nodes(setup), &step->leader_between, why)
+                        : error;
     if (error == OK) {
         step->proof = (struct drill_proof){"switched", drill_now_us(setup)};
         step->forth_us = step->proof.seen_us - step->from_us;
@@ -543,7 +550,7 @@ static enum error switch_and_return(struct run *run, struct drill_step *step, st
     from_us = drill_now_us(setup);
     returned = drill_switch_back(&run->http, &later);
     if (returned == OK && error == OK) {
-        returned = find_leader_in(run, drill_active_nodes(setup), &step->leader_after, &later);
+        returned = find_leader(run, drill_active_nodes(setup), &step->leader_after, &later);
         step->back_us = returned == OK ? drill_now_us(setup) - from_us : 0;
     }
     /* That the wrong site may be active matters most. */
@@ -599,7 +606,7 @@ static enum error make_fault(struct run *run, struct drill_step *step, struct re
 static enum error aim_at_leader(struct run *run, struct drill_step *step, struct reason *why)
 {
     do { /* An election may come in between. */
-        enum error error = find_leader(run, &step->leader_before, why);
+        enum error error = find_leader(run, DRILL_ALL_NODES, &step->leader_before, why);
 
         error = error == OK ? choose_node(run, step->fault, step->leader_before, &step->node, why)
                             : error;
@@ -621,7 +628,7 @@ static enum error aim_at_zone(struct run *run, struct drill_step *step, struct r
     enum error error = wait_zone_safe(run, why);
 
     error = error == OK ? drill_layers_rush(run->layers, why) : error;
-    error = error == OK ? find_leader(run, &step->leader_before, why) : error;
+    error = error == OK ? find_leader(run, DRILL_ALL_NODES, &step->leader_before, why) : error;
     error = error == OK ? drill_zone_choose(run->setup, step->leader_before, &step->victims, why)
                         : error;
     if (error != OK) {

@@ -7,6 +7,7 @@
 #include "base/text/duration.h"
 #include "node/api/cluster/site_view.h"
 #include "node/api/operation.h"
+#include "node/http/dry_run.h"
 #include "store/catalog/content/settings.h"
 #include "store/catalog/member_labels.h"
 #include "store/catalog/placement.h"
@@ -184,6 +185,24 @@ static enum error check_ready(struct api_call *call, const struct sites_view *vi
     return OK;
 }
 
+static json_t *role_change(const struct site_view *site)
+{
+    return json_pack("{s:s, s:s, s:s, s:{s:s}, s:{s:s}}", "kind", "site", "name", site->name,
+                     "action", "change", "before", "role", site->is_standby ? "standby" : "active",
+                     "after", "role", site->is_standby ? "active" : "standby");
+}
+
+/* An active site without settings has no record, so the difference of the records would show it as
+ * deleted. */
+static void foresee_roles(struct api_call *call, const struct sites_view *view)
+{
+    json_t *fields =
+        json_pack("{s:[o, o]}", "changes", role_change(&view->standby), role_change(&view->active));
+
+    dry_run_add(call->exchange, fields);
+    json_decref(fields);
+}
+
 static enum error site_switch_over(struct api_call *call)
 {
     static const char *const allowed[] = {"max_lag", NULL};
@@ -209,6 +228,7 @@ static enum error site_switch_over(struct api_call *call)
     error = check_size(call, site);
     error = error != OK ? error : check_ready(call, &view, max_lag_ms);
     if (error == OK) {
+        foresee_roles(call, &view);
         command_site_switch_over(call->command, call->id, call->actor, call->name);
     }
     return error;
