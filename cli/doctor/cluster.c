@@ -49,6 +49,12 @@ static size_t list_unreachable(const json_t *members, char *out, size_t size)
     return n;
 }
 
+/* The role is the one in the log. During a switch-over, the labels say otherwise. */
+static bool has_vote(const json_t *member)
+{
+    return !bytes_equal_string(json_member_bytes(member, "role"), "learner");
+}
+
 /* Are most voters reachable? Then only a leader is missing, and they will elect one. */
 static bool has_majority(const json_t *members)
 {
@@ -57,9 +63,7 @@ static bool has_majority(const json_t *members)
 
     json_array_foreach(members, i, member)
     {
-        const char *role = json_member_string(member, "role");
-
-        if (role == NULL || strcmp(role, "learner") != 0) {
+        if (has_vote(member)) {
             n_voters++;
             n_reached += json_is_true(json_object_get(member, "reachable"));
         }
@@ -167,13 +171,6 @@ static void find_problems(const json_t *cluster, struct findings *out)
 
 /* --- the rest of its answer ------------------------------------------------------------------- */
 
-/* During a switch-over, a standby member may still vote. */
-static bool is_standby_learner(const json_t *member)
-{
-    return cli_member_is_standby(member) &&
-           bytes_equal_string(json_member_bytes(member, "role"), "learner");
-}
-
 static bool is_answer_of_standby(const json_t *cluster)
 {
     struct bytes id = json_member_bytes(json_object_get(cluster, "node"), "id");
@@ -207,7 +204,7 @@ static void find_cut_off(const json_t *cluster, struct findings *out)
                       "see caisson site take-over --help.");
 }
 
-/* Storage nodes and standby members are no part of the quorum, so starting one would not help. */
+/* Members without a vote are no part of the quorum, so starting one would not help. */
 static void find_no_quorum(const json_t *members, struct findings *out)
 {
     json_t *voters = json_array(), *member;
@@ -216,7 +213,7 @@ static void find_no_quorum(const json_t *members, struct findings *out)
 
     json_array_foreach(members, i, member)
     {
-        if (!cli_member_is_storage(member) && !is_standby_learner(member)) {
+        if (has_vote(member)) {
             json_array_append(voters, member);
         }
     }
@@ -308,10 +305,13 @@ static void find_disk(const json_t *member, int64_t kept_free, struct findings *
     int64_t free_bytes = json_member_int(member, "free_bytes", total);
     int64_t part = total > 0 ? free_bytes / (total / 100 + 1) : 100;
     bool is_full = total > 0 && free_bytes < json_member_int(member, "kept_free_bytes", kept_free);
+    /* No push waits for a disk of the standby site. */
+    enum finding_level worst = cli_member_is_standby(member) ? FINDING_SOON : FINDING_BAD;
 
     if (json_is_true(json_object_get(member, "out_of_inodes"))) {
-        findings_add(out, FINDING_BAD, "disk",
-                     "the disk of %s has no free inodes: it rejects uploads", name_of(member));
+        findings_add(
+            out, worst, "disk", "the disk of %s has no free inodes: it %s", name_of(member),
+            cli_member_is_standby(member) ? "stores no further copies" : "rejects uploads");
         findings_fix(out, "Remove files from that file system (see df -i), or move the data to a "
                           "file system with more inodes, such as XFS.");
     } else if (json_is_true(json_object_get(member, "witness")) &&
@@ -333,7 +333,7 @@ static void find_disk(const json_t *member, int64_t kept_free, struct findings *
                      name_of(member), free_bytes >> 20);
         findings_fix(out, "Free some space, or use a larger disk (free_space_mark is the limit).");
     } else if (part < DISK_SOON_PART) {
-        findings_add(out, part < DISK_BAD_PART ? FINDING_BAD : FINDING_SOON, "disk",
+        findings_add(out, part < DISK_BAD_PART ? worst : FINDING_SOON, "disk",
                      "the disk of %s is nearly full: %" PRId64 "%% (%" PRId64 " MiB) free",
                      name_of(member), part, free_bytes >> 20);
         findings_fix(
@@ -446,7 +446,8 @@ static void find_slow_disk(const json_t *member, struct findings *out)
     }
 }
 
-/* The cluster's own warnings, about certificates that should have been renewed. */
+/* The cluster's own warnings are plain sentences. Those about certificates include their remedy,
+ * and find_unfenced() reports those about the fence. */
 static void find_warnings(const json_t *warnings, struct findings *out)
 {
     json_t *warning;
@@ -454,9 +455,31 @@ static void find_warnings(const json_t *warnings, struct findings *out)
 
     json_array_foreach(warnings, i, warning)
     {
-        if (json_is_string(warning)) {
-            findings_add(out, FINDING_SOON, "certificate", "%s", json_string_value(warning));
+        const char *text = json_string_value(warning);
+
+        if (text != NULL && strstr(text, " is not fenced") == NULL) {
+            findings_add(out, FINDING_SOON,
+                         strstr(text, "certificate") != NULL ? "certificate" : "cluster", "%s",
+                         text);
         }
+    }
+}
+
+static void find_unfenced(const json_t *nodes, struct findings *out)
+{
+    const json_t *node;
+    size_t i;
+
+    json_array_foreach(nodes, i, node)
+    {
+        findings_add(out, FINDING_SOON, "fence",
+                     "%s of the old cluster is not fenced yet, and may still serve clients",
+                     name_of(node));
+        findings_fix(
+            out,
+            "Keep clients away from it. It is fenced once this cluster reaches it at " BYTES_FMT
+            ". If it is gone for good, run caisson site forget %s.",
+            BYTES_ARG(json_member_bytes(node, "address")), name_of(node));
     }
 }
 
@@ -481,6 +504,7 @@ void cluster_find(const json_t *cluster, struct findings *out)
     }
     find_versions(members, out);
     find_warnings(json_object_get(cluster, "warnings"), out);
+    find_unfenced(json_object_get(cluster, "unfenced"), out);
     /* A single node is a choice, not a problem. */
     if (json_is_false(json_object_get(redundancy, "yes")) && cluster_count_active(cluster) > 1 &&
         findings_count(out) == n_before && (lists_problems(cluster) || !is_under_way(cluster))) {

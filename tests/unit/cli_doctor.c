@@ -110,7 +110,8 @@ static void test_cluster__no_quorum_is_worse_than_a_node(void **state)
 
 #define LEADERLESS(others)                                                                         \
     "{\"has_quorum\": false, \"leader\": null, \"members\": [" MEMBER("n1", "") "," others "]}"
-#define GONE(name) "{\"name\": \"" name "\", \"reachable\": false}"
+#define GONE_AS(name, more) "{\"name\": \"" name "\", \"reachable\": false" more "}"
+#define GONE(name)          GONE_AS(name, "")
 
 /* Nobody should give up a cluster that works again in a second. */
 static void test_cluster__an_election_is_no_loss(void **state)
@@ -136,6 +137,47 @@ static void test_cluster__an_election_is_no_loss(void **state)
 #define PROBLEM(kind, urgent)                                                                      \
     ", \"problems\": [{\"kind\": \"" kind "\", \"urgent\": " urgent ", \"text\": \"it is " kind    \
     "\"}]"
+
+#define LEARNER ", \"role\": \"learner\", \"votes\": true"
+#define STANDBY ", \"standby\": true, \"votes\": false"
+
+/* n1 and n2 have their new votes, n3 has none yet, and the old site still has its own. */
+static void test_cluster__a_switch_over_has_voters_at_both_sites(void **state)
+{
+    (void)state;
+    check_worst(LEADERLESS(MEMBER("n2", "") "," MEMBER("n3", LEARNER) "," GONE_AS("n4", STANDBY) //
+                           "," GONE_AS("n5", STANDBY)),
+                "of 4 voters, n4, n5 cannot be reached");
+}
+
+static void test_cluster__a_warning_has_its_own_subject(void **state)
+{
+    struct findings *found =
+        find(CLUSTER(MEMBER("n1", ""),
+                     ", \"unfenced\": [{\"name\": \"old\", \"address\": \"host:5200\"}], "
+                     "\"warnings\": [\"the certificate of n1 has expired\", "
+                     "\"old of the old cluster is not fenced yet\"]"),
+             cluster_find);
+
+    (void)state;
+    assert_int_equal(findings_count(found), 2);
+    assert_string_equal(found->list[1].about, "certificate");
+    assert_string_equal(found->list[2].about, "fence");
+    assert_non_null(strstr(found->list[2].fix, "host:5200"));
+    assert_non_null(strstr(found->list[2].fix, "caisson site forget old"));
+    free(found);
+}
+
+static void test_cluster__a_full_standby_disk_is_only_a_warning(void **state)
+{
+    struct findings *found =
+        find(CLUSTER(MEMBER("n1", "") "," MEMBER("n2", STANDBY ", \"out_of_inodes\": true"), ""),
+             cluster_find);
+
+    (void)state;
+    assert_int_equal(findings_worst(found)->level, FINDING_SOON);
+    free(found);
+}
 
 static void test_cluster__the_verdict_decides(void **state)
 {
@@ -247,6 +289,9 @@ int main(void)
         cmocka_unit_test(test_cluster__copies_of_a_push_are_no_fault),
         cmocka_unit_test(test_cluster__no_quorum_is_worse_than_a_node),
         cmocka_unit_test(test_cluster__an_election_is_no_loss),
+        cmocka_unit_test(test_cluster__a_switch_over_has_voters_at_both_sites),
+        cmocka_unit_test(test_cluster__a_warning_has_its_own_subject),
+        cmocka_unit_test(test_cluster__a_full_standby_disk_is_only_a_warning),
         cmocka_unit_test(test_cluster__the_verdict_decides),
         cmocka_unit_test(test_cluster__one_node_alone_is_no_fault),
         cmocka_unit_test(test_others__what_does_not_answer_is_named),

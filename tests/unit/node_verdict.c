@@ -473,6 +473,31 @@ static void test_standby__a_node_that_is_cut_off_says_so(void **state)
     check(VERDICT_NO, 4, "standby site dr cannot reach a quorum of the active site main");
 }
 
+/* The site main has all its new votes, and the two nodes of dr have not lost theirs yet. */
+static void begin_switch_over(void)
+{
+    begin_sites(2);
+    view.members[3].role = view.members[4].role = "follower";
+    view.sites.active.n_voters = 3;
+    view.sites.standby.n_voters = 2;
+}
+
+static void test_standby__its_votes_count_during_a_switch_over(void **state)
+{
+    (void)state;
+    begin_switch_over();
+    check(VERDICT_NO, 1, "the site dr still has 2 of the 5 votes");
+    told(2)->health = told(3)->health = HEALTH_DISK_FAILS;
+    check(VERDICT_NO, 3, "n2 is not ready");
+    begin_switch_over();
+    told(3)->health = told(4)->health = told(5)->health = HEALTH_DISK_FAILS;
+    check(VERDICT_NO, 5, "2 of 5 voters can store them, and 3 are needed");
+    begin_switch_over();
+    stop(5);
+    check(VERDICT_NO, 2, "the switch-over to main has not ended");
+    assert_int_equal(view.verdict.counts[PROBLEM_UNREACHABLE], 1);
+}
+
 /* --- the lag ---------------------------------------------------------------------------------- */
 
 static uint64_t lag_at(struct catalog_fixture *fixture, uint64_t now_ms)
@@ -548,6 +573,7 @@ int main(void)
         cmocka_unit_test(test_standby__a_long_or_unknown_lag_is_a_problem),
         cmocka_unit_test(test_standby__its_nodes_and_links_are_judged_apart),
         cmocka_unit_test(test_standby__a_node_that_is_cut_off_says_so),
+        cmocka_unit_test(test_standby__its_votes_count_during_a_switch_over),
         cmocka_unit_test(test_lag__is_the_age_of_the_oldest_missing_entry_or_blob),
     };
 

@@ -95,7 +95,7 @@ struct judge {
     bool is_standby; /* The nodes are those of the standby site. */
     struct node_facts nodes[CONSENSUS_MEMBERS_MAX];
     size_t n;
-    size_t n_voters;  /* The members that vote now. */
+    size_t n_voters;  /* The members of this site that vote now. */
     size_t n_storage; /* The members that do not vote, and are not meant to. */
     struct verdict *out;
 };
@@ -151,7 +151,8 @@ __attribute__((format(printf, 5, 6))) static void add(struct judge *judge, enum 
             problem.text[i - 1] = '\0';
         }
     }
-    if (judge->is_standby && kind != PROBLEM_SITE_BEHIND && kind != PROBLEM_CLONE &&
+    /* Changes do wait for a standby member that still has its vote. */
+    if (judge->is_standby && node != NULL && !node->has_vote && kind != PROBLEM_CLONE &&
         kind != PROBLEM_STATES_DIFFER && kind != PROBLEM_UNKNOWN) {
         problem.kind = PROBLEM_STANDBY_NODE;
     }
@@ -270,26 +271,40 @@ static void judge_troubles(struct judge *judge, const struct node_facts *node)
     }
 }
 
-/* A node whose disk hangs still answers, so it counts for the quorum of reads, but not of writes.
- */
-static void judge_disks(struct judge *judge)
+struct votes {
+    size_t n, n_bad; /* All of them, and those of nodes with a bad disk. */
+    size_t n_storing;
+};
+
+static void count_votes(const struct node_facts *nodes, size_t n, struct votes *votes)
 {
-    size_t n_voters = judge->n_voters, n_storing = 0, n_bad = 0;
+    for (size_t i = 0; i < n; i++) {
+        bool is_bad = health_has_bad_disk(nodes[i].told->health);
 
-    for (size_t i = 0; i < judge->n; i++) {
-        const struct node_facts *node = &judge->nodes[i];
-        bool is_bad = health_has_bad_disk(node->told->health);
-
-        if (node->has_vote) {
-            n_bad += is_bad;
-            n_storing += node->is_running && !is_bad;
+        if (nodes[i].has_vote) {
+            votes->n++;
+            votes->n_bad += is_bad;
+            votes->n_storing += nodes[i].is_running && !is_bad;
         }
     }
-    if (n_bad > 0 && n_voters + judge->n_storage > 1 && n_storing <= n_voters / 2) {
+}
+
+/* A node whose disk hangs still answers, so it counts for the quorum of reads, but not of writes.
+ * During a switch-over, both sites have votes. */
+static void judge_disks(struct judge *judge)
+{
+    struct node_facts standby[CONSENSUS_MEMBERS_MAX];
+    struct votes votes = {0};
+
+    count_votes(judge->nodes, judge->n, &votes);
+    count_votes(standby, verdict_gather(judge->view, true, standby), &votes);
+    if (votes.n_bad > 0 && votes.n + judge->n_storage > 1 && votes.n_storing <= votes.n / 2) {
         add(judge, PROBLEM_TOO_FEW_DISKS, NULL, NULL,
             "pushes and all other changes are refused: %zu of %zu %s can store them, and %zu "
             "are needed",
-            n_storing, n_voters, judge->n_storage > 0 ? "voters" : "nodes", n_voters / 2 + 1);
+            votes.n_storing, votes.n,
+            judge->n_storage > 0 || judge->view->sites.has_standby ? "voters" : "nodes",
+            votes.n / 2 + 1);
     }
 }
 
@@ -309,9 +324,9 @@ static void judge_switch_over(struct judge *judge)
 
     if (sites->standby.n_voters > 0) {
         add(judge, PROBLEM_VOTE_CHANGE, NULL, NULL,
-            "the switch-over to %s has not ended: the site %s still has %zu vote%s",
+            "the switch-over to %s has not ended: the site %s still has %zu of the %zu votes",
             sites->active.name, sites->standby.name, sites->standby.n_voters,
-            sites->standby.n_voters == 1 ? "" : "s");
+            sites->standby.n_voters + sites->active.n_voters);
     }
 }
 
