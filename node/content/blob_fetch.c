@@ -269,8 +269,9 @@ static void fetch_next(struct blob_fetch *fetch)
 
         CHECK(!fetch->has_begun); /* See fetch_prepare_rest(). */
         if (answer->record.n_holders == 0) {
-            error = fail(&why, ERROR_CORRUPT,
-                         "no node has a good copy of this blob any more: push it again");
+            error = fail(
+                &why, ERROR_CORRUPT,
+                "this blob is lost, because no node has a good copy: push it again to repair it");
         } else {
             fail(&why, error,
                  "no node that has a good copy of this blob can be reached now (%.300s)",

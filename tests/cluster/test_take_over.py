@@ -149,6 +149,8 @@ def test_two_take_overs_at_once_make_one_cluster_which_fences_the_old_site_and_g
     entry, = sites.call(2, "/api/v1/audit/entries?action=site.taken-over").json()["entries"]
     assert entry["actor"] == "admin"
     assert "node-1 of the old cluster is not fenced" in sites.cli(2, "status").stdout
+    findings = json.loads(sites.cli(2, "doctor", "-o", "json").stdout)["findings"]
+    assert [one["about"] for one in findings if "not fenced" in one["what"]] == ["fence"]
 
     status, notice = sites.at_data_port(2, f"/internal/v1/fence/{old}")
     assert status == 200
@@ -211,6 +213,8 @@ def test_a_forced_take_over_names_broken_tags_and_fences_the_node_that_was_off(m
     assert done.returncode == 1 and "node-3 is away" in done.stdout, (done, sites.logs())
     assert "1 tag had not arrived" in done.stdout and "unreported" not in done.stdout, done
     assert sites.pull(2, "shop/web", "unreported") == caisson.digest_of(late["unreported"][2])
+    lost = sites.call(2, f"/v2/shop/web/blobs/{caisson.digest_of(late['stable'][1])}")
+    assert lost.status == 500 and "is lost" in lost.error()[1] and "push it again" in lost.error()[1], lost
     with pytest.raises(caisson.Unavailable):
         sites.push_blob(2, "shop/web", os.urandom(LARGE))
 
