@@ -8,6 +8,7 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/input.h"
+#include "cli/member_labels.h"
 #include "cli/place.h"
 #include "cli/report.h"
 
@@ -225,7 +226,15 @@ static int judge_members(const struct plan *plan, const json_t *members)
     return code;
 }
 
-/* Lists the members that should change their vote to this one. Older nodes omit "votes". */
+/* Older nodes omit "votes". The pods may be the standby site, which votes only once it is active.
+ */
+static bool is_meant_to_vote(const json_t *member)
+{
+    return !json_is_false(
+        json_object_get(member, cli_member_is_standby(member) ? "votes_when_active" : "votes"));
+}
+
+/* Lists the members that should change their vote to this one. */
 static void list_vote_changes(const struct plan *plan, const json_t *members, bool votes,
                               struct buffer *out)
 {
@@ -234,7 +243,7 @@ static void list_vote_changes(const struct plan *plan, const json_t *members, bo
         const char *name = cli_text(member, "name");
 
         if (pod_number(name, &number) && (number < plan->n_voters) == votes &&
-            json_is_false(json_object_get(member, "votes")) == votes) {
+            is_meant_to_vote(member) != votes) {
             buffer_print(out, "%s`caisson node update %s --votes %s`", out->size > 0 ? ", " : "",
                          name, votes ? "yes" : "no");
         }

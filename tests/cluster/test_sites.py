@@ -92,6 +92,13 @@ def test_the_active_site_goes_on_alone_and_only_the_gate_waits(sites, cli):
         assert 'caisson_site_lag_seconds{site="standby"} ' in sites.call(1, "/metrics").body.decode()
         refused = cli("site", "switch-over", "standby", "--max-lag", "1s")
         assert refused.returncode == 4 and "standby" in refused.stderr, refused
+        caisson.wait_until(lambda: standby_of(sites)["nodes_up"] == 0, 30, "the standby nodes count as down")
+        status = cli("status")
+        assert status.returncode == 0 and status.stdout.startswith("Warning: ") and "standby site" in status.stdout
+        assert cli("site", "switch-over", "standby", "--dry-run", "--max-lag", "1m").returncode == 4
+        doctor = cli("doctor", "-o", "json")
+        warned = {one["about"] for one in json.loads(doctor.stdout)["findings"] if one["level"] != "good"}
+        assert doctor.returncode == 1 and "standby" in warned, doctor
     finally:
         sites.script("resume", "--site", "standby")
     caisson.wait_until(lambda: get_tag(sites, 1, "prod/app", "1.0").status == 200, 30, "the promotion commits")
@@ -135,6 +142,18 @@ def test_old_tags_are_served_only_within_stale_for(sites, cli):
         sites.script("resume", "--site", "main")
 
 
+def test_a_dry_run_of_a_switch_over_names_the_new_roles(sites, cli):
+    tried = cli("site", "switch-over", "standby", "--dry-run")
+    assert tried.returncode == 0 and tried.stdout.splitlines() == [
+        "The site standby would become the active site, and main would become the standby site.",
+        "This was a dry run: nothing was changed."], tried
+    changes = json.loads(cli("site", "switch-over", "standby", "--dry-run", "-o", "json").stdout)["changes"]
+    assert [(one["name"], one["action"], one["after"]) for one in changes] == [
+        ("standby", "change", {"role": "active"}), ("main", "change", {"role": "standby"})]
+    assert "main is already the active site" in cli("site", "switch-over", "main", "--dry-run").stdout
+    assert standby_of(sites)["name"] == "standby"
+
+
 def test_a_switch_over_and_back_loses_no_push(sites, cli):
     acknowledged, failures, is_over = [], [], threading.Event()
 
@@ -168,6 +187,18 @@ def test_a_switch_over_and_back_loses_no_push(sites, cli):
     for tag, manifest, layer in acknowledged:
         assert caisson.digest_of(get_tag(sites, 3, "moving/app", tag).body) == manifest
         assert caisson.digest_of(sites.call(3, f"/v2/moving/app/blobs/{layer}").body) == layer
+
+
+def test_the_chart_accepts_pods_that_would_vote_after_a_switch_over(sites, run, tmp_path):
+    """The pods are node-0 to node-6, of which node-4 and node-5 are standby members."""
+    (tmp_path / "pods.yaml").write_text("join:\n  peers: [127.0.0.1:5200]\n")
+
+    def check(voters):
+        return run("cluster", "check-pods", "--name", "node", "--replicas", 7, "--voters", voters,
+                   "--config", tmp_path / "pods.yaml", "--server", sites.url(1))
+    accepted, refused = check(7), check(5)
+    assert accepted.returncode == 0 and "each node keeps its pod" in accepted.stdout, accepted
+    assert refused.returncode == 2 and "first run `caisson node update node-5 --votes no`. " in refused.stderr, refused
 
 
 def test_sites_are_settings(sites, cli, tmp_path):
