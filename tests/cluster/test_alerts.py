@@ -162,6 +162,15 @@ def test_a_standby_site_that_is_cut_off_causes_only_its_own_alert():
                   case("CaissonCannotLoseANode", single, False)]) == ""
 
 
+@pytest.mark.long
+def test_a_standby_node_that_is_cut_off_raises_an_alarm_only_if_clients_fail():
+    idle = {with_instance(name): values for name, values in {
+        "caisson_is_standby": "1x40", "caisson_raft_has_quorum": "0x40",
+        REQUESTS + '{kind="health",code="503"}': "0+90x40", REQUESTS + '{kind="api",code="200"}': "0+4x40"}.items()}
+    used = idle | {with_instance(REQUESTS + '{kind="pull_manifest",code="503"}'): "0+10x40"}
+    assert judge([case("CaissonRequestsFail", idle, False), case("CaissonRequestsFail", used, True)]) == ""
+
+
 def test_rules_and_dashboard_use_metrics_that_exist(cluster, run):
     families = parse_metrics(cluster.call(1, "/metrics", auth=None).body.decode())
     dashboard = json.loads((MONITORING / "dashboard.json").read_text())

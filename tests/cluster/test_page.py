@@ -196,6 +196,22 @@ def test_what_is_read_only_and_what_is_removed(shop, open_browser):
     page.go("#/image/dev/shop/web:1.4.2?platform=linux/mips", "h1", "not for linux/mips")
 
 
+def test_the_cluster_shows_its_zones_and_sites(fresh_cluster, open_browser):
+    cluster = fresh_cluster(zones="a,b,c", standby=1)
+    page = open_browser(cluster.url(1)).log_in(cluster.admin)
+    page.go("#/cluster")
+    page.until("main p", "The cluster can lose any one zone", 30)
+    page.until("tbody tr", "main active 3 of 3")
+    page.until("tbody tr", "standby standby 1 of 1")
+    page.until("tbody tr", "node-2 main b 1 100%")
+    page.until("tbody tr", "node-4 standby")
+    page.until(".card", "fills first")
+    cluster.script("kill", "--site", "standby")
+    page.until("td .mark.bad", "0 of 1", 30)
+    page.until("main", "node-4 of the standby site is not reachable")
+    page.until("h1", "You can take any one node down")
+
+
 # --- malicious content ----------------------------------------------------------------------------
 
 def test_what_people_push_and_report_is_text(shop, open_browser):

@@ -21,6 +21,7 @@ groups:
         annotations:
           summary: Too few nodes have a working disk, so pushes are rejected
           action: Run "caisson doctor" to see which nodes are affected. Repair their disks, and start the nodes that are down.
+      # This includes a standby node that is cut off, but only if clients still use it and fail.
       - alert: CaissonRequestsFail
         expr: >-
           sum by (instance) (rate(caisson_http_requests_total{kind!="health", code=~"5.."}[5m]))
@@ -29,7 +30,9 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.instance }} are failing"
-          action: Get the X-Request-Id of a failed request, and run "caisson request show ID".
+          action: >-
+            Get the X-Request-Id of a failed request, and run "caisson request show ID". If this is a standby node
+            that is cut off, send its clients to the active site.
       - alert: CaissonContentLost
         expr: max(caisson_lost_blobs) > 0
         for: 1m
