@@ -10,6 +10,7 @@
 #include "promotion/record/drill_result.h"
 #include "store/catalog/level.h"
 #include "store/catalog/members.h"
+#include "store/catalog/sites.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -19,6 +20,8 @@
  * own limits, and had a write gap of at most maxWriteGap. Only the newest counts: a failed drill
  * cancels an earlier success. From LEVEL_VERIFIED on, it must also have observed its faults, and
  * only drills of this cluster count, not those that came with a backup or a recovery. */
+
+#define STANDBY_DRILL "standby"
 
 struct drill_settings {
     const json_t *kinds;                   /* From the gate's document. */
@@ -38,7 +41,7 @@ static const struct known_kind {
     {"hang-disk", LEVEL_VERIFIED},
     {"zone", LEVEL_VERIFIED},
     {"rolling-restart", 0},
-    {"standby", LEVEL_VERIFIED},
+    {STANDBY_DRILL, LEVEL_VERIFIED},
     {"switch-over", LEVEL_VERIFIED},
 };
 
@@ -114,19 +117,40 @@ struct newest {
     bool is_found;
 };
 
-static bool ran_here(struct catalog_txn *txn, const struct drill_record *drill)
+static bool rehearsed_standby_site(struct catalog_txn *txn, const json_t *document)
+{
+    struct site_record site;
+    const json_t *step;
+    size_t i;
+
+    if (!catalog_standby_site(txn, &site)) {
+        return false;
+    }
+    json_array_foreach(json_object_get(document, "steps"), i, step)
+    {
+        if (bytes_equal_string(json_member_bytes(step, "kind"), STANDBY_DRILL) &&
+            bytes_equal(json_member_bytes(step, "site"), site.name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A drill proves nothing about another cluster, or about a site that it did not rehearse. */
+static bool ran_here(struct catalog_txn *txn, const struct drill_record *drill, const char *kind)
 {
     struct cluster_record cluster;
     json_t *document = NULL;
     bool is_same = catalog_cluster(txn, &cluster) == OK &&
                    json_parse(drill->document, DRILL_DOCUMENT_MAX, &document, NULL) == OK &&
-                   bytes_equal(json_member_bytes(document, "cluster"), cluster.id);
+                   bytes_equal(json_member_bytes(document, "cluster"), cluster.id) &&
+                   (strcmp(kind, STANDBY_DRILL) != 0 || rehearsed_standby_site(txn, document));
 
     json_decref(document);
     return is_same;
 }
 
-/* is_only_here: skip drills of other clusters, for which documents have to be parsed. */
+/* is_only_here: skip drills that did not run here, for which documents have to be parsed. */
 static struct newest find_newest(struct catalog_txn *txn, const char *kind, bool is_only_here)
 {
     struct newest newest = {.is_found = false};
@@ -136,7 +160,7 @@ static struct newest find_newest(struct catalog_txn *txn, const char *kind, bool
         for (size_t i = 0; i < drill.n_facts; i++) {
             if (bytes_equal_string(drill.facts[i].kind, kind) &&
                 (!newest.is_found || drill.index > newest.record.index) &&
-                (!is_only_here || ran_here(txn, &drill))) {
+                (!is_only_here || ran_here(txn, &drill, kind))) {
                 newest = (struct newest){drill, drill.facts[i], true};
             }
         }
@@ -165,7 +189,7 @@ static void decide_kind(const struct gate_input *input, const char *kind, struct
     const struct drill_settings *settings = input->gate->settings;
     struct newest newest = find_newest(input->txn, kind, false);
     bool is_foreign = newest.is_found && catalog_level(input->txn) >= LEVEL_VERIFIED &&
-                      !ran_here(input->txn, &newest.record);
+                      !ran_here(input->txn, &newest.record, kind);
     char age[DURATION_TEXT_MAX], limit[DURATION_TEXT_MAX];
     uint64_t age_ms;
 
@@ -175,9 +199,11 @@ static void decide_kind(const struct gate_input *input, const char *kind, struct
     if (!newest.is_found) {
         gate_refuse(out, GATE_FAIL, "DRILL_MISSING");
         snprintf(out->text, sizeof out->text,
-                 is_foreign ? "no drill of kind %s ran in this cluster: those from before a "
-                              "restore or recovery are of another cluster, and do not count"
-                            : "the cluster keeps no drill of kind %s",
+                 !is_foreign ? "the cluster keeps no drill of kind %s"
+                 : strcmp(kind, STANDBY_DRILL) == 0
+                     ? "no drill of kind %s rehearsed the current standby site of this cluster"
+                     : "no drill of kind %s ran in this cluster: those from before a "
+                       "restore or recovery are of another cluster, and do not count",
                  kind);
         way_out(input, kind, out);
         return;

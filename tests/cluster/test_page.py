@@ -210,6 +210,13 @@ def test_the_cluster_shows_its_zones_and_sites(fresh_cluster, open_browser):
     page.until("td .mark.bad", "0 of 1", 30)
     page.until("main", "node-4 of the standby site is not reachable")
     page.until("h1", "You can take any one node down")
+    cluster.script("restart", "--site", "standby")
+    cluster.wait_ready([4])
+    cluster.script("kill", "--site", "main")
+    page = open_browser(cluster.url(4)).log_in(cluster.admin)
+    page.until("main a", "See what this node knows about the cluster", 30)
+    page.go("#/cluster")
+    page.until("tbody tr", "main active 0 of 3", 30)
 
 
 # --- malicious content ----------------------------------------------------------------------------

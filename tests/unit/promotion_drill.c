@@ -13,6 +13,7 @@
 #include "store/catalog/repositories/manifest_commands.h"
 #include "store/catalog/table.h"
 #include "tests/lib/promotion_fixture.h"
+#include "tests/lib/site_fixture.h"
 
 #define SHOP_TEST(name) cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)
 
@@ -251,6 +252,28 @@ static void test_gate_drill__ignores_other_clusters_from_its_level_on(void **sta
     assert_string_equal(attempt(fixture, "3"), "");
 }
 
+#define REHEARSAL_OF(site)                                                                         \
+    "{" HERE "\"proven\":true,\"lost\":0,\"not_linearizable\":0,\"passed\":true,\"stale\":0,"      \
+    "\"steps\":[{\"kind\":\"standby\",\"site\":\"" site                                            \
+    "\",\"read_gap_ms\":5,\"write_gap_ms\":5}]}"
+
+static void test_gate_drill__wants_a_rehearsal_of_the_current_standby_site(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    uint8_t key[SIGNATURE_KEY_SIZE];
+
+    push(fixture, "image");
+    make_key(fixture, key);
+    assert_int_equal(
+        shop_gate(fixture, "\"type\":\"drill\",\"kinds\":[\"standby\"],\"maxAge\":\"2h\""), OK);
+    assert_int_equal(record(fixture, "a", key, REHEARSAL_OF("main")), OK);
+    assert_string_equal(attempt(fixture, "1"), "DRILL_MISSING");
+    assert_int_equal(site_create(fixture, "dr", 0), OK);
+    assert_string_equal(attempt(fixture, "2"), "DRILL_MISSING");
+    assert_int_equal(record(fixture, "b", key, REHEARSAL_OF("dr")), OK);
+    assert_string_equal(attempt(fixture, "3"), "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -259,6 +282,7 @@ int main(void)
         SHOP_TEST(test_drill__what_says_too_little_is_refused),
         SHOP_TEST(test_drill__the_newest_hundred_are_kept),
         SHOP_TEST(test_gate_drill__wants_one_that_is_fresh_passed_and_quick),
+        SHOP_TEST(test_gate_drill__wants_a_rehearsal_of_the_current_standby_site),
         cmocka_unit_test_setup_teardown(
             test_gate_drill__wants_proof_and_knows_hangs_from_its_level_on, setup_before_proofs,
             shop_teardown),

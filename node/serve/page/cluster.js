@@ -30,8 +30,9 @@ export const cluster = {
     follows: ['members', 'access'],
     every: 3000, /* Disks and repairs are not in the log, so no events report them. */
     async load() {
-        const [state, {drills}, {read_only: readOnly}] = await Promise.all([get('cluster'), get('drills'),
-            get('read-only')]);
+        const own = {consistency: 'stale'}; /* This view is needed most when the node has no quorum. */
+        const [state, {drills}, {read_only: readOnly}] = await Promise.all([get('cluster'), get('drills', own),
+            get('read-only', own)]);
 
         return {state: withoutNoise(state), drill: drills[0], readOnly};
     },

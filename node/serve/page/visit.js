@@ -207,6 +207,9 @@ function explain(visiting, error) {
         drawMain(visiting.place, [heading(sentence(error.message)), h('p', {class: 'soft'}, sentence(error.hint))]);
     } else if (error instanceof Refusal || error instanceof Silence) {
         say('The registry is not responding, so what you see may be out of date. Retrying…', 'gone');
+        if (me?.administrator && !main.querySelector(':scope > :not(.login), form')) { /* There is nothing to see. */
+            main.replaceChildren(h('p', {}, h('a', {href: '#/cluster'}, 'See what this node knows about the cluster')));
+        }
         visiting.stop();
         const retry = setTimeout(() => attend(visiting), RETRY_MS);
         visiting.stop = () => clearTimeout(retry);
