@@ -39,7 +39,8 @@ static const char *const short_usage =
     "\n"
     "Exit codes: 0 if the cluster can tolerate the loss of a node, or is a healthy\n"
     "single node; 1 if not (the output shows why); 5 if there is no quorum or no\n"
-    "response.\n"
+    "response. Warnings about a standby site do not change the exit code, so use\n"
+    "`caisson doctor` to check that site in a script.\n"
     "\n"
     "Example:\n"
     "  caisson status\n";
