@@ -1,4 +1,4 @@
-"""Stored data of a release: three nodes' directories, as scripts/cluster made them, and what the
+"""Stored data of a release: the nodes' directories, as scripts/cluster made them, and what the
 nodes answered then."""
 import contextlib
 import ctypes
@@ -31,6 +31,10 @@ OF_THE_MOMENT = {
         r"/api/v1/webhooks", r"/state/newest$"),
     "whether the bucket answers": (
         r"/api/v1/bucket", r"^/json/state/(owned|why_\w+|\w+_failure)$"),
+    "how the nodes are doing: all but the members, their labels, and the bucket's lifecycle rules": (
+        r"/api/v1/cluster$",
+        r"^/json/(?!(cluster|bucket/lifecycle|members(/\d+/(id|name|zone|weight|votes\w*|site|standby))?)$)"),
+    "how the sites are doing": (r"/api/v1/sites$", r"/(nodes_up|lag_\w+|is_behind)$"),
     "how a mirror gets on": (r"/api/v1/mirrors", r"/state/"),
     "which request was refused": (r"", r"/detail/request$"),
     "what was found about signatures, kept for 30 days": (
@@ -61,14 +65,18 @@ def own_network():
         os.close(before)
 
 
+def numbers(cluster):
+    return range(1, cluster.nodes + 1)
+
+
 class Stored(caisson.Cluster):
     """A copy of the stored nodes, run by the program of now. Their ports are those of then."""
 
     def __init__(self, archive):  # pylint: disable=super-init-not-called # That makes a new one.
         path = archive.with_name(archive.name.replace(".tar.xz", ".answers.json.xz"))
         self.then = json.loads(lzma.decompress(path.read_bytes()))
-        self.nodes, self.base_port = 3, self.then["port"]
-        self.urls = [f"http://127.0.0.1:{self.base_port + i}" for i in (1, 2, 3)]
+        self.nodes, self.base_port = self.then.get("nodes", 3), self.then["port"]
+        self.urls = [f"http://127.0.0.1:{self.base_port + i}" for i in numbers(self)]
         self.admin = ("admin", self.then["users"]["admin"])
         self.dir = pathlib.Path(tempfile.mkdtemp(prefix="caisson-test.", dir=caisson.CLUSTERS))
         with tarfile.open(archive) as packed:
@@ -82,7 +90,7 @@ class Stored(caisson.Cluster):
 
     def kill_all(self):
         """A clean stop of all takes a while."""
-        for node in (1, 2, 3):
+        for node in numbers(self):
             self.kill(node)
 
     def forget_catalogs(self):

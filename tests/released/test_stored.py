@@ -35,7 +35,7 @@ def test_stored_data_answers_as_then_and_goes_on(archive):
 
 
 def answers_as_then(cluster):
-    for node in (1, 2, 3):
+    for node in stored.numbers(cluster):
         different = list(stored.differences(cluster, node, cluster.then["answers"]))
         assert not different, f"node {node}:\n" + "\n".join(different)
 
@@ -57,6 +57,6 @@ def goes_on(cluster):
     digest = cluster.push_image(2, "late/new", "1", "made by the program of now")
     cluster.kill_all()
     cluster.start()
-    for node in (1, 2, 3):
+    for node in stored.numbers(cluster):
         pulled = cluster.call(node, "/v2/late/new/manifests/1", headers=stored.ANY)
         assert caisson.digest_of(pulled.body) == digest, pulled
