@@ -35,6 +35,8 @@ OF_THE_MOMENT = {
         r"/api/v1/cluster$",
         r"^/json/(?!(cluster|bucket/lifecycle|members(/\d+/(id|name|zone|weight|votes\w*|site|standby))?)$)"),
     "how the sites are doing": (r"/api/v1/sites$", r"/(nodes_up|lag_\w+|is_behind)$"),
+    "whether the key of the scanner's robot is valid: it expires after 90 days": (
+        r"/api/v1/robots$", r"^/json/robots/1/keys/0/valid$"),
     "how a mirror gets on": (r"/api/v1/mirrors", r"/state/"),
     "which request was refused": (r"", r"/detail/request$"),
     "what was found about signatures, kept for 30 days": (
