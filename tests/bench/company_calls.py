@@ -22,6 +22,7 @@ EXCUSED = {operation: why for why, operations in {
     "it needs an ACME server": "getAcmeChallenge",
     "it needs a person who logs in at an issuer": "startSignOn finishSignOn redeemSignOnCode signOnDevice",
     "it would remove a member": "removeMember",
+    "it needs a standby site that takes over": "takeOver forgetUnfencedNode",
     "it needs content that every node has lost": "forgetLostBlob",
 }.items() for operation in operations.split()}
 USUAL = object()  # The body of tests/cluster/openapi.py.
@@ -207,6 +208,8 @@ def settings():
               Step("freezeRemote"), Step("thawRemote"), Step("dropDigest"), Step("allowDigest", digest=openapi.DIGEST),
               Step("putMirror", {"repositories": ["library/app"], "remote": "{remote}"}), Step("runMirror"),
               Step("deleteMirror"), Step("deleteRemote"), remote="trial{n}", mirror="trial{n}"),
+        Story(Step("putSite", {}), Step("deleteSite"), site="trial"),
+        Story(Step("updateMember", {"weight": 1}), member="node-1"),
         Story(Step("putUser", {"password": "{password}", **rights}), Step("putPassword"), Step("changeSubject", {
               "grant": [grant("push", "dev/**")]}), Step("linkUser", {"id": "{n}"}), Step("unlinkUser"),
               Step("deleteUser"), user="trial{n}", subject="trial{n}", source="github"),
