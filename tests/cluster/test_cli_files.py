@@ -35,6 +35,8 @@ EVERY_KIND = """\
 ---
 {kind: site, name: dr, copies: 2, stale_for: 12h}
 ---
+{kind: site, name: main}
+---
 kind: pipeline
 name: shop
 stages:
