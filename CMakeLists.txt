@@ -1,6 +1,6 @@
 # Caisson: one library per top-level folder, one binary, one executable per test file.
 cmake_minimum_required(VERSION 3.25)
-project(caisson VERSION 0.1.0 LANGUAGES C)
+project(caisson VERSION 0.9.0 LANGUAGES C)
 
 set(CMAKE_C_STANDARD 17)
 set(CMAKE_C_STANDARD_REQUIRED ON)

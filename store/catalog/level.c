@@ -78,6 +78,11 @@ unsigned level_of_verified(void)
     return LEVEL_VERIFIED;
 }
 
+unsigned level_of_releases(void)
+{
+    return LEVEL_RELEASES;
+}
+
 unsigned catalog_own_level(const struct catalog *catalog)
 {
     return level_of_rows(catalog->rows, catalog->n_rows);

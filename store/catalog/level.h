@@ -51,6 +51,8 @@ struct catalog_txn;
 /* From this level on, apply refuses what it cannot check completely, such as an index that is
  * nested too deeply (docs/decisions/0009-levels.md lists the changes). */
 #define LEVEL_VERIFIED 8u
+/* The level of version 0.9 (docs/decisions/0009-levels.md lists the changes). */
+#define LEVEL_RELEASES 9u
 #define LEVEL_MAX      1000000u
 #define VERSION_MAX    63
 #define LEVEL_TEXT_MAX 160
@@ -69,11 +71,12 @@ uint64_t catalog_level_since(struct catalog_txn *txn, unsigned level);
 
 /* Returns LEVEL_CLIENTS, for body_level in command rows. */
 unsigned level_of_clients(void);
-/* LEVEL_PEOPLE, LEVEL_OPERATIONS, LEVEL_GUARANTEES and LEVEL_VERIFIED, likewise. */
+/* These return the later levels, for the same purpose. */
 unsigned level_of_people(void);
 unsigned level_of_operations(void);
 unsigned level_of_guarantees(void);
 unsigned level_of_verified(void);
+unsigned level_of_releases(void);
 
 /* The level and version that a member announced. ERROR_NOT_FOUND: none yet. version is borrowed. */
 enum error catalog_member_level(struct catalog_txn *txn, uint64_t id, unsigned *level,
