@@ -334,6 +334,11 @@ json_t *json_of_text(struct bytes text)
     return value != NULL ? value : json_null();
 }
 
+json_t *json_of_text_or_null(struct bytes text)
+{
+    return text.size > 0 ? json_of_text(text) : json_null();
+}
+
 json_t *json_of_time(uint64_t ms)
 {
     char text[CLOCK_TEXT_MAX];

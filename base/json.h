@@ -36,6 +36,8 @@ struct digest;
 
 /* A string, without a last character that was cut in half. JSON null if the text is not UTF-8. */
 json_t *json_of_text(struct bytes text);
+/* The same, but JSON null for an empty text. */
+json_t *json_of_text_or_null(struct bytes text);
 /* An RFC 3339 string for milliseconds since 1970. JSON null for 0. */
 json_t *json_of_time(uint64_t ms);
 /* A string such as "sha256:...". JSON null for a digest that is not set. */

@@ -317,8 +317,7 @@ json_t *decision_explain(struct decision *decision, const char *verb)
     is_missing = explain_missing(decision, step, &because, &way_out);
     answer = json_pack("{s:b, s:o, s:o, s:o}", "allowed", step == DECISION_STEPS && !is_missing,
                        "because", json_of_text(buffer_view(&because)), "grants", search.grants,
-                       "way_out",
-                       way_out.size > 0 ? json_of_text(buffer_view(&way_out)) : json_null());
+                       "way_out", json_of_text_or_null(buffer_view(&way_out)));
     buffer_release(&search.allowing);
     buffer_release(&search.refusing);
     buffer_release(&because);

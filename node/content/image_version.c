@@ -149,7 +149,7 @@ json_t *version_choice_json(struct version_choice *choice)
         }
     }
     best = choice->rank > 0 ? choice->best : version_elsewhere(&choice->in, choice->digest);
-    return best.size > 0 ? json_of_text(best) : json_null();
+    return json_of_text_or_null(best);
 }
 
 json_t *image_version_json(const struct tags_view *in, const struct digest *digest)

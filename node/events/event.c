@@ -274,11 +274,6 @@ enum error event_pattern_check(struct bytes pattern, struct reason *why)
 
 /* --- data ------------------------------------------------------------------------------------- */
 
-static json_t *text_or_null(struct bytes text)
-{
-    return text.size > 0 ? json_of_text(text) : json_null();
-}
-
 static json_t *document_or_null(struct bytes text)
 {
     json_t *document = json_loadb((const char *)text.data, text.size, 0, NULL);
@@ -297,12 +292,12 @@ static void describe_tag(struct catalog_txn *txn, const struct event_record *row
     }
     snprintf(out->subject, sizeof out->subject, BYTES_FMT ":" BYTES_FMT, BYTES_ARG(row->repository),
              BYTES_ARG(row->tag));
-    out->data = json_pack("{s:o, s:o, s:o, s:o, s:o, s:o}", "repository",
-                          json_of_text(row->repository), "tag", json_of_text(row->tag), "digest",
-                          json_of_digest(row->has_digest ? &row->digest : &row->previous),
-                          "previous",
-                          row->has_previous ? json_of_digest(&row->previous) : json_null(), "actor",
-                          text_or_null(row->actor), "promotion", text_or_null(row->promotion));
+    out->data = json_pack(
+        "{s:o, s:o, s:o, s:o, s:o, s:o}", "repository", json_of_text(row->repository), "tag",
+        json_of_text(row->tag), "digest",
+        json_of_digest(row->has_digest ? &row->digest : &row->previous), "previous",
+        row->has_previous ? json_of_digest(&row->previous) : json_null(), "actor",
+        json_of_text_or_null(row->actor), "promotion", json_of_text_or_null(row->promotion));
 }
 
 /* The repository that a record is about; empty: none, or several. */
@@ -379,10 +374,10 @@ static void describe_promotion(struct catalog_txn *txn, struct bytes id, json_t 
         json_object_set_new(data, "stage", json_of_text(promotion.to));
     }
     json_object_set_new(data, "promotion", json_of_text(id));
-    json_object_set_new(data, "kind", text_or_null(promotion.kind));
-    json_object_set_new(data, "from", text_or_null(promotion.from));
-    json_object_set_new(data, "requester", text_or_null(promotion.requester));
-    json_object_set_new(data, "reason", text_or_null(promotion.reason));
+    json_object_set_new(data, "kind", json_of_text_or_null(promotion.kind));
+    json_object_set_new(data, "from", json_of_text_or_null(promotion.from));
+    json_object_set_new(data, "requester", json_of_text_or_null(promotion.requester));
+    json_object_set_new(data, "reason", json_of_text_or_null(promotion.reason));
     json_object_set_new(data, "images", images_of(txn, json_object_get(plan, "items")));
     json_object_del(details, "items");
     json_decref(plan);
@@ -401,12 +396,14 @@ static void describe_record(struct catalog_txn *txn, const struct audit_record *
 
     snprintf(out->subject, sizeof out->subject, BYTES_FMT, BYTES_ARG(object));
     letters_mark_cut(out->subject, sizeof out->subject);
-    out->data = json_pack(
-        "{s:o, s:I, s:o, s:o, s:o, s:o, s:n, s:o, s:o, s:o}", "actor", text_or_null(record->actor),
-        "audit", (json_int_t)record->number, "object", text_or_null(object), "repository",
-        text_or_null(repository_of(record, details)), "pipeline", text_or_null(record->pipeline),
-        "stage", text_or_null(json_member_bytes(details, "stage")), "promotion", "details", details,
-        "before", document_or_null(record->before), "after", document_or_null(record->after));
+    out->data = json_pack("{s:o, s:I, s:o, s:o, s:o, s:o, s:n, s:o, s:o, s:o}", "actor",
+                          json_of_text_or_null(record->actor), "audit", (json_int_t)record->number,
+                          "object", json_of_text_or_null(object), "repository",
+                          json_of_text_or_null(repository_of(record, details)), "pipeline",
+                          json_of_text_or_null(record->pipeline), "stage",
+                          json_of_text_or_null(json_member_bytes(details, "stage")), "promotion",
+                          "details", details, "before", document_or_null(record->before), "after",
+                          document_or_null(record->after));
     /* Drills and proofs have subjects too, but no pipeline. */
     if (record->subject.size > 0 && record->pipeline.size > 0) {
         describe_promotion(txn, record->subject, out->data);

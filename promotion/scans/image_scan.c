@@ -208,11 +208,6 @@ struct sum {
     bool is_incomplete, is_unreadable;
 };
 
-static json_t *text_or_null(struct bytes text)
-{
-    return text.size > 0 ? json_of_text(text) : json_null();
-}
-
 /* The reports about one platform follow each other. */
 static void add_platform(json_t *platforms, const char *platform)
 {
@@ -290,7 +285,7 @@ static json_t *report_json(const struct report *report, json_t *counts)
     const json_t *details = report->details;
     json_t *document = json_pack(
         "{s:o, s:s?, s:o, s:s?, s:s?, s:s?, s:o, s:b, s:b}", "platform",
-        text_or_null(bytes_of_string(report->manifest->platform)), "scanner",
+        json_of_text_or_null(bytes_of_string(report->manifest->platform)), "scanner",
         json_member_string(details, "scanner"), "signer", json_of_text(report->signer), "time",
         json_member_string(details, "time"), "database_time", json_member_string(details, "dbTime"),
         "nothing", json_member_string(details, "nothing"), "counts", counts, "is_deleted",
@@ -300,7 +295,7 @@ static json_t *report_json(const struct report *report, json_t *counts)
     if (result != NULL) {
         json_object_set_new(document, "time", json_of_time(result->time_ms));
         json_object_set_new(document, "database_time", json_of_time(result->database_ms));
-        json_object_set_new(document, "system", text_or_null(result->system));
+        json_object_set_new(document, "system", json_of_text_or_null(result->system));
         json_object_set_new(document, "packages", json_integer((json_int_t)result->n_packages));
     }
     return document;
@@ -354,12 +349,12 @@ static void sum_missing(struct sum *sum, const struct image_manifest *manifest)
         if (catalog_scan(scan->txn, manifest->digest, scanner.name, &row) != OK) {
             sum->n_waiting += scanner_covers(scan->txn, &scanner, scan->repository);
         } else if (row.has_failure) {
-            json_array_append_new(sum->failures,
-                                  json_pack("{s:o, s:o, s:o, s:o}", "platform",
-                                            text_or_null(bytes_of_string(manifest->platform)),
-                                            "signer", json_of_text(row.scanner), "time",
-                                            json_of_time(row.failure.time_ms), "cause",
-                                            json_of_text(row.failure.cause)));
+            json_array_append_new(
+                sum->failures,
+                json_pack("{s:o, s:o, s:o, s:o}", "platform",
+                          json_of_text_or_null(bytes_of_string(manifest->platform)), "signer",
+                          json_of_text(row.scanner), "time", json_of_time(row.failure.time_ms),
+                          "cause", json_of_text(row.failure.cause)));
         }
     }
 }

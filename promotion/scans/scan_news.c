@@ -98,7 +98,7 @@ static json_t *place_json(const struct write_rule *rule, struct bytes repository
 {
     return json_pack("{s:o, s:o, s:o, s:o}", "pipeline", json_of_text(rule->pipeline), "stage",
                      json_of_text(rule->stage), "repository", json_of_text(repository), "tag",
-                     tag.size > 0 ? json_of_text(tag) : json_null());
+                     json_of_text_or_null(tag));
 }
 
 /* The repositories of stages in which the image has a tag; the caller's. If the search for an index

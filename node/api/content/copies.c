@@ -245,10 +245,10 @@ enum error copies_put(struct api_call *call)
     }
     if (error == OK) {
         command_settings_put(call->command, call->id, call->actor, glob, &setting);
-        call->answer = json_pack("{s:o, s:i, s:i, s:o}", "repositories",
-                                 glob.size > 0 ? json_of_text(glob) : json_null(), "copies",
-                                 (int)setting.copies, "write_quorum", (int)setting.write_quorum,
-                                 "notice", notice(call->txn, &setting, &members));
+        call->answer = json_pack("{s:o, s:i, s:i, s:o}", "repositories", json_of_text_or_null(glob),
+                                 "copies", (int)setting.copies, "write_quorum",
+                                 (int)setting.write_quorum, "notice",
+                                 notice(call->txn, &setting, &members));
         add_store(call->answer, &setting);
     }
     return error;

@@ -47,9 +47,9 @@ static json_t *settings_json(struct catalog_txn *txn)
 
     catalog_collection_setting(txn, &setting);
     UNTAGGED_LIFETIME_FOR_EACH (glob, kept_ms, txn) {
-        json_array_append_new(untagged, json_pack("{s:o, s:o}", "repositories",
-                                                  glob.size > 0 ? json_of_text(glob) : json_null(),
-                                                  "untagged", duration_json(kept_ms)));
+        json_array_append_new(untagged,
+                              json_pack("{s:o, s:o}", "repositories", json_of_text_or_null(glob),
+                                        "untagged", duration_json(kept_ms)));
     }
     return json_pack("{s:o, s:o, s:o}", "lease", duration_json(setting.lease_ms), "untagged",
                      untagged, "history", gc_history_json(catalog_history_lifetimes(txn)));

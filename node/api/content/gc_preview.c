@@ -33,10 +33,10 @@ static void preview_row(struct preview *preview, const char *what, struct bytes 
                         const struct digest *digest, uint64_t size)
 {
     if (json_array_size(preview->rows) < preview->rows_max) {
-        json_array_append_new(
-            preview->rows, json_pack("{s:s, s:o, s:o, s:I}", "what", what, "repository",
-                                     repository.size > 0 ? json_of_text(repository) : json_null(),
-                                     "digest", json_of_digest(digest), "size", (json_int_t)size));
+        json_array_append_new(preview->rows,
+                              json_pack("{s:s, s:o, s:o, s:I}", "what", what, "repository",
+                                        json_of_text_or_null(repository), "digest",
+                                        json_of_digest(digest), "size", (json_int_t)size));
     }
 }
 

@@ -69,9 +69,9 @@ static json_t *state_json(struct catalog_txn *txn, const struct webhook_record *
                      "cursor", cursor_json(txn, state.position), "newest",
                      cursor_json(txn, event_log_last(txn)), "waiting", (json_int_t)backlog.waiting,
                      "partial", backlog.is_partial, "oldest", json_of_time(backlog.oldest_ms),
-                     "error", state.error.size > 0 ? json_of_text(state.error) : json_null(),
-                     "failing_since", json_of_time(state.failing_since_ms), "dropped",
-                     (json_int_t)state.dropped, "skipped", skipped_json(txn, &state));
+                     "error", json_of_text_or_null(state.error), "failing_since",
+                     json_of_time(state.failing_since_ms), "dropped", (json_int_t)state.dropped,
+                     "skipped", skipped_json(txn, &state));
 }
 
 static json_t *named_settings(const struct webhook_record *record)

@@ -57,12 +57,12 @@ static json_t *manifest_json(const struct image_manifest *subject, const struct 
         const struct evidence_fact *fact = &findings->facts[i];
 
         if (fact->signer.size > 0 && digest_equal(&fact->evidence, digest)) {
-            json_array_append_new(
-                signed_layers,
-                json_pack("{s:o, s:o, s:{s:o, s:o}}", "layer", json_of_digest(&fact->blob), "type",
-                          json_of_text(fact->predicate_type), "signer", "name",
-                          json_of_text(fact->signer), "identity",
-                          fact->identity.size > 0 ? json_of_text(fact->identity) : json_null()));
+            json_array_append_new(signed_layers,
+                                  json_pack("{s:o, s:o, s:{s:o, s:o}}", "layer",
+                                            json_of_digest(&fact->blob), "type",
+                                            json_of_text(fact->predicate_type), "signer", "name",
+                                            json_of_text(fact->signer), "identity",
+                                            json_of_text_or_null(fact->identity)));
         }
     }
     for (size_t i = 0; i < findings->n_refusals; i++) {

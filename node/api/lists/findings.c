@@ -68,11 +68,6 @@ struct listing {
 
 /* --- where an image is ------------------------------------------------------------------------ */
 
-static json_t *text_or_null(struct bytes text)
-{
-    return text.size > 0 ? json_of_text(text) : json_null();
-}
-
 /* The lower, the more urgent: what is in a last stage and runs, what is in one, what runs; then by
  * the way to a last stage, and at the end what has no tag. */
 static unsigned rank_of(const struct pipeline *pipeline, const struct stage *stage, bool has_tags,
@@ -105,8 +100,8 @@ static json_t *place_of(struct listing *listing, struct bytes repository, const 
         rank_of(listing->pipeline, stage, json_array_size(tags) > 0, json_array_size(holders) > 0);
     return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:i}", "repository", json_of_text(repository),
                      "digest", json_of_digest(&listing->subject), "tags", tags, "pipeline",
-                     text_or_null(rule.pipeline), "stage", text_or_null(rule.stage), "runs_in",
-                     holders, "rank", (int)rank);
+                     json_of_text_or_null(rule.pipeline), "stage", json_of_text_or_null(rule.stage),
+                     "runs_in", holders, "rank", (int)rank);
 }
 
 /* Is the current image to be searched for in this repository? */

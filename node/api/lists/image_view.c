@@ -50,8 +50,7 @@ static void visit_platform(void *data, const struct image_manifest *manifest)
         return;
     }
     json_array_append_new(choosing->platforms,
-                          json_pack("{s:o, s:o, s:I}", "platform",
-                                    platform.size > 0 ? json_of_text(platform) : json_null(),
+                          json_pack("{s:o, s:o, s:I}", "platform", json_of_text_or_null(platform),
                                     "digest", json_of_digest(manifest->digest), "bytes",
                                     (json_int_t)manifest->bytes));
     if (fit > choosing->fit) {

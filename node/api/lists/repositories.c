@@ -56,11 +56,6 @@ struct listing {
 
 /* --- an entry --------------------------------------------------------------------------------- */
 
-static json_t *text_or_null(struct bytes text)
-{
-    return text.size > 0 ? json_of_text(text) : json_null();
-}
-
 static struct bytes kind_of(struct catalog_txn *txn, struct bytes name, const struct digest *digest)
 {
     struct bytes type = artifact_kind(txn, name, digest);
@@ -120,9 +115,9 @@ static json_t *repository_json(struct listing *listing, const struct repository_
     return json_pack("{s:o, s:I, s:I, s:o, s:o, s:o, s:b, s:b, s:b, s:o, s:o?, s:I, s:o}", "name",
                      json_of_text(name), "tags", (json_int_t)row->values[COLUMN_TAGS], "bytes",
                      (json_int_t)row->values[COLUMN_BYTES], "newest", newest, "pipeline",
-                     text_or_null(rule.pipeline), "stage", text_or_null(rule.stage), "may_promote",
-                     access_view_may(&listing->access, ACTION_PROMOTE, name), "may_push",
-                     may_write(listing, ACTION_PUSH, name), "may_delete",
+                     json_of_text_or_null(rule.pipeline), "stage", json_of_text_or_null(rule.stage),
+                     "may_promote", access_view_may(&listing->access, ACTION_PROMOTE, name),
+                     "may_push", may_write(listing, ACTION_PUSH, name), "may_delete",
                      may_write(listing, ACTION_DELETE, name), "kind",
                      has_tag ? json_of_text(kind_of(txn, name, &digest)) : json_null(),
                      "description", has_tag ? description_of(listing, name, &digest) : NULL,

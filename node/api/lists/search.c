@@ -193,8 +193,7 @@ static void add_image(struct search *search, struct bytes repository, const stru
     tags = image_tags_json(search->txn, repository, digest, &root, &search->indexes_left);
     commit = find_commit(search->txn, digest, &manifest);
     image = json_pack("{s:o, s:o, s:o, s:o}", "repository", json_of_text(repository), "digest",
-                      json_of_digest(&root), "tags", tags, "commit",
-                      commit.size > 0 ? json_of_text(commit) : json_null());
+                      json_of_digest(&root), "tags", tags, "commit", json_of_text_or_null(commit));
     if (!has_entry(&search->images, image) && has_room(search, &search->images)) {
         json_array_append(search->images.list, image);
     }

@@ -33,10 +33,9 @@ static json_t *interval_json(const struct api_call *call, const struct tags_view
         "version", image_version_json(in, &interval->digest), "is_present",
         (int)(catalog_manifest(in->txn, in->repository, &interval->digest, &manifest) == OK),
         "since", json_of_time(interval->from_ms), "by", actor_json(call, interval->from_actor),
-        "promotion",
-        interval->from_promotion.size > 0 ? json_of_text(interval->from_promotion) : json_null(),
-        "until", interval->to_index != 0 ? json_of_time(interval->to_ms) : json_null(),
-        "deleted_by", was_deleted ? actor_json(call, interval->to_actor) : json_null());
+        "promotion", json_of_text_or_null(interval->from_promotion), "until",
+        interval->to_index != 0 ? json_of_time(interval->to_ms) : json_null(), "deleted_by",
+        was_deleted ? actor_json(call, interval->to_actor) : json_null());
 }
 
 enum error tag_history_add(struct api_call *call, struct bytes tag, const struct page *page)

@@ -163,7 +163,7 @@ void image_measures_add(struct catalog_txn *txn, struct bytes repository,
     bool is_whole = image_walk(txn, repository, digest, measure, &measured);
     struct bytes type = artifact_kind(txn, repository, digest);
 
-    json_object_set_new(object, "type", type.size > 0 ? json_of_text(type) : json_null());
+    json_object_set_new(object, "type", json_of_text_or_null(type));
     json_object_set_new(object, "bytes",
                         is_whole ? json_integer((json_int_t)measured.bytes) : json_null());
     json_object_set_new(object, "platforms", measured.platforms);

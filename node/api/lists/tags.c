@@ -77,15 +77,14 @@ static json_t *tag_json(struct listing *listing, struct bytes tag)
         return json_null();
     }
     ends_ms = catalog_tag_expiry(listing->txn, listing->repository, tag);
-    entry = json_pack(
-        "{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o*, s:o*}", "tag", json_of_text(tag), "digest",
-        json_of_digest(&now.digest), "since", json_of_time(now.from_ms), "pushed",
-        pushed_json(listing, tag), "by", json_of_text(now.from_actor), "promotion",
-        now.from_promotion.size > 0 ? json_of_text(now.from_promotion) : json_null(), "also_in",
-        also_in_json(listing->exchange, listing->txn, listing->repository, tag, &now.digest,
-                     ALSO_MAX),
-        "ends", ends_ms > 0 ? json_of_time(ends_ms) : NULL, "vulnerabilities",
-        listing->scan != NULL ? image_scan_json(listing->scan, &now.digest) : NULL);
+    entry = json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o*, s:o*}", "tag", json_of_text(tag),
+                      "digest", json_of_digest(&now.digest), "since", json_of_time(now.from_ms),
+                      "pushed", pushed_json(listing, tag), "by", json_of_text(now.from_actor),
+                      "promotion", json_of_text_or_null(now.from_promotion), "also_in",
+                      also_in_json(listing->exchange, listing->txn, listing->repository, tag,
+                                   &now.digest, ALSO_MAX),
+                      "ends", ends_ms > 0 ? json_of_time(ends_ms) : NULL, "vulnerabilities",
+                      listing->scan != NULL ? image_scan_json(listing->scan, &now.digest) : NULL);
     image_measures_add(listing->txn, listing->repository, &now.digest, entry);
     return entry;
 }

@@ -144,7 +144,7 @@ static json_t *sync_json(const struct mirrored *record)
                                                             : json_of_text(record->repository),
         "tags", (json_int_t)mirrored_tags_count(record), "images", (json_int_t)record->images,
         "time", json_of_time(record->synced_ms), "complete", json_of_time(record->good_ms),
-        "trouble", record->trouble.size > 0 ? json_of_text(record->trouble) : json_null());
+        "trouble", json_of_text_or_null(record->trouble));
 }
 
 static enum error mirror_status(struct api_call *call)

@@ -98,10 +98,9 @@ static void add_residence(struct about *about, struct bytes repository)
         json_array_append_new(
             about->residence,
             json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "repository", json_of_text(repository),
-                      "stage", rule.stage.size > 0 ? json_of_text(rule.stage) : json_null(), "tag",
-                      json_of_text(interval.tag), "from", json_of_time(interval.from_ms), "to",
-                      json_of_time(interval.to_ms), "by", json_of_text(interval.from_actor),
-                      "promotion",
+                      "stage", json_of_text_or_null(rule.stage), "tag", json_of_text(interval.tag),
+                      "from", json_of_time(interval.from_ms), "to", json_of_time(interval.to_ms),
+                      "by", json_of_text(interval.from_actor), "promotion",
                       interval.from_promotion.size > 0 ? json_of_text(interval.from_promotion)
                                                        : json_null()));
         if (interval.from_promotion.size > 0) {

@@ -48,9 +48,8 @@ static json_t *fact_json(struct bytes pipeline, const struct evidence_fact *fact
                      "pipeline", json_of_text(pipeline), "type",
                      fact->predicate_type.size > 0 ? json_of_text(fact->predicate_type)
                                                    : json_string("signature"),
-                     "signer", fact->signer.size > 0 ? json_of_text(fact->signer) : json_null(),
-                     "identity",
-                     fact->identity.size > 0 ? json_of_text(fact->identity) : json_null(), "state",
+                     "signer", json_of_text_or_null(fact->signer), "identity",
+                     json_of_text_or_null(fact->identity), "state",
                      fact->signer.size > 0 ? "verified" : "unsigned");
 }
 

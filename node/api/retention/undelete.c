@@ -145,9 +145,9 @@ static void add_deleted(const struct listing *listing, struct bytes tag,
     json_array_append_new(listing->list,
                           json_pack("{s:o, s:o, s:o, s:o, s:o, s:b, s:o*}", "repository",
                                     json_of_text(listing->repository), "tag",
-                                    tag.size > 0 ? json_of_text(tag) : json_null(), "digest",
-                                    json_of_digest(digest), "time", json_of_time(time_ms), "by",
-                                    json_of_text(actor), "can_return", (int)can_return, "subject",
+                                    json_of_text_or_null(tag), "digest", json_of_digest(digest),
+                                    "time", json_of_time(time_ms), "by", json_of_text(actor),
+                                    "can_return", (int)can_return, "subject",
                                     subject.algorithm != 0 ? json_of_digest(&subject) : NULL));
 }
 
@@ -311,8 +311,7 @@ static enum error undelete(struct api_call *call)
     }
     command_undelete(call->command, call->id, call->actor, repository, tag, &digest);
     call->answer = json_pack("{s:o, s:o, s:o}", "repository", json_of_text(repository), "tag",
-                             tag.size > 0 ? json_of_text(tag) : json_null(), "digest",
-                             json_of_digest(&digest));
+                             json_of_text_or_null(tag), "digest", json_of_digest(&digest));
     return OK;
 }
 

@@ -211,8 +211,7 @@ static json_t *job_json(const struct scan_desk *desk, const struct scan_job *job
                   "digest", json_of_digest(image->digest), "platform",
                   image->platform[0] != '\0' ? image->platform : NULL, "read",
                   reads_layers ? "layers" : "packages", "findings",
-                  job->fingerprint.size > 0 ? json_of_text(job->fingerprint) : json_null(), "until",
-                  json_of_time(until_ms));
+                  json_of_text_or_null(job->fingerprint), "until", json_of_time(until_ms));
     struct buffer key;
 
     if (catalog_level(desk->txn) >= LEVEL_VERIFIED) {

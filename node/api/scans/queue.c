@@ -39,16 +39,12 @@ static enum error not_leader(struct api_call *call)
     return fail(call->why, ERROR_UNAVAILABLE, "the leader has changed");
 }
 
-static json_t *text_or_null(const char *text)
-{
-    return text[0] != '\0' ? json_of_text(bytes_of_string(text)) : json_null();
-}
-
 static json_t *image_json(const struct scan_desk *desk, const struct scan_image *image)
 {
     return json_pack("{s:o, s:o, s:o, s:o}", "scanner", json_of_text(desk->scanner.name),
                      "repository", json_of_text(image->repository), "digest",
-                     json_of_digest(image->digest), "platform", text_or_null(image->platform));
+                     json_of_digest(image->digest), "platform",
+                     json_of_text_or_null(bytes_of_string(image->platform)));
 }
 
 static void add_place(json_t *object, uint64_t position, uint64_t wait_ms)
@@ -150,7 +146,7 @@ static json_t *find_platform(struct listing *listing, const struct line_entry *e
                      &naming) {
         REFERENCE_FOR_EACH (ref, &manifest) {
             if (platform == NULL && digest_equal(&ref.digest, &entry->digest)) {
-                platform = text_or_null(ref.platform);
+                platform = json_of_text_or_null(bytes_of_string(ref.platform));
             }
         }
         break;
@@ -191,13 +187,14 @@ static void list_workers(struct listing *listing)
                             : worker->database_ms == 0                    ? "no database"
                                                                           : "idle";
 
-        json_array_append_new(listing->workers,
-                              json_pack("{s:o, s:s, s:s, s:s, s:o, s:o, s:o}", "scanner",
-                                        json_of_text(desk->scanner.name), "name", worker->name,
-                                        "state", state, "tool_version", worker->tool_version,
-                                        "database_time", json_of_time(worker->database_ms),
-                                        "database_error", text_or_null(worker->database_error),
-                                        "asked", json_of_time(worker->asked_ms)));
+        json_array_append_new(
+            listing->workers,
+            json_pack("{s:o, s:s, s:s, s:s, s:o, s:o, s:o}", "scanner",
+                      json_of_text(desk->scanner.name), "name", worker->name, "state", state,
+                      "tool_version", worker->tool_version, "database_time",
+                      json_of_time(worker->database_ms), "database_error",
+                      json_of_text_or_null(bytes_of_string(worker->database_error)), "asked",
+                      json_of_time(worker->asked_ms)));
     }
 }
 

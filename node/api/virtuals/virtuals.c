@@ -34,9 +34,8 @@ static json_t *virtual_json(const struct virtual_record *record)
         json_array_append_new(members, name);
     }
     return json_pack("{s:o, s:o, s:o, s:o, s:o}", "name", json_of_text(record->name), "members",
-                     members, "claims", claims, "push",
-                     record->push.size > 0 ? json_of_text(record->push) : json_null(), "changed",
-                     json_of_time(record->changed_ms));
+                     members, "claims", claims, "push", json_of_text_or_null(record->push),
+                     "changed", json_of_time(record->changed_ms));
 }
 
 static enum error virtual_show(struct api_call *call)
