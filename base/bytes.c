@@ -185,6 +185,17 @@ void buffer_print(struct buffer *buffer, const char *format, ...)
     buffer->size += (size_t)n;
 }
 
+void buffer_set_size(struct buffer *buffer, size_t size)
+{
+    if (buffer->data == NULL) {
+        PRE(size == 0);
+        return;
+    }
+    PRE(size < buffer->capacity && size <= buffer->limit);
+    buffer->size = size;
+    buffer->data[size] = '\0';
+}
+
 void buffer_skip(struct buffer *buffer, size_t n)
 {
     PRE(n <= buffer->size);

@@ -74,6 +74,9 @@ void buffer_append_string(struct buffer *buffer, const char *text);
 void buffer_append_byte(struct buffer *buffer, uint8_t byte);
 void buffer_print(struct buffer *buffer, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+/* Shortens the content to size bytes, or extends it over bytes that the caller has written into
+ * space from buffer_reserve(). */
+void buffer_set_size(struct buffer *buffer, size_t size);
 /* Drop the first n bytes. */
 void buffer_skip(struct buffer *buffer, size_t n);
 /* Returns ERROR_TOO_LARGE if an append exceeded the limit since the buffer was initialized or

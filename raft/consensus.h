@@ -400,6 +400,10 @@ void consensus_status(const struct consensus *consensus, struct consensus_status
 /* Returns true if content transfers should avoid the member, because it reports a bad disk or
  * has stopped reporting. Any thread may call it, and it is much cheaper than consensus_status(). */
 bool consensus_avoids(const struct consensus *consensus, uint64_t member);
+/* Returns the entry of status->members for this member, or NULL if the log's configuration does not
+ * have it. */
+const struct member_status *consensus_find_member(const struct consensus_status *status,
+                                                  uint64_t member);
 /* Is the member in the log's configuration, and its link up? A node is connected to itself. */
 bool consensus_is_connected(const struct consensus_status *status, uint64_t member);
 

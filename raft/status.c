@@ -316,12 +316,20 @@ bool consensus_avoids(const struct consensus *consensus, uint64_t member)
     return is_avoided;
 }
 
-bool consensus_is_connected(const struct consensus_status *status, uint64_t member)
+const struct member_status *consensus_find_member(const struct consensus_status *status,
+                                                  uint64_t member)
 {
     for (size_t i = 0; i < status->n_members; i++) {
         if (status->members[i].member.id == member) {
-            return status->members[i].connected;
+            return &status->members[i];
         }
     }
-    return false;
+    return NULL;
+}
+
+bool consensus_is_connected(const struct consensus_status *status, uint64_t member)
+{
+    const struct member_status *found = consensus_find_member(status, member);
+
+    return found != NULL && found->connected;
 }
