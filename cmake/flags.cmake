@@ -22,6 +22,9 @@ if(CMAKE_BUILD_TYPE STREQUAL "Debug")
         target_compile_options(caisson_flags INTERFACE -Og)
     endif()
 else()
+    # Profiles and backtraces need only functions and lines. The variables, which the debug build has, would make the
+    # build a seventh slower.
+    target_compile_options(caisson_flags INTERFACE -g1)
     # Our own assertions stay on; fortify needs optimisation.
     if(CMAKE_C_COMPILER_ID STREQUAL "GNU")
         target_compile_options(caisson_flags INTERFACE -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3)

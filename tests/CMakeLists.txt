@@ -26,6 +26,9 @@ set(plainly -O0 -U_FORTIFY_SOURCE $<$<C_COMPILER_ID:GNU>:-Wno-maybe-uninitialize
 if(CAISSON_FUZZ)
     list(APPEND plainly -fno-sanitize=fuzzer-no-link)
 endif()
+if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
+    list(APPEND plainly -g0) # The linker strips the debug information of these tests anyway.
+endif()
 
 # These libraries link to nothing, so that a test needs no more of the product than it uses.
 function(add_test_library name)
