@@ -19,11 +19,12 @@ import uuid
 import pytest
 
 MARKS = {
-    "long": "runs in scripts/test --long: it takes long, or needs what only that run installs or builds",
+    "slow": "runs in scripts/test --long: it is a slow variation of a feature that scripts/test covers",
+    "long": "runs in scripts/test --long: it takes minutes, or needs what only that run installs or builds",
     "alone": "runs in scripts/test --long, when the machine does nothing else: it has a tight limit on time",
     "interop": "runs in scripts/test --interop: it is slow, and tests a third-party program that rarely changes",
 }
-# A test without one of these marks must not start these programs: after scripts/test alone, a machine lacks them.
+# A test with no mark but `slow` must not start these programs: after scripts/test alone, a machine lacks them.
 ONLY_FOR_LONG = {"buildah", "build-old", "containerd", "ctr", "docker", "docker-registry", "dockerd", "fish", "go",
                  "haproxy", "helm", "micromamba", "nginx", "node", "npm", "podman", "prometheus", "promtool",
                  "rclone", "samba", "umoci", "zsh"}
@@ -120,7 +121,7 @@ def pytest_configure(config):
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_setup(item):
     global is_in_short_test
-    is_in_short_test = not any(map(item.get_closest_marker, MARKS))
+    is_in_short_test = not any(map(item.get_closest_marker, MARKS.keys() - {"slow"}))
     keep_logins_apart()
 
 
