@@ -6,6 +6,7 @@
 #include "base/pack.h"
 #include "store/catalog/apply.h"
 #include "store/catalog/command.h"
+#include "store/catalog/level.h"
 #include "store/catalog/member_labels.h"
 #include "store/catalog/members.h"
 #include "store/catalog/newcomers.h"
@@ -43,7 +44,8 @@ static void site_store(struct catalog_txn *txn, const struct site_record *site)
 {
     struct buffer value;
 
-    if (!site->is_standby && site->copies == 0 && site->stale_for_ms == 0) {
+    if (!site->is_standby && site->copies == 0 && site->stale_for_ms == 0 &&
+        catalog_level(txn) < LEVEL_RELEASES) {
         (void)!table_delete(txn, TABLE_SITES, site->name); /* It may never have had a record. */
         return;
     }

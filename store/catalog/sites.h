@@ -9,9 +9,11 @@
  * whose members vote and take the pushes, and at most one standby site, whose members apply the
  * same log and keep copies of their own.
  *
- * The active site is the one of the members that are not marked as standby, and has a record only
- * if it has settings. The standby site always has one, also before its first member joins. Only
- * this module changes the roles, so a member's is_standby always agrees with its site's record. */
+ * The active site is the one of the members that are not marked as standby. It has no record until
+ * its settings or its role change for the first time. Below LEVEL_RELEASES, it also loses the
+ * record whenever it has no settings. The standby site always has one, also before its first member
+ * joins. Only this module changes the roles, so a member's is_standby always agrees with its site's
+ * record. */
 
 struct command_context;
 struct command_id;

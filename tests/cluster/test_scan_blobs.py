@@ -113,8 +113,8 @@ def test_findings_are_shared_and_restored_and_made_again_when_lost(fresh_cluster
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("released", ["previous"], indirect=True)
-def test_results_of_the_previous_release_are_migrated(fresh_cluster, released):
+@pytest.mark.parametrize("released", ["level-7"], indirect=True)
+def test_results_of_level_7_are_migrated(fresh_cluster, released):
     with versions.binary(released):
         cluster = fresh_cluster()
     versions.wait_announced(cluster)

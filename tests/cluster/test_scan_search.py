@@ -213,8 +213,8 @@ def test_findings_that_cannot_be_read_are_not_taken_for_none(fresh_cluster):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("released", ["previous"], indirect=True)
-def test_results_of_the_previous_release_are_searched_before_and_after_they_move(fresh_cluster, released):
+@pytest.mark.parametrize("released", ["level-7"], indirect=True)
+def test_results_of_level_7_are_searched_before_and_after_they_move(fresh_cluster, released):
     def check():
         assert len(findings(worker, f"cve={scanning.CVE}")["findings"]) == 1
         assert findings(worker, "cve=CVE-2025-1")["coverage"] == {

@@ -189,19 +189,32 @@ def test_a_release_is_upgraded_and_half_of_the_way_taken_back(fresh_cluster, rel
         pushes.wait_for(20)
         versions.run_version(cluster, third, caisson.BINARY)
         level = caisson.wait_until(lambda: versions.own_level(cluster), 20, "the level moves")
-        assert level >= 8, level
+        assert level >= 9, level
         pushes.wait_for(20)
     pushes.check()
     cluster.wait_same_state()
     pushes.check_content()
 
 
+@pytest.mark.long
+@pytest.mark.parametrize("released", ["previous"], indirect=True)
+def test_old_and_new_nodes_store_the_same_settings_of_a_site(fresh_cluster, released):
+    with versions.binary(released):
+        cluster = fresh_cluster()
+    versions.wait_announced(cluster)
+    for node in (1, 2, 3):
+        versions.run_version(cluster, node, caisson.BINARY)
+        for settings in ({"copies": 2}, {}):
+            caisson.expect(cluster.call(node, "/api/v1/sites/main", "PUT", settings), 200)
+            cluster.wait_same_state()
+
+
 # --- one node -----------------------------------------------------------------------------------------------------
 
 @pytest.mark.long
-@pytest.mark.parametrize("released", ["previous"], indirect=True)
+@pytest.mark.parametrize("released", ["level-7"], indirect=True)
 def test_content_is_evicted_and_promoted_at_each_step_of_an_upgrade(bucket, fresh_cluster, released):
-    """New nodes ask for evidence about copies, which nodes of that release must be able to give."""
+    """New nodes ask for evidence about copies, which nodes of level 7 must be able to give."""
     with versions.binary(released):
         cluster = fresh_cluster(extra=bucket.node_keys + "bucket_cache: 1\n")
     versions.wait_announced(cluster)
@@ -227,7 +240,7 @@ def test_content_is_evicted_and_promoted_at_each_step_of_an_upgrade(bucket, fres
         layer = push_and_evict(str(node))
         buckets.must(cluster, "promote", f"dev/app:{node}", "--wait", "30s")
         assert all(cold_content.pull(cluster, reader, "prod/app", layer) for reader in (1, 2, 3))
-    assert caisson.wait_until(lambda: versions.own_level(cluster), 20, "the level moves") >= 8
+    assert caisson.wait_until(lambda: versions.own_level(cluster), 20, "the level moves") >= 9
     for key in bucket.objects(early):
         bucket.delete(key)
     assert buckets.run(cluster, "promote", "dev/app:early", "--wait", "1s").returncode != 0

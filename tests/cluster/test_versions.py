@@ -12,6 +12,11 @@ def note(cluster, node, text):
     return cluster.call(node, "/api/v1/note", "POST", text.encode())
 
 
+def test_the_minor_version_is_the_feature_level(cluster, run):
+    level = caisson.wait_until(lambda: own_level(cluster), 20, "all announce their level")
+    assert run("--version").stdout.split(".")[1] == str(level)
+
+
 def test_a_rolling_upgrade_and_what_is_refused_on_the_way(fresh_cluster):
     if not NEXT.exists():
         pytest.fail(f"{NEXT} is missing: build it first (it is part of every build)")

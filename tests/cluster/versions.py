@@ -11,7 +11,8 @@ NEXT = caisson.BUILD / "caisson-next"
 
 @pytest.fixture(name="released", scope="module", params=("oldest", "previous"))
 def _released(request):
-    """Returns the program of the oldest release that can be upgraded, or of the last one of a lower level."""
+    """Returns the program of the oldest release that can be upgraded, or of the last one of a lower level.
+    A test that needs another release passes its name in tests/released/build-old as an indirect parameter."""
     done = subprocess.run([caisson.ROOT / "tests" / "released" / "build-old", request.param], capture_output=True,
                           text=True, timeout=1800, check=False)
     if done.returncode == 77:

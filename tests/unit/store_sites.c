@@ -3,11 +3,13 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/content/copy_rule.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/replication.h"
 #include "store/catalog/content/site_content.h"
+#include "store/catalog/machine/catalog.h"
 #include "store/catalog/newcomers.h"
 #include "store/catalog/placement.h"
 #include "tests/lib/site_fixture.h"
@@ -234,6 +236,53 @@ static void test_sites__only_the_standby_site_is_added_or_removed_in_the_trail(v
     check_trail(fixture, "site.added far;site.removed dr;");
 }
 
+static void inspect_nothing(struct catalog_txn *txn, json_t *difference)
+{
+    (void)txn;
+    (void)difference;
+}
+
+/* Tries the settings, and then applies them. Returns the number of sites that have a record. */
+static size_t change_main(struct catalog_fixture *fixture, unsigned copies)
+{
+    struct buffer command = fixture_command(), result = fixture_command();
+    struct command_id id = fixture_id(fixture);
+    struct catalog_txn txn;
+    json_t *difference, *changes;
+    size_t n;
+
+    command_site_put(&command, &id, text_of("admin"),
+                     &(struct site_record){.name = text_of("main"), .copies = copies});
+    difference = catalog_try(fixture->catalog, buffer_view(&command), fixture->time_ms,
+                             inspect_nothing, &result);
+    changes = json_object_get(difference, "changes");
+    assert_int_equal(json_array_size(changes), 1);
+    assert_string_equal(json_member_string(json_array_get(changes, 0), "action"), "change");
+    json_decref(difference);
+    buffer_release(&result);
+
+    assert_int_equal(fixture_apply(fixture, &command), OK);
+    check_trail(fixture, "site.changed main;");
+    catalog_read(fixture->catalog, &txn);
+    n = table_count(&txn, TABLE_SITES);
+    catalog_read_end(&txn);
+    return n;
+}
+
+static void test_sites__the_active_one_keeps_its_record_from_level_9_on(void **state)
+{
+    (void)state;
+    for (unsigned level = LEVEL_VERIFIED; level <= LEVEL_RELEASES; level++) {
+        struct catalog_fixture fixture;
+
+        fixture_init(&fixture);
+        fixture_set_level(&fixture, level);
+        assert_int_equal(change_main(&fixture, 2), 1);
+        assert_int_equal(change_main(&fixture, 0), level == LEVEL_RELEASES ? 1 : 0);
+        fixture_end(&fixture);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, form, end)
 
 int main(void)
@@ -245,6 +294,7 @@ int main(void)
         TEST(test_sites__a_switch_over_exchanges_the_roles),
         TEST(test_sites__members_decide_what_may_happen_to_them),
         TEST(test_sites__only_the_standby_site_is_added_or_removed_in_the_trail),
+        cmocka_unit_test(test_sites__the_active_one_keeps_its_record_from_level_9_on),
     };
 
     return cmocka_run_group_tests_name("store/sites", tests, NULL, NULL);

@@ -215,8 +215,8 @@ static json_t *role_change(const struct site_view *site)
                      "after", "role", site->is_standby ? "active" : "standby");
 }
 
-/* An active site without settings has no record, so the difference of the records would show it as
- * deleted. */
+/* Command lines of feature level 8 take the first change for the new active site and the second
+ * for the old one. The difference of the records has the opposite order. */
 static void foresee_roles(struct api_call *call, const struct sites_view *view)
 {
     json_t *fields =

@@ -92,15 +92,15 @@ static bool is_shown(const struct undo_change *change, enum command_kind kind)
                : record_is_shown(change->table) && kind != COMMAND_REPOSITORY_RENAME;
 }
 
-static void add_change(const struct command_context *context, const json_t *originals,
-                       const struct undo_change *change, json_t *objects)
+static void add_change(const struct command_context *context, enum command_kind kind,
+                       const json_t *originals, const struct undo_change *change, json_t *objects)
 {
     struct part part;
     bool has_part;
 
     part_init(&part);
     has_part = change->table == TABLE_AUDIT ? event_part(context->txn, change->key, &part)
-                                            : record_part(context, originals, change, &part);
+                                            : record_part(context, kind, originals, change, &part);
     if (has_part && !json_equal(part.before, part.after)) {
         add_part(objects, &part);
     }
@@ -126,7 +126,7 @@ static bool gather(const struct command_context *context, enum command_kind kind
         memcpy(&end, ends.data + (n - 1) * sizeof end, sizeof end);
         (void)undo_change_at(undo, end, &change);
         if (is_first(seen, &change)) {
-            add_change(context, originals, &change, objects);
+            add_change(context, kind, originals, &change, objects);
         }
     }
     buffer_release(&ends);

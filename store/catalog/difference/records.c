@@ -434,8 +434,8 @@ static const struct noun {
     [TABLE_PINS] = {"lease", .is_in_repository = true, .show = show_lease},
 };
 
-bool record_part(const struct command_context *context, const json_t *originals,
-                 const struct undo_change *change, struct part *part)
+bool record_part(const struct command_context *context, enum command_kind command,
+                 const json_t *originals, const struct undo_change *change, struct part *part)
 {
     const struct noun *noun = &nouns[change->table];
     show_record show = noun->show != NULL ? noun->show : audited_tables[change->table].show;
@@ -454,6 +454,7 @@ bool record_part(const struct command_context *context, const json_t *originals,
         part->after = shown.fields;
     }
     part->name = shown.object;
+    (void)record_show_implied(context->txn, change, command, &part->before, &part->after);
     if (part->before == NULL && part->after == NULL) {
         return false;
     }

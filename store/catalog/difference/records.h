@@ -1,6 +1,7 @@
 #ifndef STORE_CATALOG_DIFFERENCE_RECORDS_H
 #define STORE_CATALOG_DIFFERENCE_RECORDS_H
 
+#include "store/catalog/command.h"
 #include "store/catalog/table.h"
 
 #include <jansson.h>
@@ -19,7 +20,7 @@ bool record_is_shown(enum table table);
 json_t *record_originals(const struct undo *undo);
 /* change: the command's first of a record in such a table. part: after part_init(). False: there is
  * nothing to show. */
-bool record_part(const struct command_context *context, const json_t *originals,
-                 const struct undo_change *change, struct part *part);
+bool record_part(const struct command_context *context, enum command_kind command,
+                 const json_t *originals, const struct undo_change *change, struct part *part);
 
 #endif

@@ -10,7 +10,7 @@ const struct command_row catalog_commands[] = {
     {COMMAND_MEMBER_PUT, "member.put", apply_member_put, .body_level = level_of_operations},
     {COMMAND_MEMBER_REMOVE, "member.remove", apply_member_remove},
     {COMMAND_MEMBER_UPDATE, "member.update", apply_member_update, LEVEL_VERIFIED},
-    {COMMAND_SITE_PUT, "site.put", apply_site_put, LEVEL_VERIFIED},
+    {COMMAND_SITE_PUT, "site.put", apply_site_put, LEVEL_VERIFIED, level_of_releases},
     {COMMAND_SITE_DELETE, "site.delete", apply_site_delete, LEVEL_VERIFIED},
     {COMMAND_SITE_SWITCH_OVER, "site.switch-over", apply_site_switch_over, LEVEL_VERIFIED},
     {COMMAND_FENCE_END, "fence.end", apply_fence_end, LEVEL_VERIFIED},

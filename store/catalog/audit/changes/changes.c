@@ -11,7 +11,6 @@
 #include "store/catalog/content/caches.h"
 #include "store/catalog/level.h"
 #include "store/catalog/remotes/remotes.h"
-#include "store/catalog/sites.h"
 #include "store/catalog/table.h"
 #include "store/catalog/undo.h"
 
@@ -110,17 +109,6 @@ static const char *removal_kind(struct catalog_txn *txn, enum table table,
                : audited_tables[table].removed;
 }
 
-/* The active site has a record only while it has settings. A record that comes or goes therefore
- * means a change of the site, unless the standby site itself was created or deleted. */
-static bool is_change_of_site(struct catalog_txn *txn, const struct undo_change *change,
-                              enum command_kind command)
-{
-    struct site_record site;
-
-    return change->table == TABLE_SITES && catalog_site(txn, change->key, &site) == OK &&
-           (change->existed || !site.is_standby || command != COMMAND_SITE_PUT);
-}
-
 static void record_change(const struct command_context *context, const struct undo_change *change,
                           enum command_kind command)
 {
@@ -143,10 +131,7 @@ static void record_change(const struct command_context *context, const struct un
     if (exists) {
         table->show(&after, change->key, value, change->old);
     }
-    if (exists != change->existed && is_change_of_site(context->txn, change, command)) {
-        struct shown *unrecorded = exists ? &before : &after;
-
-        unrecorded->fields = json_pack("{s:s}", "role", "active");
+    if (record_show_implied(context->txn, change, command, &before.fields, &after.fields)) {
         kind = table->changed;
     }
     /* Without fields in either, the change is not for the trail. */

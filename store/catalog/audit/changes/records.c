@@ -38,6 +38,7 @@
 #include "store/catalog/members.h"
 #include "store/catalog/sites.h"
 #include "store/catalog/table.h"
+#include "store/catalog/undo.h"
 
 #include <stdio.h>
 
@@ -261,6 +262,22 @@ static void show_site(struct shown *out, struct bytes key, struct bytes value, s
     out->fields = json_pack("{s:s, s:o*, s:s*}", "role", site.is_standby ? "standby" : "active",
                             "copies", site.copies > 0 ? json_integer(site.copies) : NULL,
                             "stale_for", site.stale_for_ms > 0 ? stale_for : NULL);
+}
+
+bool record_show_implied(struct catalog_txn *txn, const struct undo_change *change,
+                         enum command_kind command, json_t **before, json_t **after)
+{
+    struct site_record site;
+
+    if (change->table != TABLE_SITES || (*before == NULL) == (*after == NULL) ||
+        catalog_site(txn, change->key, &site) != OK) {
+        return false;
+    }
+    if (!change->existed && site.is_standby && command == COMMAND_SITE_PUT) {
+        return false; /* The command has created the standby site. */
+    }
+    *(change->existed ? after : before) = json_pack("{s:s}", "role", "active");
+    return true;
 }
 
 static json_t *time_of(uint64_t time_ms)

@@ -3,9 +3,12 @@
 
 #include "base/bytes.h"
 #include "base/json.h"
+#include "store/catalog/command.h"
 #include "store/catalog/table.h"
 
 /* Records of the catalog's tables as the audit trail shows them, without secrets. */
+
+struct undo_change;
 
 /* A record's name, and JSON. */
 struct shown {
@@ -24,6 +27,12 @@ struct audited {
     bool has_sums; /* Pushes change its records too, but not the shown fields. */
 };
 extern const struct audited audited_tables[TABLE_N];
+
+/* The active site exists even without a record. If the command has added or removed the record of a
+ * site that exists before and after it, this sets the missing one of *before and *after, which the
+ * caller then owns, and returns true. */
+bool record_show_implied(struct catalog_txn *txn, const struct undo_change *change,
+                         enum command_kind command, json_t **before, json_t **after);
 
 /* A text from the catalog as JSON, even if it is not UTF-8. */
 json_t *record_text(struct bytes text);
