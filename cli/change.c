@@ -132,6 +132,13 @@ static void print_name(const struct cli_change *change)
     }
 }
 
+/* Returns true if the dry run found no difference, and the change has a sentence for that. */
+static bool is_unchanged(const struct cli_change *change, const json_t *trial)
+{
+    return change->unchanged != NULL && trial != NULL &&
+           json_array_size(json_object_get(trial, "changes")) == 0;
+}
+
 static void show_dry_run(const struct cli_change *change, json_t *trial)
 {
     const json_t *waits = json_object_get(trial, "waits");
@@ -143,6 +150,9 @@ static void show_dry_run(const struct cli_change *change, json_t *trial)
     } else if (cli_is_quiet()) {
         print_name(change);
     } else {
+        if (is_unchanged(change, trial)) {
+            cli_line("%s", change->unchanged);
+        }
         print_difference(stdout, trial);
         cli_print_warnings(change->warnings);
         if (waits != NULL) {
@@ -169,8 +179,7 @@ static void show_result(const struct cli_change *change, const json_t *trial, bo
         print_name(change);
     } else if (change->was_silent && cli_prints_as_released()) {
         fprintf(stderr, "%s\n", change->done);
-    } else if (change->unchanged != NULL && trial != NULL &&
-               json_array_size(json_object_get(trial, "changes")) == 0) {
+    } else if (is_unchanged(change, trial)) {
         cli_line("%s", change->unchanged);
     } else {
         if (!is_shown) {

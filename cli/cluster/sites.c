@@ -194,35 +194,6 @@ static int wait_for_switch(const struct cli_client *client, const char *name, ui
     }
 }
 
-/* Takes over the body of the call. */
-static int try_switch_over(const struct cli_args *args, const struct cli_call *call)
-{
-    const char *name = args->items[0];
-    const json_t *old;
-    json_t *trial;
-    int code;
-
-    if (cli_wants_data() || cli_is_quiet()) {
-        return cli_change(args, &(struct cli_change){.call = *call, .name = name});
-    }
-    code = cli_dry_run(args->client, call, &trial);
-    json_decref(call->body);
-    if (code != CLI_OK) {
-        json_decref(trial);
-        return code;
-    }
-    old = json_array_get(json_object_get(trial, "changes"), 1);
-    if (old != NULL) {
-        cli_line("The site %s would become the active site, and %s would become the standby site.",
-                 name, cli_text(old, "name"));
-    } else {
-        cli_line("The site %s is already the active site.", name);
-    }
-    cli_line("This was a dry run: nothing was changed.");
-    json_decref(trial);
-    return CLI_OK;
-}
-
 static int run_switch_over(const struct cli_args *args)
 {
     const char *name = args->items[0];
@@ -236,7 +207,11 @@ static int run_switch_over(const struct cli_args *args)
     }
     call.body = json_pack("{s:s*}", "max_lag", given.max_lag);
     if (args->is_dry_run) {
-        return try_switch_over(args, &call);
+        return cli_change(
+            args, &(struct cli_change){
+                      .call = call,
+                      .name = name,
+                      .unchanged = CLI_TEXT_OF("The site %s is already the active site.", name)});
     }
     code = cli_confirm(args, CLI_TEXT_OF("Make %s the active site? If the link between the sites "
                                          "fails during the move, writes stop until it is back.",
