@@ -191,6 +191,9 @@ paths:
   /api/v1/cluster/leader:
     post:
       summary: Transfer leadership to another member
+      description: >-
+        A dry run checks that there is a leader and that the member may lead, but not that the member is reachable and
+        healthy. In its result, the new leader is null if the request names no member.
       operationId: transferLeader
       tags: [Cluster]
       x-caisson-right: admin

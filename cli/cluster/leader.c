@@ -1,10 +1,10 @@
 #include "base/clock.h"
+#include "base/reason_code.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/cluster/local_change.h"
 #include "cli/cluster/members.h"
-#include "cli/member_labels.h"
 #include "cli/output.h"
 #include "cli/report.h"
 
@@ -54,8 +54,7 @@ static int ask(const struct cli_client *client, const char *member)
 {
     const struct cli_call call = {.method = "POST",
                                   .path = "/api/v1/cluster/leader",
-                                  .body = member == NULL ? json_object()
-                                                         : json_pack("{s:s}", "member", member)};
+                                  .body = json_pack("{s:s*}", "member", member)};
 
     return cli_fetch(client, &call, NULL);
 }
@@ -129,20 +128,29 @@ static int transfer(const struct cli_client *client, const char *before, const c
     return code;
 }
 
-/* Whether the other node has caught up, only the leader can tell when it hands over. */
-static int show_dry_run(const json_t *cluster, const char *leader, const char *wanted)
+/* An older server refuses the path of this dry run, and does nothing. */
+static int try_transfer(const struct cli_client *client, const json_t *cluster, const char *wanted)
 {
-    const char *next = wanted != NULL ? wanted : "(any other node)";
+    const struct cli_call call = {.method = "POST",
+                                  .path = "/api/v1/dry-run/cluster/leader",
+                                  .body = json_pack("{s:s*}", "member", wanted)};
+    struct cli_reply reply;
+    int code = cli_request(client, &call, &reply);
 
-    if (strcmp(next, leader) == 0) {
-        return cli_fail(CLI_CONFLICT, "that node is already the leader");
+    if (code == CLI_OK &&
+        (reply.why.code == REASON_UNSUPPORTED || reply.why.code == REASON_ROUTE_UNKNOWN)) {
+        cli_note("the server's version is too old to check whether it would accept this transfer");
+    } else if (code == CLI_OK) {
+        code = cli_reply_check(&reply);
     }
-    if (leader[0] == '\0' || json_array_size(json_object_get(cluster, "members")) < 2) {
-        return cli_fail(CLI_NO_QUORUM, "there is no leader, or no node that can take over");
+    cli_reply_release(&reply);
+    if (code != CLI_OK) {
+        return code;
     }
-    return cli_show_local_dry_run("cluster", cli_text(cluster, "cluster"),
-                                  json_pack("{s:s}", "leader", leader),
-                                  json_pack("{s:s}", "leader", next));
+    return cli_show_local_dry_run(
+        "cluster", cli_text(cluster, "cluster"),
+        json_pack("{s:s}", "leader", cli_text(leader_of(cluster), "name")),
+        json_pack("{s:s}", "leader", wanted != NULL ? wanted : "(any other node)"));
 }
 
 static int run_transfer(const struct cli_args *args)
@@ -155,19 +163,8 @@ static int run_transfer(const struct cli_args *args)
         code = cli_member_find(cluster, args->items[0], &member);
         wanted = cli_text(member, "name");
     }
-    if (code == CLI_OK && args->is_dry_run && cli_member_is_standby(member)) {
-        code = cli_fail(CLI_FAILED,
-                        "%s is in the standby site and cannot lead: specify another node, or run "
-                        "`caisson site switch-over`",
-                        wanted);
-    } else if (code == CLI_OK && args->is_dry_run &&
-               json_is_false(json_object_get(member, "votes"))) {
-        code = cli_fail(CLI_FAILED,
-                        "%s has no vote and cannot lead: specify another node, or first run "
-                        "`caisson node update %s --votes yes`",
-                        wanted, wanted);
-    } else if (code == CLI_OK && args->is_dry_run) {
-        code = show_dry_run(cluster, cli_text(leader_of(cluster), "name"), wanted);
+    if (code == CLI_OK && args->is_dry_run) {
+        code = try_transfer(args->client, cluster, wanted);
     } else if (code == CLI_OK) {
         code = transfer(args->client, cli_text(cluster, "leader"), wanted);
     }

@@ -4,8 +4,8 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-/* Output of the commands that change a node's files or the leader, and so have no dry run at the
- * server. */
+/* Output of the commands that change a node's files or the leader, and so describe the result of a
+ * dry run themselves. */
 
 struct cluster_files;
 struct node_identity;

@@ -1,6 +1,7 @@
 """Transfers of leadership by command: on every node, to a named node or to any, and refused if
 necessary."""
 import caisson
+import command
 
 
 def transfer(cluster, node, body=None, auth=True):
@@ -33,6 +34,20 @@ def test_refusals_say_why(cluster):
         assert answer.status == 404 and "cluster status" in answer.error()[1], answer
         assert transfer(cluster, node, {"member": 7}).status == 400
         assert transfer(cluster, node, auth=None).status == 401
+
+
+def test_a_dry_run_moves_nothing(cluster):
+    leader, term = cluster.leader(), cluster.status()["term"]
+    other = leader % 3 + 1
+    for node in (leader, other):
+        for body in ({"member": f"node-{other}"}, {}):
+            answer = cluster.call(node, "/api/v1/dry-run/cluster/leader", "POST", body)
+            assert answer.status == 200, answer
+            assert [(one["before"], one["after"]) for one in answer.json()["changes"]] == [
+                ({"leader": f"node-{leader}"}, {"leader": body.get("member")})]
+        assert "already the leader" in command.run(cluster, "cluster", "transfer-leader", f"node-{leader}", "--dry-run",
+                                                   node=node, code=4)
+    assert (cluster.leader(), cluster.status()["term"]) == (leader, term)
 
 
 def test_the_command_waits_until_it_shows(cluster, run, tmp_path):

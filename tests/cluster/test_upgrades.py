@@ -13,6 +13,7 @@ import pytest
 import buckets
 import caisson
 import cold_content
+import command
 import reverse_proxies
 import versions
 from versions import _released  # noqa: F401 (a fixture)
@@ -207,6 +208,21 @@ def test_old_and_new_nodes_store_the_same_settings_of_a_site(fresh_cluster, rele
         for settings in ({"copies": 2}, {}):
             caisson.expect(cluster.call(node, "/api/v1/sites/main", "PUT", settings), 200)
             cluster.wait_same_state()
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("released", ["oldest", "level-7", "previous"], indirect=True)
+def test_a_dry_run_moves_no_leader_of_an_earlier_release(fresh_cluster, released):
+    with versions.binary(released):
+        cluster = fresh_cluster()
+    new = cluster.leader() % 3 + 1
+    versions.run_version(cluster, new, caisson.BINARY)
+    leader, term = cluster.leader(), cluster.status()["term"]
+    other = leader % 3 + 1
+    for node in (1, 2, 3):
+        shown = command.run(cluster, "cluster", "transfer-leader", f"node-{other}", "--dry-run", node=node)
+        assert f"+ leader: node-{other}" in shown and ("too old to check" in shown) == (node != new), shown
+    assert (cluster.leader(), cluster.status()["term"]) == (leader, term)
 
 
 # --- one node -----------------------------------------------------------------------------------------------------

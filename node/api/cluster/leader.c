@@ -17,6 +17,7 @@
 #include "node/core/peers/request.h"
 #include "node/core/route.h"
 #include "node/core/worker.h"
+#include "node/http/dry_run.h"
 #include "node/http/exchange.h"
 #include "node/http/response.h"
 #include "raft/consensus.h"
@@ -98,6 +99,45 @@ static void forward(struct handover *handover, uint64_t leader)
     peer_request_body(&handover->request, buffer_view(&handover->body));
     exchange_hold(exchange);
     peer_request_start(exchange_worker(exchange)->peers, &handover->request);
+}
+
+/* --- a dry run -------------------------------------------------------------------------------- */
+
+static bool has_other_voter(const struct consensus_status *log)
+{
+    for (size_t i = 0; i < log->n_members; i++) {
+        if (log->members[i].role == MEMBER_VOTER && log->members[i].member.id != log->leader) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns JSON null if there is no such member. */
+static json_t *name_json(struct catalog_txn *txn, uint64_t id)
+{
+    struct member_record member;
+
+    return catalog_member(txn, id, &member) == OK ? json_of_text(member.name) : json_null();
+}
+
+/* The node that gets a dry run answers it, because the leader may run a version that has none. */
+static void answer_dry_run(const struct handover *handover, const struct consensus_status *log)
+{
+    struct exchange *exchange = handover->exchange;
+    struct cluster_record cluster;
+    struct catalog_txn txn;
+    json_t *difference;
+
+    catalog_read(exchange_worker(exchange)->catalog, &txn);
+    difference =
+        json_pack("{s:[{s:s, s:o, s:s, s:{s:o}, s:{s:o}}]}", "changes", "kind", "cluster", "name",
+                  json_of_text(catalog_cluster(&txn, &cluster) == OK ? cluster.id : BYTES_NONE),
+                  "action", "change", "before", "leader", name_json(&txn, log->leader), "after",
+                  "leader", name_json(&txn, handover->to));
+    catalog_read_end(&txn);
+    dry_run_answer(exchange, difference, false, NULL);
+    json_decref(difference);
 }
 
 /* --- the request ------------------------------------------------------------------------------ */
@@ -186,11 +226,16 @@ static void body_cb(struct exchange *exchange, struct bytes bytes)
     if (error == OK && handover->to == log.leader) {
         error = fail(&why, ERROR_EXISTS, "that node is already the leader");
     }
+    if (error == OK && !has_other_voter(&log)) {
+        error = fail(&why, ERROR_UNAVAILABLE, "there is no other voter that could take over");
+    }
     if (error == OK && log.leader != log.id && exchange_is_internal(exchange)) {
         error = fail(&why, ERROR_UNAVAILABLE, "the leader changed during the request; try again");
     }
     if (error != OK) {
         exchange_fail(exchange, error, &why);
+    } else if (exchange_is_dry_run(exchange)) {
+        answer_dry_run(handover, &log);
     } else if (log.leader != log.id) {
         forward(handover, log.leader);
     } else {
@@ -207,6 +252,6 @@ static void post_leader(struct exchange *exchange)
 }
 
 const struct route routes_leader[] = {
-    {HTTP_POST_, "/api/v1/cluster/leader", ACCESS_ADMIN, post_leader},
+    ROUTE_WITH_DRY_RUN(HTTP_POST_, "/api/v1/cluster/leader", ACCESS_ADMIN, post_leader),
     {0},
 };
