@@ -6339,6 +6339,10 @@ components:
               text: {type: string}
               remedy: {type: string, description: Absent if the problem resolves automatically}
         warnings: {type: array, items: {type: string}, description: Problems that need attention}
+        warning_codes:
+          type: array
+          description: The code of each entry of warnings, in the same order. It is certificate or fence, and later versions may add codes
+          items: {type: string}
         unfenced:
           type: array
           description: Only after a take-over. The nodes that are not known to have left the old cluster

@@ -446,21 +446,35 @@ static void find_slow_disk(const json_t *member, struct findings *out)
     }
 }
 
+static const char *warning_code(const json_t *cluster, size_t i)
+{
+    const char *code =
+        json_string_value(json_array_get(json_object_get(cluster, "warning_codes"), i));
+    size_t n_warnings = json_array_size(json_object_get(cluster, "warnings"));
+    size_t n_unfenced = json_array_size(json_object_get(cluster, "unfenced"));
+
+    if (code != NULL) {
+        return code;
+    }
+    /* A server below feature level 9 sends no codes. It warns of certificates, and then of each
+     * node that is not fenced. */
+    return i + n_unfenced < n_warnings ? "certificate" : "fence";
+}
+
 /* The cluster's own warnings are plain sentences. Those about certificates include their remedy,
  * and find_unfenced() reports those about the fence. */
-static void find_warnings(const json_t *warnings, struct findings *out)
+static void find_warnings(const json_t *cluster, struct findings *out)
 {
     json_t *warning;
     size_t i;
 
-    json_array_foreach(warnings, i, warning)
+    json_array_foreach(json_object_get(cluster, "warnings"), i, warning)
     {
-        const char *text = json_string_value(warning);
+        const char *text = json_string_value(warning), *code = warning_code(cluster, i);
 
-        if (text != NULL && strstr(text, " is not fenced") == NULL) {
+        if (text != NULL && strcmp(code, "fence") != 0) {
             findings_add(out, FINDING_SOON,
-                         strstr(text, "certificate") != NULL ? "certificate" : "cluster", "%s",
-                         text);
+                         strcmp(code, "certificate") == 0 ? "certificate" : "cluster", "%s", text);
         }
     }
 }
@@ -503,7 +517,7 @@ void cluster_find(const json_t *cluster, struct findings *out)
         find_slow_disk(member, out);
     }
     find_versions(members, out);
-    find_warnings(json_object_get(cluster, "warnings"), out);
+    find_warnings(cluster, out);
     find_unfenced(json_object_get(cluster, "unfenced"), out);
     /* A single node is a choice, not a problem. */
     if (json_is_false(json_object_get(redundancy, "yes")) && cluster_count_active(cluster) > 1 &&

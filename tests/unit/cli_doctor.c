@@ -168,6 +168,21 @@ static void test_cluster__a_warning_has_its_own_subject(void **state)
     free(found);
 }
 
+static void test_cluster__a_warning_is_known_by_its_code(void **state)
+{
+    struct findings *found =
+        find(CLUSTER(MEMBER("n1", ""),
+                     ", \"warning_codes\": [\"fence\", \"certificate\", \"later\"], "
+                     "\"warnings\": [\"one\", \"two\", \"a certificate is not fenced\"]"),
+             cluster_find);
+
+    (void)state;
+    assert_int_equal(findings_count(found), 2);
+    assert_string_equal(found->list[1].about, "certificate");
+    assert_string_equal(found->list[2].about, "cluster");
+    free(found);
+}
+
 static void test_cluster__a_full_standby_disk_is_only_a_warning(void **state)
 {
     struct findings *found =
@@ -291,6 +306,7 @@ int main(void)
         cmocka_unit_test(test_cluster__an_election_is_no_loss),
         cmocka_unit_test(test_cluster__a_switch_over_has_voters_at_both_sites),
         cmocka_unit_test(test_cluster__a_warning_has_its_own_subject),
+        cmocka_unit_test(test_cluster__a_warning_is_known_by_its_code),
         cmocka_unit_test(test_cluster__a_full_standby_disk_is_only_a_warning),
         cmocka_unit_test(test_cluster__the_verdict_decides),
         cmocka_unit_test(test_cluster__one_node_alone_is_no_fault),

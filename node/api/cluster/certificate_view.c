@@ -13,6 +13,8 @@
  * is left, in per cent, the renewal fails. */
 #define PEERS_LEFT 45u
 
+#define WARNING_CODE "certificate"
+
 static struct tls_period period_of(const struct certificate_times *times)
 {
     return (struct tls_period){(int64_t)times->begins_s, (int64_t)times->ends_s};
@@ -67,7 +69,7 @@ json_t *certificates_json(const struct member_view *member)
     return object;
 }
 
-static void warn_of_peers(const struct member_view *member, uint64_t now_ms, json_t *warnings)
+static void warn_of_peers(const struct member_view *member, uint64_t now_ms, json_t *cluster)
 {
     bool has_ended = tls_period_has_ended(&member->peers, now_ms);
     char ends[CLOCK_TEXT_MAX];
@@ -76,14 +78,15 @@ static void warn_of_peers(const struct member_view *member, uint64_t now_ms, jso
         return;
     }
     format_end(&member->peers, ends);
-    json_array_append_new(
-        warnings, json_sprintf("%s should have renewed its cluster certificate, which %s %s: %s",
-                               member->name, has_ended ? "expired at" : "ends at", ends,
-                               member->reachable ? "its log shows the cause"
-                                                 : "it renews the certificate when it starts"));
+    cluster_add_warning(
+        cluster, WARNING_CODE,
+        json_sprintf("%s should have renewed its cluster certificate, which %s %s: %s",
+                     member->name, has_ended ? "expired at" : "ends at", ends,
+                     member->reachable ? "its log shows the cause"
+                                       : "it renews the certificate when it starts"));
 }
 
-static void warn_of_clients(const struct member_view *member, uint64_t now_ms, json_t *warnings)
+static void warn_of_clients(const struct member_view *member, uint64_t now_ms, json_t *cluster)
 {
     const struct tls_period *period = &member->clients;
     bool has_ended = tls_period_has_ended(period, now_ms);
@@ -93,27 +96,28 @@ static void warn_of_clients(const struct member_view *member, uint64_t now_ms, j
         return;
     }
     format_end(period, ends);
-    json_array_append_new(
-        warnings, json_sprintf("the certificate that %s presents to clients %s %s: install a new "
-                               "one as its tls.certificate and tls.key; with acme.directory, the "
-                               "leader's log shows why it was not renewed",
-                               member->name, has_ended ? "expired at" : "ends at", ends));
+    cluster_add_warning(
+        cluster, WARNING_CODE,
+        json_sprintf("the certificate that %s presents to clients %s %s: install a new "
+                     "one as its tls.certificate and tls.key; with acme.directory, the "
+                     "leader's log shows why it was not renewed",
+                     member->name, has_ended ? "expired at" : "ends at", ends));
 }
 
-void certificates_warn(const struct cluster_view *view, json_t *warnings)
+void certificates_warn(const struct cluster_view *view, json_t *cluster)
 {
     uint64_t now_ms = tls_clock_ms();
 
     if (view->refuses_certificate) {
-        json_array_append_new(
-            warnings,
+        cluster_add_warning(
+            cluster, WARNING_CODE,
             json_sprintf(
                 "%s cannot load its current tls.certificate and tls.key: it still presents the old "
                 "certificate to clients, and would fail to restart. Its log shows the cause",
                 view->node_name));
     }
     for (size_t i = 0; i < view->n_members; i++) {
-        warn_of_peers(&view->members[i], now_ms, warnings);
-        warn_of_clients(&view->members[i], now_ms, warnings);
+        warn_of_peers(&view->members[i], now_ms, cluster);
+        warn_of_clients(&view->members[i], now_ms, cluster);
     }
 }

@@ -13,7 +13,7 @@ struct member_view;
 void certificates_take(struct catalog_txn *txn, struct cluster_view *view);
 /* {"peers": TIME, "clients": TIME}, without missing certificates; NULL: nothing is known. */
 json_t *certificates_json(const struct member_view *member);
-/* Append a sentence for each certificate that should have been renewed, or cannot be used. */
-void certificates_warn(const struct cluster_view *view, json_t *warnings);
+/* Calls cluster_add_warning() for each certificate that is overdue for renewal or unusable. */
+void certificates_warn(const struct cluster_view *view, json_t *cluster);
 
 #endif

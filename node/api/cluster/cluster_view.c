@@ -581,13 +581,12 @@ static void add_zones(json_t *object, const struct cluster_view *view)
 
 json_t *cluster_view_json(const struct cluster_view *view)
 {
-    json_t *members = json_array(), *warnings = json_array(), *json;
+    json_t *members = json_array(), *json;
     size_t i;
 
     for (i = 0; i < view->n_members; i++) {
         json_array_append_new(members, member_json(view, &view->members[i]));
     }
-    certificates_warn(view, warnings);
     json = json_pack(
         "{s:s, s:I, s:I, s:o, s:b, s:o, s:I, s:I, s:I, s:o, s:o, s:o, s:o, s:o, s:o, s:o}",
         "cluster", view->cluster, "level", (json_int_t)view->level, "term",
@@ -597,10 +596,19 @@ json_t *cluster_view_json(const struct cluster_view *view)
         (json_int_t)(view->under_replicated_ms / 1000), "misplaced", (json_int_t)view->misplaced,
         "can_lose_a_node", answer_json(view->verdict.can_lose_a_node, view->verdict.why),
         "problems", problems_json(view), "node", node_json(view), "repair", repair_json(view),
-        "collection", collection_json(view), "warnings", warnings, "last_backup",
+        "collection", collection_json(view), "warnings", json_array(), "last_backup",
         json_of_time(view->collection.backup_ms));
     json_object_set_new(json, "write_quorum", json_integer(view->write_quorum));
     json_object_set_new(json, "space", space_json(view));
+    json_object_set_new(json, "warning_codes", json_array());
+    certificates_warn(view, json);
     add_zones(json, view);
     return json;
+}
+
+void cluster_add_warning(json_t *cluster, const char *code, json_t *sentence_taken)
+{
+    if (json_array_append_new(json_object_get(cluster, "warnings"), sentence_taken) == 0) {
+        json_array_append_new(json_object_get(cluster, "warning_codes"), json_string(code));
+    }
 }

@@ -103,6 +103,9 @@ struct cluster_view {
 
 void cluster_view_take(struct worker *worker, struct cluster_view *view);
 json_t *cluster_view_json(const struct cluster_view *view);
+/* Adds a sentence to "warnings" in the result of cluster_view_json(), and its code to
+ * "warning_codes". The codes are a public interface. */
+void cluster_add_warning(json_t *cluster, const char *code, json_t *sentence_taken);
 
 /* Has any member a zone, a weight, or no vote? */
 bool view_has_labels(const struct cluster_view *view);

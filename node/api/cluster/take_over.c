@@ -4,6 +4,7 @@
 #include "base/json.h"
 #include "base/memory.h"
 #include "base/text/document.h"
+#include "node/api/cluster/cluster_view.h"
 #include "node/api/cluster/site_view.h"
 #include "node/api/operation.h"
 #include "node/cluster/take_over.h"
@@ -59,8 +60,8 @@ void take_over_add_status(struct worker *worker, json_t *cluster)
     if (catalog_fence(&txn, &fence)) {
         json_object_set_new(cluster, "unfenced", unfenced_json(&fence));
         for (size_t i = 0; i < fence.n_targets; i++) {
-            json_array_append_new(
-                json_object_get(cluster, "warnings"),
+            cluster_add_warning(
+                cluster, "fence",
                 json_sprintf(BYTES_FMT " of the old cluster is not fenced yet, and may still serve "
                                        "clients. If it is gone for good, run `caisson site "
                                        "forget " BYTES_FMT "`",
