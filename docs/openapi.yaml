@@ -6658,6 +6658,7 @@ components:
         result: {type: string, enum: [pass, warn, pending, fail, overridden]}
         detail: {type: string}
         explanation: {type: string, description: The detail in the current wording; absent if that is the same}
+        cause: {type: string, description: Only for a freeze that some users have agreed to exempt from. The detail without their count}
         short: {type: string, description: 'A few words that change only with the result, such as "1 of 2 approvals"'}
         have: {description: "The current value, as a number or text. Absent if the gate has nothing to count"}
         want: {description: 'The required value, likewise'}

@@ -163,8 +163,8 @@ static void offer_exemption(const struct check *check, const struct hold *first,
         }
     }
     if (agreed > 0) {
-        used = strlen(out->text);
-        snprintf(out->text + used, sizeof out->text - used,
+        out->tally_at = strlen(out->text);
+        snprintf(out->text + out->tally_at, sizeof out->text - out->tally_at,
                  "; %zu of %u required users agreed to an exemption", agreed,
                  check->stage->override.min);
     }

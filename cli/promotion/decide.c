@@ -152,8 +152,8 @@ static int send_decision(const struct cli_client *client, const struct cli_call 
     return code;
 }
 
-/* The freeze gate names all freezes. The count of earlier exemptions at its end is left out,
- * because this decision outdates it. */
+/* The freeze gate names all freezes. Its cause leaves out the count of earlier exemptions,
+ * which this decision outdates. */
 static void print_freezes(const json_t *promotion)
 {
     const json_t *gate;
@@ -161,12 +161,9 @@ static void print_freezes(const json_t *promotion)
 
     json_array_foreach(json_object_get(promotion, "gates"), i, gate)
     {
-        const char *detail = cli_text(gate, "detail"), *count = strrchr(detail, ';');
-        bool has_count = count != NULL && strstr(count, "users agreed to an exemption") != NULL;
-
         if (strcmp(cli_text(gate, "type"), "freeze") == 0) {
-            cli_line("the exemption is for: %.*s",
-                     (int)(has_count ? (size_t)(count - detail) : strlen(detail)), detail);
+            cli_line("the exemption is for: %s",
+                     cli_text_or(gate, "cause", cli_text(gate, "detail")));
             printf("\n");
         }
     }

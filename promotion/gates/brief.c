@@ -157,6 +157,10 @@ void gate_brief(const struct gate_input *input, const struct gate_outcome *outco
 
     /* A sentence that was cut may end within a character. */
     json_object_set_new(view, "short", text != NULL ? text : json_string("does not pass"));
+    if (outcome->tally_at > 0) {
+        json_object_set_new(view, "cause",
+                            json_of_text(bytes_of(outcome->text, outcome->tally_at)));
+    }
     if (gate != NULL && gate->kind->sum_up != NULL && outcome->result != GATE_OVERRIDDEN &&
         !is_passed_over(outcome)) {
         gate->kind->sum_up(input, view);

@@ -36,6 +36,7 @@ struct gate_outcome {
     /* Values for short texts (promotion/gates/brief.h). They are not stored. */
     char check[GATE_CHECK_SIZE]; /* The name of the check that does not pass; "": none. */
     size_t finding_at;           /* Where text goes on after the name of the image. */
+    size_t tally_at;             /* Where the count of exemptions begins in text; 0: it has none. */
 };
 
 #endif

@@ -79,6 +79,7 @@ def test_an_exemption_is_recorded_everywhere(node):
                          auth=node.people[0]).status == 400
     assert "holidays" in shop.exempt(fix, 0)
     last = shop.exempt(fix, 1)
+    assert "the exemption is for: frozen by admin: holidays\n" in last, "the earlier count is left out"
     assert "committed" in last and "holidays" in last
     assert not [stale for stale in ("fail", "1 of 2", "must run") if stale in last], last
     assert shop.state(other) == "blocked"

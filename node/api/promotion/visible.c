@@ -168,6 +168,7 @@ static void hide_in_gates(const struct hidden *hidden, json_t *gates)
     {
         hide_short(hidden, gate);
         hide_texts(hidden, json_object_get(gate, "detail"));
+        hide_texts(hidden, json_object_get(gate, "cause"));
         hide_texts(hidden, json_object_get(gate, "fix"));
         hide_texts(hidden, json_object_get(gate, "fixes"));
     }
