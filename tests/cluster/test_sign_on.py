@@ -84,6 +84,7 @@ def test_groups_from_claims(place):
     assert place.cluster.call(1, "/api/v1/users/eve").status == 404
     taken = log_in(place, "admin", {"groups": ["backend"]})
     assert taken.status == 403 and "belongs to another" in taken.error()[1], "nobody takes a local name over"
+    assert '"caisson user link" and the options --issuer ' in taken.error()[1], taken
 
 
 @contextlib.contextmanager

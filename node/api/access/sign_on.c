@@ -159,7 +159,7 @@ static void stored_cb(struct control_propose *propose, enum error error,
         sign_on_fail(login, error, NULL);
         return;
     }
-    if (result->error == ERROR_CONFLICT && strstr(result->why.text, "user link") != NULL) {
+    if (result->error == ERROR_CONFLICT && login->is_name_taken) {
         sign_on_refuse(login, FAILURE_PERSON, ERROR_DENIED,
                        "no account was created for a login at %s: %s and the options --issuer %s "
                        "--id " BYTES_FMT,
@@ -194,6 +194,7 @@ static enum error check_account(struct sign_on *login, struct catalog_txn *txn,
 {
     struct external_identity old, linked;
     char text[ACCOUNT_NAME_MAX];
+    struct bytes name;
 
     *is_known = false;
     if (catalog_external_by_id(txn, person->provider, person->id, &old) == OK) {
@@ -202,8 +203,9 @@ static enum error check_account(struct sign_on *login, struct catalog_txn *txn,
         login->user[old.user.size] = '\0';
         return OK;
     }
-    if (catalog_external_identity(txn, external_name_here(txn, person->user, text),
-                                  person->provider, &linked) == OK) {
+    name = external_name_here(txn, person->user, text);
+    login->is_name_taken = external_name_check(txn, name, person->provider, NULL) != OK;
+    if (catalog_external_identity(txn, name, person->provider, &linked) == OK) {
         return OK; /* An administrator linked the user. */
     }
     return claims->n_groups > 0

@@ -58,6 +58,7 @@ struct sign_on {
     bool is_plain;               /* The issuer refused the scope "groups". */
     /* Private. */
     struct control_propose propose;
+    bool is_name_taken;     /* Another account has the person's name, and is not linked to them. */
     struct reason userinfo; /* Why claims that were missing did not come from there. */
     struct issuer_check check;
     json_t *tokens;
