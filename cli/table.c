@@ -168,10 +168,7 @@ void cli_table_open(struct cli_table *table, const struct cli_column *columns)
     cli_table_init(table, n, NULL);
     table->has_headings = true;
     for (size_t i = 0; i < n; i++) {
-        bool is_old = columns[i].old_heading != NULL && cli_prints_as_released();
-        const char *heading = cli_heading(columns[i].at_terminal, columns[i].heading);
-
-        cli_table_cell(table, "%s", is_old ? columns[i].old_heading : heading);
+        cli_table_cell(table, "%s", cli_heading(columns[i].at_terminal, columns[i].heading));
         table->is_minor[i] = columns[i].is_minor;
     }
 }

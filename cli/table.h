@@ -36,8 +36,7 @@ struct cli_column {
     bool is_minor;      /* A terminal that is too narrow drops it first, from right to left. */
     /* A clearer heading for people. Pipes keep the one that scripts know. NULL: the same. */
     const char *at_terminal;
-    /* In place of heading and cell if cli_prints_as_released(); NULL: they have not changed. */
-    const char *old_heading;
+    /* In place of cell if cli_prints_as_released(); NULL: it has not changed. */
     void (*old_cell)(struct cli_table *table, const json_t *value);
 };
 

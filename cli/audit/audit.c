@@ -280,7 +280,7 @@ static const struct cli_column released_columns[] = {
     {"FROM", "from"},
     {"ACTION", "action"},
     {"OBJECT", "object"},
-    {"CHANGE", NULL, change_cell, .old_heading = "BEFORE -> AFTER", .old_cell = old_change_cell},
+    {"BEFORE -> AFTER", NULL, change_cell, .at_terminal = "CHANGE", .old_cell = old_change_cell},
     {0},
 };
 

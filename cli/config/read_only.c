@@ -23,7 +23,15 @@ static const struct cli_column columns[] = {
     {"REPOSITORIES", "repositories", .blank = "-"},
     {"SINCE", "since", cli_cell_time},
     {"BY", "by", .blank = "-"},
-    {"REASON", "text", .blank = "-", .old_heading = "TEXT"},
+    {"REASON", "text", .blank = "-"},
+    {0},
+};
+
+static const struct cli_column released_columns[] = {
+    {"REPOSITORIES", "repositories", .blank = "-"},
+    {"SINCE", "since", cli_cell_time},
+    {"BY", "by", .blank = "-"},
+    {"TEXT", "text", .blank = "-"},
     {0},
 };
 
@@ -39,7 +47,7 @@ static void print_all(const json_t *answer)
     if (json_array_size(list) == 0 && !cli_is_quiet()) {
         cli_line("nothing is read-only");
     } else {
-        cli_table_list(columns, list);
+        cli_table_list(cli_prints_as_released() ? released_columns : columns, list);
     }
 }
 

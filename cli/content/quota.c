@@ -22,14 +22,26 @@ static struct {
 
 static const struct cli_column columns[] = {
     {"REPOSITORIES", "repositories"},
-    {"SIZE", "bytes", cli_cell_size, .absent = "-", .old_heading = "BYTES",
-     .old_cell = cli_cell_number},
-    {"MAX SIZE", "max_bytes", cli_cell_size, .absent = "-", .old_heading = "MAX BYTES",
-     .old_cell = cli_cell_number},
+    {"SIZE", "bytes", cli_cell_size, .absent = "-"},
+    {"MAX SIZE", "max_bytes", cli_cell_size, .absent = "-"},
     {"TAGS", "tags", cli_cell_number, .absent = "-"},
     {"MAX TAGS", "max_tags", cli_cell_number, .absent = "-"},
     {0},
 };
+
+static const struct cli_column released_columns[] = {
+    {"REPOSITORIES", "repositories"},
+    {"BYTES", "bytes", cli_cell_number, .absent = "-"},
+    {"MAX BYTES", "max_bytes", cli_cell_number, .absent = "-"},
+    {"TAGS", "tags", cli_cell_number, .absent = "-"},
+    {"MAX TAGS", "max_tags", cli_cell_number, .absent = "-"},
+    {0},
+};
+
+static const struct cli_column *columns_in_use(void)
+{
+    return cli_prints_as_released() ? released_columns : columns;
+}
 
 static bool is_over(const json_t *quota)
 {
@@ -46,7 +58,7 @@ static void explain_size(bool is_needed)
 
 static void print_quota(const json_t *quota)
 {
-    cli_fields_print(columns, quota);
+    cli_fields_print(columns_in_use(), quota);
     explain_size(is_over(quota));
 }
 
@@ -59,7 +71,7 @@ static void print_quotas(const json_t *body)
         cli_line("there are no quotas");
         return;
     }
-    cli_table_list(columns, list);
+    cli_table_list(columns_in_use(), list);
     for (size_t i = 0; i < json_array_size(list); i++) {
         is_any_over = is_any_over || is_over(json_array_get(list, i));
     }
