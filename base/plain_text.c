@@ -114,7 +114,7 @@ void plain_text_decode(struct buffer *text)
     }
     if (size < text->size) {
         memory_wipe(text->data + size, text->size - size);
-        text->size = size;
+        buffer_set_size(text, size);
     }
 }
 

@@ -183,8 +183,7 @@ static enum error decrypt(struct tls_session *session, struct buffer *plain, str
                                   : READ_SIZE);
         n = SSL_read(session->ssl, plain->data + plain->size, READ_SIZE);
         if (n > 0) {
-            plain->size += (size_t)n;
-            plain->data[plain->size] = '\0';
+            buffer_set_size(plain, plain->size + (size_t)n);
         }
     } while (n > 0);
     return outcome(session, n, "TLS", why);

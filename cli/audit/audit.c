@@ -181,8 +181,7 @@ static void add_member(struct buffer *text, const char *key, const json_t *befor
         add_value(text, after);
     }
     if (text->size <= empty) { /* Take the label back. */
-        text->size = start;
-        text->data[start] = '\0';
+        buffer_set_size(text, start);
     }
 }
 

@@ -177,7 +177,6 @@ enum error layout_read_manifest(const struct layout *layout, const struct digest
     struct layout_place place;
     struct digest found;
     enum error error;
-    size_t n = 0;
 
     buffer_init(out, MANIFEST_SIZE_MAX + 1);
     error = layout_blob_find(layout->files, digest, &place, why);
@@ -187,11 +186,7 @@ enum error layout_read_manifest(const struct layout *layout, const struct digest
     if (place.size > MANIFEST_SIZE_MAX) {
         error = fail(why, ERROR_TOO_LARGE, "a manifest is larger than 4 MiB");
     } else {
-        buffer_reserve(out, (size_t)place.size + 1);
-        error =
-            durable_read_at(place.descriptor, out->data, (size_t)place.size, place.offset, &n, why);
-        out->data[n] = '\0';
-        out->size = n;
+        error = layout_place_read(&place, out, why);
     }
     layout_place_close(&place);
     digest_of((enum digest_algorithm)digest->algorithm, buffer_view(out), &found);

@@ -332,12 +332,25 @@ bool layout_file_exists(const struct layout_files *files, enum layout_name name)
                              : faccessat(files->descriptor, names[name], F_OK, 0) == 0;
 }
 
+enum error layout_place_read(const struct layout_place *place, struct buffer *out,
+                             struct reason *why)
+{
+    size_t n = 0;
+    enum error error;
+
+    PRE(out->size == 0);
+    buffer_reserve(out, (size_t)place->size);
+    error =
+        durable_read_at(place->descriptor, out->data, (size_t)place->size, place->offset, &n, why);
+    buffer_set_size(out, n);
+    return error;
+}
+
 enum error layout_file_read(const struct layout_files *files, enum layout_name name, size_t limit,
                             struct buffer *out, struct reason *why)
 {
     struct layout_place place = files->files[name];
     enum error error = OK;
-    size_t n = 0;
 
     buffer_init(out, limit + 1);
     if (!files->is_archive) {
@@ -351,11 +364,7 @@ enum error layout_file_read(const struct layout_files *files, enum layout_name n
     if (place.size > limit) {
         error = fail(why, ERROR_TOO_LARGE, "%s has more than %zu bytes", names[name], limit);
     } else {
-        buffer_reserve(out, (size_t)place.size + 1);
-        error =
-            durable_read_at(place.descriptor, out->data, (size_t)place.size, place.offset, &n, why);
-        out->size = n;
-        out->data[n] = '\0';
+        error = layout_place_read(&place, out, why);
     }
     layout_place_close(&place);
     return error;

@@ -65,6 +65,10 @@ enum error layout_file_read(const struct layout_files *files, enum layout_name n
 /* ERROR_NOT_FOUND, without a reason: the layout has no such blob. */
 enum error layout_blob_find(const struct layout_files *files, const struct digest *digest,
                             struct layout_place *out, struct reason *why) MUST_USE;
+/* Reads the bytes into out, which must be empty and have a limit of at least place->size. If the
+ * file ends early, out is shorter than that. */
+enum error layout_place_read(const struct layout_place *place, struct buffer *out,
+                             struct reason *why) MUST_USE;
 void layout_place_close(struct layout_place *place);
 /* Visit all existing blobs, in any order. */
 enum error layout_blobs_each(const struct layout_files *files, layout_visit_blob visit, void *data,

@@ -19,7 +19,7 @@ static bool decode(struct bytes text, struct buffer *out)
 
         if (c == '%') {
             if (i + 2 >= text.size || !isxdigit(text.data[i + 1]) || !isxdigit(text.data[i + 2])) {
-                out->size = from;
+                buffer_set_size(out, from);
                 return false;
             }
             c = (uint8_t)(digit_of(text.data[i + 1]) << 4 | digit_of(text.data[i + 2]));

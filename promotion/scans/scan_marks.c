@@ -99,8 +99,7 @@ bool scan_marks_add(struct scan_marks *marks, struct bytes name, size_t severity
         return false;
     }
     if (current->size == SCAN_MARKS_MAX * MARK_SIZE) {
-        current->size -= MARK_SIZE;
-        memmove(current->data, current->data + MARK_SIZE, current->size);
+        buffer_skip(current, MARK_SIZE);
     }
     buffer_append(current, bytes_of(mark.raw, MARK_SIZE));
     return true;

@@ -99,7 +99,7 @@ enum error frame_end(struct buffer *out, size_t begin)
 {
     if (buffer_status(out) != OK || out->size - begin > FRAME_SIZE_MAX) {
         if (out->size > begin) {
-            out->size = begin;
+            buffer_set_size(out, begin);
         }
         out->overrun = false;
         return ERROR_TOO_LARGE;

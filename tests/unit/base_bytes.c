@@ -326,6 +326,25 @@ static void test_buffer_reserve__leaves_an_empty_string(void **state)
     buffer_release(&buffer);
 }
 
+static void test_buffer_set_size__keeps_the_content_a_string(void **state)
+{
+    struct buffer buffer;
+
+    (void)state;
+    buffer_init(&buffer, 6);
+    buffer_set_size(&buffer, 0); /* It has no memory yet. */
+    assert_string_equal(buffer_string(&buffer), "");
+    buffer_reserve(&buffer, 6);
+    memcpy(buffer.data, "abcdefg", 7);
+    buffer_set_size(&buffer, 6);
+    assert_string_equal(buffer_string(&buffer), "abcdef");
+    buffer_set_size(&buffer, 2);
+    assert_string_equal(buffer_string(&buffer), "ab");
+    buffer_append_string(&buffer, "x");
+    assert_true(bytes_equal_string(buffer_view(&buffer), "abx"));
+    buffer_release(&buffer);
+}
+
 static void test_bytes_trim__takes_blanks_off_both_ends_only(void **state)
 {
     (void)state;
@@ -338,6 +357,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_buffer_reserve__leaves_an_empty_string),
+        cmocka_unit_test(test_buffer_set_size__keeps_the_content_a_string),
         cmocka_unit_test(test_buffer__append_over_the_limit_is_remembered),
         cmocka_unit_test(test_bytes_trim__takes_blanks_off_both_ends_only),
         cmocka_unit_test(test_bytes_to_uint__refuses_signs_and_overflow),

@@ -29,7 +29,7 @@ static void pack_gzip(struct buffer *out, struct bytes plain)
     buffer_reserve(out, stream.avail_out);
     stream.next_out = out->data + out->size;
     assert_int_equal(deflate(&stream, Z_FINISH), Z_STREAM_END);
-    out->size += stream.total_out;
+    buffer_set_size(out, out->size + stream.total_out);
     assert_int_equal(deflateEnd(&stream), Z_OK);
 }
 
@@ -40,7 +40,7 @@ static void pack_zstd(struct buffer *out, struct bytes plain)
     buffer_reserve(out, room);
     n = ZSTD_compress(out->data + out->size, room, plain.data, plain.size, 1);
     assert_false(ZSTD_isError(n));
-    out->size += n;
+    buffer_set_size(out, out->size + n);
 }
 
 static const packer packers[] = {pack_gzip, pack_zstd};
@@ -52,10 +52,9 @@ static void make_plain(struct buffer *out, size_t size, bool has_noise)
 
     buffer_init(out, BUFFER_LIMIT);
     tar_header(out, "file", size - TAR_BLOCK);
-    buffer_reserve(out, size);
-    for (; out->size < size; out->size++) {
+    while (out->size < size) {
         state = state * 6364136223846793005u + 1442695040888963407u;
-        out->data[out->size] = has_noise ? (uint8_t)(state >> 56) : 0;
+        buffer_append_byte(out, has_noise ? (uint8_t)(state >> 56) : 0);
     }
 }
 
