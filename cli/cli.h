@@ -40,7 +40,8 @@ struct cli_option {
     const char *name; /* Such as "--grant". A short form such as "-o" has its own row. */
     enum cli_option_kind kind;
     void *target;
-    bool is_old; /* The option still works, but only the name that replaced it is suggested. */
+    bool is_old;      /* The option still works, but only the name that replaced it is suggested. */
+    bool is_duration; /* Its value is a duration, or may be one (cli/duration_option.h). */
 };
 
 /* The type of the variable determines the kind of option: bool for a flag, const char * for a
@@ -52,6 +53,8 @@ struct cli_option {
     _Generic(variable, bool: CLI_FLAG, const char *: CLI_TEXT, struct cli_list: CLI_LIST)
 #define CLI_OPTION(name, variable)     {name, CLI_OPTION_KIND(variable), &(variable), false}
 #define CLI_OLD_OPTION(name, variable) {name, CLI_OPTION_KIND(variable), &(variable), true}
+#define CLI_DURATION_OPTION(name, variable)                                                        \
+    {name, CLI_OPTION_KIND(variable), &(variable), .is_duration = true}
 /* clang-format on */
 
 /* --- commands --------------------------------------------------------------------------------- */

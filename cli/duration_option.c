@@ -7,7 +7,6 @@
 #include "cli/report.h"
 
 #include <ctype.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -34,21 +33,6 @@ bool cli_wait_is_bare(const struct cli_command *command, const char *name, const
            duration_parse_as(bytes_of_string(next), ANY_LENGTH, &ms, NULL) != OK;
 }
 
-static bool takes_duration(const struct cli_command *command, const char *name)
-{
-    static const char *const placeholders[] = {"DURATION", "TIME", "AGE"};
-
-    for (size_t i = 0; i < sizeof placeholders / sizeof placeholders[0]; i++) {
-        char row[64];
-
-        snprintf(row, sizeof row, "%.40s %s", name, placeholders[i]);
-        if (command->usage != NULL && strstr(command->usage, row) != NULL) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Is the option about how long something is kept, which is usually weeks or more? */
 static bool is_long_term(const struct cli_command *command, const char *name)
 {
@@ -59,7 +43,7 @@ static bool is_long_term(const struct cli_command *command, const char *name)
            (strcmp(name, "--for") == 0 && strncmp(command->name, "robot ", strlen("robot ")) == 0);
 }
 
-const char *cli_duration_option(const struct cli_command *command, const char *name,
+const char *cli_duration_option(const struct cli_command *command, const struct cli_option *option,
                                 const char *value)
 {
     static char rewritten[REWRITTEN_MAX][DURATION_TEXT_MAX];
@@ -68,13 +52,13 @@ const char *cli_duration_option(const struct cli_command *command, const char *n
     unsigned long count = n > 0 && n <= 3 ? strtoul(value, NULL, 10) : 0;
     uint64_t ms;
 
-    if (!takes_duration(command, name)) {
+    if (!option->is_duration) {
         return value;
     }
     if (count > 0 && count <= MONTHS_MAX && strcmp(value + n, "m") == 0 &&
-        is_long_term(command, name)) {
-        cli_note("%s %s means %lu minute%s; for %lu month%s, write %lud", name, value, count,
-                 cli_plural((int64_t)count), count, cli_plural((int64_t)count), count * 30);
+        is_long_term(command, option->name)) {
+        cli_note("%s %s means %lu minute%s; for %lu month%s, write %lud", option->name, value,
+                 count, cli_plural((int64_t)count), count, cli_plural((int64_t)count), count * 30);
     }
     if (value[n] != 'y' || n_rewritten == REWRITTEN_MAX ||
         duration_parse_as(bytes_of_string(value), ANY_LENGTH | DURATION_YEARS, &ms, NULL) != OK) {

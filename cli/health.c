@@ -110,7 +110,7 @@ static int wait_for(const struct cli_client *client, struct cli_call call)
 
 static const struct cli_option options[] = {
     CLI_OPTION("--config", given.config),   CLI_OPTION("--server", given.server),
-    CLI_OPTION("--ca-file", given.ca_file), CLI_OPTION("--wait", given.wait),
+    CLI_OPTION("--ca-file", given.ca_file), CLI_DURATION_OPTION("--wait", given.wait),
     CLI_OPTION("--safe", given.safe),       {0},
 };
 

@@ -176,8 +176,9 @@ static const struct cli_setting directory_setting = {
         CLI_OPTION("--directory-ca-file", given.ca_file), CLI_OPTION("--base", given.base),        \
         CLI_OPTION("--group-base", given.group_base),                                              \
         CLI_OPTION("--login-attribute", given.login_attribute),                                    \
-        CLI_OPTION("--user-filter", given.user_filter), CLI_OPTION("--recheck", given.recheck),    \
-        CLI_OPTION("--offline", given.offline), CLI_OPTION("--tls", given.tls)
+        CLI_OPTION("--user-filter", given.user_filter),                                            \
+        CLI_DURATION_OPTION("--recheck", given.recheck),                                           \
+        CLI_DURATION_OPTION("--offline", given.offline), CLI_OPTION("--tls", given.tls)
 
 static const char create_usage[] =
     "Usage: caisson directory create NAME --url URL... [OPTIONS]\n"

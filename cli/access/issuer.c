@@ -189,8 +189,9 @@ static const char update_usage[] =
         CLI_OPTION("--device-client-id", given.device_id),                                         \
         CLI_OPTION("--device-client-secret-file", given.device_secret_file),                       \
         CLI_OPTION("--name-claim", given.name_claim),                                              \
-        CLI_OPTION("--groups-claim", given.groups_claim), CLI_OPTION("--recheck", given.recheck),  \
-        CLI_OPTION("--lapse", given.lapse), CLI_OPTION("--audience", given.audience),              \
+        CLI_OPTION("--groups-claim", given.groups_claim),                                          \
+        CLI_DURATION_OPTION("--recheck", given.recheck),                                           \
+        CLI_DURATION_OPTION("--lapse", given.lapse), CLI_OPTION("--audience", given.audience),     \
         CLI_OPTION("--jwks-file", given.keys_file), CLI_OPTION("--issuer-ca-file", given.ca_file), \
         CLI_OPTION("--certificate-ca-file", given.authority_file)
 

@@ -107,7 +107,7 @@ static const char create_usage[] =
 static const struct cli_option create_options[] = {
     CLI_OPTION("--grant", given.grants),
     CLI_OPTION("--person", given.person),
-    CLI_OPTION("--for", given.life),
+    CLI_DURATION_OPTION("--for", given.life),
     {0},
 };
 static const struct cli_option add_options[] = {
@@ -161,8 +161,8 @@ static const char rotate_usage[] =
     "  caisson robot rotate ci --overlap 2h\n";
 
 static const struct cli_option rotate_options[] = {
-    CLI_OPTION("--overlap", given.overlap),
-    CLI_OPTION("--for", given.life),
+    CLI_DURATION_OPTION("--overlap", given.overlap),
+    CLI_DURATION_OPTION("--for", given.life),
     CLI_OLD_OPTION("--expires", given.life),
     {0},
 };

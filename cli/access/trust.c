@@ -188,7 +188,7 @@ static const struct cli_option create_options[] = {
     RULE_OPTIONS,
     CLI_OPTION("--claim", given.claims),
     CLI_OPTION("--grant", given.grants),
-    CLI_OPTION("--for", given.life),
+    CLI_DURATION_OPTION("--for", given.life),
     {0},
 };
 static const struct cli_option add_options[] = {
@@ -231,7 +231,7 @@ static const struct cli_option update_options[] = {
     CLI_OPTION("--remove-claim", given.fewer_claims),
     CLI_OPTION("--add-grant", given.more),
     CLI_OPTION("--remove-grant", given.less),
-    CLI_OPTION("--for", given.life),
+    CLI_DURATION_OPTION("--for", given.life),
     EDIT_UNSET_OPTION,
     {0},
 };

@@ -405,8 +405,8 @@ static int print_all(struct request *request)
 
 static const struct cli_option options[] = {
     CLI_OPTION("--follow", given.follows),
-    CLI_OPTION("--since", given.since),
-    CLI_OPTION("--until", given.until),
+    CLI_DURATION_OPTION("--since", given.since),
+    CLI_DURATION_OPTION("--until", given.until),
     CLI_OPTION("--limit", given.limit),
     CLI_OPTION("--actor", given.filters[ACTOR]),
     CLI_OPTION("--from", given.filters[FROM]),

@@ -394,7 +394,7 @@ static const struct cli_option options[] = {
     CLI_PLACE_OPTIONS(given.place),
     CLI_OPTION("--backup", given.backup),
     CLI_OPTION("--admin-password-file", given.password_file),
-    CLI_OPTION("--token-ttl", given.ttl),
+    CLI_DURATION_OPTION("--token-ttl", given.ttl),
     CLI_OLD_OPTION("--at", given.backup),
     CLI_OLD_OPTION("--repository", given.repository),
     CLI_OLD_OPTION("--into", given.images.into),

@@ -267,7 +267,7 @@ static bool is_url(const char *text)
         CLI_OPTION("--path-style", given.path_style),                                              \
         CLI_OPTION("--storage-class", given.storage_class),                                        \
         CLI_OPTION("--encryption", given.encryption), CLI_OPTION("--kms-key", given.kms_key),      \
-        CLI_OPTION("--keep-deleted", given.keep_deleted),                                          \
+        CLI_DURATION_OPTION("--keep-deleted", given.keep_deleted),                                 \
         CLI_OPTION("--read-only", given.read_only),                                                \
         CLI_OPTION("--redirect-networks", given.redirect_networks.all),                            \
         CLI_OPTION("--public-endpoint", given.public_endpoint),                                    \

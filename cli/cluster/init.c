@@ -434,7 +434,7 @@ static int run_new(const struct cli_place *place, const char *password_file, con
 static const struct cli_option init_options[] = {
     CLI_PLACE_OPTIONS(given.place),
     CLI_OPTION("--admin-password-file", given.password_file),
-    CLI_OPTION("--token-ttl", given.ttl),
+    CLI_DURATION_OPTION("--token-ttl", given.ttl),
     CLI_OPTION("--address", given.address),
     CLI_OPTION("--config", given.config),
     CLI_LABEL_OPTIONS(given.labels),

@@ -517,7 +517,7 @@ static const struct cli_option options[] = {
     CLI_OPTION("--token-file", given.token_file),
     CLI_OPTION("--secret-file", given.secret_file),
     CLI_OPTION("--peer", given.peers),
-    CLI_OPTION("--timeout", given.timeout),
+    CLI_DURATION_OPTION("--timeout", given.timeout),
     CLI_OPTION("--address", given.address),
     CLI_OPTION("--witness", given.is_witness),
     CLI_OPTION("--keep-content", given.keeps_content),

@@ -172,7 +172,7 @@ static bool is_create(const char *word)
 #define ONE_TOKEN {1, 1, "specify one token ID: see `caisson join-token list`", is_id}
 
 static const struct cli_option create_options[] = {
-    CLI_OPTION("--for", given.life),
+    CLI_DURATION_OPTION("--for", given.life),
     CLI_OPTION("--uses", given.uses),
     {0},
 };

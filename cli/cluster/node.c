@@ -262,7 +262,7 @@ static int run_update(const struct cli_args *args)
 }
 
 static const struct cli_option update_options[] = {
-    CLI_LABEL_OPTIONS(given.labels), CLI_OPTION("--timeout", given.timeout), {0}};
+    CLI_LABEL_OPTIONS(given.labels), CLI_DURATION_OPTION("--timeout", given.timeout), {0}};
 
 /* --- delete ----------------------------------------------------------------------------------- */
 

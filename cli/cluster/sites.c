@@ -234,7 +234,8 @@ static bool is_site_name(const char *name)
 #define ONE_SITE                                                                                   \
     {1, 1, "specify one site, whose name has letters, digits, '-', '_' and '.', and is not 'all'", \
      is_site_name}
-#define OPTIONS CLI_OPTION("--copies", given.copies), CLI_OPTION("--stale-for", given.stale_for)
+#define OPTIONS                                                                                    \
+    CLI_OPTION("--copies", given.copies), CLI_DURATION_OPTION("--stale-for", given.stale_for)
 #define OPTIONS_HELP                                                                               \
     "  --copies N            as the standby site, keep at most N copies of each blob\n"            \
     "                        (default: as many as `caisson replication` sets)\n"                   \
@@ -245,8 +246,9 @@ static bool is_site_name(const char *name)
 static const struct cli_option create_options[] = {
     OPTIONS, CLI_OPTION("--standby", given.is_standby), {0}};
 static const struct cli_option update_options[] = {OPTIONS, EDIT_UNSET_OPTION, {0}};
-static const struct cli_option switch_options[] = {
-    CLI_OPTION("--max-lag", given.max_lag), CLI_OPTION("--timeout", given.timeout), {0}};
+static const struct cli_option switch_options[] = {CLI_DURATION_OPTION("--max-lag", given.max_lag),
+                                                   CLI_DURATION_OPTION("--timeout", given.timeout),
+                                                   {0}};
 
 const struct cli_command cli_site_commands[] = {
     {"site list", CLI_NEW, "list the sites, with the lag of the standby site",

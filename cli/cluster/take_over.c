@@ -346,7 +346,7 @@ static bool is_name(const char *name)
 }
 
 static const struct cli_option options[] = {
-    CLI_OPTION("--force", given.is_forced), CLI_OPTION("--timeout", given.timeout), {0}};
+    CLI_OPTION("--force", given.is_forced), CLI_DURATION_OPTION("--timeout", given.timeout), {0}};
 
 const struct cli_command cli_take_over_commands[] = {
     {"site take-over", CLI_NEW, "make a standby site the cluster after a disaster",

@@ -361,10 +361,12 @@ static int run_settings(const struct cli_args *args)
 }
 
 #define OPTIONS                                                                                    \
-    CLI_OPTION("--lease", given.lease), CLI_OPTION("--untagged", given.untagged),                  \
+    CLI_DURATION_OPTION("--lease", given.lease),                                                   \
+        CLI_DURATION_OPTION("--untagged", given.untagged),                                         \
         CLI_OPTION("--repositories", given.glob), CLI_OPTION("--force", given.is_forced),          \
-        CLI_OPTION("--audit", given.audit), CLI_OPTION("--tag-history", given.tag_history),        \
-        CLI_OPTION("--promotions", given.promotions)
+        CLI_DURATION_OPTION("--audit", given.audit),                                               \
+        CLI_DURATION_OPTION("--tag-history", given.tag_history),                                   \
+        CLI_DURATION_OPTION("--promotions", given.promotions)
 
 static const struct cli_option settings_options[] = {OPTIONS, {0}};
 static const struct cli_option update_options[] = {OPTIONS, EDIT_UNSET_OPTION, {0}};

@@ -206,7 +206,7 @@ static int run_end(const struct cli_args *args)
 static const struct cli_option holder_options[] = {CLI_OPTION("--holder", given.holder), {0}};
 static const struct cli_option put_options[] = {
     CLI_OPTION("--holder", given.holder),
-    CLI_OPTION("--for", given.lifetime),
+    CLI_DURATION_OPTION("--for", given.lifetime),
     {0},
 };
 

@@ -446,7 +446,7 @@ static int run_sync(const struct cli_args *args)
 static const struct cli_option options[] = {
     CLI_OPTION("--holder", given.holder),
     CLI_OPTION("--registry", given.registries),
-    CLI_OPTION("--for", given.lifetime),
+    CLI_DURATION_OPTION("--for", given.lifetime),
     CLI_OPTION("-f", given.file),
     CLI_OPTION("--file", given.file),
     CLI_OPTION("--in-cluster", given.is_in_cluster),

@@ -162,7 +162,7 @@ static int ask(struct request *request, json_t *body)
 
 static const struct cli_option options[] = {
     CLI_OPTION("--copies", given.copies),
-    CLI_OPTION("--timeout", given.timeout),
+    CLI_DURATION_OPTION("--timeout", given.timeout),
     {0},
 };
 

@@ -317,7 +317,7 @@ static const struct cli_option options[] = {
     CLI_OPTION("--config", given.configs),
     CLI_OPTION("--recover-of", given.recover_of),
     CLI_OPTION("--cluster-id-file", given.id_file),
-    CLI_OPTION("--wait", given.wait),
+    CLI_DURATION_OPTION("--wait", given.wait),
     CLI_CLIENT_OPTIONS(given.client),
     {0},
 };

@@ -131,7 +131,7 @@ static const char create_usage[] =
     "Example:\n"
     "  caisson key create build --for 7d --limit 'pull:dev/**'\n";
 
-static const struct cli_option create_options[] = {CLI_OPTION("--for", given.life),
+static const struct cli_option create_options[] = {CLI_DURATION_OPTION("--for", given.life),
                                                    CLI_OPTION("--limit", given.limits),
                                                    CLI_OPTION("--source", given.provider),
                                                    CLI_OPTION("--device", given.is_elsewhere),

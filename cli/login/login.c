@@ -103,7 +103,7 @@ static const struct cli_option login_options[] = {
     CLI_OPTION("--password-stdin", given.reads_input),
     CLI_OPTION("--password-file", given.password_file),
     CLI_OPTION("--ca-file", given.ca_file),
-    CLI_OPTION("--for", given.expires),
+    CLI_DURATION_OPTION("--for", given.expires),
     CLI_OLD_OPTION("--expires", given.expires),
     CLI_OPTION("--name", given.place),
     CLI_OPTION("--store", given.is_stored),

@@ -282,7 +282,7 @@ static int run_run(const struct cli_args *args)
 #define OPTIONS                                                                                    \
     CLI_OPTION("--remote", given.remote), CLI_OPTION("--credentials", given.credentials),          \
         CLI_OPTION("--from", given.from), CLI_OPTION("--newest", given.newest),                    \
-        CLI_OPTION("--every", given.every), CLI_OPTION("--budget", given.budget)
+        CLI_DURATION_OPTION("--every", given.every), CLI_OPTION("--budget", given.budget)
 #define OPTIONS_HELP                                                                               \
     "  --remote NAME                   the remote to fetch images from\n"                          \
     "  --credentials NAME              the login for --follow: the name of a file in\n"            \

@@ -80,7 +80,7 @@ static int run_list_or_create(const struct cli_args *args)
 static const struct cli_option options[] = {
     REPORT_OPTIONS,
     CLI_OPTION("--reason", given.reason),
-    CLI_OPTION("--for", given.lifetime),
+    CLI_DURATION_OPTION("--for", given.lifetime),
     {0},
 };
 

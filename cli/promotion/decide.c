@@ -309,8 +309,8 @@ static const struct cli_option released_vote_options[] = {
 static const struct cli_option cancel_options[] = {
     REASON_OPTION, ALONE_OPTION, COMMENT_OPTION, CLI_OLD_OPTION("--plan", given.plan), {0}};
 static const struct cli_option override_options[] = {
-    GATE_OPTION, CLI_OPTION("--freeze", given.freeze), REASON_OPTION,
-    PLAN_OPTION, CLI_OPTION("--for", given.lifetime),  {0}};
+    GATE_OPTION, CLI_OPTION("--freeze", given.freeze),         REASON_OPTION,
+    PLAN_OPTION, CLI_DURATION_OPTION("--for", given.lifetime), {0}};
 static const struct cli_option released_override_options[] = {
     GATE_OPTION, REASON_OPTION, PLAN_OPTION, CLI_OPTION("--ttl", given.lifetime), {0}};
 

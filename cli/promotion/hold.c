@@ -630,7 +630,8 @@ static int run_unfreeze(const struct cli_args *args)
 #define PIPELINE_OPTION CLI_OPTION("--pipeline", given.pipeline)
 #define REASON_OPTION   CLI_OPTION("--reason", given.reason)
 #define END_OPTIONS                                                                                \
-    REASON_OPTION, CLI_OPTION("--until", given.until), CLI_OPTION("--for", given.duration)
+    REASON_OPTION, CLI_DURATION_OPTION("--until", given.until),                                    \
+        CLI_DURATION_OPTION("--for", given.duration)
 #define END_HELP                                                                                   \
     "  --reason TEXT        a reason to show to users who are blocked\n"                           \
     "  --until TIME         when the hold expires, such as 2030-12-24T18:00:00Z\n"                 \

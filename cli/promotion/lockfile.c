@@ -185,7 +185,7 @@ static int run_lock(const struct cli_args *args)
 static const struct cli_option options[] = {
     CLI_OPTION("--pipeline", given.pipeline), CLI_OPTION("--format", given.format),
     CLI_OPTION("--tag", given.tag),           CLI_OPTION("--registry", given.registry),
-    CLI_OPTION("--revision", given.revision), CLI_OPTION("--at", given.at),
+    CLI_OPTION("--revision", given.revision), CLI_DURATION_OPTION("--at", given.at),
     CLI_OPTION("--strict", given.is_strict),  {0},
 };
 

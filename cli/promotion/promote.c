@@ -352,7 +352,7 @@ static int run_create(const struct cli_args *args)
      "--all-from STAGE"}
 #define OPTIONS                                                                                    \
     CLI_OPTION("--to", given.to), CLI_OPTION("--pipeline", given.pipeline),                        \
-        CLI_OPTION("--reason", given.reason), CLI_OPTION("--wait", given.wait),                    \
+        CLI_OPTION("--reason", given.reason), CLI_DURATION_OPTION("--wait", given.wait),           \
         CLI_OPTION("--idempotency-key", given.key), CLI_OPTION("-f", given.set),                   \
         CLI_OPTION("--file", given.set), CLI_OPTION("--candidate", given.candidate),               \
         CLI_OPTION("--answer", given.answers), CLI_OPTION("--tag", given.tags),                    \

@@ -313,9 +313,9 @@ static int judge_list(const json_t *body)
 }
 
 static const struct cli_option list_options[] = {
-    CLI_OPTION("--pipeline", given.pipeline), CLI_OPTION("--stage", given.stage),
-    CLI_OPTION("--since", given.since),       CLI_OPTION("--state", given.state),
-    CLI_OPTION("--limit", given.limit),       {0},
+    CLI_OPTION("--pipeline", given.pipeline),    CLI_OPTION("--stage", given.stage),
+    CLI_DURATION_OPTION("--since", given.since), CLI_OPTION("--state", given.state),
+    CLI_OPTION("--limit", given.limit),          {0},
 };
 
 static int run_list(const struct cli_args *args)

@@ -647,7 +647,7 @@ static int run_rollback(const struct cli_args *args)
 #define OPTIONS                                                                                    \
     CLI_OPTION("--pipeline", given.pipeline), CLI_OPTION("--to-revision", given.revision),         \
         CLI_OPTION("--repository", given.repository), CLI_OPTION("--reason", given.reason),        \
-        CLI_OPTION("--wait", given.wait), CLI_OPTION("--idempotency-key", given.key)
+        CLI_DURATION_OPTION("--wait", given.wait), CLI_OPTION("--idempotency-key", given.key)
 
 static const struct cli_option options[] = {OPTIONS, {0}};
 static const struct cli_option released_options[] = {

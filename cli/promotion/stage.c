@@ -350,8 +350,10 @@ static int run_diff(const struct cli_args *args)
 #define PIPELINE_HELP   "  --pipeline NAME     required if several pipelines have this stage\n"
 
 static const struct cli_option options[] = {PIPELINE_OPTION, {0}};
-static const struct cli_option show_options[] = {
-    PIPELINE_OPTION, CLI_OPTION("--revision", given.revision), CLI_OPTION("--at", given.at), {0}};
+static const struct cli_option show_options[] = {PIPELINE_OPTION,
+                                                 CLI_OPTION("--revision", given.revision),
+                                                 CLI_DURATION_OPTION("--at", given.at),
+                                                 {0}};
 static const struct cli_option history_options[] = {PIPELINE_OPTION,
                                                     CLI_OPTION("-n", given.count),
                                                     CLI_OPTION("--limit", given.count),

@@ -405,8 +405,8 @@ static int run_verify(const struct cli_args *args)
 /* --- the commands ----------------------------------------------------------------------------- */
 
 static const struct cli_option report_options[] = {
-    CLI_OPTION("--since", given.since),
-    CLI_OPTION("--until", given.until),
+    CLI_DURATION_OPTION("--since", given.since),
+    CLI_DURATION_OPTION("--until", given.until),
     CLI_OPTION("--file", given.file),
     CLI_OPTION("--html", given.html),
     CLI_OPTION("--allow-incomplete", given.allows_incomplete),

@@ -192,7 +192,7 @@ static const struct cli_option options[] = {
     CLI_OPTION("--data-dir", given.directory),
     CLI_OLD_OPTION("--check", given.is_check),
     CLI_OPTION("--address", given.address),
-    CLI_OPTION("--token-ttl", given.ttl),
+    CLI_DURATION_OPTION("--token-ttl", given.ttl),
     {0},
 };
 

@@ -413,12 +413,13 @@ static int run_put(const struct cli_args *args)
 
 #define FIRST_OPTIONS                                                                              \
     CLI_OPTION("--upstream", given.upstream), CLI_OPTION("--preset", given.preset),                \
-        CLI_OPTION("--credentials", given.credentials), CLI_OPTION("--fresh", given.fresh)
+        CLI_OPTION("--credentials", given.credentials),                                            \
+        CLI_DURATION_OPTION("--fresh", given.fresh)
 #define MORE_OPTIONS                                                                               \
     CLI_OPTION("--rate", given.rate), CLI_OPTION("--copies", given.copies),                        \
         CLI_OPTION("--direct", given.direct), CLI_OPTION("--offline", given.offline),              \
-        CLI_OPTION("--keep-unused", given.unused), CLI_OPTION("--keep-bytes", given.bytes),        \
-        CLI_OPTION("--keep-gone", given.gone)
+        CLI_DURATION_OPTION("--keep-unused", given.unused),                                        \
+        CLI_OPTION("--keep-bytes", given.bytes), CLI_DURATION_OPTION("--keep-gone", given.gone)
 #define LIST_OPTIONS                                                                               \
     CLI_OPTION("--serves", given.serves.all), CLI_OPTION("--fixed", given.fixed.all),              \
         CLI_OPTION("--allow", given.allow.all), CLI_OPTION("--deny", given.deny.all)

@@ -266,7 +266,7 @@ static int run_delete(const struct cli_args *args)
 /* --- rename ----------------------------------------------------------------------------------- */
 
 static const struct cli_option rename_options[] = {
-    CLI_OPTION("--for", given.alias_for),
+    CLI_DURATION_OPTION("--for", given.alias_for),
     CLI_OLD_OPTION("--alias-for", given.alias_for),
     {0},
 };

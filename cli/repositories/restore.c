@@ -362,9 +362,9 @@ static int run_restore(const struct cli_args *args)
                          : restore_repository(args, image.repository, since);
 }
 
-static const struct cli_option options[] = {CLI_OPTION("--since", given.since), {0}};
+static const struct cli_option options[] = {CLI_DURATION_OPTION("--since", given.since), {0}};
 static const struct cli_option old_options[] = {
-    CLI_OPTION("--since", given.since),
+    CLI_DURATION_OPTION("--since", given.since),
     CLI_OPTION("--list", given.is_list),
     {0},
 };

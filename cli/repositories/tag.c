@@ -207,7 +207,7 @@ int cli_expiring_list(const struct cli_args *args)
 }
 
 static const struct cli_option expire_options[] = {
-    CLI_OPTION("--for", given.lifetime),
+    CLI_DURATION_OPTION("--for", given.lifetime),
     CLI_OPTION("--never", given.is_never),
     CLI_OLD_OPTION("--in", given.lifetime),
     CLI_OLD_OPTION("--list", given.is_list),

@@ -41,7 +41,7 @@ static void print_tags(const json_t *document)
 static const struct cli_option list_options[] = {
     CLI_OPTION("--order", given.order),          CLI_OPTION("--type", given.type),
     CLI_OPTION("--search", given.search),        CLI_OPTION("--limit", given.limit),
-    CLI_OPTION("--deleted", given.is_deleted),   CLI_OPTION("--since", given.since),
+    CLI_OPTION("--deleted", given.is_deleted),   CLI_DURATION_OPTION("--since", given.since),
     CLI_OPTION("--expiring", given.is_expiring), {0},
 };
 

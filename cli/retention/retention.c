@@ -439,9 +439,10 @@ static int run_why(const struct cli_args *args)
 #define ONE_RULE {1, 1, "specify one rule name of letters, digits and '._-'", is_rule_name}
 #define OPTIONS                                                                                    \
     CLI_OPTION("--keep-newest", given.newest), CLI_OPTION("--keep-images", given.images),          \
-        CLI_OPTION("--keep-versions", given.versions), CLI_OPTION("--keep-within", given.within),  \
-        CLI_OPTION("--keep-pulled", given.pulled), CLI_OPTION("--keep-all", given.keeps_all),      \
-        CLI_OPTION("--undo", given.undo)
+        CLI_OPTION("--keep-versions", given.versions),                                             \
+        CLI_DURATION_OPTION("--keep-within", given.within),                                        \
+        CLI_DURATION_OPTION("--keep-pulled", given.pulled),                                        \
+        CLI_OPTION("--keep-all", given.keeps_all), CLI_DURATION_OPTION("--undo", given.undo)
 #define OPTIONS_HELP                                                                               \
     "  --keep-newest N                 keep the last N pushed tags\n"                              \
     "  --keep-images N                 keep the tags of the last N pushed images\n"                \

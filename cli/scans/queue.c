@@ -283,7 +283,7 @@ static int run_scan(const struct cli_args *args)
 }
 
 static const struct cli_option list_options[] = {CLI_OPTION("--first", given.first), {0}};
-static const struct cli_option run_options[] = {CLI_OPTION("--wait", given.wait), {0}};
+static const struct cli_option run_options[] = {CLI_DURATION_OPTION("--wait", given.wait), {0}};
 
 const struct cli_command cli_scan_queue_commands[] = {
     {"scan list", CLI_NEW, "list the workers, queued images and failed scans",

@@ -318,9 +318,9 @@ static const char update_usage[] =
 #define COMMON_OPTIONS                                                                             \
     CLI_OPTION("--tool", given.tool), CLI_OPTION("--database", given.database),                    \
         CLI_OPTION("--java-database", given.java_database),                                        \
-        CLI_OPTION("--database-max-age", given.max_age),                                           \
+        CLI_DURATION_OPTION("--database-max-age", given.max_age),                                  \
         CLI_OPTION("--worker-file", given.worker_file), CLI_OPTION("--person", given.person),      \
-        CLI_OPTION("--for", given.life), CLI_OPTION("--key-file", given.key_file)
+        CLI_DURATION_OPTION("--for", given.life), CLI_OPTION("--key-file", given.key_file)
 
 static const struct cli_option create_options[] = {
     COMMON_OPTIONS, CLI_OPTION("--repositories", given.repositories.all), {0}};

@@ -98,7 +98,7 @@ static int run_show(const struct cli_args *args)
 static const struct cli_option show_options[] = {CLI_OPTION("--remote", given.remote),
                                                  CLI_OPTION("--pipeline", given.pipeline),
                                                  CLI_OPTION("--step", given.step),
-                                                 CLI_OPTION("--since", given.since),
+                                                 CLI_DURATION_OPTION("--since", given.since),
                                                  {0}};
 
 const struct cli_command cli_statistics_commands[] = {

@@ -188,6 +188,37 @@ static void test_cli_tables__options_are_the_same_everywhere(void **state)
 }
 
 /* Nothing new can escape the rules by calling itself kept or old. */
+static bool help_shows_duration(const char *usage, const char *option)
+{
+    static const char *const placeholders[] = {"DURATION", "TIME", "AGE"};
+
+    for (size_t i = 0; i < sizeof placeholders / sizeof placeholders[0]; i++) {
+        char row[100];
+
+        snprintf(row, sizeof row, "%s %s", option, placeholders[i]);
+        if (strstr(usage, row) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void test_cli_tables__rows_and_help_agree_on_durations(void **state)
+{
+    (void)state;
+    for (const struct cli_command *command = commands; command->name != NULL; command++) {
+        const struct cli_option *option = command->action->options;
+
+        for (; cli_command_is_offered(command) && option != NULL && option->name != NULL;
+             option++) {
+            expect(option->is_duration == help_shows_duration(command->usage, option->name),
+                   command->name,
+                   "has a duration in only one of its row and its help:", option->name);
+        }
+    }
+    assert_no_faults();
+}
+
 static void test_cli_tables__only_released_spellings_are_kept_or_old(void **state)
 {
     (void)state;
@@ -366,6 +397,7 @@ int main(void)
         cmocka_unit_test(test_cli_tables__every_word_of_the_first_screen_leads_somewhere),
         cmocka_unit_test(test_cli_tables__nouns_of_settings_have_all_five_verbs),
         cmocka_unit_test(test_cli_tables__options_are_the_same_everywhere),
+        cmocka_unit_test(test_cli_tables__rows_and_help_agree_on_durations),
         cmocka_unit_test(test_cli_tables__only_released_spellings_are_kept_or_old),
         cmocka_unit_test(test_cli_tables__help_has_one_form_and_fits_a_terminal),
         cmocka_unit_test(test_cli_tables__examples_are_valid_command_lines),
