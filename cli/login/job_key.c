@@ -36,7 +36,7 @@ static bool read_all(int fd, struct buffer *out)
         plain_text_decode(out);
     }
     while (out->size > 0 && out->data[out->size - 1] <= ' ') {
-        out->data[--out->size] = '\0'; /* The token is used as a C string. */
+        buffer_set_size(out, out->size - 1);
     }
     return n == 0 && out->size > 0 && buffer_status(out) == OK;
 }

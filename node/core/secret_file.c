@@ -22,7 +22,7 @@ enum error secret_file_read(const char *directory, const char *name, size_t limi
     }
     while (out->size > 0 &&
            (out->data[out->size - 1] == '\n' || out->data[out->size - 1] == '\r')) {
-        out->data[--out->size] = '\0';
+        buffer_set_size(out, out->size - 1);
     }
     return out->size > 0 ? OK : fail(why, ERROR_INVALID, "%s is empty", name);
 }

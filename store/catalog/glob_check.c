@@ -39,7 +39,7 @@ static void correct(struct bytes glob, struct buffer *out)
         }
     }
     if (bytes_ends_with(buffer_view(out), BYTES_LITERAL("**/"))) {
-        out->size--;
+        buffer_set_size(out, out->size - 1);
     } else if (last == '/') {
         buffer_append_string(out, "**");
     }

@@ -29,7 +29,7 @@ static void encode(struct bytes bytes, struct buffer *out)
 
     base64_encode(bytes, out);
     while (out->size > from && out->data[out->size - 1] == '=') {
-        out->size--;
+        buffer_set_size(out, out->size - 1);
     }
     for (size_t i = from; i < out->size; i++) {
         out->data[i] = out->data[i] == '+' ? '-' : out->data[i] == '/' ? '_' : out->data[i];

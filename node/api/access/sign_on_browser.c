@@ -56,7 +56,7 @@ static void challenge_of(struct bytes verifier, struct buffer *out)
     sha256_of(&verifier, 1, hash);
     base64_encode(bytes_of(hash, sizeof hash), out);
     while (out->size > from && out->data[out->size - 1] == '=') {
-        out->data[--out->size] = '\0';
+        buffer_set_size(out, out->size - 1);
     }
     for (size_t i = from; i < out->size; i++) {
         out->data[i] = out->data[i] == '+' ? '-' : out->data[i] == '/' ? '_' : out->data[i];

@@ -23,7 +23,7 @@ void jws_encode(struct bytes bytes, struct buffer *out)
 
     base64_encode(bytes, out);
     while (out->size > from && out->data[out->size - 1] == '=') {
-        out->data[--out->size] = '\0';
+        buffer_set_size(out, out->size - 1);
     }
     for (size_t i = from; i < out->size; i++) {
         if (out->data[i] == '+') {
