@@ -1,5 +1,6 @@
 #include "cli/transfer/layout_files.h"
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/durable.h"

@@ -12,6 +12,7 @@ static const struct {
     const char *words;
 } old_sentences[] = {
     {400, REASON_FIELD_UNKNOWN, ": unknown field \""},
+    {400, REASON_UNSUPPORTED, "this request has no dry run"},
     {403, REASON_QUARANTINED, " is quarantined: "},
     {404, REASON_ROUTE_UNKNOWN, "there is nothing at this path"},
     {404, REASON_UNKNOWN_OR_HIDDEN, "or hides it from the remote"},

@@ -1,6 +1,7 @@
 #include "promotion/gates/brief.h"
 
 #include "base/bytes.h"
+#include "base/json.h"
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gates.h"
 #include "promotion/gates/scope.h"

@@ -46,6 +46,17 @@ def test_columns_keep_their_places(node, say):
         assert re.search(MINUTE, terminal.wait())
 
 
+def test_headings_depend_on_the_spelling_only_in_a_pipe(node, say):
+    say("quota set headings/** --bytes 1GiB")
+    say("read-only create headings/** --reason moving")
+    for old, new, released, current in (("quota show", "quota list", "MAX BYTES", "MAX SIZE"),
+                                        ("settings read-only", "read-only list", "TEXT", "REASON"),
+                                        ("audit", "audit list", "BEFORE -> AFTER", "CHANGE")):
+        assert released in say(old).splitlines()[0] and current in say(new).splitlines()[0], old
+        with Terminal(*old.split(), env=environment(node, node=1)) as terminal:
+            assert current in terminal.wait(), old
+
+
 def test_what_was_silent_leaves_stdout_to_the_key(say):
     assert say("group add quiet") == say("group remove quiet") == ""
     assert say("robot add quiet --person admin").startswith("cai_") and say("robot remove quiet") == ""

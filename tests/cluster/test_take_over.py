@@ -335,6 +335,7 @@ def test_a_second_take_over_still_fences_the_nodes_of_the_first_cluster(make):
     assert done.returncode == 0, (done, sites.logs())
 
     assert [node["name"] for node in sites.status(2)["unfenced"]] == ["node-1", "node-3"]
+    assert sites.status(2)["warning_codes"] == ["fence", "fence"]
     assert sites.at_data_port(2, f"/internal/v1/fence/{first}")[0] == 200
     for node in (3, 1):
         sites.restart(node)

@@ -113,6 +113,7 @@ def test_changed_files_need_no_signal(tmp_path, binary):
         link("certificate.pem", "..data/certificate.pem")
         caisson.wait_until(lambda: "\ncaisson_certificate_files_refused 1" in ask("/metrics"), 60, "it is refused")
         assert "n cannot load its current tls.certificate" in ask("/api/v1/cluster")
+        assert json.loads(ask("/api/v1/cluster"))["warning_codes"] == ["certificate"]
         assert shown() == node.certificate
         caisson.let_pass(1.2)  # For another try, which is not logged.
         link("key.pem", "..data/key.pem")
