@@ -52,6 +52,11 @@ def test_dry_runs_move_no_leader_and_drill_nothing(cluster):
     assert run(cluster, "drill", "list", "-q") == drills
 
 
+def test_a_single_node_cannot_transfer_leadership(single):
+    for more in ((), ("--dry-run",)):
+        assert "no other voter" in alone(single, "cluster", "transfer-leader", *more, code=5)
+
+
 def test_a_deleted_token_lets_nobody_join(single, tmp_path):
     made = json.loads(alone(single, "join-token", "create", "--for", "1h", "--uses", "2", "-o", "json"))
     assert made["id"] in alone(single, "join-token", "list", "-q").split()

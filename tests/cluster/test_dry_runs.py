@@ -73,9 +73,6 @@ def test_no_route_acts(node):
             name = methods[method]["operationId"]
             body = json.loads(json.dumps(GOOD.get(name)).replace("sha256:" + "0" * 64, node.digest))
             answer = dry(node, method.upper(), pattern.format_map(places).removeprefix(API + "/"), body)
-            if name == "transferLeader":  # The real request gets the same answer from a single node.
-                assert answer.status == 503 and "no other voter" in answer.error()[1], answer
-                continue
             assert answer.status == 200 or 400 <= answer.status < 500, (name, answer)
             if answer.status == 200:
                 schema.validate(answer.json())

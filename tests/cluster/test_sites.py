@@ -145,8 +145,8 @@ def test_old_tags_are_served_only_within_stale_for(sites, cli):
 def test_a_dry_run_of_a_switch_over_names_the_new_roles(sites, cli):
     tried = cli("site", "switch-over", "standby", "--dry-run")
     assert tried.returncode == 0 and tried.stdout.splitlines() == [
-        "~ site standby", "  - role: standby", "  + role: active",
-        "~ site main", "  - role: active", "  + role: standby",
+        "~ site standby", "    - role: standby", "    + role: active",
+        "~ site main", "    - role: active", "    + role: standby",
         "This was a dry run: nothing was changed."], tried
     changes = json.loads(cli("site", "switch-over", "standby", "--dry-run", "-o", "json").stdout)["changes"]
     assert [(one["name"], one["action"], one["after"]) for one in changes] == [
