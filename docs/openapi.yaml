@@ -191,6 +191,9 @@ paths:
   /api/v1/cluster/leader:
     post:
       summary: Transfer leadership to another member
+      description: >-
+        A dry run checks that there is a leader and that the member may lead, but not that the member is reachable and
+        healthy. In its result, the new leader is null if the request names no member.
       operationId: transferLeader
       tags: [Cluster]
       x-caisson-right: admin
@@ -6336,6 +6339,10 @@ components:
               text: {type: string}
               remedy: {type: string, description: Absent if the problem resolves automatically}
         warnings: {type: array, items: {type: string}, description: Problems that need attention}
+        warning_codes:
+          type: array
+          description: The code of each entry of warnings, in the same order. It is certificate or fence, and later versions may add codes
+          items: {type: string}
         unfenced:
           type: array
           description: Only after a take-over. The nodes that are not known to have left the old cluster
@@ -6651,6 +6658,7 @@ components:
         result: {type: string, enum: [pass, warn, pending, fail, overridden]}
         detail: {type: string}
         explanation: {type: string, description: The detail in the current wording; absent if that is the same}
+        cause: {type: string, description: Only for a freeze that some users have agreed to exempt from. The detail without their count}
         short: {type: string, description: 'A few words that change only with the result, such as "1 of 2 approvals"'}
         have: {description: "The current value, as a number or text. Absent if the gate has nothing to count"}
         want: {description: 'The required value, likewise'}

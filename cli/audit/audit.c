@@ -181,8 +181,7 @@ static void add_member(struct buffer *text, const char *key, const json_t *befor
         add_value(text, after);
     }
     if (text->size <= empty) { /* Take the label back. */
-        text->size = start;
-        text->data[start] = '\0';
+        buffer_set_size(text, start);
     }
 }
 
@@ -280,7 +279,7 @@ static const struct cli_column released_columns[] = {
     {"FROM", "from"},
     {"ACTION", "action"},
     {"OBJECT", "object"},
-    {"CHANGE", NULL, change_cell, .old_heading = "BEFORE -> AFTER", .old_cell = old_change_cell},
+    {"BEFORE -> AFTER", NULL, change_cell, .at_terminal = "CHANGE", .old_cell = old_change_cell},
     {0},
 };
 
@@ -406,8 +405,8 @@ static int print_all(struct request *request)
 
 static const struct cli_option options[] = {
     CLI_OPTION("--follow", given.follows),
-    CLI_OPTION("--since", given.since),
-    CLI_OPTION("--until", given.until),
+    CLI_DURATION_OPTION("--since", given.since),
+    CLI_DURATION_OPTION("--until", given.until),
     CLI_OPTION("--limit", given.limit),
     CLI_OPTION("--actor", given.filters[ACTOR]),
     CLI_OPTION("--from", given.filters[FROM]),

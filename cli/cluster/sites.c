@@ -194,35 +194,6 @@ static int wait_for_switch(const struct cli_client *client, const char *name, ui
     }
 }
 
-/* Takes over the body of the call. */
-static int try_switch_over(const struct cli_args *args, const struct cli_call *call)
-{
-    const char *name = args->items[0];
-    const json_t *old;
-    json_t *trial;
-    int code;
-
-    if (cli_wants_data() || cli_is_quiet()) {
-        return cli_change(args, &(struct cli_change){.call = *call, .name = name});
-    }
-    code = cli_dry_run(args->client, call, &trial);
-    json_decref(call->body);
-    if (code != CLI_OK) {
-        json_decref(trial);
-        return code;
-    }
-    old = json_array_get(json_object_get(trial, "changes"), 1);
-    if (old != NULL) {
-        cli_line("The site %s would become the active site, and %s would become the standby site.",
-                 name, cli_text(old, "name"));
-    } else {
-        cli_line("The site %s is already the active site.", name);
-    }
-    cli_line("This was a dry run: nothing was changed.");
-    json_decref(trial);
-    return CLI_OK;
-}
-
 static int run_switch_over(const struct cli_args *args)
 {
     const char *name = args->items[0];
@@ -236,7 +207,11 @@ static int run_switch_over(const struct cli_args *args)
     }
     call.body = json_pack("{s:s*}", "max_lag", given.max_lag);
     if (args->is_dry_run) {
-        return try_switch_over(args, &call);
+        return cli_change(
+            args, &(struct cli_change){
+                      .call = call,
+                      .name = name,
+                      .unchanged = CLI_TEXT_OF("The site %s is already the active site.", name)});
     }
     code = cli_confirm(args, CLI_TEXT_OF("Make %s the active site? If the link between the sites "
                                          "fails during the move, writes stop until it is back.",
@@ -259,7 +234,8 @@ static bool is_site_name(const char *name)
 #define ONE_SITE                                                                                   \
     {1, 1, "specify one site, whose name has letters, digits, '-', '_' and '.', and is not 'all'", \
      is_site_name}
-#define OPTIONS CLI_OPTION("--copies", given.copies), CLI_OPTION("--stale-for", given.stale_for)
+#define OPTIONS                                                                                    \
+    CLI_OPTION("--copies", given.copies), CLI_DURATION_OPTION("--stale-for", given.stale_for)
 #define OPTIONS_HELP                                                                               \
     "  --copies N            as the standby site, keep at most N copies of each blob\n"            \
     "                        (default: as many as `caisson replication` sets)\n"                   \
@@ -270,8 +246,9 @@ static bool is_site_name(const char *name)
 static const struct cli_option create_options[] = {
     OPTIONS, CLI_OPTION("--standby", given.is_standby), {0}};
 static const struct cli_option update_options[] = {OPTIONS, EDIT_UNSET_OPTION, {0}};
-static const struct cli_option switch_options[] = {
-    CLI_OPTION("--max-lag", given.max_lag), CLI_OPTION("--timeout", given.timeout), {0}};
+static const struct cli_option switch_options[] = {CLI_DURATION_OPTION("--max-lag", given.max_lag),
+                                                   CLI_DURATION_OPTION("--timeout", given.timeout),
+                                                   {0}};
 
 const struct cli_command cli_site_commands[] = {
     {"site list", CLI_NEW, "list the sites, with the lag of the standby site",

@@ -81,8 +81,8 @@ def test_no_route_acts(node):
 
 
 def test_routes_without_a_dry_run_refuse_it(node):
-    for method, path in (("POST", "gc"), ("POST", "cluster/leader"), ("POST", "remotes/hub/refresh"),
-                         ("GET", "signing-key"), ("DELETE", "session")):
+    for method, path in (("POST", "gc"), ("POST", "remotes/hub/refresh"), ("GET", "signing-key"),
+                         ("DELETE", "session")):
         answer = dry(node, method, path)
         assert (answer.status, answer.error()[0]) == (400, "UNSUPPORTED"), (path, answer)
     assert dry(node, "PUT", "dry-run/groups/web", {}).status == 404
