@@ -44,8 +44,7 @@ static void site_store(struct catalog_txn *txn, const struct site_record *site)
 {
     struct buffer value;
 
-    if (!site->is_standby && site->copies == 0 && site->stale_for_ms == 0 &&
-        catalog_level(txn) < LEVEL_RELEASES) {
+    if (!site->is_standby && !site_has_settings(site) && catalog_level(txn) < LEVEL_RELEASES) {
         (void)!table_delete(txn, TABLE_SITES, site->name); /* It may never have had a record. */
         return;
     }
@@ -131,6 +130,15 @@ bool site_admit(struct catalog_txn *txn, struct bytes name, struct member_labels
     labels->site = site.name;
     labels->is_standby = site.is_standby;
     return true;
+}
+
+bool site_may_be_renamed(struct catalog_txn *txn)
+{
+    struct site_record active, standby;
+
+    catalog_active_site(txn, &active);
+    return table_count(txn, TABLE_MEMBERS) == 1 && !catalog_standby_site(txn, &standby) &&
+           !site_has_settings(&active);
 }
 
 /* Names that are borrowed from the transaction do not survive its changes. */

@@ -30,6 +30,11 @@ struct site_record {
     uint64_t stale_for_ms; /* How long it serves pulls without the active site; 0: not at all. */
 };
 
+static inline bool site_has_settings(const struct site_record *site)
+{
+    return site->copies > 0 || site->stale_for_ms > 0;
+}
+
 /* The sites that have a record, by name. */
 #define SITE_FOR_EACH(site, txn)                                                                   \
     RECORD_FOR_EACH (site, table_cursor_under(txn, TABLE_SITES, BYTES_NONE), site_next)
@@ -65,6 +70,8 @@ void site_record_unpack(struct bytes name, struct bytes value, struct site_recor
  * site, or else SITE_DEFAULT. Fails the outcome if there is no such site. */
 bool site_admit(struct catalog_txn *txn, struct bytes name, struct member_labels *labels,
                 struct outcome *outcome) MUST_USE;
+/* Returns true if the cluster has only one member, no standby site and no settings of a site. */
+bool site_may_be_renamed(struct catalog_txn *txn) MUST_USE;
 /* Exchanges the roles of the two sites, in their records and in those of all members. There must
  * be a standby site. */
 void sites_exchange_roles(const struct command_context *context);

@@ -242,14 +242,23 @@ static void inspect_nothing(struct catalog_txn *txn, json_t *difference)
     (void)difference;
 }
 
+static size_t count_records(struct catalog_fixture *fixture)
+{
+    struct catalog_txn txn;
+    size_t n;
+
+    catalog_read(fixture->catalog, &txn);
+    n = table_count(&txn, TABLE_SITES);
+    catalog_read_end(&txn);
+    return n;
+}
+
 /* Tries the settings, and then applies them. Returns the number of sites that have a record. */
 static size_t change_main(struct catalog_fixture *fixture, unsigned copies)
 {
     struct buffer command = fixture_command(), result = fixture_command();
     struct command_id id = fixture_id(fixture);
-    struct catalog_txn txn;
     json_t *difference, *changes;
-    size_t n;
 
     command_site_put(&command, &id, text_of("admin"),
                      &(struct site_record){.name = text_of("main"), .copies = copies});
@@ -263,10 +272,7 @@ static size_t change_main(struct catalog_fixture *fixture, unsigned copies)
 
     assert_int_equal(fixture_apply(fixture, &command), OK);
     check_trail(fixture, "site.changed main;");
-    catalog_read(fixture->catalog, &txn);
-    n = table_count(&txn, TABLE_SITES);
-    catalog_read_end(&txn);
-    return n;
+    return count_records(fixture);
 }
 
 static void test_sites__the_active_one_keeps_its_record_from_level_9_on(void **state)
@@ -278,7 +284,11 @@ static void test_sites__the_active_one_keeps_its_record_from_level_9_on(void **s
         fixture_init(&fixture);
         fixture_set_level(&fixture, level);
         assert_int_equal(change_main(&fixture, 2), 1);
+        assert_int_equal(site_update_member(&fixture, 1, IN("west")), ERROR_DENIED);
         assert_int_equal(change_main(&fixture, 0), level == LEVEL_RELEASES ? 1 : 0);
+        /* A record without settings does not keep a single node from renaming its site. */
+        assert_int_equal(site_update_member(&fixture, 1, IN("west")), OK);
+        assert_int_equal(count_records(&fixture), 0);
         fixture_end(&fixture);
     }
 }

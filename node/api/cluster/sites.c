@@ -65,11 +65,6 @@ static json_t *settings_json(const struct site_record *site)
                      site->stale_for_ms > 0 ? stale_for : NULL);
 }
 
-static bool has_settings(const struct site_record *site)
-{
-    return site->copies > 0 || site->stale_for_ms > 0;
-}
-
 /* Two sites are both listed, by name, so that the list does not depend on their roles. */
 json_t *sites_export(struct catalog_txn *txn)
 {
@@ -77,7 +72,7 @@ json_t *sites_export(struct catalog_txn *txn)
 
     catalog_active_site(txn, &active);
     if (!catalog_standby_site(txn, &standby)) {
-        return json_pack("[o*]", has_settings(&active) ? settings_json(&active) : NULL);
+        return json_pack("[o*]", site_has_settings(&active) ? settings_json(&active) : NULL);
     }
     return bytes_compare(active.name, standby.name) < 0
                ? json_pack("[o, o]", settings_json(&active), settings_json(&standby))
@@ -136,7 +131,7 @@ enum error site_remove(struct api_call *call)
     if (placement.n == 0) {
         return site_delete(call);
     }
-    if (has_settings(&site)) {
+    if (site_has_settings(&site)) {
         command_site_put(call->command, call->id, call->actor,
                          &(struct site_record){.name = call->name});
     }

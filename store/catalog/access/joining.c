@@ -455,6 +455,7 @@ void apply_member_update(const struct command_context *context, struct unpacker 
 {
     struct member_record member;
     struct label_change labels;
+    bool renames_site;
     uint64_t id;
 
     unpack_array_of(body, 2);
@@ -468,10 +469,11 @@ void apply_member_update(const struct command_context *context, struct unpacker 
                            (unsigned long long)id);
         return;
     }
-    if (labels.site[0] != '\0' && !bytes_equal_string(member_site(&member.labels), labels.site)) {
+    renames_site = labels.site[0] != '\0' &&
+                   !bytes_equal_string(member_site(&member.labels), labels.site);
+    if (renames_site) {
         /* This is how the first member names its site. */
-        if (table_count(context->txn, TABLE_MEMBERS) > 1 ||
-            table_count(context->txn, TABLE_SITES) > 0) {
+        if (!site_may_be_renamed(context->txn)) {
             (void)outcome_fail(outcome, ERROR_DENIED,
                                "a node cannot change its site: delete it, and let it join the "
                                "other site with an empty data directory");
@@ -481,6 +483,10 @@ void apply_member_update(const struct command_context *context, struct unpacker 
     }
     label_change_apply(&labels, &member.labels);
     member_store(context->txn, &member);
+    if (renames_site) {
+        /* The old name may have a record without settings. */
+        table_delete_under(context->txn, TABLE_SITES, BYTES_NONE);
+    }
     votes_check(context->txn, outcome);
 }
 
