@@ -301,17 +301,13 @@ void consensus_status(const struct consensus *consensus, struct consensus_status
 
 bool consensus_avoids(const struct consensus *consensus, uint64_t member)
 {
-    bool is_avoided = false;
+    const struct member_status *told;
+    bool is_avoided;
 
     uv_mutex_lock(lock_of(consensus));
-    for (size_t i = 0; i < consensus->status.n_members; i++) {
-        const struct member_status *told = &consensus->status.members[i];
-
-        if (told->member.id == member) {
-            is_avoided = health_has_bad_disk(told->health) ||
-                         (told->has_told && told->health == HEALTH_UNKNOWN);
-        }
-    }
+    told = consensus_find_member(&consensus->status, member);
+    is_avoided = told != NULL && (health_has_bad_disk(told->health) ||
+                                  (told->has_told && told->health == HEALTH_UNKNOWN));
     uv_mutex_unlock(lock_of(consensus));
     return is_avoided;
 }

@@ -191,20 +191,16 @@ unsigned lockout_guard_answer(struct lockout_guard *guard, struct bytes text, st
  * recently. After a start it has heard from nobody yet: members then have to be asked. */
 static bool is_silent(struct worker *worker, uint64_t member)
 {
+    const struct member_status *status;
     struct consensus_status log;
 
     if (peers_is_down(worker->peers, member)) {
         return true;
     }
     control_status(worker->control, &log);
-    for (size_t i = 0; i < log.n_members; i++) {
-        const struct member_status *status = &log.members[i];
-
-        if (status->member.id == member) {
-            return status->heard_ms_ago >= SILENT_MS && status->heard_ms_ago != UINT64_MAX;
-        }
-    }
-    return false;
+    status = consensus_find_member(&log, member);
+    return status != NULL && status->heard_ms_ago >= SILENT_MS &&
+           status->heard_ms_ago != UINT64_MAX;
 }
 
 /* List the members that are not silent, in the order in which they joined. */

@@ -108,14 +108,10 @@ static uint64_t start_of(const struct digest *digest)
 static bool can_write(const struct writer *writer, const struct consensus_status *log,
                       uint64_t member)
 {
-    for (const struct member_status *told = log->members; told < log->members + log->n_members;
-         told++) {
-        if (told->member.id == member) {
-            return told->connected && !health_is_sick(told->health) &&
-                   !peers_avoids(writer->home->peers, member);
-        }
-    }
-    return false;
+    const struct member_status *told = consensus_find_member(log, member);
+
+    return told != NULL && told->connected && !health_is_sick(told->health) &&
+           !peers_avoids(writer->home->peers, member);
 }
 
 /* Two writers of the same content would do no harm, but one would work in vain. */

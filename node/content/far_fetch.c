@@ -28,18 +28,13 @@ static uint32_t holder_set(const struct consensus_status *log, const struct blob
 static bool can_fetch(const struct consensus_status *log, uint64_t id,
                       const struct blob_record *blob)
 {
-    for (size_t i = 0; i < log->n_members; i++) {
-        const struct member_status *member = &log->members[i];
+    const struct member_status *member = consensus_find_member(log, id);
 
-        if (member->member.id == id) {
-            return health_is_reported(member->health) && !health_is_sick(member->health) &&
-                   !member->is_leaving && member->has_report &&
-                   (member->troubles & CANNOT_STORE) == 0 &&
-                   (member->reaches & holder_set(log, blob)) != 0 &&
-                   member->free_bytes > member->kept_free + blob->size;
-        }
-    }
-    return false;
+    return member != NULL && health_is_reported(member->health) &&
+           !health_is_sick(member->health) && !member->is_leaving && member->has_report &&
+           (member->troubles & CANNOT_STORE) == 0 &&
+           (member->reaches & holder_set(log, blob)) != 0 &&
+           member->free_bytes > member->kept_free + blob->size;
 }
 
 static bool reaches_a_holder(const struct consensus_status *log, const struct blob_record *blob)

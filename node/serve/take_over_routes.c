@@ -69,13 +69,9 @@ static enum error end_with_restart(struct step *step, const char *state)
 /* A member that has just lost the leader may only be waiting for an election. */
 static bool hears_leader(const struct consensus_status *log)
 {
-    for (size_t i = 0; i < log->n_members; i++) {
-        if (log->members[i].member.id == log->id &&
-            log->members[i].current_ms_ago < SITE_LINK_CUT_OFF_MS) {
-            return true;
-        }
-    }
-    return log->has_quorum;
+    const struct member_status *self = consensus_find_member(log, log->id);
+
+    return log->has_quorum || (self != NULL && self->current_ms_ago < SITE_LINK_CUT_OFF_MS);
 }
 
 static enum error survey(struct pool_answer *job)

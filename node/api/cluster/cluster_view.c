@@ -47,25 +47,15 @@
 
 /* --- lag of members --------------------------------------------------------------------------- */
 
-static const struct member_status *find_status(const struct consensus_status *log, uint64_t id)
-{
-    for (size_t i = 0; i < log->n_members; i++) {
-        if (log->members[i].member.id == id) {
-            return &log->members[i];
-        }
-    }
-    return NULL;
-}
-
 const struct member_status *view_status(const struct cluster_view *view, uint64_t id)
 {
-    return find_status(&view->log, id);
+    return consensus_find_member(&view->log, id);
 }
 
 bool member_is_behind(const struct consensus_status *log, uint64_t id, uint64_t *lag)
 {
-    const struct member_status *member = find_status(log, id);
-    const struct member_status *leader = find_status(log, log->leader);
+    const struct member_status *member = consensus_find_member(log, id);
+    const struct member_status *leader = consensus_find_member(log, log->leader);
     uint64_t newest = 0;
 
     *lag = 0;

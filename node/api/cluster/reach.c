@@ -73,12 +73,9 @@ void reach_ask(struct roll_call *call)
 
 static bool is_running(const struct consensus_status *log, uint64_t member)
 {
-    for (size_t i = 0; i < log->n_members; i++) {
-        if (log->members[i].member.id == member) {
-            return member_is_running(&log->members[i]);
-        }
-    }
-    return false;
+    const struct member_status *status = consensus_find_member(log, member);
+
+    return status != NULL && member_is_running(status);
 }
 
 bool reach_awaits_running(const struct roll_call *call, const struct consensus_status *log)

@@ -20,16 +20,6 @@
 /* A report is sent once a second, and may be about a proof that is a little older. */
 #define IN_TOUCH_MS (SITE_LINK_CUT_OFF_MS + 1000u)
 
-static const struct member_status *find_status(const struct consensus_status *log, uint64_t id)
-{
-    for (size_t i = 0; i < log->n_members; i++) {
-        if (log->members[i].member.id == id) {
-            return &log->members[i];
-        }
-    }
-    return NULL;
-}
-
 static uint64_t newest_commit(const struct consensus_status *log)
 {
     uint64_t index = log->progress.commit_index;
@@ -59,7 +49,7 @@ static void add_progress(struct site_view *site, const struct consensus_status *
 static void add_member(struct site_view *site, const struct consensus_status *log,
                        const struct member_record *member)
 {
-    const struct member_status *status = find_status(log, member->id);
+    const struct member_status *status = consensus_find_member(log, member->id);
 
     site->n_nodes++;
     site->n_wanted_voters += member_should_vote(&member->labels);

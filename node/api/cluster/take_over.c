@@ -72,15 +72,10 @@ void take_over_add_status(struct worker *worker, json_t *cluster)
 
 static bool has_arrived(const struct consensus_status *log, const struct member_record *member)
 {
-    for (size_t i = 0; i < log->n_members; i++) {
-        const struct member_status *status = &log->members[i];
+    const struct member_status *status = consensus_find_member(log, member->id);
 
-        if (status->member.id == member->id) {
-            return status->connected && status->progress.applied_index > 0 &&
-                   (status->role == MEMBER_VOTER || !member_should_vote(&member->labels));
-        }
-    }
-    return false;
+    return status != NULL && status->connected && status->progress.applied_index > 0 &&
+           (status->role == MEMBER_VOTER || !member_should_vote(&member->labels));
 }
 
 /* Returns NULL unless this cluster began with a take-over by the site. */

@@ -28,14 +28,10 @@ void label_watch_init(struct label_watch *watch, struct consensus *consensus,
 
 static bool has_caught_up(const struct consensus_status *log)
 {
-    for (size_t i = 0; i < log->n_members; i++) {
-        const struct member_status *member = &log->members[i];
+    const struct member_status *leader = consensus_find_member(log, log->leader);
 
-        if (member->member.id == log->leader) {
-            return member->has_told && log->progress.applied_index >= member->progress.commit_index;
-        }
-    }
-    return false;
+    return leader != NULL && leader->has_told &&
+           log->progress.applied_index >= leader->progress.commit_index;
 }
 
 static void compare(const struct label_change *configured, const struct member_record *member)

@@ -44,21 +44,19 @@ bool member_is_running(const struct member_status *member)
 
 static enum presence presence_of(struct worker *worker, uint64_t id)
 {
+    const struct member_status *member;
     struct consensus_status log;
 
     control_status(worker->control, &log);
-    for (size_t i = 0; i < log.n_members; i++) {
-        const struct member_status *member = &log.members[i];
-
-        if (member->member.id == id && member->is_leaving) {
-            return member->told_ms_ago < AWAY_MS ? PRESENCE_AWAY : PRESENCE_USUAL;
-        }
-        if (member->member.id == id && member_is_running(member) &&
-            member->left_ms_ago / 2 < AWAY_MS) {
-            return PRESENCE_BACK;
-        }
+    member = consensus_find_member(&log, id);
+    if (member == NULL) {
+        return PRESENCE_USUAL;
     }
-    return PRESENCE_USUAL;
+    if (member->is_leaving) {
+        return member->told_ms_ago < AWAY_MS ? PRESENCE_AWAY : PRESENCE_USUAL;
+    }
+    return member_is_running(member) && member->left_ms_ago / 2 < AWAY_MS ? PRESENCE_BACK
+                                                                          : PRESENCE_USUAL;
 }
 
 static void away_close_cb(uv_handle_t *handle)
