@@ -72,6 +72,16 @@ void election_on_vote_stored(struct consensus *consensus, uint64_t took_ms)
     }
 }
 
+/* If this member follows the member id, restarts the election timer as a heartbeat does. */
+static void note_sign_of_life(struct consensus *consensus, uint64_t id)
+{
+    struct raft *raft = &consensus->raft;
+
+    if (raft->state == RAFT_FOLLOWER && id == raft->follower_state.current_leader.id) {
+        raft->election_timer_start = consensus->guard.heard = core_now(consensus);
+    }
+}
+
 void leader_check_transfers(struct consensus *consensus)
 {
     struct raft *raft = &consensus->raft;
@@ -86,20 +96,16 @@ void leader_check_transfers(struct consensus *consensus)
         }
         if (raft->state == RAFT_LEADER && peer.taking_ms_ago <= lately_ms) {
             raft->leader_state.progress[i].recent_recv = true;
-        } else if (raft->state == RAFT_FOLLOWER && id == raft->follower_state.current_leader.id &&
-                   peer.giving_ms_ago <= lately_ms) {
-            raft->election_timer_start = consensus->guard.heard = core_now(consensus);
+        } else if (peer.giving_ms_ago <= lately_ms) {
+            note_sign_of_life(consensus, id);
         }
     }
 }
 
 void leader_on_busy(struct consensus *consensus, uint64_t id, uint64_t term)
 {
-    struct raft *raft = &consensus->raft;
-
-    if (raft->state == RAFT_FOLLOWER && id == raft->follower_state.current_leader.id &&
-        term == raft->current_term) {
-        raft->election_timer_start = consensus->guard.heard = core_now(consensus);
+    if (term == consensus->raft.current_term) {
+        note_sign_of_life(consensus, id);
     }
 }
 
