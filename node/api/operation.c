@@ -34,9 +34,6 @@
 
 /* Each round lets one change through, so this many at the same moment all count. */
 #define TRIES_MAX 32u
-/* A shorter pause between two batches is left out: such batches delay reads too little to matter,
- * and a client is waiting for them. */
-#define PAUSE_MIN_MS 20u
 
 /* The exchange's data. The exchange is held while a proposal, background work or the wait for all
  * members is under way. Do not touch the run after start(): if the route's name has come to mean
@@ -395,8 +392,9 @@ static void next_batch(struct run *run)
 {
     unsigned pause_ms = batch_pause_ms(&run->propose);
 
-    /* Many changes have two commands, and need no pause. */
-    if (++run->n_batches == 1 || pause_ms < PAUSE_MIN_MS) {
+    /* Many changes have two commands, and need no pause. The shortest pause is left out too: such
+     * batches delay reads too little to matter, and a client is waiting for them. */
+    if (++run->n_batches == 1 || pause_ms == BATCH_PAUSE_MIN_MS) {
         change(run->call.exchange);
         return;
     }

@@ -31,7 +31,6 @@
 #include <string.h>
 
 #define TICK_MS  1000u
-#define PAUSE_MS 20u            /* Between two steps, so that others get their turn. */
 #define RETRY_MS (60u * 1000)   /* After a pass that failed. */
 #define REST_MS  (3600u * 1000) /* After a whole one. */
 
@@ -67,7 +66,7 @@ static void proposed_cb(struct control_propose *propose, enum error error,
         pass_end(cutter, RETRY_MS);
     }
     cutter->n_cut += n_cut;
-    periodic_after(&cutter->job, PAUSE_MS + batch_pause_ms(propose));
+    periodic_after(&cutter->job, batch_pause_ms(propose));
 }
 
 static void propose(struct cutter *cutter, uint64_t by_ms)
@@ -127,7 +126,7 @@ static void tick(struct periodic *job)
     if (result == CUT_FOUND) {
         propose(cutter, by_ms);
     } else {
-        periodic_after(job, result == CUT_LATER ? PAUSE_MS : TICK_MS);
+        periodic_after(job, result == CUT_LATER ? BATCH_PAUSE_MIN_MS : TICK_MS);
     }
 }
 

@@ -43,8 +43,6 @@
 #include <string.h>
 
 #define TICK_MS 1000u
-/* Pause between two entries, so that other commands get their turn. */
-#define PAUSE_MS 20u
 /* Pause between two passes: this many times the length of the last one, within these bounds. */
 #define REST_FACTOR 50u
 #define REST_MIN_MS 30000u
@@ -224,7 +222,7 @@ static void proposed_cb(struct control_propose *propose, enum error error,
     } else if (retainer->is_passing) {
         pass_end(retainer, false);
     }
-    periodic_after(&retainer->job, removed > 0 ? PAUSE_MS + batch_pause_ms(propose) : TICK_MS);
+    periodic_after(&retainer->job, removed > 0 ? batch_pause_ms(propose) : TICK_MS);
 }
 
 /* Copies everything that the sweep borrows. */

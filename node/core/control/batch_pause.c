@@ -13,5 +13,8 @@ unsigned batch_pause_ms(const struct control_propose *request)
     /* The followers apply the command during the first half of the pause. */
     uint64_t pause_ms = 2 * (uv_now(&request->worker->loop) - request->begun_ms);
 
+    if (pause_ms < BATCH_PAUSE_MIN_MS) {
+        return BATCH_PAUSE_MIN_MS;
+    }
     return pause_ms < PAUSE_MAX_MS ? (unsigned)pause_ms : PAUSE_MAX_MS;
 }
