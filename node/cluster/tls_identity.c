@@ -6,12 +6,12 @@
 #include "base/error.h"
 #include "base/failpoint.h"
 #include "base/log.h"
-#include "base/memory.h"
 #include "base/tls/tls.h"
 #include "base/tls/tls_authority.h"
 #include "base/tls/tls_clock.h"
 #include "base/tls/tls_context.h"
 #include "node/cluster/files.h"
+#include "node/core/secret_file.h"
 #include "store/catalog/access/authorities.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/members.h"
@@ -37,17 +37,9 @@ void tls_identity_init(struct tls_identity *tls_identity)
     buffer_init(&tls_identity->ca, TLS_IDENTITY_MAX);
 }
 
-static void release_secret(struct buffer *secret)
-{
-    if (secret->data != NULL) {
-        memory_wipe(secret->data, secret->size);
-    }
-    buffer_release(secret);
-}
-
 void tls_identity_release(struct tls_identity *tls_identity)
 {
-    release_secret(&tls_identity->key);
+    secret_release(&tls_identity->key);
     buffer_release(&tls_identity->certificate);
     buffer_release(&tls_identity->ca);
 }
@@ -93,7 +85,7 @@ enum error cluster_cas_read(struct catalog_txn *txn, struct cluster_cas *out)
 
 void cluster_cas_release(struct cluster_cas *cas)
 {
-    release_secret(&cas->key);
+    secret_release(&cas->key);
     buffer_release(&cas->certificate);
     buffer_release(&cas->all);
     buffer_release(&cas->bridges);
@@ -251,5 +243,5 @@ void tls_identity_find_key(struct cluster_files *files)
         files->key = next;
         next = old;
     }
-    release_secret(&next);
+    secret_release(&next);
 }
