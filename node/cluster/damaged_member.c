@@ -5,39 +5,18 @@
 #include "base/error.h"
 #include "base/failpoint.h"
 #include "base/log.h"
+#include "node/cluster/data_path.h"
 
 #include <errno.h>
 #include <ftw.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
-#define PATH_SIZE 512
-#define ASIDE     "quarantine/member"
-
-static void join_path(const char *directory, const char *name, char path[PATH_SIZE])
-{
-    CHECK(snprintf(path, PATH_SIZE, "%s/%s", directory, name) < PATH_SIZE);
-}
-
-/* rename(2) within the directory. A missing source is not an error: it was moved earlier. */
-static enum error move(const char *directory, const char *from, const char *to, struct reason *why)
-{
-    char source[PATH_SIZE], target[PATH_SIZE];
-
-    join_path(directory, from, source);
-    join_path(directory, to, target);
-    return rename(source, target) == 0 || errno == ENOENT
-               ? OK
-               : fail_errno(why, errno, "move %s to %s", source, to);
-}
+#define ASIDE "quarantine/member"
 
 bool damaged_member_is_marked(const char *directory)
 {
-    char path[PATH_SIZE];
-
-    join_path(directory, GIVEN_UP_FILE, path);
-    return access(path, F_OK) == 0;
+    return data_path_exists(directory, GIVEN_UP_FILE);
 }
 
 enum error damaged_member_mark(const char *directory, struct reason *why)
@@ -45,20 +24,12 @@ enum error damaged_member_mark(const char *directory, struct reason *why)
     enum error error;
 
     FAILPOINT("given_up.before_mark");
-    error = move(directory, "node.json", GIVEN_UP_FILE, why);
+    error = data_path_move(directory, "node.json", GIVEN_UP_FILE, why);
     if (error == OK) {
         error = durable_sync_directory(directory, why);
     }
     FAILPOINT("given_up.after_mark");
     return error;
-}
-
-static int remove_one(const char *path, const struct stat *info, int kind, struct FTW *at)
-{
-    (void)info;
-    (void)kind;
-    (void)at;
-    return remove(path);
 }
 
 /* The root of a mount cannot be removed, and entries created by mkfs stay. */
@@ -78,10 +49,10 @@ static int empty_one(const char *path, const struct stat *info, int kind, struct
 static enum error put_aside(const char *directory, const char *name, const char *as,
                             struct reason *why)
 {
-    char source[PATH_SIZE], target[PATH_SIZE];
+    char source[DATA_PATH_SIZE], target[DATA_PATH_SIZE];
 
-    join_path(directory, name, source);
-    CHECK(snprintf(target, sizeof target, "%s/" ASIDE "/%s", directory, as) < PATH_SIZE);
+    data_path_join(directory, name, source);
+    CHECK(snprintf(target, sizeof target, "%s/" ASIDE "/%s", directory, as) < DATA_PATH_SIZE);
     if (rename(source, target) == 0 || errno == ENOENT) {
         return OK;
     }
@@ -98,19 +69,17 @@ static enum error put_aside(const char *directory, const char *name, const char 
 enum error damaged_member_clear(const char *directory, struct reason *why)
 {
     static const char *const names[] = {"log", "snapshots", "meta", "tls"};
-    char aside[PATH_SIZE];
+    char aside[DATA_PATH_SIZE];
     enum error error;
 
     if (!damaged_member_is_marked(directory)) {
         return OK;
     }
-    join_path(directory, ASIDE, aside);
+    data_path_join(directory, ASIDE, aside);
     /* After a crash in the middle, this also removes files moved earlier: the remaining ones are
      * worth less. */
-    if (nftw(aside, remove_one, 8, FTW_DEPTH | FTW_PHYS) != 0 && errno != ENOENT) {
-        return fail_errno(why, errno, "remove %s", aside);
-    }
-    error = durable_make_directory(aside, why);
+    error = data_path_remove(directory, ASIDE, why);
+    error = error == OK ? durable_make_directory(aside, why) : error;
     for (size_t i = 0; i < sizeof names / sizeof names[0] && error == OK; i++) {
         error = put_aside(directory, names[i], names[i], why);
     }

@@ -13,6 +13,7 @@
 #include "base/tls/tls_authority.h"
 #include "base/tls/tls_names.h"
 #include "node/cluster/damaged_member.h"
+#include "node/cluster/data_path.h"
 #include "node/cluster/file_modes.h"
 #include "node/cluster/recovery_files.h"
 #include "node/cluster/tls_identity.h"
@@ -32,11 +33,6 @@
 static const char *const registry_directories[] = {"log",   "snapshots", "meta",
                                                    "blobs", "uploads",   "quarantine"};
 #define N_DIRECTORIES (sizeof registry_directories / sizeof registry_directories[0])
-
-static void join_path(const struct cluster_files *files, const char *name, char path[512])
-{
-    CHECK(snprintf(path, 512, "%s/%s", files->directory, name) < 512);
-}
 
 /* --- state of a directory --------------------------------------------------------------------- */
 
@@ -91,7 +87,7 @@ static bool is_leftover(const char *directory, const char *name)
 
 bool cluster_files_is_restoring(const char *directory)
 {
-    char path[512];
+    char path[DATA_PATH_SIZE];
 
     return snprintf(path, sizeof path, "%s/" RESTORING_FILE, directory) < (int)sizeof path &&
            access(path, F_OK) == 0;
@@ -241,10 +237,10 @@ enum error cluster_files_identity(const char *directory, struct node_identity *o
 
 static enum error read_tls(struct cluster_files *files, struct reason *why)
 {
-    char path[512];
+    char path[DATA_PATH_SIZE];
     enum error error = file_modes_restore(files->directory, why);
 
-    join_path(files, "tls", path);
+    data_path_join(files->directory, "tls", path);
     if (error == OK) {
         error = durable_read(path, "node.key", FILE_MAX, &files->key, why);
     }
@@ -330,10 +326,10 @@ enum error cluster_files_open(const char *directory, struct cluster_files *out, 
 
 static enum error write_tls(const struct cluster_files *files, struct reason *why)
 {
-    char path[512];
+    char path[DATA_PATH_SIZE];
     enum error error;
 
-    join_path(files, "tls", path);
+    data_path_join(files->directory, "tls", path);
     error = durable_make_directory(path, why);
     if (error == OK) {
         FAILPOINT("identity.before_key");
@@ -350,11 +346,11 @@ static enum error write_tls(const struct cluster_files *files, struct reason *wh
 
 static enum error make_registry_directories(const struct cluster_files *files, struct reason *why)
 {
-    char path[512];
+    char path[DATA_PATH_SIZE];
     enum error error = OK;
 
     for (size_t i = 0; error == OK && i < N_DIRECTORIES; i++) {
-        join_path(files, registry_directories[i], path);
+        data_path_join(files->directory, registry_directories[i], path);
         error = durable_make_directory(path, why);
     }
     return error;
@@ -496,7 +492,7 @@ enum error cluster_files_bootstrap(const struct cluster_files *files, struct buf
 
 bool cluster_files_has_bootstrap(const char *directory)
 {
-    char path[512];
+    char path[DATA_PATH_SIZE];
 
     return snprintf(path, sizeof path, "%s/" BOOTSTRAP_FILE, directory) < (int)sizeof path &&
            access(path, F_OK) == 0;
@@ -539,9 +535,9 @@ enum error cluster_files_add_bootstrap(const struct cluster_files *files, struct
 
 enum error cluster_files_bootstrap_done(const struct cluster_files *files, struct reason *why)
 {
-    char path[512];
+    char path[DATA_PATH_SIZE];
 
-    join_path(files, BOOTSTRAP_FILE, path);
+    data_path_join(files->directory, BOOTSTRAP_FILE, path);
     FAILPOINT("bootstrap.before_done");
     if (unlink(path) != 0) {
         return errno == ENOENT ? OK : fail_errno(why, errno, "remove %s", path);

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/failpoint.h"
 #include "base/log.h"
+#include "node/cluster/data_path.h"
 #include "node/cluster/files.h"
 
 #include <dirent.h>
@@ -13,51 +14,16 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
-#define PATH_SIZE 768
-#define ASIDE     "quarantine/member"
-#define FORMER    RECOVERY_DIRECTORY "/former.json"
-
-static void join_path(const char *directory, const char *name, char path[PATH_SIZE])
-{
-    CHECK(snprintf(path, PATH_SIZE, "%s/%s", directory, name) < PATH_SIZE);
-}
-
-static bool is_there(const char *directory, const char *name)
-{
-    char path[PATH_SIZE];
-
-    join_path(directory, name, path);
-    return access(path, F_OK) == 0;
-}
-
-/* rename(2) within the directory. A missing source was moved earlier. */
-static enum error move(const char *directory, const char *from, const char *to, struct reason *why)
-{
-    char source[PATH_SIZE], target[PATH_SIZE];
-
-    join_path(directory, from, source);
-    join_path(directory, to, target);
-    return rename(source, target) == 0 || errno == ENOENT
-               ? OK
-               : fail_errno(why, errno, "move %s to %s", source, target);
-}
+#define ASIDE  "quarantine/member"
+#define FORMER RECOVERY_DIRECTORY "/former.json"
 
 static enum error sync_part(const char *directory, const char *name, struct reason *why)
 {
-    char path[PATH_SIZE];
+    char path[DATA_PATH_SIZE];
 
-    join_path(directory, name, path);
+    data_path_join(directory, name, path);
     return durable_sync_directory(path, why);
-}
-
-static int remove_one(const char *path, const struct stat *info, int kind, struct FTW *at)
-{
-    (void)info;
-    (void)kind;
-    (void)at;
-    return remove(path);
 }
 
 /* The root cannot be removed, and entries created by mkfs stay. */
@@ -71,42 +37,32 @@ static int empty_one(const char *path, const struct stat *info, int kind, struct
                : -1;
 }
 
-static enum error remove_part(const char *directory, const char *name, struct reason *why)
-{
-    char path[PATH_SIZE];
-
-    join_path(directory, name, path);
-    return nftw(path, remove_one, 8, FTW_DEPTH | FTW_PHYS) == 0 || errno == ENOENT
-               ? OK
-               : fail_errno(why, errno, "remove %s", path);
-}
-
 bool recovery_is_interrupted(const char *directory)
 {
-    return !is_there(directory, IDENTITY_FILE) && is_there(directory, FORMER);
+    return !data_path_exists(directory, IDENTITY_FILE) && data_path_exists(directory, FORMER);
 }
 
 enum error recovery_files_begin(const char *directory, struct reason *why)
 {
-    char path[PATH_SIZE];
+    char path[DATA_PATH_SIZE];
     enum error error = recovery_files_drop(directory, why);
 
-    join_path(directory, RECOVERY_DIRECTORY, path);
+    data_path_join(directory, RECOVERY_DIRECTORY, path);
     return error == OK ? durable_make_directory(path, why) : error;
 }
 
 enum error recovery_files_drop(const char *directory, struct reason *why)
 {
     PRE(!recovery_is_interrupted(directory));
-    return remove_part(directory, RECOVERY_DIRECTORY, why);
+    return data_path_remove(directory, RECOVERY_DIRECTORY, why);
 }
 
 enum error recovery_files_commit(const char *directory, struct reason *why)
 {
-    char path[PATH_SIZE];
-    enum error error = remove_part(directory, ASIDE, why);
+    char path[DATA_PATH_SIZE];
+    enum error error = data_path_remove(directory, ASIDE, why);
 
-    join_path(directory, ASIDE, path);
+    data_path_join(directory, ASIDE, path);
     if (error == OK) {
         error = durable_make_directory(path, why);
     }
@@ -115,7 +71,7 @@ enum error recovery_files_commit(const char *directory, struct reason *why)
     }
     FAILPOINT("recovery.before_commit");
     if (error == OK) {
-        error = move(directory, IDENTITY_FILE, FORMER, why);
+        error = data_path_move(directory, IDENTITY_FILE, FORMER, why);
     }
     if (error == OK) {
         error = sync_part(directory, RECOVERY_DIRECTORY, why);
@@ -140,7 +96,7 @@ static enum error copy_files(const char *from, const char *to, struct reason *wh
         return fail_errno(why, errno, "read %s", from);
     }
     while (error == OK && (item = readdir(dir)) != NULL) {
-        char path[PATH_SIZE + 256];
+        char path[DATA_PATH_SIZE + 256];
 
         if (strcmp(item->d_name, ".") != 0 && strcmp(item->d_name, "..") != 0) {
             snprintf(path, sizeof path, "%s/%s", from, item->d_name);
@@ -156,9 +112,9 @@ static enum error copy_files(const char *from, const char *to, struct reason *wh
 static enum error replace_content(const char *directory, const char *name, const char *new,
                                   struct reason *why)
 {
-    char source[PATH_SIZE], target[PATH_SIZE];
+    char source[DATA_PATH_SIZE], target[DATA_PATH_SIZE];
 
-    join_path(directory, new, source);
+    data_path_join(directory, new, source);
     CHECK(snprintf(target, sizeof target, "%s/%s/.", directory, name) < (int)sizeof target);
     LOG_WARN("%s is on a separate disk: its old content is not kept", target);
     if (nftw(target, empty_one, 8, FTW_DEPTH | FTW_PHYS) != 0) {
@@ -176,27 +132,27 @@ static bool is_link(const char *path)
 
 static enum error replace_part(const char *directory, const char *name, struct reason *why)
 {
-    char source[PATH_SIZE], target[PATH_SIZE], new[64], aside[64];
+    char source[DATA_PATH_SIZE], target[DATA_PATH_SIZE], new[64], aside[64];
     enum error error;
 
     snprintf(new, sizeof new, RECOVERY_DIRECTORY "/%s", name);
     snprintf(aside, sizeof aside, ASIDE "/%s", name);
-    if (!is_there(directory, new)) {
+    if (!data_path_exists(directory, new)) {
         return OK; /* An earlier try has moved it into place. */
     }
-    join_path(directory, name, source);
-    join_path(directory, aside, target);
+    data_path_join(directory, name, source);
+    data_path_join(directory, aside, target);
     if (is_link(source)) {
         errno = EXDEV;
     } else if (rename(source, target) == 0 || errno == ENOENT) {
         FAILPOINT("recovery.between_parts");
-        return move(directory, new, name, why);
+        return data_path_move(directory, new, name, why);
     }
     if (errno != EXDEV && errno != EBUSY) {
         return fail_errno(why, errno, "move %s to %s", source, target);
     }
     error = replace_content(directory, name, new, why);
-    return error == OK ? remove_part(directory, new, why) : error;
+    return error == OK ? data_path_remove(directory, new, why) : error;
 }
 
 enum error recovery_files_finish(const char *directory, struct reason *why)
@@ -209,7 +165,8 @@ enum error recovery_files_finish(const char *directory, struct reason *why)
         error = replace_part(directory, parts[i], why);
     }
     if (error == OK) {
-        error = move(directory, RECOVERY_DIRECTORY "/" RECOVERY_REPORT, RECOVERY_REPORT, why);
+        error =
+            data_path_move(directory, RECOVERY_DIRECTORY "/" RECOVERY_REPORT, RECOVERY_REPORT, why);
     }
     if (error == OK) {
         error = sync_part(directory, ASIDE, why);
@@ -219,14 +176,14 @@ enum error recovery_files_finish(const char *directory, struct reason *why)
     }
     FAILPOINT("recovery.before_identity");
     if (error == OK) {
-        error = move(directory, RECOVERY_DIRECTORY "/" IDENTITY_FILE, IDENTITY_FILE, why);
+        error = data_path_move(directory, RECOVERY_DIRECTORY "/" IDENTITY_FILE, IDENTITY_FILE, why);
     }
     if (error == OK) {
         error = durable_sync_directory(directory, why);
     }
     FAILPOINT("recovery.after_identity");
     if (error == OK) {
-        error = move(directory, FORMER, ASIDE "/" IDENTITY_FILE, why);
+        error = data_path_move(directory, FORMER, ASIDE "/" IDENTITY_FILE, why);
     }
     return error == OK ? recovery_files_drop(directory, why) : error;
 }

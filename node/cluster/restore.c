@@ -7,6 +7,7 @@
 #include "base/durable.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "node/cluster/data_path.h"
 #include "node/cluster/init.h"
 #include "node/core/control/catalog_machine.h"
 #include "raft/surviving_state.h"
@@ -33,25 +34,19 @@
 /* Changes the catalog by commands, as the log would. The result is written as the snapshot that the
  * new log begins with. */
 
-#define PATH_SIZE 512
-#define BATCH     1000u /* Blobs in one command. */
-
-static void join_path(const struct cluster_restore *restore, const char *name, char path[PATH_SIZE])
-{
-    CHECK(snprintf(path, PATH_SIZE, "%s/%s", restore->files.directory, name) < PATH_SIZE);
-}
+#define BATCH 1000u /* Blobs in one command. */
 
 /* --- the directory ---------------------------------------------------------------------------- */
 
 /* Create the directory, or remove its files; it has no subdirectories. */
 static enum error empty(const struct cluster_restore *restore, const char *name, struct reason *why)
 {
-    char path[PATH_SIZE];
+    char path[DATA_PATH_SIZE];
     struct dirent *entry;
     enum error error;
     DIR *directory;
 
-    join_path(restore, name, path);
+    data_path_join(restore->files.directory, name, path);
     error = durable_make_directory(path, why);
     if (error != OK) {
         return error;
@@ -129,11 +124,11 @@ enum error cluster_restore_begin(struct cluster_restore *restore, const struct r
                                  struct reason *why)
 {
     size_t n_rows = fill_rows(restore);
-    char path[PATH_SIZE];
+    char path[DATA_PATH_SIZE];
     enum error error = claim(restore, why);
 
     if (error == OK) {
-        join_path(restore, "meta", path);
+        data_path_join(restore->files.directory, "meta", path);
         error = catalog_open(path, restore->rows, n_rows, &restore->catalog, why);
     }
     if (error == OK) {
@@ -312,9 +307,9 @@ static void close_stores(struct cluster_restore *restore)
 
 static enum error remove_mark(const struct cluster_restore *restore, struct reason *why)
 {
-    char path[PATH_SIZE];
+    char path[DATA_PATH_SIZE];
 
-    join_path(restore, RESTORING_FILE, path);
+    data_path_join(restore->files.directory, RESTORING_FILE, path);
     if (unlink(path) != 0 && errno != ENOENT) {
         return fail_errno(why, errno, "remove %s", path);
     }
