@@ -226,24 +226,38 @@ bool caller_take_header(struct exchange *exchange)
 
 /* --- checking again --------------------------------------------------------------------------- */
 
-bool caller_login_has_ended(const struct exchange *exchange, struct reason *why)
+/* Checks that the caller's login still counts, and with_rights, the rights that the request has
+ * used so far. */
+static enum error check_login(struct exchange *exchange, struct catalog_txn *txn, bool with_rights,
+                              struct reason *why)
 {
     struct auth_context auth = auth_context_of(exchange);
     uint64_t now_ms = agreed_time_ms(exchange->worker);
+    enum error error;
+
+    auth.rights = with_rights ? auth.rights : BYTES_NONE;
+    error = auth_context_check(txn, &auth, now_ms, why);
+    /* The client's certificate is known only to the member that forwards a request. */
+    if (error == OK && auth.credential.issuer[0] != '\0' && !exchange->is_internal &&
+        !certificate_still_counts(exchange, txn, now_ms)) {
+        error = fail(why, ERROR_UNAUTHORIZED, "your certificate is no longer accepted");
+    }
+    return error;
+}
+
+bool caller_login_has_ended(struct exchange *exchange, struct reason *why)
+{
     struct catalog_txn txn;
     enum error error;
 
-    auth.rights = BYTES_NONE;
     catalog_read(exchange->worker->catalog, &txn);
-    error = auth_context_check(&txn, &auth, now_ms, why);
+    error = check_login(exchange, &txn, false, why);
     catalog_read_end(&txn);
     return error != OK;
 }
 
 static enum error check_again(struct exchange *exchange, struct reason *why)
 {
-    const struct auth_context auth = auth_context_of(exchange);
-    uint64_t now_ms = agreed_time_ms(exchange->worker);
     struct identity identity = exchange->identity;
     struct catalog_txn txn;
     enum error error;
@@ -251,11 +265,7 @@ static enum error check_again(struct exchange *exchange, struct reason *why)
     catalog_read(exchange->worker->catalog, &txn);
     identity.txn = &txn;
     identity.rights = NULL;
-    error = auth_context_check(&txn, &auth, now_ms, why);
-    if (error == OK && auth.credential.issuer[0] != '\0' &&
-        !certificate_still_counts(exchange, &txn, now_ms)) {
-        error = fail(why, ERROR_UNAUTHORIZED, "your certificate is no longer accepted");
-    }
+    error = check_login(exchange, &txn, true, why);
     if (error == OK) {
         error = caller_decide(exchange, &identity, NULL);
         if (error != OK) { /* The decision's own text may name the owner of a virtual name. */

@@ -54,7 +54,7 @@ void exchange_write_credential(const struct exchange *exchange, struct buffer *o
 enum error caller_decide(const struct exchange *exchange, const struct identity *identity,
                          struct reason *why) MUST_USE;
 /* Is the caller a user whose login no longer counts, by this node's catalog? Sets why only then. */
-bool caller_login_has_ended(const struct exchange *exchange, struct reason *why);
+bool caller_login_has_ended(struct exchange *exchange, struct reason *why);
 /* Take the credential from a check that succeeded, after exchange_log_in_as(). */
 void caller_take_check(struct exchange *exchange, const struct login_check *check);
 /* Take it from the exchange's token, with the limits of the key behind that. */
