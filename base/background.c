@@ -231,6 +231,17 @@ void background_cancel(struct background_job *job)
     CHECK(pthread_mutex_unlock(&lock) == 0);
 }
 
+bool background_drop(const struct background_job *job)
+{
+    if (!may_be_refused(job)) {
+        return false;
+    }
+    CHECK(pthread_mutex_lock(&lock) == 0);
+    refusals.dropped++;
+    CHECK(pthread_mutex_unlock(&lock) == 0);
+    return true;
+}
+
 bool background_is_canceled(void)
 {
     return own_job != NULL && atomic_load(&own_job->is_canceled);

@@ -61,6 +61,9 @@ bool background_start(struct mailbox *home, struct background_job *job) MUST_USE
 /* Call this on the job's loop if its result is no longer needed. If the job has not started yet, it
  * gives up its place, and done() is called later without run(). */
 void background_cancel(struct background_job *job);
+/* For the run() of a job whose client has probably left. Returns true, and counts the job as
+ * dropped, if it may skip its work: that is so for the jobs that a full queue would refuse. */
+bool background_drop(const struct background_job *job) MUST_USE;
 /* Returns true if this thread runs a job that was canceled. It is cheap enough for every round of a
  * long loop. Nobody uses the result of such a job, but a partial one must not be cached. */
 bool background_is_canceled(void);
@@ -90,6 +93,7 @@ struct background_counts {
     size_t waiting_reads, waiting_writes, waiting_claims; /* Those that have not started yet. */
     /* The jobs and claims that were refused since the start, by the limit that they exceeded. */
     uint64_t refused_client, refused_visitors, refused_total;
+    uint64_t dropped; /* Since the start; see background_drop(). */
 };
 
 /* Any thread may call this. */

@@ -62,8 +62,8 @@ static void run_cb(struct background_job *job)
 {
     struct exchange_job *self = container_of(job, struct exchange_job, job);
 
-    if (!job->is_required && !job->is_for_write && atomic_load(&self->has_hung_up) &&
-        clock_monotonic_ms() - self->queued_ms >= ABANDONED_MS) {
+    if (atomic_load(&self->has_hung_up) && clock_monotonic_ms() - self->queued_ms >= ABANDONED_MS &&
+        background_drop(job)) {
         self->is_abandoned = true;
     } else if (self->exchange->has_background_view) {
         run_in_view(self);

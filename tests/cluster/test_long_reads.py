@@ -128,7 +128,8 @@ def test_a_full_queue_stops_no_write_and_refuses_no_helm_or_oci_client(failpoint
 
     def samples():
         lines = cluster.call(1, "/metrics").body.decode().splitlines()
-        return {line.split('"')[1]: int(line.split()[1]) for line in lines if line.startswith("caisson_background_")}
+        return {line.split('"')[1]: int(line.split()[1]) for line in lines
+                if line.startswith(("caisson_background_waiting", "caisson_background_refused"))}
 
     with clients:
         clients.callback(failpoints.write_text, "")
@@ -173,6 +174,7 @@ def test_a_request_that_has_waited_is_dropped_if_its_client_has_hung_up(failpoin
         caisson.let_pass(1)
         failpoints.write_text("")
         assert [client.answer("GET").status for client in (running, *waiting)] == [200, 429, 200]
+        assert b"\ncaisson_background_dropped_jobs_total 1\n" in cluster.call(1, "/metrics").body
 
 
 @pytest.mark.long

@@ -20,6 +20,7 @@
 
 #define WAITING "caisson_background_waiting_jobs"
 #define REFUSED "caisson_background_refused_jobs_total"
+#define DROPPED "caisson_background_dropped_jobs_total"
 
 static void print_longest(const char *loop, const struct turn_record *record, struct buffer *out)
 {
@@ -69,6 +70,10 @@ static void background_metrics(struct buffer *out)
     buffer_print(out, REFUSED "{reason=\"account\"} %" PRIu64 "\n", counts.refused_client);
     buffer_print(out, REFUSED "{reason=\"anonymous\"} %" PRIu64 "\n", counts.refused_visitors);
     buffer_print(out, REFUSED "{reason=\"node\"} %" PRIu64 "\n", counts.refused_total);
+    buffer_append_string(out,
+                         "# HELP " DROPPED " Long reads that were dropped because their client "
+                         "had hung up.\n# TYPE " DROPPED " counter\n");
+    buffer_print(out, DROPPED " %" PRIu64 "\n", counts.dropped);
 }
 
 static bool is_nearly_used(uint64_t used, uint64_t most)
