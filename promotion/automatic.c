@@ -237,6 +237,7 @@ static void take_tag(struct taking *taking, const struct automatic_thing *thing,
     struct tag_record record;
     struct reason why = {""};
     const char *code = "";
+    enum error error;
 
     if (attachment_tag_is(thing->tag) && catalog_level(txn) >= LEVEL_GUARANTEES) {
         return; /* No request may set such a tag either: see promotion_request_check(). */
@@ -253,13 +254,13 @@ static void take_tag(struct taking *taking, const struct automatic_thing *thing,
         return;
     }
     planned.root = record.digest;
-    /* See follows_its_part() in plan.c. A blocked promotion must not hold up other tags. */
-    if (stage_tag_check(txn, taking->stage, &planned, thing->tag, &code, &why) != OK &&
-        (strcmp(code, "VERSION_TAKEN") != 0 || count_tags(taking) > 1 ||
-         !stage_tag_names_part(txn, &planned, thing->tag))) {
-        if (strcmp(code, "TAG_NOT_ALLOWED") != 0) {
-            audit_left_out(taking, thing->repository, thing->tag, code, why.text);
-        }
+    error = stage_tag_check_automatic(txn, taking->stage, &planned, thing->tag, count_tags(taking),
+                                      &code, &why);
+    if (strcmp(code, "TAG_NOT_ALLOWED") == 0) {
+        return; /* The tag is not meant for this stage. */
+    }
+    if (error != OK) {
+        audit_left_out(taking, thing->repository, thing->tag, code, why.text);
         return;
     }
     if (tag_names_part(txn, thing->repository, thing->tag,

@@ -471,13 +471,16 @@ static enum error check_expects(const struct promotion_request *request,
     return OK;
 }
 
-/* If a part of an index has taken its version, the part's promotion looks like a success. So the
- * index gets a promotion, too, which the tag rules then block with the reason. */
-static bool follows_its_part(struct catalog_txn *txn, const struct promotion *promotion)
+static enum error check_tag_rules(struct catalog_txn *txn, const struct stage *stage,
+                                  const struct promotion *promotion, struct reason *why)
 {
-    return promotion_is(promotion, KIND_AUTOMATIC) && promotion->n_items == 1 &&
-           promotion->items[0].n_tags == 1 &&
-           stage_tag_names_part(txn, &promotion->items[0], promotion->items[0].tags[0].name);
+    const struct promotion_item *item = promotion->items;
+    const char *code;
+
+    if (promotion_is(promotion, KIND_AUTOMATIC) && promotion->n_items == 1 && item->n_tags == 1) {
+        return stage_tag_check_automatic(txn, stage, item, item->tags[0].name, 1, &code, why);
+    }
+    return stage_tags_check(txn, stage, promotion, &code, why);
 }
 
 /* Replace the reason why a source is not in the stage before the target with one that names the
@@ -518,7 +521,6 @@ enum error plan_make(struct catalog_txn *txn, const struct pipeline *pipeline,
 {
     const struct stage *stage;
     enum error error = find_stages(pipeline, request->to, &stage, why);
-    const char *code;
     size_t i;
 
     PRE(out->n_items == request->n_items);
@@ -547,9 +549,7 @@ enum error plan_make(struct catalog_txn *txn, const struct pipeline *pipeline,
         expect_tags(txn, request, &out->items[i]);
     }
     error = check_expects(request, out, why);
-    if (error == OK && !follows_its_part(txn, out)) {
-        error = stage_tags_check(txn, stage, out, &code, why);
-    }
+    error = error != OK ? error : check_tag_rules(txn, stage, out, why);
     return error != OK ? error : plan_again(txn, pipeline, out, why);
 }
 

@@ -183,8 +183,8 @@ bool pipeline_tag_is_version(struct catalog_txn *txn, const struct pipeline *pip
     return false;
 }
 
-bool stage_tag_names_part(struct catalog_txn *txn, const struct promotion_item *item,
-                          struct bytes tag)
+/* Does the tag in the item's target name an entry of the index that is the item's root? */
+static bool names_part(struct catalog_txn *txn, const struct promotion_item *item, struct bytes tag)
 {
     struct tag_record record;
 
@@ -216,7 +216,7 @@ enum error stage_tag_check(struct catalog_txn *txn, const struct stage *stage,
         }
         digest_format(&interval.digest, other);
         *code = "VERSION_TAKEN";
-        if (stage_tag_names_part(txn, item, tag)) {
+        if (names_part(txn, item, tag)) {
             return fail(why, ERROR_CONFLICT,
                         "%.*s:%.*s is a version, and was set to %.19s, which is only a part of "
                         "this index and was promoted before the index was pushed: a version is "
@@ -230,6 +230,17 @@ enum error stage_tag_check(struct catalog_txn *txn, const struct stage *stage,
             BYTES_ARG(item->target), BYTES_ARG(tag), other);
     }
     return OK;
+}
+
+enum error stage_tag_check_automatic(struct catalog_txn *txn, const struct stage *stage,
+                                     const struct promotion_item *item, struct bytes tag,
+                                     size_t n_tags, const char **code, struct reason *why)
+{
+    /* A blocked promotion must not hold up other tags. */
+    bool follows_part = n_tags == 1 && names_part(txn, item, tag);
+    enum error error = stage_tag_check(txn, stage, item, tag, code, follows_part ? NULL : why);
+
+    return follows_part ? OK : error;
 }
 
 enum error stage_tags_check(struct catalog_txn *txn, const struct stage *stage,

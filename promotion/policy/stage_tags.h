@@ -44,11 +44,6 @@ bool stage_tag_is_version(struct catalog_txn *txn, const struct stage *stage, st
 bool pipeline_tag_is_version(struct catalog_txn *txn, const struct pipeline *pipeline,
                              struct bytes tag);
 
-/* Does the tag in the item's target name an entry of the index that is the item's root? Never below
- * LEVEL_VERIFIED. */
-bool stage_tag_names_part(struct catalog_txn *txn, const struct promotion_item *item,
-                          struct bytes tag);
-
 /* Check that a planned promotion may set its tags. ERROR_INVALID (*code "TAG_NOT_ALLOWED"), or
  * ERROR_CONFLICT ("VERSION_TAKEN") if a version has ever named another image; with a sentence. */
 enum error stage_tags_check(struct catalog_txn *txn, const struct stage *stage,
@@ -59,5 +54,14 @@ enum error stage_tags_check(struct catalog_txn *txn, const struct stage *stage,
 enum error stage_tag_check(struct catalog_txn *txn, const struct stage *stage,
                            const struct promotion_item *item, struct bytes tag, const char **code,
                            struct reason *why) MUST_USE;
+
+/* Like stage_tag_check(), before an automatic promotion with n_tags tags is opened. If a part of an
+ * index has taken its version, the part's promotion looks like a success. So if that is the only
+ * tag, this returns OK, and the index gets a promotion, which the tag rules then block with the
+ * reason. *code is set even then, but why is not. There is no such exception below LEVEL_VERIFIED.
+ */
+enum error stage_tag_check_automatic(struct catalog_txn *txn, const struct stage *stage,
+                                     const struct promotion_item *item, struct bytes tag,
+                                     size_t n_tags, const char **code, struct reason *why) MUST_USE;
 
 #endif
