@@ -706,6 +706,7 @@ paths:
   /api/v1/lost/tags:
     get:
       summary: List the tags whose content no running node has
+      description: The list includes images that are nested too deeply or are too large to be checked.
       operationId: listLostTags
       tags: [Storage]
       x-caisson-right: admin

@@ -4,6 +4,7 @@
 #include "base/json.h"
 #include "node/api/cluster/cluster.h"
 #include "node/api/operation.h"
+#include "node/api/read.h"
 #include "node/content/content.h"
 #include "node/content/copy_time.h"
 #include "node/core/control/control.h"
@@ -14,6 +15,7 @@
 #include "store/blobs/read.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/holders.h"
+#include "store/catalog/content/image_cursor.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/repositories/blob_commands.h"
@@ -21,7 +23,6 @@
 
 #define CLAIM_BATCH 256u
 #define TAGS_MAX    10000u /* Listed at most. */
-#define DEPTH_MAX   16u    /* Of indexes within indexes. */
 
 /* --- files that the log does not know --------------------------------------------------------- */
 
@@ -125,25 +126,32 @@ static bool is_missing(const struct tag_search *search, const struct digest *dig
     return true;
 }
 
-static bool is_whole(const struct tag_search *search, const struct digest *digest, unsigned depth)
+static bool has_missing_reference(const struct tag_search *search,
+                                  const struct manifest_record *manifest)
 {
-    struct manifest_record manifest;
     struct reference reference;
 
-    if (is_missing(search, digest)) {
-        return false;
-    }
-    if (catalog_manifest(search->txn, search->repository, digest, &manifest) != OK) {
-        return depth > 0; /* An index may name images that were left out on purpose. */
-    }
-    REFERENCE_FOR_EACH (reference, &manifest) {
-        if (reference.kind == REFERENCE_MANIFEST && depth < DEPTH_MAX
-                ? !is_whole(search, &reference.digest, depth + 1)
-                : !reference.external && is_missing(search, &reference.digest)) {
-            return false;
+    REFERENCE_FOR_EACH (reference, manifest) {
+        if (!reference.external && is_missing(search, &reference.digest)) {
+            return true;
         }
     }
-    return true;
+    return false;
+}
+
+/* The repository must have the root, but an index may name images that were left out on purpose. An
+ * image that is too deep or too large to check does not count as whole. */
+static bool is_whole(const struct tag_search *search, const struct digest *root)
+{
+    struct image_cursor cursor;
+    bool has_root = false, has_gap = is_missing(search, root);
+
+    image_cursor_open(&cursor, search->txn, search->repository, root, 0);
+    while (!has_gap && image_cursor_next(&cursor)) {
+        has_root = true;
+        has_gap = has_missing_reference(search, &cursor.at->record);
+    }
+    return image_cursor_close(&cursor, NULL) == OK && has_root && !has_gap;
 }
 
 static json_t *tag_json(const struct tag_search *search, struct bytes tag,
@@ -156,7 +164,7 @@ static json_t *tag_json(const struct tag_search *search, struct bytes tag,
                        interval.from_promotion.size > 0;
 
     INTERVAL_FOR_EACH_BACK (interval, search->txn, search->repository, tag, SIZE_MAX) {
-        if (is_whole(search, &interval.digest, 0)) {
+        if (is_whole(search, &interval.digest)) {
             whole = interval.digest;
             break;
         }
@@ -169,8 +177,7 @@ static json_t *tag_json(const struct tag_search *search, struct bytes tag,
 static enum error tags_get(struct api_call *call)
 {
     struct tag_search search = {
-        .txn = call->txn,
-        .counts_bucket = !bytes_equal_string(api_query(call, "without_bucket"), "true")};
+        .txn = call->txn, .counts_bucket = !query_is(call->exchange, "without_bucket", "true")};
     json_t *tags = json_array();
     struct bytes repository, tag;
     struct tag_record record;
@@ -180,7 +187,7 @@ static enum error tags_get(struct api_call *call)
     REPOSITORY_FOR_EACH (repository, call->txn, BYTES_NONE) {
         search.repository = repository;
         TAG_RECORD_FOR_EACH (tag, record, call->txn, repository) {
-            if (!is_whole(&search, &record.digest, 0) && ++n <= TAGS_MAX) {
+            if (!is_whole(&search, &record.digest) && ++n <= TAGS_MAX) {
                 json_array_append_new(tags, tag_json(&search, tag, &record.digest));
             }
         }
