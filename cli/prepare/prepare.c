@@ -181,7 +181,7 @@ static enum error wait_for(struct preparing *preparing, const char *text, const 
     unsigned pause_ms = PAUSE_MIN_MS + PAUSE_STEP_MS * preparing->n_pauses;
     enum error error = preparing->vacancy != NULL
                            ? OK
-                           : vacancy_open(&preparing->config, &preparing->vacancy, why);
+                           : vacancy_open(&preparing->config, text, &preparing->vacancy, why);
 
     if (error != OK) {
         return error;

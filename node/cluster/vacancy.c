@@ -333,10 +333,10 @@ static enum error start(struct vacancy *vacancy, const struct config *config, co
     return error;
 }
 
-enum error vacancy_open(const struct config *config, struct vacancy **out, struct reason *why)
+enum error vacancy_open(const struct config *config, const char *text, struct vacancy **out,
+                        struct reason *why)
 {
-    return start(memory_zero(sizeof **out), config, "this node is not a member of a cluster yet",
-                 out, why);
+    return start(memory_zero(sizeof **out), config, text, out, why);
 }
 
 enum error vacancy_open_fenced(const struct config *config, const char *cluster,

@@ -12,10 +12,10 @@ struct config;
 struct tls_context;
 struct vacancy;
 
-/* config is borrowed until the close. Fails if a port is taken. */
-enum error vacancy_open(const struct config *config, struct vacancy **out,
+/* config is borrowed until the close. text is as for vacancy_tell(). Fails if a port is taken. */
+enum error vacancy_open(const struct config *config, const char *text, struct vacancy **out,
                         struct reason *why) MUST_USE;
-/* The same for a fenced member (node/cluster/fence_notice.h), with its first sentence. At
+/* The same for a fenced member (node/cluster/fence_notice.h). At
  * data_listen it uses its own certificate, so that senders of the notice can believe that it is
  * fenced. It takes over the reference to tls. */
 enum error vacancy_open_fenced(const struct config *config, const char *cluster,

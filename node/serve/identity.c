@@ -58,15 +58,15 @@ static enum error join_vacant(const struct config *config, struct cluster_files 
     struct node_identity before;
     struct vacancy *vacancy;
     struct reason unread;
-    enum error error = vacancy_open(config, &vacancy, why);
+    enum error error = vacancy_open(
+        config, "this node is waiting to be admitted to the cluster: see its log for details",
+        &vacancy, why);
 
     /* A damaged node keeps its blobs, which another cluster would take for garbage. */
     if (files->gives_up && cluster_files_identity(config->data_dir, &before, &unread) == OK) {
         options.cluster = before.cluster;
     }
     if (error == OK) {
-        vacancy_tell(vacancy,
-                     "this node is waiting to be admitted to the cluster: see its log for details");
         error = join_cluster(files, &options, why);
         vacancy_close(vacancy);
     }
