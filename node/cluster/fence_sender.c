@@ -110,6 +110,24 @@ static bool has_come_over(struct catalog_txn *txn, const struct consensus_status
     return false;
 }
 
+bool fence_read_unfenced(struct worker *worker, struct catalog_txn *txn, struct fence_record *out)
+{
+    struct consensus_status log;
+    size_t n = 0;
+
+    if (!catalog_fence(txn, out)) {
+        return false;
+    }
+    control_status(worker->control, &log);
+    for (size_t i = 0; i < out->n_targets; i++) {
+        if (!has_come_over(txn, &log, &out->targets[i])) {
+            out->targets[n++] = out->targets[i];
+        }
+    }
+    out->n_targets = n;
+    return true;
+}
+
 static void take_targets(struct fence_sender *sender, struct catalog_txn *txn,
                          const struct fence_record *fence)
 {

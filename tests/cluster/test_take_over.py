@@ -144,6 +144,7 @@ def test_two_take_overs_at_once_make_one_cluster_which_fences_the_old_site_and_g
     assert [result.returncode for result in results] == [0, 0], (results, sites.logs())
     new = sites.identity(2)["cluster"]
     assert {json.loads(result.stdout)["cluster"] for result in results} == {new} != {old}
+    assert [[node["name"] for node in json.loads(result.stdout)["unfenced"]] for result in results] == [["node-1"]] * 2
     assert labels(sites.status(2)) == {name: value for name, value in before.items() if name != "node-1"}
     assert sites.pull(3, "shop/web", "stable") == sites.pull(3, "prod/web", "stable") == manifest
     newer, newer_layer = sites.push(3, "shop/web", "newer")

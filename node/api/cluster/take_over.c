@@ -6,6 +6,7 @@
 #include "base/text/document.h"
 #include "node/api/cluster/site_view.h"
 #include "node/api/operation.h"
+#include "node/cluster/fence_sender.h"
 #include "node/cluster/take_over.h"
 #include "node/cluster/tls_identity.h"
 #include "node/core/config.h"
@@ -56,7 +57,7 @@ void take_over_add_status(struct worker *worker, json_t *cluster)
     struct catalog_txn txn;
 
     catalog_read(worker->catalog, &txn);
-    if (catalog_fence(&txn, &fence)) {
+    if (fence_read_unfenced(worker, &txn, &fence)) {
         json_object_set_new(cluster, "unfenced", unfenced_json(&fence));
         for (size_t i = 0; i < fence.n_targets; i++) {
             json_array_append_new(
@@ -86,7 +87,7 @@ static json_t *done_json(struct worker *worker, struct catalog_txn *txn, struct 
     struct fence_record fence;
     json_t *nodes, *absent;
 
-    if (!catalog_fence(txn, &fence) || !bytes_equal(fence.site, site)) {
+    if (!fence_read_unfenced(worker, txn, &fence) || !bytes_equal(fence.site, site)) {
         return NULL;
     }
     nodes = json_array();
