@@ -151,8 +151,10 @@ def test_a_change_at_a_node_that_cannot_apply_it_is_not_called_refused(cluster):
     sick, other = others(cluster.leader())
     assert cluster.call(sick, "/api/v1/robots").status == 200
     faults(cluster, sick).sync_us = fault_io.FOREVER
-    said = command.run(cluster, "robot", "create", "ci", "--person", "admin", node=sick, code=5)
-    assert "the change was made" in said and cluster.call(other, "/api/v1/robots/ci").status == 200, said
+    # Not by the command line: it reads first, which fails if any other entry has reached the node by then.
+    answer = cluster.call(sick, "/api/v1/robots/ci", "PUT", {"person": "admin"}, timeout=60)
+    assert answer.status == 503 and b"the change was made" in answer.body, answer
+    assert cluster.call(other, "/api/v1/robots/ci").status == 200
 
 
 def test_an_upload_through_a_healthy_node_does_not_wait_for_a_hung_one(cluster):
