@@ -197,8 +197,7 @@ static enum error read_state(struct fork_report *fork, const struct node_identit
     snprintf(from, sizeof from, "%s/meta", fork->directory);
     snprintf(to, sizeof to, "%s/" RECOVERY_DIRECTORY "/meta", fork->directory);
     error = durable_make_directory(to, why);
-    error = error != OK ? error : catalog_copy(from, to, why);
-    error = error != OK ? error : catalog_open(to, rows, n_rows, &catalog, why);
+    error = error != OK ? error : catalog_open_copy(from, to, rows, n_rows, &catalog, why);
     if (error != OK) {
         return error;
     }

@@ -155,13 +155,11 @@ static enum error open_catalog(struct recover *recover, struct reason *why)
 {
     size_t n = command_tables(recover->rows, COMMAND_ROWS_MAX);
     char from[PATH_MAX], to[PATH_MAX];
-    enum error error;
 
     recover->rows[n++] = &recovery_command;
     snprintf(from, sizeof from, "%s/meta", recover->directory);
     snprintf(to, sizeof to, "%s/meta", recover->files.directory);
-    error = catalog_copy(from, to, why);
-    return error == OK ? catalog_open(to, recover->rows, n, &recover->catalog, why) : error;
+    return catalog_open_copy(from, to, recover->rows, n, &recover->catalog, why);
 }
 
 static void uncommitted_cb(void *data, const struct entry *entry, const struct buffer *results)

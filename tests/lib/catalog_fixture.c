@@ -1,5 +1,7 @@
 #include "tests/lib/catalog_fixture.h"
 
+#include <sys/mman.h>
+
 void fixture_add_rows(struct catalog_fixture *fixture, const struct command_row *rows, size_t n)
 {
     size_t i;
@@ -209,6 +211,17 @@ void fixture_hash(struct catalog_fixture *fixture, char text[65])
     table_hash_all(&txn, counted);
     assert_memory_equal(txn.hash, counted, sizeof counted);
     catalog_read_end(&txn);
+}
+
+void fixture_flip_bit(const uint8_t *at, unsigned bit)
+{
+    uint8_t *byte = (uint8_t *)(uintptr_t)at;
+    uint8_t *page = byte - (uintptr_t)at % (uintptr_t)sysconf(_SC_PAGESIZE);
+
+    /* LMDB's map is shared with the file. */
+    assert_int_equal(mprotect(page, 1, PROT_READ | PROT_WRITE), 0);
+    *byte ^= (uint8_t)(1u << bit);
+    assert_int_equal(mprotect(page, 1, PROT_READ), 0);
 }
 
 enum error fixture_delete_manifest(struct catalog_fixture *fixture, const char *repository,

@@ -94,6 +94,10 @@ void fixture_set_level(struct catalog_fixture *fixture, unsigned level);
 /* Check that the catalog's running hash matches its records, and return it. */
 void fixture_hash(struct catalog_fixture *fixture, char text[65]);
 
+/* Flip a bit in the catalog's file, as a bad disk would. at points into a key or a value that a
+ * reader has borrowed; bit is from 0 to 7. */
+void fixture_flip_bit(const uint8_t *at, unsigned bit);
+
 /* Delete a manifest, as the user "cleaner". */
 enum error fixture_delete_manifest(struct catalog_fixture *fixture, const char *repository,
                                    const struct digest *digest);

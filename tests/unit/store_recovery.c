@@ -270,14 +270,14 @@ static void test_recovery__is_refused_without_a_cluster_and_to_former_members(vo
 static uint64_t copy_and_open(const struct catalog_fixture *fixture, char hash[65])
 {
     char directory[] = "/tmp/caisson-copy-XXXXXX";
-    struct catalog_fixture copy = {.n_rows = fixture->n_rows};
+    struct catalog_fixture copy = {0};
     uint64_t index;
 
     assert_non_null(mkdtemp(directory));
-    assert_int_equal(catalog_copy(fixture->directory, directory, NULL), OK);
-    memcpy(copy.rows, fixture->rows, sizeof copy.rows);
     snprintf(copy.directory, sizeof copy.directory, "%s", directory);
-    fixture_open(&copy);
+    assert_int_equal(catalog_open_copy(fixture->directory, directory, fixture->rows,
+                                       fixture->n_rows, &copy.catalog, NULL),
+                     OK);
     index = catalog_applied_index(copy.catalog);
     fixture_hash(&copy, hash);
     fixture_release(&copy);
@@ -301,6 +301,25 @@ static void test_copy__has_the_state_of_a_clean_stop_or_none(void **state)
     fixture_end(&fixture);
 }
 
+static void test_copy__leaves_out_a_catalog_that_was_damaged_before_its_clean_stop(void **state)
+{
+    struct catalog_fixture fixture;
+    struct catalog_txn txn;
+    char hash[65];
+
+    (void)state;
+    form(&fixture);
+    catalog_read(fixture.catalog, &txn);
+    TABLE_FOR_EACH (row, &txn, TABLE_MEMBERS) {
+        fixture_flip_bit(row.value.data + row.value.size - 1, 0);
+    }
+    catalog_read_end(&txn);
+    catalog_close(fixture.catalog);
+    assert_int_equal(copy_and_open(&fixture, hash), 0);
+    fixture_open(&fixture);
+    fixture_release(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -310,6 +329,7 @@ int main(void)
         cmocka_unit_test(test_recovery__content_of_others_is_lost),
         cmocka_unit_test(test_recovery__is_refused_without_a_cluster_and_to_former_members),
         cmocka_unit_test(test_copy__has_the_state_of_a_clean_stop_or_none),
+        cmocka_unit_test(test_copy__leaves_out_a_catalog_that_was_damaged_before_its_clean_stop),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,6 +1,7 @@
 /* Determinism and snapshots: the same entries give the same hash and the same results, on every
  * catalog, however it came by its state. */
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
@@ -16,6 +17,9 @@
 #include "store/catalog/snapshot_stream.h"
 #include "store/catalog/table.h"
 #include "tests/lib/catalog_fuzz.h"
+
+#include <fcntl.h>
+#include <sys/wait.h>
 
 /* A snapshot in memory. */
 struct stream {
@@ -549,6 +553,109 @@ static void test_snapshot__failing_sink_is_told(void **state)
     fixture_release(&fixture);
 }
 
+/* --- damaged catalogs ------------------------------------------------------------------------ */
+
+static enum error exit_at_last_frame(void *data, struct bytes piece)
+{
+    (void)data;
+    if (piece.data[SNAPSHOT_SIZE_SIZE + 1] == FRAME_END) {
+        _exit(0);
+    }
+    return OK;
+}
+
+/* Returns true if a child process completes a snapshot, and false if it stops as a node would. */
+static bool yields_snapshot(struct catalog *catalog)
+{
+    uint64_t index;
+    struct catalog_view *view = catalog_view_open(catalog, &index);
+    pid_t child = fork();
+    int status;
+
+    assert_true(child >= 0);
+    if (child == 0) {
+        dup2(open("/dev/null", O_WRONLY), STDERR_FILENO);
+        _exit(catalog_view_write(view, exit_at_last_frame, NULL, NULL) == OK ? 1 : 2);
+    }
+    assert_int_equal(waitpid(child, &status, 0), child);
+    catalog_view_close(view);
+    assert_true(WIFEXITED(status));
+    assert_true(WEXITSTATUS(status) == 0 || WEXITSTATUS(status) == EXIT_FAIL_STOP);
+    return WEXITSTATUS(status) == 0;
+}
+
+/* Returns a random byte of a key or a value in the table's file, or NULL if there is none. */
+static const uint8_t *pick_byte(struct fuzz *fuzz, struct catalog_txn *txn, enum table table,
+                                bool is_key)
+{
+    const uint8_t *picked = NULL;
+    uint64_t n = 0;
+
+    TABLE_FOR_EACH (row, txn, table) {
+        struct bytes part = is_key ? row.key : row.value;
+
+        if (part.size > 0 && fuzz_number(fuzz, ++n) == 0) {
+            picked = part.data + fuzz_number(fuzz, part.size);
+        }
+    }
+    return picked;
+}
+
+/* Returns false if the table has no such byte. */
+static bool try_flip(struct fuzz *fuzz, struct catalog_fixture *from, struct catalog_fixture *into,
+                     enum table table, bool is_key)
+{
+    unsigned bit = (unsigned)fuzz_number(fuzz, 8);
+    struct catalog_txn txn;
+    struct stream stream;
+    const uint8_t *at;
+
+    catalog_read(from->catalog, &txn);
+    at = pick_byte(fuzz, &txn, table, is_key);
+    if (at != NULL) {
+        fixture_flip_bit(at, bit);
+        if (yields_snapshot(from->catalog)) {
+            uint64_t index = take_snapshot(from->catalog, &stream);
+
+            /* Only the wording of a command's result is no part of the state. */
+            assert_true(table == TABLE_COMMANDS && !is_key);
+            assert_int_equal(restore(into->catalog, index, &stream), OK);
+            assert_same(from, into);
+            buffer_release(&stream.bytes);
+        }
+        fixture_flip_bit(at, bit);
+    }
+    catalog_read_end(&txn);
+    return at != NULL;
+}
+
+static void test_fuzz__a_flipped_bit_in_the_catalog_yields_no_snapshot(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= 5; seed++) {
+        struct catalog_fixture from, into;
+        unsigned n_flips = 0;
+        struct run run;
+
+        fixture_init(&from);
+        fixture_init(&into);
+        run_init(&run, seed);
+        for (unsigned i = 0; i < 200; i++) {
+            run_next(&run);
+            run_apply(&run, from.catalog, NULL);
+        }
+        for (unsigned table = 0; table < TABLE_N; table++) {
+            n_flips += try_flip(&run.fuzz, &from, &into, (enum table)table, true);
+            n_flips += try_flip(&run.fuzz, &from, &into, (enum table)table, false);
+        }
+        assert_true(n_flips >= 20);
+        assert_true(yields_snapshot(from.catalog));
+        run_release(&run);
+        fixture_release(&from);
+        fixture_release(&into);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -561,6 +668,7 @@ int main(void)
         cmocka_unit_test(test_snapshot__damage_is_refused),
         cmocka_unit_test(test_snapshot__a_newer_table_differs_from_a_damaged_name),
         cmocka_unit_test(test_snapshot__failing_sink_is_told),
+        cmocka_unit_test(test_fuzz__a_flipped_bit_in_the_catalog_yields_no_snapshot),
     };
 
     return cmocka_run_group_tests_name("store/snapshot", tests, NULL, NULL);

@@ -15,6 +15,7 @@
 #include "store/catalog/table_file.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 struct catalog_view {
     struct catalog_txn txn;
@@ -44,7 +45,7 @@ struct snapshot_writer {
     void *sink_data;
     struct buffer frame; /* Its size first. */
     enum error error;
-    uint64_t n;
+    uint64_t n, hash[4]; /* Of the records written so far. */
 };
 
 static void frame_begin(struct snapshot_writer *writer, size_t n, enum frame_kind kind)
@@ -96,6 +97,7 @@ static void write_table(struct snapshot_writer *writer, struct catalog_txn *txn,
         pack_bin(&writer->frame, row.value);
         frame_end(writer);
         writer->n++;
+        state_hash_add(writer->hash, table, row.key, row.value);
     }
 }
 
@@ -103,6 +105,15 @@ static void write_end(struct snapshot_writer *writer, const struct catalog_txn *
 {
     char hash[65];
 
+    /* LMDB has no checksums. A snapshot of damaged records could not be restored, but it would
+     * replace the good snapshots and the log, here and on each member that receives it. */
+    if (memcmp(writer->hash, txn->hash, sizeof writer->hash) != 0) {
+        fail_stop("the metadata database in %s is damaged: its records do not match its state "
+                  "hash, so no snapshot or backup was made of it. The next start rebuilds it from "
+                  "the last snapshot and the log. If this happens again, test the machine's disk "
+                  "and memory",
+                  txn->file->directory);
+    }
     state_hash_format(txn->hash, hash);
     frame_begin(writer, 3, FRAME_END);
     pack_uint(&writer->frame, writer->n);

@@ -11,6 +11,8 @@ struct catalog;
 /* Freeze a view of the current state; *index is the last entry in it. The view may be written on
  * another thread while commands are applied. */
 struct catalog_view *catalog_view_open(struct catalog *catalog, uint64_t *index);
+/* Passes the snapshot to sink in pieces, and returns the first error of sink. If the records do not
+ * match the catalog's state hash, it stops the process with fail_stop() before the last piece. */
 enum error catalog_view_write(struct catalog_view *view,
                               enum error (*sink)(void *sink_data, struct bytes piece),
                               void *sink_data, struct reason *why) MUST_USE;

@@ -3,7 +3,11 @@
 #include "base/bytes.h"
 #include "base/durable.h"
 #include "base/error.h"
+#include "base/log.h"
+#include "store/catalog/catalog_read.h"
 #include "store/catalog/catalog_state.h"
+#include "store/catalog/machine/catalog.h"
+#include "store/catalog/table.h"
 
 #include <limits.h>
 #include <stdio.h>
@@ -11,7 +15,7 @@
 
 #define MARKER_LIMIT 256
 
-enum error catalog_copy(const char *from, const char *to, struct reason *why)
+static enum error copy_if_clean(const char *from, const char *to, struct reason *why)
 {
     char name[64] = "", path[PATH_MAX];
     struct buffer marker;
@@ -29,4 +33,37 @@ enum error catalog_copy(const char *from, const char *to, struct reason *why)
     }
     buffer_release(&marker);
     return error;
+}
+
+static bool is_intact(struct catalog *catalog)
+{
+    struct catalog_txn txn;
+    uint64_t hash[4];
+    bool is_equal;
+
+    catalog_read(catalog, &txn);
+    table_hash_all(&txn, hash);
+    is_equal = memcmp(hash, txn.hash, sizeof hash) == 0;
+    catalog_read_end(&txn);
+    return is_equal;
+}
+
+enum error catalog_open_copy(const char *from, const char *to,
+                             const struct command_row *const *rows, size_t n_rows,
+                             struct catalog **out, struct reason *why)
+{
+    enum error error = copy_if_clean(from, to, why);
+
+    error = error == OK ? catalog_open(to, rows, n_rows, out, why) : error;
+    /* The marker's checksum does not show damage from the time when the node was running. */
+    if (error != OK || is_intact(*out)) {
+        return error;
+    }
+    LOG_WARN("the metadata database in %s is damaged; using the snapshot and the log instead",
+             from);
+    catalog_close(*out);
+    *out = NULL;
+    /* Without a valid marker, the catalog starts empty. */
+    error = durable_write(to, CATALOG_MARKER, 0600, BYTES_NONE, why);
+    return error == OK ? catalog_open(to, rows, n_rows, out, why) : error;
 }

@@ -3,9 +3,17 @@
 
 #include "base/error.h"
 
-/* Copy a catalog that no node uses to another directory, where catalog_open() reuses it. Only works
- * after a clean stop: after any other end nothing is copied, and catalog_open() begins with an
- * empty catalog. Changes nothing in from. */
-enum error catalog_copy(const char *from, const char *to, struct reason *why) MUST_USE;
+#include <stddef.h>
+
+struct catalog;
+struct command_row;
+
+/* Copies a catalog that no node uses into the existing directory `to`, and opens the copy like
+ * catalog_open(). The copy is empty, at index 0, unless the catalog was closed cleanly and its
+ * records match its state hash. Changes nothing in `from`. Returns the errors of durable_copy() and
+ * catalog_open(). */
+enum error catalog_open_copy(const char *from, const char *to,
+                             const struct command_row *const *rows, size_t n_rows,
+                             struct catalog **out, struct reason *why) MUST_USE;
 
 #endif
