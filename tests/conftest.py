@@ -31,6 +31,7 @@ ORDER = ("passed", "skipped", "failed", "crashed")
 CRASH_IN_FAILURE = re.compile(r"CRASHED: a process|(ERROR|WARNING|SUMMARY): \w+Sanitizer|:\d+: runtime error: |"
                               r"caisson: (precondition|postcondition|check|impossible) failed: |"
                               r"Failed: Timeout \(?>")
+CAUSED_CRASHES, CALL_HAS_PASSED = pytest.StashKey(), pytest.StashKey()
 HELPERS = pathlib.Path(__file__).resolve().parent / "cluster"
 STATES = tempfile.mkdtemp(prefix="caisson-states.")
 outcomes = {}
@@ -89,8 +90,16 @@ class CrashWatch:
         report = (yield).get_result()
         if report.failed and (note := self.crashes.keep_logs(item.nodeid, report.longreprtext)):
             report.sections.append(("Kept logs", note))
-        expected = item.get_closest_marker("expects_crash")
-        if text := self.crashes.take_report(item.nodeid, expected and expected.args[0]):
+        required = item.get_closest_marker("expects_crash")
+        mark = required or item.get_closest_marker("allows_crash")
+        caused = item.stash.setdefault(CAUSED_CRASHES, [])
+        text = self.crashes.take_report(item.nodeid, mark and mark.args[0], caused)
+        if report.when == "call":
+            item.stash[CALL_HAS_PASSED] = report.passed
+        # Some crashes are found only when the fixtures end.
+        if report.when == "teardown" and required and not caused and item.stash.get(CALL_HAS_PASSED, False):
+            text = text or f"The test has the mark expects_crash, but no crash matches {required.args[0]!r}."
+        if text:
             report.longrepr = f"{text}\n\n{report.longreprtext}".rstrip()
             report.outcome = "failed"
 
@@ -104,7 +113,8 @@ class CrashWatch:
 
 
 def pytest_configure(config):
-    config.addinivalue_line("markers", "expects_crash(pattern): the test causes the crashes that match on purpose")
+    config.addinivalue_line("markers", "expects_crash(pattern): the test must cause a crash that matches")
+    config.addinivalue_line("markers", "allows_crash(pattern): the test may cause crashes that match")
     if HELPERS.is_dir():  # The list of outcomes also works for tests outside this tree.
         config.pluginmanager.register(CrashWatch(config))
     for name, meaning in MARKS.items():

@@ -354,9 +354,10 @@ def keep_logs(title, failure):
         return f"The logs of the nodes are kept in {_keep(title, [failure])}" if _logs else None
 
 
-def take_report(title, expected=None):
+def take_report(title, expected=None, caused=None):
     """Returns a text about the crashes since the last call, and keeps the logs; or None if there were no crashes.
-    expected: a regular expression for the first lines of findings that are caused on purpose."""
+    expected: a regular expression for the first lines of findings that are caused on purpose. These are
+    appended to the list `caused` instead."""
     with _lock:
         for history in _histories.values():
             history.update()
@@ -369,7 +370,9 @@ def take_report(title, expected=None):
             if FATAL_LINE.search(text):  # A sanitizer also writes warnings there.
                 add_finding(f"process {path.suffix[1:]} has a sanitizer report:\n{text.strip()}")
                 path.unlink()
-        findings = [text for text in _findings if not (expected and re.search(expected, text.partition("\n")[0]))]
+        findings = []
+        for text in _findings:
+            (caused if expected and re.search(expected, text.partition("\n")[0]) else findings).append(text)
         _findings.clear()
         report = None
         if findings:

@@ -79,6 +79,18 @@ def test_crashed_command_that_aborts_in_a_skipped_test(tmp_path):
 def test_passed_expected_abort(tmp_path):
     run_stand_in(tmp_path, "kill -ABRT $$")
 
+@pytest.mark.expects_crash("SIGABRT")
+def test_failed_without_the_expected_abort():
+    pass
+
+@pytest.mark.allows_crash("SIGABRT")
+def test_passed_without_an_allowed_abort():
+    pass
+
+@pytest.mark.allows_crash("SIGABRT")
+def test_passed_allowed_abort(tmp_path):
+    run_stand_in(tmp_path, "kill -ABRT $$")
+
 def test_crashed_report_behind_an_expected_exit_code(tmp_path):
     script = 'echo "==1==ERROR: LeakSanitizer: detected memory leaks" >"${ASAN_OPTIONS##*log_path=}.1"; exit 1'
     assert run_stand_in(tmp_path, script, env={}).returncode == 1

@@ -154,7 +154,7 @@ def test_nth_read__fails(cluster):
 
 
 @pytest.mark.parametrize("kind", KINDS)
-@pytest.mark.expects_crash("check failed|with SIGABRT")  # Some allocations of libraries are asserted.
+@pytest.mark.allows_crash("check failed|with SIGABRT")  # Some allocations of libraries are asserted.
 def test_nth_allocation__fails(cluster, kind):
     control, stops, tries = cluster.control, 0, 0
     work = prepare(cluster)
