@@ -170,10 +170,10 @@ static bool file_has(const char *path, const char *text)
     return strstr(content, text) != NULL;
 }
 
-/* The node's process; 0 if it is dead, or the pid belongs to another process by now. */
-static pid_t process_of(const struct drill_faults *injector, const struct drill_node *node)
+/* The process id with which the node was last started; 0 if there is none. */
+static pid_t read_pid(const struct drill_faults *injector, const struct drill_node *node)
 {
-    char path[TEXT], wanted[TEXT], text[32] = "";
+    char path[TEXT], text[32] = "";
     uint64_t pid;
     FILE *file;
 
@@ -190,12 +190,24 @@ static pid_t process_of(const struct drill_faults *injector, const struct drill_
     if (bytes_to_uint(bytes_of_string(text), &pid) != OK || pid == 0 || pid > INT32_MAX) {
         return 0;
     }
+    return (pid_t)pid;
+}
+
+/* The node's process; 0 if it is dead, or the pid belongs to another process by now. */
+static pid_t process_of(const struct drill_faults *injector, const struct drill_node *node)
+{
+    pid_t pid = read_pid(injector, node);
+    char path[TEXT], wanted[TEXT];
+
+    if (pid == 0) {
+        return 0;
+    }
     if (injector->is_ours) {
-        (void)waitpid((pid_t)pid, NULL, WNOHANG);
+        (void)waitpid(pid, NULL, WNOHANG);
     }
     snprintf(path, sizeof path, "/proc/%llu/cmdline", (unsigned long long)pid);
     snprintf(wanted, sizeof wanted, "%s.yaml", node->name);
-    return file_has(path, wanted) ? (pid_t)pid : 0;
+    return file_has(path, wanted) ? pid : 0;
 }
 
 static enum error wait_gone(const struct drill_faults *injector, const struct drill_node *node,
@@ -344,6 +356,15 @@ enum error drill_faults_do(const struct drill_faults *injector, const char *acti
     PRE(node < drill_count_nodes(injector->setup));
     return injector->hook != NULL ? call_hook(injector, action, node, why)
                                   : do_here(injector, action, node, why);
+}
+
+enum error drill_faults_check_child(const struct drill_faults *injector, unsigned node,
+                                    struct reason *why)
+{
+    pid_t pid = read_pid(injector, &injector->setup->nodes[node]);
+
+    PRE(injector->is_ours);
+    return pid == 0 ? OK : drill_check_program(pid, "its process", why);
 }
 
 enum error drill_faults_rehearse(const struct drill_faults *injector, unsigned node,

@@ -62,6 +62,10 @@ enum error drill_faults_can(const struct drill_faults *injector, enum drill_faul
  * restart. Blocking, bounded in time. */
 enum error drill_faults_do(const struct drill_faults *injector, const char *action, unsigned node,
                            struct reason *why) MUST_USE;
+/* For a node of a throw-away cluster after the action "start". ERROR_IO: its process has ended, and
+ * why has the exit code or the signal. It does not block. */
+enum error drill_faults_check_child(const struct drill_faults *injector, unsigned node,
+                                    struct reason *why) MUST_USE;
 /* Perform the action "rehearse", which is `caisson cluster recover --dry-run -o json` on the node's
  * data directory. It may take as long as setup->max_recovery_ms, if that is longer than the limit
  * of a hook. with_errors and output are as for drill_read_program(). */

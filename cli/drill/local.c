@@ -1,7 +1,6 @@
 #include "cli/drill/local.h"
 
 #include "base/bytes.h"
-#include "base/bytes_trim.h"
 #include "base/clock.h"
 #include "base/durable.h"
 #include "base/error.h"
@@ -30,8 +29,10 @@
 #define DISK_SIZE    "320m"
 #define DISK_OPTIONS "size=" DISK_SIZE ",mode=0700"
 #define READY_MS     30000
+#define START_MS     90000 /* A first start makes many syncs, which are slow on a busy disk. */
 #define IP_MS        10000
 #define LOG_MAX      (1024 * 1024)
+#define LOG_SHOWN    340u /* Bytes of a node's log in a message. */
 #define PORT_TRIES   200
 #define STANDBY_SITE "standby"
 
@@ -224,6 +225,8 @@ static enum error write_config(const struct drill_local *local, size_t node, str
         buffer_print(&yaml, "  zone: %s\n  votes: %s\n", zone_of(node),
                      node <= DRILL_LOCAL_ZONES ? "true" : "false");
     }
+    /* A node writes two segments in full when it starts, which is 128 MiB by default. */
+    buffer_print(&yaml, "log_segment_size: 16MiB\n");
     snprintf(name, sizeof name, "node-%zu.yaml", node);
     error = write_file(local, name, buffer_string(&yaml), why);
     buffer_release(&yaml);
@@ -309,45 +312,68 @@ static enum error make_directories(struct drill_local *local, struct reason *why
 
 /* --- life ------------------------------------------------------------------------------------- */
 
-/* The reason is in the last line of its log. */
-static enum error fail_start(const struct drill_local *local, const char *name, struct reason *why)
+/* Returns as many of the last lines as fit into a message, or else the end of the last one. */
+static struct bytes last_lines(struct bytes log)
 {
-    char directory[256];
-    struct reason ignored;
-    struct bytes line;
-    struct buffer log;
-    const char *end;
+    struct bytes tail;
+    ptrdiff_t newline;
 
-    snprintf(directory, sizeof directory, "%s/%s", local->directory, name);
-    line = durable_read(directory, "caisson.log", LOG_MAX, &log, &ignored) == OK
-               ? bytes_trim(buffer_view(&log))
-               : bytes_of_string("it has no log");
-    end = line.size > 0 ? memrchr(line.data, '\n', line.size) : NULL;
-    if (end != NULL) {
-        end++;
-        line = bytes_of(end, line.size - (size_t)(end - (const char *)line.data));
+    while (log.size > 0 && log.data[log.size - 1] == '\n') {
+        log.size--;
     }
-    (void)fail(why, ERROR_TIMEOUT, "%s of the temporary cluster did not start: %.*s", name,
-               BYTES_ARG(line));
-    buffer_release(&log);
-    return ERROR_TIMEOUT;
+    if (log.size <= LOG_SHOWN) {
+        return log;
+    }
+    tail = bytes_slice(log, log.size - LOG_SHOWN, LOG_SHOWN);
+    newline = bytes_find(tail, '\n');
+    return newline < 0 ? tail : bytes_slice(tail, (size_t)newline + 1, tail.size);
 }
 
-static enum error wait_healthy(const struct drill_local *local, const struct drill_setup *setup,
+static enum error fail_start(const struct drill_local *local, const char *name, enum error error,
+                             const struct reason *cause, struct reason *why)
+{
+    struct bytes lines = BYTES_NONE;
+    const char *about_log = "cannot be read";
+    char directory[256];
+    struct buffer log;
+
+    snprintf(directory, sizeof directory, "%s/%s", local->directory, name);
+    if (durable_read(directory, "caisson.log", LOG_MAX, &log, NULL) == OK) {
+        lines = last_lines(buffer_view(&log));
+        about_log = lines.size > 0 ? "ends with: " : "is empty";
+    }
+    (void)fail(why, error, "%s of the temporary cluster did not start: %s; its log %s" BYTES_FMT,
+               name, cause->text, about_log, BYTES_ARG(lines));
+    buffer_release(&log);
+    /* A message is printed as one line. */
+    for (char *at = why->text; (at = strchr(at, '\n')) != NULL;) {
+        *at = '|';
+    }
+    return error;
+}
+
+static enum error wait_healthy(const struct drill_local *local, const struct drill_faults *injector,
                                unsigned node, struct reason *why)
 {
     const struct drill_call call = {
         .method = "GET", .node = node, .path = "/readyz", .timeout_ms = 1000};
-    uint64_t end = clock_monotonic_ms() + READY_MS;
+    uint64_t end = clock_monotonic_ms() + START_MS;
     struct drill_http http;
-    long status;
+    enum error error = OK;
+    struct reason cause;
 
-    drill_http_open(&http, setup);
-    while ((status = drill_http_call(&http, &call)) != 200 && clock_monotonic_ms() < end) {
+    drill_http_open(&http, injector->setup);
+    while (error == OK && drill_http_call(&http, &call) != 200) {
         uv_sleep(50);
+        error = drill_faults_check_child(injector, node, &cause);
+        if (error == OK && clock_monotonic_ms() >= end) {
+            error = fail(&cause, ERROR_TIMEOUT, "it was running, but not ready after %d s",
+                         START_MS / 1000);
+        }
     }
     drill_http_close(&http);
-    return status == 200 ? OK : fail_start(local, setup->nodes[node].name, why);
+    return error == OK ? OK
+                       : fail_start(local, injector->setup->nodes[node].name, error, &cause, why);
 }
 
 /* A new cluster refuses this until it has reached the newest feature level. */
@@ -393,7 +419,7 @@ static enum error start_nodes(struct drill_local *local, struct drill_setup *set
             error = drill_faults_do(&copy, "start", (unsigned)i - 1, why);
         }
         if (error == OK) {
-            error = wait_healthy(local, setup, (unsigned)i - 1, why);
+            error = wait_healthy(local, &copy, (unsigned)i - 1, why);
         }
     }
     return error;

@@ -49,6 +49,13 @@ static char **make_environment(const char *const *added)
     return out;
 }
 
+static enum error fail_with_status(const char *name, int status, struct reason *why)
+{
+    return fail(why, ERROR_IO, "%s failed with %s %d", name,
+                WIFEXITED(status) ? "exit code" : "signal",
+                WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status));
+}
+
 static enum error wait_for(pid_t pid, const char *name, uint64_t timeout_ms, struct reason *why)
 {
     uint64_t end = clock_monotonic_ms() + timeout_ms;
@@ -63,12 +70,7 @@ static enum error wait_for(pid_t pid, const char *name, uint64_t timeout_ms, str
         }
         uv_sleep(POLL_MS);
     }
-    if (WIFEXITED(status) && WEXITSTATUS(status) == 0) {
-        return OK;
-    }
-    return fail(why, ERROR_IO, "%s failed with %s %d", name,
-                WIFEXITED(status) ? "exit code" : "signal",
-                WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status));
+    return WIFEXITED(status) && WEXITSTATUS(status) == 0 ? OK : fail_with_status(name, status, why);
 }
 
 /* output and errors are the descriptors that the program writes to. */
@@ -141,4 +143,11 @@ enum error drill_start_program(const char *const *arguments, const char *output,
     posix_spawn_file_actions_destroy(&actions);
     posix_spawnattr_destroy(&attributes);
     return rv != 0 ? fail_errno(why, rv, "cannot run %s", arguments[0]) : OK;
+}
+
+enum error drill_check_program(pid_t pid, const char *name, struct reason *why)
+{
+    int status = 0;
+
+    return waitpid(pid, &status, WNOHANG) == pid ? fail_with_status(name, status, why) : OK;
 }

@@ -26,5 +26,8 @@ enum error drill_read_program(const char *const *arguments, const char *const *e
 /* Start a program and leave it running, in a session of its own, its output appended to a file. */
 enum error drill_start_program(const char *const *arguments, const char *output, pid_t *pid,
                                struct reason *why) MUST_USE;
+/* Returns ERROR_IO, once, if a program of drill_start_program() has ended. why then has the name,
+ * and the exit code or the signal. It does not block. */
+enum error drill_check_program(pid_t pid, const char *name, struct reason *why) MUST_USE;
 
 #endif

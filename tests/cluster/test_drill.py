@@ -422,6 +422,24 @@ def test_one_node_cannot_hand_over(run):
     assert done.returncode == 1 and "needs a second node" in done.stderr and "Drilling" not in done.stderr, done
 
 
+@pytest.mark.parametrize("last_act, reason", [
+    (r'for (int i = 0; i < 99; i++) dprintf(2, "line %d\n", i); _exit(3)',
+     r"exit code 3; its log ends with: (line \d\d\|)+line 98$"),
+    ("raise(SIGKILL)", "signal 9; its log is empty$")], ids=["exit", "signal"])
+def test_a_node_that_does_not_start_is_reported_with_the_reason(run, tmp_path, last_act, reason):
+    source = """#include <signal.h>
+        #include <stdio.h>
+        #include <string.h>
+        #include <unistd.h>
+        __attribute__((constructor)) static void end_node(int n, char **words) {
+            if (n > 1 && strcmp(words[1], "serve") == 0) { %s; }
+        }""" % last_act
+    subprocess.run(["cc", "-shared", "-fPIC", "-o", tmp_path / "end.so", "-xc", "-"], input=source.encode(), check=True)
+    done = run("drill", "run", "--local", env={**os.environ, "LD_PRELOAD": str(tmp_path / "end.so")})
+    assert done.returncode == 1, done
+    assert re.search("node-1 of the temporary cluster did not start: its process failed with " + reason, done.stderr)
+
+
 def test_a_drill_says_what_it_waits_for(binary, login, cluster):
     cluster.kill(3)
     try:
