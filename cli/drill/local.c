@@ -23,6 +23,7 @@
 #include <sys/mount.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/un.h>
 #include <unistd.h>
 #include <uv.h>
 
@@ -55,14 +56,43 @@ static bool is_free(unsigned port)
     return is_bound;
 }
 
+/* A port is also free before its node starts, and while the node is killed. So drills and the
+ * project's tests reserve each block of ten ports by the name of an abstract socket, which the
+ * kernel frees when the process ends. Returns false if another process has the block. */
+static bool reserve_block(struct drill_local *local, unsigned first_port)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    int size =
+        snprintf(address.sun_path + 1, sizeof address.sun_path - 1, "caisson-ports-%u", first_port);
+    int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+
+    if (fd < 0) {
+        return true; /* A sandbox may forbid such sockets, and the drill works without them. */
+    }
+    local->reservations[local->n_reservations++] = fd;
+    return bind(fd, (struct sockaddr *)&address,
+                (socklen_t)(offsetof(struct sockaddr_un, sun_path) + 1 + (size_t)size)) == 0 ||
+           errno != EADDRINUSE;
+}
+
+static void release_ports(struct drill_local *local)
+{
+    while (local->n_reservations > 0) {
+        close(local->reservations[--local->n_reservations]);
+    }
+}
+
 /* Find a base port B such that B+i, B+20+i and B+40+i are free: the client, log and content ports
  * of node i. */
 static enum error find_ports(struct drill_local *local, struct reason *why)
 {
     for (unsigned attempt = 0; attempt < PORT_TRIES; attempt++) {
-        bool is_good = true;
+        bool is_good;
 
         local->base_port = 10000 + (unsigned)(random_u64() % 2200) * 10;
+        is_good = reserve_block(local, local->base_port) &&
+                  reserve_block(local, local->base_port + 20) &&
+                  reserve_block(local, local->base_port + 40);
         for (unsigned i = 1; i <= local->n_nodes; i++) {
             is_good = is_good && is_free(local->base_port + i) &&
                       is_free(local->base_port + 20 + i) && is_free(local->base_port + 40 + i);
@@ -70,6 +100,7 @@ static enum error find_ports(struct drill_local *local, struct reason *why)
         if (is_good) {
             return OK;
         }
+        release_ports(local);
     }
     return fail(why, ERROR_BUSY, "no free ports on 127.0.0.1");
 }
@@ -495,6 +526,7 @@ void drill_local_stop(struct drill_local *local, const struct drill_faults *inje
             LOG_DEBUG("%s", why.text);
         }
     }
+    release_ports(local);
     remove_network(local);
     if (local->has_mount) {
         snprintf(path, sizeof path, "%s/node-%u", local->directory, local->disk);

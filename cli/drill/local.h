@@ -45,6 +45,8 @@ struct drill_local {
     unsigned base_port, subnet;
     bool has_zones, has_network, has_mount;
     size_t n_namespaces;
+    int reservations[3]; /* Sockets that reserve the ports for clients, log and content. */
+    size_t n_reservations;
 };
 
 /* Fills in the names and URLs of setup->nodes, and the login, which borrows local->password. Call

@@ -53,14 +53,14 @@ _reserved = {}  # By base port: sockets that keep other tests on this machine fr
 
 
 def _reserve(base):
-    """Reserves these three blocks of ten ports; False if another test has them. It binds the name of an abstract
+    """Reserves these three blocks of ten ports; False if a test or a drill has them. It binds the name of an abstract
     socket, which becomes free when this process ends in any way. A node that is killed meanwhile finds its
     ports unchanged."""
     with contextlib.ExitStack() as stack:
         for offset in (0, 100, 200):
             sock = stack.enter_context(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
             try:
-                sock.bind(f"\0caisson-test-ports-{base + offset}")
+                sock.bind(f"\0caisson-ports-{base + offset}")
             except OSError:
                 return False
         _reserved[base] = stack.pop_all()

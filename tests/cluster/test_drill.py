@@ -440,6 +440,20 @@ def test_a_node_that_does_not_start_is_reported_with_the_reason(run, tmp_path, l
     assert re.search("node-1 of the temporary cluster did not start: its process failed with " + reason, done.stderr)
 
 
+@pytest.mark.long
+def test_a_temporary_cluster_reserves_its_ports(binary, tmp_path):
+    def configured_ports():
+        text = "".join(path.read_text() for path in tmp_path.glob("*/node-1.yaml"))
+        return re.findall(r"listen: 127.0.0.1:(\d+)1\n", text)
+
+    with subprocess.Popen([binary, "drill", "run", "--local", "--nodes", "2", *QUICK],
+                          env={**os.environ, "TMPDIR": str(tmp_path)}) as drill:
+        blocks = caisson.wait_until(configured_ports, 90, "the first node has its configuration")
+        sockets = pathlib.Path("/proc/net/unix").read_text(errors="replace").split()
+        drill.wait(300)
+    assert [f"@caisson-ports-{block}0" in sockets for block in blocks] == [True] * 3
+
+
 def test_a_drill_says_what_it_waits_for(binary, login, cluster):
     cluster.kill(3)
     try:
