@@ -422,6 +422,38 @@ def test_one_node_cannot_hand_over(run):
     assert done.returncode == 1 and "needs a second node" in done.stderr and "Drilling" not in done.stderr, done
 
 
+@pytest.mark.parametrize("last_act, reason", [
+    (r'for (int i = 0; i < 99; i++) dprintf(2, "line %d\n", i); _exit(3)',
+     r"exit code 3; its log ends with: (line \d\d\|)+line 98$"),
+    ("raise(SIGKILL)", "signal 9; its log is empty$")], ids=["exit", "signal"])
+def test_a_node_that_does_not_start_is_reported_with_the_reason(run, tmp_path, last_act, reason):
+    source = """#include <signal.h>
+        #include <stdio.h>
+        #include <string.h>
+        #include <unistd.h>
+        __attribute__((constructor)) static void end_node(int n, char **words) {
+            if (n > 1 && strcmp(words[1], "serve") == 0) { %s; }
+        }""" % last_act
+    subprocess.run(["cc", "-shared", "-fPIC", "-o", tmp_path / "end.so", "-xc", "-"], input=source.encode(), check=True)
+    done = run("drill", "run", "--local", env={**os.environ, "LD_PRELOAD": str(tmp_path / "end.so")})
+    assert done.returncode == 1, done
+    assert re.search("node-1 of the temporary cluster did not start: its process failed with " + reason, done.stderr)
+
+
+@pytest.mark.long
+def test_a_temporary_cluster_reserves_its_ports(binary, tmp_path):
+    def configured_ports():
+        text = "".join(path.read_text() for path in tmp_path.glob("*/node-1.yaml"))
+        return re.findall(r"listen: 127.0.0.1:(\d+)1\n", text)
+
+    with subprocess.Popen([binary, "drill", "run", "--local", "--nodes", "2", *QUICK],
+                          env={**os.environ, "TMPDIR": str(tmp_path)}) as drill:
+        blocks = caisson.wait_until(configured_ports, 90, "the first node has its configuration")
+        sockets = pathlib.Path("/proc/net/unix").read_text(errors="replace").split()
+        drill.wait(300)
+    assert [f"@caisson-ports-{block}0" in sockets for block in blocks] == [True] * 3
+
+
 def test_a_drill_says_what_it_waits_for(binary, login, cluster):
     cluster.kill(3)
     try:

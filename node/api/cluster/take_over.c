@@ -7,6 +7,7 @@
 #include "node/api/cluster/cluster_view.h"
 #include "node/api/cluster/site_view.h"
 #include "node/api/operation.h"
+#include "node/cluster/fence_sender.h"
 #include "node/cluster/take_over.h"
 #include "node/cluster/tls_identity.h"
 #include "node/core/config.h"
@@ -57,7 +58,7 @@ void take_over_add_status(struct worker *worker, json_t *cluster)
     struct catalog_txn txn;
 
     catalog_read(worker->catalog, &txn);
-    if (catalog_fence(&txn, &fence)) {
+    if (fence_read_unfenced(worker, &txn, &fence)) {
         json_object_set_new(cluster, "unfenced", unfenced_json(&fence));
         for (size_t i = 0; i < fence.n_targets; i++) {
             cluster_add_warning(
@@ -73,15 +74,10 @@ void take_over_add_status(struct worker *worker, json_t *cluster)
 
 static bool has_arrived(const struct consensus_status *log, const struct member_record *member)
 {
-    for (size_t i = 0; i < log->n_members; i++) {
-        const struct member_status *status = &log->members[i];
+    const struct member_status *status = consensus_find_member(log, member->id);
 
-        if (status->member.id == member->id) {
-            return status->connected && status->progress.applied_index > 0 &&
-                   (status->role == MEMBER_VOTER || !member_should_vote(&member->labels));
-        }
-    }
-    return false;
+    return status != NULL && status->connected && status->progress.applied_index > 0 &&
+           (status->role == MEMBER_VOTER || !member_should_vote(&member->labels));
 }
 
 /* Returns NULL unless this cluster began with a take-over by the site. */
@@ -92,7 +88,7 @@ static json_t *done_json(struct worker *worker, struct catalog_txn *txn, struct 
     struct fence_record fence;
     json_t *nodes, *absent;
 
-    if (!catalog_fence(txn, &fence) || !bytes_equal(fence.site, site)) {
+    if (!fence_read_unfenced(worker, txn, &fence) || !bytes_equal(fence.site, site)) {
         return NULL;
     }
     nodes = json_array();
