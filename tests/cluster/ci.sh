@@ -79,9 +79,20 @@ own_keys() {
     }
 }
 
+# All jobs run as one user of one runner. However a job ends, it must leave no login behind. Recipes do not clean the
+# user's directories, so this also shows that a parallel job would have found no login there.
+runner=$machines/runner
+mkdir -p "$runner"/{home,run,tmp}
 ci() {
-    CAISSON_USER='' CAISSON_PASSWORD='' CAISSON_URL='' XDG_RUNTIME_DIR='' PATH=$job_path \
-        /usr/bin/python3 "$checkout/tests/cluster/jobs.py" "$@"
+    local code=0
+    env -u REGISTRY_AUTH_FILE -u DOCKER_CONFIG -u XDG_STATE_HOME CAISSON_USER= CAISSON_PASSWORD= CAISSON_URL= \
+        HOME="$runner/home" XDG_RUNTIME_DIR="$runner/run" TMPDIR="$runner/tmp" PATH="$job_path" \
+        /usr/bin/python3 "$checkout/tests/cluster/jobs.py" "$@" || code=$?
+    if grep -rlE --include='*.json' '"(auth|password)"' "$machines" ${JOBS_ROOT:+"$JOBS_ROOT"}; then
+        echo "the job left its login in these files"
+        return 99
+    fi
+    return "$code"
 }
 
 # If the nodes lack the command line, the job must fail with curl's code, and install nothing. Call it before other jobs.

@@ -63,9 +63,12 @@ def github(path, context, _):
         context["job.status"] = "success"
         variables = {name: fill(value) for name, value in job.get("env", {}).items()}
         paths = new_directory() / "paths"
+        exported = paths.with_name("variables")
         paths.touch()
-        variables.update(RUNNER_TEMP=str(paths.parent), GITHUB_PATH=str(paths))
+        exported.touch()
+        variables.update(RUNNER_TEMP=str(paths.parent), GITHUB_PATH=str(paths), GITHUB_ENV=str(exported))
         for step in job["steps"]:
+            variables.update(line.split("=", 1) for line in exported.read_text().splitlines())
             variables["PATH"] = ":".join([*reversed(paths.read_text().splitlines()), os.environ["PATH"]])
             condition = str(step.get("if", "success()")).removeprefix("${{").removesuffix("}}")
             if not re.search(r"\b(always|success|failure)\(\)", condition):
@@ -79,6 +82,7 @@ def github(path, context, _):
                 context["job.status"] = "failure"
             if "id" in step:
                 context[f"steps.{step['id']}.outcome"] = outcome
+        shutil.rmtree(paths.parent)  # Only this system empties its temporary directory.
     return code
 
 
@@ -90,22 +94,21 @@ def expand(text, variables):
 
 def gitlab(path, context, names):
     document = load(path)
-    known = dict(context)
-    for name, value in document["variables"].items():
-        known[name] = expand(value, known)
+    default = document.get("default", {})
     passed = pathlib.Path("passed.env")  # Variables that earlier jobs of the pipeline pass on.
     for number, name in enumerate(names):
         job = document[name]
-        variables = {**known, "CI_JOB_ID": f"{known['CI_JOB_ID']}{number}", "CI_JOB_STATUS": "running",
+        variables = {**context, "CI_JOB_ID": f"{context['CI_JOB_ID']}{number}", "CI_JOB_STATUS": "running",
                      "CI_PROJECT_DIR": "/" if "JOBS_ROOT" in os.environ else os.getcwd()}
+        for variable, value in document["variables"].items():
+            variables[variable] = expand(value, variables)
         shutil.rmtree(".caisson-bin", ignore_errors=True)  # The runner cleans the checkout for each job.
         if passed.exists():
             variables.update(line.split("=", 1) for line in passed.read_text().splitlines())
-        script = document.get("default", {}).get("before_script", []) + job["script"]
+        script = default.get("before_script", []) + job["script"]
         code = bash("\n".join(script), variables, "-eo", "pipefail")
         variables["CI_JOB_STATUS"] = "failed" if code else "success"
-        if "after_script" in job:
-            bash("\n".join(job["after_script"]), variables, "-eo", "pipefail")
+        bash("\n".join(job.get("after_script", default.get("after_script", []))), variables, "-eo", "pipefail")
         if code:
             return code
         report = job.get("artifacts", {}).get("reports", {}).get("dotenv")
@@ -127,22 +130,32 @@ def jenkins(path, context, _):
         variables[name] = re.sub(r"\$\{(\w+)\}", lambda inner: variables[inner[1]], value)
     for name, secret in re.findall(r"^ *(\w+) = credentials\('(.*?)'\)", text, re.M):
         variables[name] = variables[secret]
-    for stage in re.split(r"\bstage\('", text)[1:]:
+    stages, _, last = text.partition("\n  post {")
+    code = 0
+    for stage in re.split(r"\bstage\('", stages)[1:]:
         steps, _, after = stage.partition("post {")
         code = first_failure(bash("".join(found), variables, "-e") for found in re.findall(SHELL, steps, re.S))
         for when, *found in re.findall(r"(success|failure) \{ (?:" + SHELL + ")", after):
             if when == ("failure" if code else "success"):
                 bash("".join(found), variables, "-e")
         if code:
-            return code
-    return 0
+            break
+    for found in re.findall(r"cleanup \{ (?:" + SHELL + ")", last):
+        bash("".join(found), variables, "-e")
+    return code
 
 
 # --- CircleCI and Buildkite -----------------------------------------------------------------------
 
 def circleci(path, context, _):
     variables = {**context, "BASH_ENV": str(new_directory() / "environment")}
-    return first_failure(bash(step["run"], variables, "-eo", "pipefail") for step in load(path)["steps"])
+    code = 0
+    for step in load(path)["steps"]:
+        run = step["run"] if isinstance(step["run"], dict) else {"command": step["run"]}
+        if not code or run.get("when") == "always":
+            failed = bash(run["command"], variables, "-eo", "pipefail")
+            code = code or failed
+    return code
 
 
 def buildkite(path, context, _):
