@@ -12,6 +12,11 @@ ARG CAISSON_DEBIAN_MIRROR=""
 WORKDIR /caisson
 COPY scripts/setup scripts/check-space scripts/debian-mirror scripts/debian-release scripts/private-apt \
     scripts/progress scripts/unpack-libraft scripts/
+# When Debian 12 has left the mirrors, apt needs Debian's archive. When the keys of its security updates have expired
+# as well, apt refuses those, and the tools come from the last point release.
+RUN if sources=$(scripts/debian-mirror bookworm bookworm-security) && echo "$sources" | grep -q valid-until; then \
+    rm -f /etc/apt/sources.list.d/debian.sources && echo "$sources" >/etc/apt/sources.list && \
+    { apt-get update -qq || sed -i '/ bookworm-security /d' /etc/apt/sources.list; }; fi
 # Packages must not start their services. scripts/in-debian needs rsync, socat and tini.
 RUN printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d && chmod +x /usr/sbin/policy-rc.d && scripts/setup && \
     DEBIAN_FRONTEND=noninteractive scripts/progress "Installing the container's tools" \
@@ -45,6 +50,6 @@ ARG REVISION=""
 ARG CREATED=""
 LABEL org.opencontainers.image.title="Caisson" \
     org.opencontainers.image.description="A container registry that stays up when a server dies" \
-    org.opencontainers.image.version="0.1.0" \
+    org.opencontainers.image.version="0.9.0" \
     org.opencontainers.image.revision="${REVISION}" \
     org.opencontainers.image.created="${CREATED}"

@@ -1,7 +1,7 @@
 openapi: 3.0.3
 info:
   title: Caisson
-  version: v1
+  version: 0.9.0
   description: >-
     The management API of a Caisson registry. To push and pull images, use the OCI distribution API under /v2.
 

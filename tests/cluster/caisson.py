@@ -24,6 +24,7 @@ BINARY = pathlib.Path(os.environ.get("CAISSON", ROOT / "build" / "caisson")).abs
 DEBUG = pathlib.Path(os.environ.get("CAISSON_DEBUG", ROOT / "build" / "asan" / "caisson")).absolute()
 # The folder with what a sanitized build lacks: caisson-next, the credential provider and the rules for installing.
 BUILD = ROOT / "build" if crashes.IS_SANITIZED else BINARY.resolve().parent
+VERSION = re.search(r"project\(caisson VERSION ([0-9.]+)", (ROOT / "CMakeLists.txt").read_text())[1]
 CLUSTERS = os.environ.get("CAISSON_CLUSTERS") or None  # For their files; None: the usual temporary directory.
 MANIFEST = "application/vnd.oci.image.manifest.v1+json"
 INDEX = "application/vnd.oci.image.index.v1+json"

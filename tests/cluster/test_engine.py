@@ -130,11 +130,6 @@ def test_only_a_demo_that_passed_keeps_its_container(tmp_path, kernel, code, net
     assert len(host.calls("docker", "stop")) == code
 
 
-def test_the_containerfile_has_the_version_of_the_program():
-    version = re.search(r"project\(caisson VERSION ([0-9.]+)", (caisson.ROOT / "CMakeLists.txt").read_text())[1]
-    assert f'image.version="{version}"' in (caisson.ROOT / "Containerfile").read_text()
-
-
 # --- with podman ----------------------------------------------------------------------------------------------------
 
 # The containers share this machine's network and compiler cache, as the roots of scripts/debian-root do.

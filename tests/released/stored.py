@@ -12,9 +12,11 @@ import tarfile
 import tempfile
 
 import caisson
+import clocks
 
 ANY = {"Accept": ", ".join((caisson.MANIFEST, caisson.INDEX, "*/*"))}
 CLONE_NEWNET = 0x40000000
+AGE = 24 * 3600  # In seconds: how old the stored data is by the clock of its nodes.
 
 # What may differ: why, in the answers to which questions, and where in these.
 OF_THE_MOMENT = {
@@ -71,12 +73,27 @@ def numbers(cluster):
     return range(1, cluster.nodes + 1)
 
 
+def record(path):
+    """Returns the content of a file with answers."""
+    return json.loads(lzma.decompress(path.read_bytes()))
+
+
+def versions():
+    """Returns the folder of each released version. The answers before level 8 lack the version, which was also
+    0.1.0."""
+    found = {}
+    for path in pathlib.Path(__file__).parent.glob("*/stopped.answers.json.xz"):
+        status = record(path)["answers"].get("/api/v1/cluster", {"json": {"members": []}})["json"]
+        found |= {member["version"]: path.parent for member in status["members"]}
+    return found
+
+
 class Stored(caisson.Cluster):
-    """A copy of the stored nodes, run by the program of now. Their ports are those of then."""
+    """A copy of the stored nodes, run by the program of now. Their ports are those of then. Their clocks are set back
+    to the day after the data was stored, because its certificates, keys and approvals expire."""
 
     def __init__(self, archive):  # pylint: disable=super-init-not-called # That makes a new one.
-        path = archive.with_name(archive.name.replace(".tar.xz", ".answers.json.xz"))
-        self.then = json.loads(lzma.decompress(path.read_bytes()))
+        self.then = record(archive.with_name(archive.name.replace(".tar.xz", ".answers.json.xz")))
         self.nodes, self.base_port = self.then.get("nodes", 3), self.then["port"]
         self.urls = [f"http://127.0.0.1:{self.base_port + i}" for i in numbers(self)]
         self.admin = ("admin", self.then["users"]["admin"])
@@ -84,6 +101,11 @@ class Stored(caisson.Cluster):
         with tarfile.open(archive) as packed:
             packed.extraction_filter = lambda member, _: member  # With its permissions.
             packed.extractall(self.dir)
+            stored_at = max(member.mtime for member in packed)
+        # The kernel's time, because this process may itself run with libfaketime.
+        shift = int(stored_at + AGE - self.dir.stat().st_ctime)
+        self.environment = {"LD_PRELOAD": str(clocks.faketime()), "FAKETIME": f"{shift:+d}",
+                            "FAKETIME_DONT_FAKE_MONOTONIC": "1", "NO_FAKE_STAT": "1"}
         (self.dir / "history").unlink(missing_ok=True)  # It is about processes of the day when the data was stored.
         for path in self.dir.glob("node-*.yaml"):
             text = path.read_text().replace(self.then["directory"], str(self.dir))

@@ -6,9 +6,11 @@ import pathlib
 import pytest
 
 import caisson
+import clocks
 import stored
 
-pytestmark = pytest.mark.long
+pytestmark = [pytest.mark.long,
+              pytest.mark.skipif(clocks.faketime() is None, reason="libfaketime (Debian's faketime) is not installed")]
 ARCHIVES = sorted(pathlib.Path(__file__).parent.glob("*/*.tar.xz"))
 
 
