@@ -633,7 +633,7 @@ static int run_unfreeze(const struct cli_args *args)
     REASON_OPTION, CLI_OPTION("--until", given.until), CLI_OPTION("--for", given.duration)
 #define END_HELP                                                                                   \
     "  --reason TEXT        a reason to show to users who are blocked\n"                           \
-    "  --until TIME         when the hold expires, such as 2030-12-24T18:00:00Z\n"                 \
+    "  --until TIME         when the hold expires, such as 2099-12-24T18:00:00Z\n"                 \
     "  --for DURATION       how long the hold lasts, such as 4h\n"
 #define PIPELINE_HELP "  --pipeline NAME      required if several pipelines have this stage\n"
 #define LIFT_HELP     "  --reason TEXT        a reason to record in the audit trail\n"

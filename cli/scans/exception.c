@@ -344,8 +344,8 @@ static const char create_usage[] =
     "\n"
     "  --repositories PATTERN  where the vulnerability is accepted; for promotions,\n"
     "                          the pattern must match the target repository\n"
-    "  --until DATE            when the exception expires: 2027-01-31 (at 00:00 UTC,\n"
-    "                          when that day begins) or 2027-01-31T18:00:00Z\n"
+    "  --until DATE            when the exception expires: 2099-01-31 (at 00:00 UTC,\n"
+    "                          when that day begins) or 2099-01-31T18:00:00Z\n"
     "  --reason TEXT           why the vulnerability is acceptable\n"
     "  --package NAME          accept it only in this package\n"
     "  --name NAME             the exception's name (default: derived from the CVE,\n"
@@ -358,7 +358,7 @@ static const char create_usage[] =
     "\n"
     "Example:\n"
     "  caisson exception create CVE-2026-1111 --repositories prod/shop/web \\\n"
-    "    --until 2027-01-31 --reason \"The affected parser is not used\"\n";
+    "    --until 2099-01-31 --reason \"The affected parser is not used\"\n";
 
 static const char update_usage[] =
     "Usage: caisson exception update NAME|CVE [OPTIONS]\n"
@@ -373,7 +373,7 @@ static const char update_usage[] =
     "or extending an exception needs the same approvals as creating it.\n"
     "\n"
     "Example:\n"
-    "  caisson exception update CVE-2026-1111 --until 2027-02-28\n";
+    "  caisson exception update CVE-2026-1111 --until 2099-02-28\n";
 
 /* Not CLI_ONE_NAME(), because ids such as RHSA-2026:1234 have a colon. */
 #define ONE_EXCEPTION {1, 1, "specify one exception, by its name or its vulnerability"}

@@ -1,6 +1,7 @@
 """The real 389 Directory Server, set up as in docs/access/ldap.md."""
 import contextlib
 import sys
+import time
 
 import pytest
 
@@ -98,7 +99,8 @@ def test_a_reset_password_must_be_changed_first(company):
 @pytest.mark.parametrize("name, end, grace, status, words", [
     ("otto", "20200101000000Z", "0", 401, b""),
     ("greta", "20200101000000Z", "5", 401, b"change it in your company's directory"),
-    ("walt", "20370101000000Z", "5", 200, b"")], ids=["expired", "grace login", "only a warning"])
+    ("walt", f"{time.gmtime().tm_year + 2}0101000000Z", "5", 200, b"")],
+    ids=["expired", "grace login", "only a warning"])
 def test_an_expired_password_does_not_log_in(company, name, end, grace, status, words):
     cluster, server = company
     login = add_developer(server, name)

@@ -30,7 +30,7 @@ OF_LANGUAGES = [
     scanning.Advisory("CVE-2021-33503", "urllib3", "1.26.5", source="pip"),
     scanning.Advisory("CVE-2021-44906", "minimist", "1.2.6", source="npm"),
     scanning.Advisory("CVE-2026-90020", "github.com/google/uuid", "1.7.0", source="go")]
-OF_ALPINE = [scanning.Advisory("CVE-2026-90021", "openssl", "3.5.1-r0", release="3.23", source="alpine"),
+OF_ALPINE = [scanning.Advisory("CVE-2026-90021", "openssl", "3.5.1-r0", release=scanning.ALPINE, source="alpine"),
              scanning.Advisory("CVE-2026-90022", "openssl", "3.5.9-r0", release="edge", source="alpine")]
 
 
@@ -75,7 +75,8 @@ def files(jars, tmp_path_factory):
 
 def alpine(release):
     return scanning.image(None, files={
-        "etc/alpine-release": b"3.23.0\n", "etc/os-release": b"ID=alpine\nVERSION_ID=3.23.0\n",
+        "etc/alpine-release": f"{scanning.ALPINE}.0\n".encode(),
+        "etc/os-release": f"ID=alpine\nVERSION_ID={scanning.ALPINE}.0\n".encode(),
         "etc/apk/repositories": f"https://mirror.example/alpine/{release}/main\n".encode(),
         "lib/apk/db/installed": b"P:libssl3\nV:3.5.0-r0\nA:x86_64\no:openssl\n\n"})
 

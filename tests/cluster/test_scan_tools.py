@@ -12,9 +12,10 @@ from scan_site import Site, scanning
 
 pytestmark = pytest.mark.skipif(bool(scanning.why_no_sandbox()), reason=str(scanning.why_no_sandbox()))
 
-OF_13 = scanning.Advisory("CVE-2026-90013", "openssl", "3.5.1-1", release="13")
+OF_NEXT = scanning.Advisory("CVE-2026-90013", "openssl", "3.5.1-1", release=scanning.NEXT_DEBIAN)
 OF_10 = scanning.Advisory("CVE-2020-1967", "openssl", "1.1.1d-0+deb10u3", release="10")
-NO_PACKAGES = {"etc/os-release": b'ID=debian\nVERSION_ID="12"\n', "etc/debian_version": b"12.1\n",
+NO_PACKAGES = {"etc/os-release": f'ID=debian\nVERSION_ID="{scanning.DEBIAN}"\n'.encode(),
+               "etc/debian_version": f"{scanning.DEBIAN}.1\n".encode(),
                "var/lib/dpkg/status": b""}
 OF_JAVA = scanning.OF_PROBES["Java"]
 REAL = [pytest.param(tool, marks=pytest.mark.long) for tool in scanning.TOOLS]
@@ -66,7 +67,7 @@ def jar(more=None):
 def test_what_cannot_be_judged_does_not_look_clean(site):
     scratch = site.push("scratch", scanning.image(None))
     unknown = site.push("unknown", scanning.image(system="homemade 3"))
-    newer = site.push("newer", scanning.image(system="debian 13"))
+    newer = site.push("newer", scanning.image(system=f"debian {scanning.NEXT_DEBIAN}"))
     ended = site.push("ended", scanning.image("1.1.1n-0+deb10u6", system="debian 10"))
     unread = site.push("unread", scanning.image(None, files=NO_PACKAGES))
     whole = site.push("whole", scanning.image(scanning.GOOD))
@@ -80,10 +81,10 @@ def test_what_cannot_be_judged_does_not_look_clean(site):
 
     for tag in ("newer", "ended", "unread"):
         site.command("lease", "create", f"{site.repository}:{tag}", "--holder", "tests")
-    site.push_database(OF_10, OF_13)
+    site.push_database(OF_10, OF_NEXT)
     said = site.once()
     assert "2 images: the same findings" in said and "scanned" not in said, "only the lists are matched again"
-    assert site.gaps(newer) == {} and not nothing(site, newer) and site.found(newer) == {OF_13.id}
+    assert site.gaps(newer) == {} and not nothing(site, newer) and site.found(newer) == {OF_NEXT.id}
     assert set(site.gaps(ended)) == {"end_of_life"} and set(site.gaps(unread)) == {"unread_system"}
 
 
@@ -154,7 +155,8 @@ def test_a_database_must_know_the_languages_of_an_image(site):
 def test_versions_that_trivy_calls_malformed(site):
     debian = site.push("debian", scanning.image(scanning.GOOD, packages={"zlib1g": "latest"}))
     alpine = site.push("alpine", scanning.image(None, files={
-        "etc/alpine-release": b"3.23.0\n", "lib/apk/db/installed": b"P:musl\nV:1.2-r0\n\nP:zlib\nV:?\n\n"}))
+        "etc/alpine-release": f"{scanning.ALPINE}.0\n".encode(),
+        "lib/apk/db/installed": b"P:musl\nV:1.2-r0\n\nP:zlib\nV:?\n\n"}))
     npm = site.push("npm", scanning.image(scanning.GOOD, files={
         "node_modules/minimist/package.json": b'{"name": "minimist", "version": "1.x_y"}'}))
     site.push_database(scanning.OF_PROBES["JavaScript"])
@@ -265,7 +267,7 @@ def test_real_scanners_refuse_damaged_and_useless_databases(site):
     put_database(site, scanning.database_of({name: data[:len(data) // 8] if name.endswith(".db") else data
                                              for name, data in files.items()}))
     assert "cannot load" in site.once(1)
-    put_database(site, scanning.database(site.tool, [OF_13]))
+    put_database(site, scanning.database(site.tool, [OF_NEXT]))
     assert "finds no vulnerabilities in debian 12 packages" in site.once(1)
 
 
@@ -286,18 +288,18 @@ def test_only_a_sound_database_is_loaded(site):
 
 def test_a_worse_database_does_not_replace_the_loaded_one(site):
     def scans_debian_13(tag):
-        digest = site.push(tag, scanning.image(system="debian 13", seed=tag))
-        caisson.wait_until(lambda: site.found(digest) == {OF_13.id}, 60, "the result")
+        digest = site.push(tag, scanning.image(system=f"debian {scanning.NEXT_DEBIAN}", seed=tag))
+        caisson.wait_until(lambda: site.found(digest) == {OF_NEXT.id}, 60, "the result")
 
     def refuses(words):
         site.push("fails", scanning.image(misbehave="fail", seed=words))  # After a failure, workers look again.
         caisson.wait_until(lambda: words in site.log.read_text(), 60, words)
 
-    site.push_database(OF_13)
+    site.push_database(OF_NEXT)
     with site.worker():
         scans_debian_13("1")
         site.push_database()
         refuses("finds no vulnerabilities in debian 13")
-        put_database(site, scanning.database("trivy", (*scanning.ADVISORIES, OF_13), age=86400))
+        put_database(site, scanning.database("trivy", (*scanning.ADVISORIES, OF_NEXT), age=86400))
         refuses("before the loaded one")
         scans_debian_13("2")

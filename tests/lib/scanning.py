@@ -26,11 +26,13 @@ MISBEHAVIOURS = ("hang", "flood", "fill", "fail", "silent")
 
 CVE, FIXED = "CVE-2026-75803", "3.0.22-1~deb12u1"
 BAD, GOOD = "3.0.20-1~deb12u2", "3.0.22-1~deb12u2"  # Versions of libssl3.
+# Made-up releases. Trivy has a built-in end-of-life date for each real one, and reports scans as incomplete after it.
+DEBIAN, NEXT_DEBIAN, ALPINE = "98", "99", "3.99"
 
 # package: the source package. fixed: a version, or None. source: "debian", for Trivy also "alpine", or one of
 # LANGUAGES. release: of the system.
 Advisory = collections.namedtuple("Advisory", "id package fixed severity release source",
-                                  defaults=("high", "12", "debian"))
+                                  defaults=("high", DEBIAN, "debian"))
 # By Trivy's name: Grype's names for the kind of package and for its versions.
 LANGUAGES = {"maven": ("java-archive", "maven"), "pip": ("python", "python"), "npm": ("npm", "semver"),
              "go": ("go-module", "go"), "rubygems": ("gem", "gem"), "cargo": ("rust-crate", "semver"),
@@ -146,7 +148,7 @@ def _zeros(mebibytes):
     return head + body * mebibytes + end, "sha256:" + hasher.hexdigest()
 
 
-def image(libssl3=BAD, seed="", *, architecture="amd64", system="debian 12", packages=None, files=None,
+def image(libssl3=BAD, seed="", *, architecture="amd64", system=f"debian {DEBIAN}", packages=None, files=None,
           misbehave=None, zeros_mib=0):
     """An image that scanners take for that system with that version of libssl3; None: one without any system.
 
@@ -299,7 +301,10 @@ def java_index_files(jars, age=3600):
 def database_files(tool, advisories=ADVISORIES, age=3600):
     """The files of a database, by name. age: in seconds; a later database needs a smaller one."""
     built = datetime.datetime.now(datetime.timezone.utc).replace(microsecond=0) - datetime.timedelta(seconds=age)
-    return {"trivy": _trivy_files, "grype": _grype_files}[tool](advisories, built)
+    # Workers test a database with openssl of Debian 12.
+    for_workers = [one._replace(release="12") for one in advisories
+                   if (one.package, one.release) == ("openssl", DEBIAN)]
+    return {"trivy": _trivy_files, "grype": _grype_files}[tool]([*advisories, *for_workers], built)
 
 
 def database_of(files):
@@ -308,6 +313,6 @@ def database_of(files):
 
 
 def database(tool, advisories=ADVISORIES, age=3600):
-    """A database to push. Workers refuse one without an advisory for openssl in Debian 12, so add to ADVISORIES.
+    """A database to push. Workers refuse one without an advisory for openssl in DEBIAN, so add to ADVISORIES.
     The stand-in reads that of Trivy."""
     return database_of(database_files(tool, advisories, age))

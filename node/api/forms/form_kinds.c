@@ -279,7 +279,7 @@ static const struct form_field exception[] = {
     {"vulnerability", FORM_TEXT, "The id of the accepted vulnerability: CVE-2026-1111"},
     {"repositories", FORM_TEXT, "A pattern of the repositories that images are promoted to"},
     {"package", FORM_TEXT, "Accept the vulnerability only in this package"},
-    {"until", FORM_TEXT, "When it expires: 2027-01-31 (at 00:00 UTC) or 2027-01-31T18:00:00Z"},
+    {"until", FORM_TEXT, "When it expires: 2099-01-31 (at 00:00 UTC) or 2099-01-31T18:00:00Z"},
     {"reason", FORM_TEXT, "Why the vulnerability is acceptable"},
     {"author", FORM_SHOWN},
     {"changed", FORM_SHOWN},

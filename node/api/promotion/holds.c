@@ -46,7 +46,7 @@ static enum error read_end(const json_t *body, const char *place, uint64_t now_m
     }
     if (ms > 0 || clock_parse(until, &out->until_ms) != OK || out->until_ms <= now_ms) {
         return fail(why, ERROR_INVALID,
-                    "until must be a time in the future, such as \"2030-12-24T18:00:00+01:00\"; or "
+                    "until must be a time in the future, such as \"2099-12-24T18:00:00+01:00\"; or "
                     "use \"for\": \"4h\"");
     }
     return OK;

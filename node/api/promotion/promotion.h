@@ -60,7 +60,7 @@ extern const struct route routes_promotion[];
  *                                    caller is the reporter; 201
  *   GET    /api/v1/statuses          ?digest=: {"digest", "statuses": [...]}
  *   POST   /api/v1/holds             {"pipeline", "stage", "repositories": GLOB, "reason", "until":
- *                                    "2026-12-24T00:00:00Z" or "for": "4h"}; 201 {"id"}
+ *                                    "2099-12-24T00:00:00Z" or "for": "4h"}; 201 {"id"}
  *   POST   /api/v1/quarantines       {"digest", "mode": "block-promotion" | "block-pull", "reason",
  *                                    "until" or "for"}; 201 {"id"}
  *   GET    /api/v1/holds             {"holds": [...]}, of both kinds
