@@ -287,7 +287,7 @@ def test_only_a_sound_database_is_loaded(site):
 
 
 def test_a_worse_database_does_not_replace_the_loaded_one(site):
-    def scans_debian_13(tag):
+    def scans_next_debian(tag):
         digest = site.push(tag, scanning.image(system=f"debian {scanning.NEXT_DEBIAN}", seed=tag))
         caisson.wait_until(lambda: site.found(digest) == {OF_NEXT.id}, 60, "the result")
 
@@ -297,9 +297,9 @@ def test_a_worse_database_does_not_replace_the_loaded_one(site):
 
     site.push_database(OF_NEXT)
     with site.worker():
-        scans_debian_13("1")
+        scans_next_debian("1")
         site.push_database()
-        refuses("finds no vulnerabilities in debian 13")
+        refuses(f"finds no vulnerabilities in debian {scanning.NEXT_DEBIAN}")
         put_database(site, scanning.database("trivy", (*scanning.ADVISORIES, OF_NEXT), age=86400))
         refuses("before the loaded one")
-        scans_debian_13("2")
+        scans_next_debian("2")
