@@ -1,7 +1,7 @@
 openapi: 3.0.3
 info:
   title: Caisson
-  version: 0.9.0
+  version: v1
   description: >-
     The management API of a Caisson registry. To push and pull images, use the OCI distribution API under /v2.
 

@@ -16,7 +16,6 @@ IMAGE = r"registry\.example/caisson:([\w.]+)"
     ("Containerfile", r'image\.version="(.*?)"'),
     ("scripts/packaging/helm/caisson/Chart.yaml", r"^(?:version|appVersion): (.*)"),
     ("scripts/packaging/kubernetes/*.yaml", IMAGE),
-    ("docs/openapi.yaml", r"^  version: (.*)"),
     ("docs/**/*.md", IMAGE)])
 def test_files_repeat_the_version_of_the_program(files, pattern):
     found = {(str(path.relative_to(caisson.ROOT)), version) for path in caisson.ROOT.glob(files)
