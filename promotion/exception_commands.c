@@ -83,8 +83,8 @@ enum error exception_check(const struct exception_record *exception, struct reas
     }
     if (exception->until_ms == 0 || exception->until_ms > UNTIL_MAX_MS) {
         return fail(why, ERROR_INVALID,
-                    "until must be a date such as 2027-01-31, or a time such as "
-                    "2027-01-31T18:00:00Z");
+                    "until must be a date such as 2099-01-31, or a time such as "
+                    "2099-01-31T18:00:00Z");
     }
     return OK;
 }

@@ -46,7 +46,7 @@ static enum error check_not_after(const json_t *entry, const char *place, struct
     enum error error = document_string(entry, place, "notAfter", &text, why);
 
     if (error == OK && text != NULL && clock_parse(bytes_of_string(text), &ms) != OK) {
-        return fail(why, ERROR_INVALID, "%s: %s must be a time, such as 2027-01-01T00:00:00Z",
+        return fail(why, ERROR_INVALID, "%s: %s must be a time, such as 2099-01-01T00:00:00Z",
                     place, field_name("notAfter"));
     }
     return error;

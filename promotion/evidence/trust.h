@@ -13,7 +13,7 @@
  *   {"keys": {"ci": {"pem": "-----BEGIN PUBLIC KEY-----...",   ECDSA P-256, P-384 or P-521, RSA of
  *                                                              2048 bits or more, or Ed25519
  *                    "hash": "sha256" | "sha384" | "sha512",   default sha256; not for Ed25519
- *                    "notAfter": "2027-01-01T00:00:00Z",       not believed from then on
+ *                    "notAfter": "2099-01-01T00:00:00Z",       not believed from then on
  *                    "revoked": true,                          never believed again
  *                    "builders": ["https://..."],              whose provenance it may sign
  *                    "verifiers": ["https://..."],             whose summaries (VSA) it may sign

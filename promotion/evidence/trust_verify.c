@@ -135,7 +135,7 @@ static enum error read_validity(const json_t *owner, struct validity *out, struc
                    read_time(range, "end", &out->until_ms)
                ? OK
                : fail(why, ERROR_INVALID,
-                      "validFor must have times as start and end, such as 2027-01-01T00:00:00Z");
+                      "validFor must have times as start and end, such as 2099-01-01T00:00:00Z");
 }
 
 static enum error read_der(const json_t *owner, struct buffer *out, struct reason *why)

@@ -68,7 +68,7 @@ static enum error parse_exception(const json_t *object, const char *place, struc
     if (error == OK && (out->cve == NULL || until == NULL || reason == NULL ||
                         clock_parse(bytes_of_string(until), &out->until_ms) != OK)) {
         return fail(why, ERROR_INVALID,
-                    "%s needs cve, reason, and until: a time such as 2027-01-01T00:00:00Z", place);
+                    "%s needs cve, reason, and until: a time such as 2099-01-01T00:00:00Z", place);
     }
     out->reason = reason;
     return error;
