@@ -6656,8 +6656,11 @@ components:
         want: {description: 'The required value, likewise'}
         people:
           type: array
-          description: The users who can make the gate pass, if it needs any. "group:NAME" means the people in a group
+          description: >-
+            The users who can still give a missing approval. "group:NAME" stands for members of a group who are unknown,
+            or whom the caller may not see
           items: {type: string}
+        lacks_people: {type: boolean, description: Present only if it is certain that too few people can approve}
         code: {type: string}
         fix: {type: string}
         remedy: {type: string, description: The fix in the current wording; absent if that is the same}

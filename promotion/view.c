@@ -5,6 +5,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "promotion/approval_advice.h"
 #include "promotion/evaluate.h"
 #include "promotion/gates/brief.h"
 #include "promotion/gates/gate.h"
@@ -202,6 +203,31 @@ void view_add_briefs(struct catalog_txn *txn, const struct stage *stage,
         input.gate = gate_of(stage, &evaluation->gates[i]);
         gate_brief(&input, &evaluation->gates[i], json_array_get(gates, i));
     }
+}
+
+void view_add_approvers(struct catalog_txn *txn, const struct promotion *promotion, uint64_t now_ms,
+                        const struct evaluation *evaluation, bool shows_members, json_t *document)
+{
+    struct gate_input input = {txn, NULL, NULL, promotion, now_ms};
+    struct pipeline *pipeline = NULL;
+
+    for (size_t i = 0; i < evaluation->n_gates; i++) {
+        const struct gate_outcome *outcome = &evaluation->gates[i];
+        json_t *view = json_array_get(json_object_get(document, "gates"), i);
+
+        if (json_object_get(view, "fix") == NULL ||
+            strcmp(outcome->code, "APPROVALS_MISSING") != 0) {
+            continue;
+        }
+        if (pipeline == NULL && policy_load(txn, promotion->pipeline, &pipeline, NULL) == OK) {
+            input.stage = pipeline_stage(pipeline, promotion->to);
+        }
+        input.gate = gate_of(input.stage, outcome);
+        if (input.gate != NULL) {
+            approval_advice_add(&input, shows_members, view, document);
+        }
+    }
+    pipeline_release(pipeline);
 }
 
 json_t *view_gates_in_full(struct catalog_txn *txn, const struct promotion *promotion,

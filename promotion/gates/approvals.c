@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/memory.h"
 #include "base/text/document.h"
 #include "base/text/letters.h"
@@ -24,9 +25,12 @@
 #include "store/catalog/access/users.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/level.h"
+#include "store/catalog/name_set.h"
 #include "store/catalog/origins.h"
 
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
 /* "approvals": enough distinct people of the given groups have approved exactly this plan. A
  * person counts for each rule that they fit; with "distinct", for one of them. */
@@ -232,6 +236,36 @@ struct tally {
     unsigned lacking;   /* The rules for which another approval helps. */
 };
 
+/* Set `missing` and `lacking` from the seats. */
+static void count_missing(const struct approvals_settings *settings, struct tally *tally)
+{
+    tally->missing = tally->lacking = 0;
+    if (settings->is_distinct) {
+        tally->missing = seats_empty(&tally->seats, &tally->lacking);
+        return;
+    }
+    for (size_t k = 0; k < settings->n_rules; k++) {
+        unsigned count = seats_people(&tally->seats, 1u << k), min = tally->seats.wanted[k];
+
+        if (count < min) {
+            tally->missing += min - count;
+            tally->lacking |= 1u << k;
+        }
+    }
+}
+
+/* The set of rules that include the actor. */
+static unsigned rules_of(struct catalog_txn *txn, const struct approvals_settings *settings,
+                         struct bytes actor)
+{
+    unsigned rules = 0;
+
+    for (size_t k = 0; k < settings->n_rules; k++) {
+        rules |= approvers_include(txn, &settings->rules[k], actor) ? 1u << k : 0;
+    }
+    return rules;
+}
+
 static void count_approvals(const struct gate_input *input, struct tally *out)
 {
     const struct approvals_settings *settings = input->gate->settings;
@@ -241,27 +275,16 @@ static void count_approvals(const struct gate_input *input, struct tally *out)
     *out = (struct tally){.missing = 0};
     for (size_t i = 0; i < promotion->n_approvals; i++) {
         const struct approval *approval = &promotion->approvals[i];
-        unsigned rules = 0;
+        unsigned rules = rules_of(txn, settings, approval->actor);
 
-        for (size_t k = 0; k < settings->n_rules; k++) {
-            rules |= approvers_include(txn, &settings->rules[k], approval->actor) ? 1u << k : 0;
-        }
         if (rules != 0 && approval_counts(txn, settings, promotion, approval, input->now_ms)) {
             seats_add(&out->seats, catalog_person(txn, approval->actor), rules);
         }
     }
     for (size_t k = 0; k < settings->n_rules; k++) {
-        unsigned count = seats_people(&out->seats, 1u << k), min = settings->rules[k].min;
-
-        out->seats.wanted[k] = min;
-        if (count < min) {
-            out->missing += min - count;
-            out->lacking |= 1u << k;
-        }
+        out->seats.wanted[k] = settings->rules[k].min;
     }
-    if (settings->is_distinct) {
-        out->missing = seats_empty(&out->seats, &out->lacking);
-    }
+    count_missing(settings, out);
 }
 
 /* Says what has changed since the last approval of another plan; "" if there is no such approval.
@@ -374,61 +397,19 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
              seats_wanted(&tally.seats, ALL_RULES));
 }
 
-static bool has_approved(const struct promotion *promotion, const char *user)
-{
-    for (size_t i = 0; i < promotion->n_approvals; i++) {
-        const struct approval *approval = &promotion->approvals[i];
-
-        if (approval->is_approval && bytes_equal_string(approval->actor, user) &&
-            digest_equal(&approval->plan_hash, &promotion->plan_hash)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* List the people who can still approve for a rule, if the pipeline names them; each once. */
-static void add_people(const struct people_rule *rule, const struct promotion *promotion,
-                       json_t *people)
-{
-    const json_t *user;
-    size_t i, k;
-
-    json_array_foreach(rule->users, i, user)
-    {
-        for (k = 0; k < json_array_size(people) && !json_equal(json_array_get(people, k), user);
-             k++) {
-        }
-        if (k == json_array_size(people) && !has_approved(promotion, json_string_value(user))) {
-            json_array_append_new(people, json_string(json_string_value(user)));
-        }
-    }
-}
-
 /* "1 of 2 approvals". Extra approvals for one rule do not make up for another. */
 static void sum_up(const struct gate_input *input, json_t *view)
 {
-    const struct approvals_settings *settings = input->gate->settings;
-    json_t *people = json_array();
     struct tally tally;
     unsigned have, want;
 
     count_approvals(input, &tally);
     want = seats_wanted(&tally.seats, ALL_RULES);
     have = want - tally.missing;
-    for (size_t i = 0; i < settings->n_rules; i++) {
-        if ((tally.lacking >> i & 1) != 0) {
-            add_people(&settings->rules[i], input->promotion, people);
-        }
-    }
     json_object_set_new(view, "short",
                         json_sprintf("%u of %u approval%s", have, want, want == 1 ? "" : "s"));
     json_object_set_new(view, "have", json_integer(have));
     json_object_set_new(view, "want", json_integer(want));
-    if (json_array_size(people) > 0) {
-        json_object_set(view, "people", people);
-    }
-    json_decref(people);
 }
 
 static bool lacks_people(const struct gate *gate, const struct stage *stage, struct roster *roster,
@@ -604,4 +585,186 @@ enum error gates_check_approver(struct catalog_txn *txn, const struct stage *sta
             stage->name);
     }
     return OK;
+}
+
+static const char *confused_group_of(struct catalog_txn *txn, const struct gate *gate,
+                                     struct bytes actor)
+{
+    const struct approvals_settings *settings = gate->settings;
+    const char *group = NULL;
+
+    for (size_t i = 0; gate->kind == &gate_kind_approvals && i < settings->n_rules; i++) {
+        if (people_confuse_groups(txn, &settings->rules[i], actor)) {
+            return settings->rules[i].group;
+        }
+    }
+    for (size_t i = 0; i < gate->n_parts && group == NULL; i++) {
+        group = confused_group_of(txn, &gate->parts[i], actor);
+    }
+    return group;
+}
+
+void approvals_explain_groups(struct catalog_txn *txn, const struct stage *stage,
+                              struct bytes actor, struct reason *why)
+{
+    size_t used = strlen(why->text);
+    const char *group = NULL;
+
+    for (size_t i = 0; i < stage->n_gates && group == NULL; i++) {
+        group = confused_group_of(txn, &stage->gates[i], actor);
+    }
+    if (group != NULL) {
+        snprintf(why->text + used, sizeof why->text - used,
+                 "; you are in the cluster group %s, but the gate uses the pipeline's own group of "
+                 "that name. To use the cluster group, an administrator must add \"group:%s\" to "
+                 "that list under \"groups\" in the pipeline",
+                 group, group);
+    }
+}
+
+/* --- who can still approve -------------------------------------------------------------------- */
+
+/* The most accounts that are examined for one gate. Each of them may take a seat. */
+#define LOOKS_MAX (SEATS_PEOPLE_MAX - APPROVALS_MAX)
+
+struct approver_search {
+    const struct gate_input *input;
+    bool shows_members;
+    struct tally now;
+    struct tally best;        /* The tally after everyone who can approve has done so. */
+    unsigned unknown_rules;   /* The rules that more people may fit than were found. */
+    unsigned requester_rules; /* The rules that the requester could approve for otherwise. */
+    size_t n_looks;
+    struct approvers *out;
+};
+
+/* Returns true if the account can approve, and its approval brings the gate closer to passing. */
+static bool examine_account(struct approver_search *search, struct bytes account)
+{
+    const struct approvals_settings *settings = search->input->gate->settings;
+    const struct promotion *promotion = search->input->promotion;
+    struct catalog_txn *txn = search->input->txn;
+    bool has_right = gates_may_approve(txn, promotion, account, UINT64_MAX);
+    struct user_record user;
+    struct tally then;
+    struct role role;
+    unsigned rules;
+
+    /* An identity provider may give the permission at the user's next login. */
+    if (!has_right && ((catalog_user(txn, account, &user) == OK && !user_is_external(txn, &user)) ||
+                       !people_come_from_outside(txn))) {
+        return false;
+    }
+    rules = rules_of(txn, settings, account);
+    role = role_of(txn, promotion, account);
+    if (!role_may_approve(settings, role)) {
+        role.is_requester = false;
+        search->requester_rules |= has_right && role_may_approve(settings, role) ? rules : 0;
+        return false;
+    }
+    if (!has_right) {
+        search->unknown_rules |= rules;
+        return false;
+    }
+    seats_add(&search->best.seats, catalog_person(txn, account), rules);
+    then = search->now;
+    seats_add(&then.seats, catalog_person(txn, account), rules);
+    count_missing(settings, &then);
+    return then.missing < search->now.missing;
+}
+
+static void add_name(json_t *names, struct bytes name)
+{
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        if (bytes_equal_string(name, json_string_value(json_array_get(names, i)))) {
+            return;
+        }
+    }
+    json_array_append_new(names, json_of_text(name));
+}
+
+/* entry: as for people_expand(). rule: the set that has only the entry's rule. */
+static void examine_entry(struct approver_search *search, struct bytes entry, unsigned rule)
+{
+    struct names accounts = {.n = 0};
+    bool is_known = people_expand(search->input->txn, entry, &accounts) &&
+                    search->n_looks + accounts.n <= LOOKS_MAX;
+    bool is_needed = (search->now.lacking & rule) != 0, has_unnamed = !is_known;
+
+    search->unknown_rules |= is_known ? 0 : rule;
+    for (size_t i = 0; i < accounts.n && is_known; i++) {
+        search->n_looks++;
+        if (!examine_account(search, names_at(&accounts, i)) || !is_needed) {
+            continue;
+        }
+        if (search->shows_members) {
+            add_name(search->out->names, names_at(&accounts, i));
+        } else {
+            has_unnamed = true;
+        }
+    }
+    if (has_unnamed && is_needed && entry.size > 0) {
+        add_name(search->out->names, entry);
+    }
+    search->out->has_others |= has_unnamed && is_needed && entry.size == 0;
+    free(accounts.more);
+}
+
+/* Returns true if the gate can pass, or if that is unknown. */
+static bool find_approvers(const struct gate_input *input, bool shows_members,
+                           struct approvers *out)
+{
+    const struct approvals_settings *settings = input->gate->settings;
+    struct approver_search search = {.input = input, .shows_members = shows_members, .out = out};
+
+    count_approvals(input, &search.now);
+    search.best = search.now;
+    for (size_t k = 0; k < settings->n_rules; k++) {
+        const json_t *users = settings->rules[k].users;
+
+        if (users == NULL) {
+            examine_entry(&search, BYTES_NONE, 1u << k);
+        }
+        for (size_t i = 0; i < json_array_size(users); i++) {
+            examine_entry(&search, bytes_of_string(json_string_value(json_array_get(users, i))),
+                          1u << k);
+        }
+    }
+    for (size_t k = 0; k < settings->n_rules; k++) {
+        if ((search.unknown_rules >> k & 1) != 0) {
+            search.best.seats.wanted[k] = 0;
+        }
+    }
+    count_missing(settings, &search.best);
+    if (search.best.missing == 0) {
+        return true;
+    }
+    out->short_rule = &settings->rules[__builtin_ctz(search.best.lacking)];
+    if (search.requester_rules != 0) {
+        seats_add(&search.best.seats, catalog_person(input->txn, input->promotion->requester),
+                  search.requester_rules);
+        count_missing(settings, &search.best);
+        out->needs_requester |= search.best.missing == 0;
+    }
+    return false;
+}
+
+void approvals_find_approvers(const struct gate_input *input, bool shows_members,
+                              struct approvers *out)
+{
+    const struct gate *gates = input->gate->n_parts > 0 ? input->gate->parts : input->gate;
+    size_t n = input->gate->n_parts > 0 ? input->gate->n_parts : 1;
+    struct gate_input part = *input;
+    bool can_pass = false;
+
+    *out = (struct approvers){.names = json_array()};
+    for (size_t i = 0; i < n; i++) {
+        part.gate = &gates[i];
+        can_pass |= part.gate->kind == &gate_kind_approvals &&
+                    find_approvers(&part, shows_members, out);
+    }
+    if (can_pass) {
+        out->short_rule = NULL;
+        out->needs_requester = false;
+    }
 }

@@ -11,6 +11,7 @@
 struct catalog_txn;
 struct gate;
 struct gate_input;
+struct people_rule;
 struct promotion;
 struct stage;
 
@@ -23,6 +24,30 @@ bool gates_may_approve(struct catalog_txn *txn, const struct promotion *promotio
 enum error gates_check_approver(struct catalog_txn *txn, const struct stage *stage,
                                 const struct promotion *promotion, struct bytes actor,
                                 bool is_approval, struct reason *why) MUST_USE;
+
+/* If the actor is in a cluster group that has the same name as a group of the pipeline, and is
+ * therefore not counted by one of the stage's gates, append a hint to the refusal in `why`. Never
+ * call it from apply, which stores refusals. */
+void approvals_explain_groups(struct catalog_txn *txn, const struct stage *stage,
+                              struct bytes actor, struct reason *why);
+
+/* Who can still approve a promotion. It serves advice, and is never stored. */
+struct approvers {
+    /* The users whose approval would be accepted and is still missing. "group:NAME" stands for
+     * members that are hidden or unknown. The caller owns the list. */
+    json_t *names;
+    bool has_others; /* A rule accepts everyone with the permission; they are hidden or unknown. */
+    /* A rule that too few people can approve for, so that the gate cannot pass. It is NULL if there
+     * are enough people, or if that is unknown. It is borrowed from the pipeline. */
+    const struct people_rule *short_rule;
+    bool needs_requester; /* With short_rule: the requester is the only approver who is missing. */
+};
+
+/* input->gate: an approvals gate that has not passed, or an any-gate with such parts.
+ * shows_members: name users whom the pipeline does not list, such as the members of cluster groups.
+ */
+void approvals_find_approvers(const struct gate_input *input, bool shows_members,
+                              struct approvers *out);
 
 /* Append whom the gate waits for, as a sentence would name them: "managers", "alice or bob". One
  * text for each rule that lacks approvals and names people, unless the list has it. Of an any-gate,

@@ -10,8 +10,8 @@
 struct gate_outcome;
 struct gate_input;
 
-/* Add "short" to the view of a gate, and "have", "want" and "people" where known. input->gate
- * NULL: one of the checks that every promotion has. */
+/* Add "short" to the view of a gate, and "have" and "want" where known. input->gate NULL:
+ * one of the checks that every promotion has. */
 void gate_brief(const struct gate_input *input, const struct gate_outcome *outcome, json_t *view);
 
 #endif

@@ -81,7 +81,7 @@ struct gate_kind {
     /* Append all remaining steps, as sentences; the outcome's next has only the first. They are
      * never stored, so they may change without a level. NULL if next is always complete. */
     void (*list_steps)(const struct gate_input *input, json_t *steps);
-    /* Set "short", and "have", "want" and "people" if there are any, as described in
+    /* Set "short", and "have" and "want" if there are any, as described in
      * promotion/gates/brief.h. Never stored, either. NULL if the outcome's code is enough. */
     void (*sum_up)(const struct gate_input *input, json_t *view);
     /* True, with the reason, if no promotion can pass with the accounts that there are

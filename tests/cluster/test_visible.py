@@ -49,6 +49,36 @@ def test_who_may_push_or_approve_sees_the_promotion(cluster, shop):
                        20, "the promotion")
 
 
+def test_why_names_the_approvers_that_the_caller_may_see(cluster, shop, run):
+    ann, ben = (new_user(cluster, name + shop.name, ["pull", "push", "approve"], "**") for name in ("ann", "ben"))
+    assert shop.post(f"groups/{shop.name}", {"members": [ann[0], ben[0]]}, "PUT").status == 200
+
+    def list_as_approvers(entry):
+        document = cluster.call(1, f"/api/v1/pipelines/{shop.name}").json()
+        document["groups"] = {shop.name: [entry]}
+        document["stages"][1]["gates"][0]["rules"] = [{"group": shop.name}]
+        assert shop.post(f"pipelines/{shop.name}", document, "PUT").status == 200
+
+    def as_user(login, *arguments):
+        done = run(*arguments, "--server", cluster.url(2), "--user", login[0], "--password-file", "-", input=login[1])
+        return done.stdout + done.stderr
+
+    list_as_approvers(f"group:{shop.name}")
+    asked = shop.ask("web", auth=ann)
+    assert ben[0].encode() not in asked.body and f"a member of group {shop.name}" in asked.json()["summary"]
+    id_ = asked.json()["id"]
+    assert f"ask {ben[0]} to run: caisson approve {id_}" in as_user(cluster.admin, "why", id_)
+    assert f"ask a member of group {shop.name} to run" in as_user(ann, "why", id_)
+
+    list_as_approvers(ann[0])
+    assert "nobody can approve this promotion" in as_user(ann, "promote", f"dev-{shop.name}/payroll:1.0")
+    id_ = shop.ask("payroll").json()["id"]
+    refusal = as_user(ben, "approve", id_)
+    assert f"is not one of the approvers of stage live; you are in the cluster group {shop.name}" in refusal, refusal
+    you = cluster.call(1, f"/api/v1/promotions/{id_}", auth=ben).json()["you"]
+    assert "you are in the cluster group" in you["explanation"]
+
+
 def test_of_a_release_set_one_sees_the_images_that_one_may_pull(cluster, shop):
     reader = new_user(cluster, "r" + shop.name, ["pull"], f"*-{shop.name}/web")
     approver = new_user(cluster, "a" + shop.name, ["approve"], f"live-{shop.name}/*")

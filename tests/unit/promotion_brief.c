@@ -67,7 +67,7 @@ static void open_promotion(struct catalog_fixture *fixture)
     assert_int_equal(shop_create(fixture, "B", "prod", "test/shop/web", "1.0").status, OK);
 }
 
-static void test_brief__counts_approvals_and_names_who_may_give_them(void **state)
+static void test_brief__counts_approvals(void **state)
 {
     struct catalog_fixture *fixture = *state;
     json_t *gate;
@@ -77,17 +77,14 @@ static void test_brief__counts_approvals_and_names_who_may_give_them(void **stat
     assert_string_equal(json_string_value(json_object_get(gate, "short")), "0 of 2 approvals");
     assert_int_equal(json_integer_value(json_object_get(gate, "have")), 0);
     assert_int_equal(json_integer_value(json_object_get(gate, "want")), 2);
-    assert_int_equal(json_array_size(json_object_get(gate, "people")), 3);
     json_decref(gate);
     assert_int_equal(shop_decide(fixture, "alice", "B", true).status, OK);
     gate = ask(fixture, "B", "4eyes");
     assert_string_equal(json_string_value(json_object_get(gate, "short")), "1 of 2 approvals");
-    assert_int_equal(json_array_size(json_object_get(gate, "people")), 2); /* Not alice. */
     json_decref(gate);
     assert_int_equal(shop_decide(fixture, "bob", "B", true).status, OK);
     gate = ask(fixture, "B", "4eyes");
     assert_string_equal(json_string_value(json_object_get(gate, "short")), "2 of 2 approvals");
-    assert_null(json_object_get(gate, "people"));
     json_decref(gate);
 }
 
@@ -107,7 +104,7 @@ static void test_brief__does_not_change_with_each_second(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        SHOP_TEST(test_brief__counts_approvals_and_names_who_may_give_them),
+        SHOP_TEST(test_brief__counts_approvals),
         SHOP_TEST(test_brief__does_not_change_with_each_second),
     };
 

@@ -15,8 +15,10 @@
 #include "node/http/handler/propose.h"
 #include "node/http/response.h"
 #include "promotion/commands.h"
+#include "promotion/gates/approvals.h"
 #include "promotion/override.h"
 #include "promotion/policy/pipeline.h"
+#include "promotion/policy_load.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
@@ -25,6 +27,28 @@
 #include <stdio.h>
 
 /* Decisions about an open promotion: approve, reject, override, cancel. */
+
+/* The stored refusal of an approval cannot change, so the hint about groups is added here. */
+static void explain_refusal(const struct promotion_call *call, struct bytes id, struct reason *why)
+{
+    struct pipeline *pipeline = NULL;
+    const struct stage *stage = NULL;
+    struct promotion promotion;
+    struct catalog_txn txn;
+
+    catalog_read(exchange_worker(call->exchange)->catalog, &txn);
+    if (promotion_load(&txn, id, &promotion) == OK) {
+        if (policy_load(&txn, promotion.pipeline, &pipeline, NULL) == OK) {
+            stage = pipeline_stage(pipeline, promotion.to);
+        }
+        if (stage != NULL) {
+            approvals_explain_groups(&txn, stage, exchange_actor(call->exchange), why);
+        }
+        pipeline_release(pipeline);
+        promotion_release(&promotion);
+    }
+    catalog_read_end(&txn);
+}
 
 static void decision_applied(struct promotion_call *call, enum error error,
                              const struct command_result *result)
@@ -51,6 +75,9 @@ static void decision_applied(struct promotion_call *call, enum error error,
         struct reason why = {""};
 
         (void)fail(&why, decided.status, "%.*s", BYTES_ARG(decided.text));
+        if (decided.status == ERROR_NOT_ELIGIBLE && call->is_approval) {
+            explain_refusal(call, decided.id, &why);
+        }
         promotion_call_fail(call, decided.status, &why);
     } else if (exchange_is_dry_run(call->exchange)) {
         dry_run_answer(call->exchange, call->propose.difference, false, NULL);

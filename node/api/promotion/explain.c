@@ -43,6 +43,8 @@ enum error promotion_explain(struct api_call *call)
                           "summary", view_summary(&promotion, &evaluation), "plan_hash",
                           json_of_digest(&promotion.plan_hash), "gates",
                           view_gates_in_full(call->txn, &promotion, now_ms, &evaluation));
+            promotion_add_approvers(call->exchange, call->txn, &promotion, &evaluation,
+                                    call->answer);
             layers_explain(call->worker, &evaluation, call->answer);
             promotion_hide_texts(call->exchange, call->txn, &promotion, call->answer);
         }

@@ -242,6 +242,14 @@ static void add_versions(struct catalog_txn *txn, const struct access_view *acce
     json_object_set_new(view, "version", version);
 }
 
+void promotion_add_approvers(struct exchange *exchange, struct catalog_txn *txn,
+                             const struct promotion *promotion, const struct evaluation *evaluation,
+                             json_t *document)
+{
+    view_add_approvers(txn, promotion, agreed_time_ms(exchange_worker(exchange)), evaluation,
+                       exchange_may_in(exchange, txn, ACTION_ADMIN, BYTES_NONE), document);
+}
+
 /* For an open promotion, after its evaluation. */
 static void add_for_caller(struct exchange *exchange, struct catalog_txn *txn,
                            const struct promotion *promotion, const struct evaluation *evaluation,
@@ -256,6 +264,7 @@ static void add_for_caller(struct exchange *exchange, struct catalog_txn *txn,
     }
     view_add_briefs(txn, stage, promotion, agreed_time_ms(exchange_worker(exchange)), evaluation,
                     json_object_get(document, "gates"));
+    promotion_add_approvers(exchange, txn, promotion, evaluation, document);
     if (promotion->id.size > 0) { /* Not a dry run. */
         promotion_you_find(exchange, txn, stage, promotion, evaluation, &you);
         json_object_set_new(document, "you", promotion_you_json(&you));

@@ -34,6 +34,11 @@ bool candidate_image_is_visible(const struct access_view *access, struct bytes r
 json_t *promotion_visible_view(struct exchange *exchange, struct catalog_txn *txn,
                                const struct promotion *promotion,
                                const struct evaluation *evaluation);
+/* In a document's "summary" and "gates", say who can still approve. Everybody sees the names that
+ * the pipeline lists, but only administrators see other users and the members of groups. */
+void promotion_add_approvers(struct exchange *exchange, struct catalog_txn *txn,
+                             const struct promotion *promotion, const struct evaluation *evaluation,
+                             json_t *document);
 /* In a document's "summary" and "gates", replace texts that name images hidden from the caller. */
 void promotion_hide_texts(const struct exchange *exchange, struct catalog_txn *txn,
                           const struct promotion *promotion, json_t *document);

@@ -136,6 +136,9 @@ static void find_in_stage(struct bytes actor, struct catalog_txn *txn, const str
 
     out->may_approve = gates_check_approver(txn, stage, promotion, actor, true, &out->why_not) ==
                        OK;
+    if (!out->may_approve) {
+        approvals_explain_groups(txn, stage, actor, &out->why_not);
+    }
     out->may_reject = out->may_approve ||
                       gates_check_approver(txn, stage, promotion, actor, false, &ignored) == OK;
     out->may_override = has_to_override(stage, evaluation) &&
