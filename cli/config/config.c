@@ -67,7 +67,7 @@ static const char *const apply_usage =
     "      from: dev\n"
     "      gates:\n"
     "      - {id: soak, type: soak, min: 24h}\n"
-    "      - {id: 4eyes, type: approvals, rules: [{users: [\"group:web\"], min: 2}]}\n"
+    "      - {id: 4eyes, type: approvals, rules: [{users: [\"group:web\"], min: 1}]}\n"
     "\n"
     "Kinds: user, group, robot, everybody, link, directory, issuer, trust, pipeline,\n"
     "remote, mirror, virtual, signing-key, webhook, bucket, retention, scanner,\n"

@@ -17,9 +17,9 @@ static const struct gate_help {
      " require: {com.example.team: \"*\"}"},
     {"any", "At least one of several gates passes.", "either",
      " gates: [{id: day, type: soak, min: 24h},\n"
-     "       {id: hurry, type: approvals, rules: [{users: [dana]}]}]"},
+     "       {id: hurry, type: approvals, rules: [{users: [\"group:sre\"]}]}]"},
     {"approvals", "Enough people approved the promotion.", "review",
-     " rules: [{users: [dana, eli], min: 2}]"},
+     " rules: [{users: [\"group:release-managers\"]}]"},
     {"attestation", "A signed attestation of this type meets your conditions.", "coverage",
      " predicate_type: \"https://example.com/c\",\n"
      "       conditions: [{pointer: /lines, op: \">=\", value: 80}]"},

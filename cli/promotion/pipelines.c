@@ -159,7 +159,8 @@ static const char create_usage[] =
     "      from: dev\n"
     "      gates:\n"
     "      - {id: soak, type: soak, min: 24h}\n"
-    "      - {id: 4eyes, type: approvals, rules: [{users: [alice, bob], min: 1}]}\n"
+    "      - {id: 4eyes, type: approvals,\n"
+    "         rules: [{users: [\"group:release-managers\"]}]}\n"
     "\n"
     "Example:\n"
     "  caisson pipeline create -f shop.yaml\n";
