@@ -11,10 +11,10 @@ import signal
 import subprocess
 import tarfile
 import tempfile
-import urllib.request
 
 import pytest
 
+import after_demo
 import caisson
 import manual
 import rights
@@ -27,6 +27,7 @@ ENGINE = r"""#!/bin/sh
 case "$*" in
 info) [ "${0##*/}" != "$STUCK" ] || { trap '' TERM; exec sleep 90; }; [ "${0##*/}" != "$BROKEN" ] ;;
 "image inspect"*) exit 1 ;;
+"ps "*) echo "$PUBLISHED" ;;
 "run "*--detach*) ;;
 run*) exit 7 ;;
 exec*) exit "$DEMO_CODE" ;;
@@ -121,11 +122,12 @@ def test_help_needs_no_engine(tmp_path):
         assert done.returncode == 0 and f"scripts/{script} " in done.stdout, done
 
 
-@pytest.mark.parametrize("kernel, code, network", [("Linux", 0, "host"), ("Linux", 1, "host"),
-                                                   ("Darwin", 0, "127.0.0.1:5001-5003:5001-5003")])
-def test_only_a_demo_that_passed_keeps_its_container(tmp_path, kernel, code, network):
+@pytest.mark.parametrize("kernel, code, published, network", [
+    ("Linux", 0, "", "host"), ("Linux", 1, "", "host"), ("Darwin", 0, "", "127.0.0.1:5001-5003:5001-5003"),
+    ("Darwin", 0, "127.0.0.1:5011->5011/tcp\n127.0.0.1:5001-5003->5001-5003/tcp", "127.0.0.1:5021-5023:5021-5023")])
+def test_only_a_demo_that_passed_keeps_its_container(tmp_path, kernel, code, published, network):
     host = Host(tmp_path, None, "docker", kernel=kernel)
-    assert host.call("demo", "--keep", DEMO_CODE=str(code)).returncode == code
+    assert host.call("demo", "--keep", DEMO_CODE=str(code), PUBLISHED=published).returncode == code
     assert network in host.calls("docker", "run")[0]
     assert len(host.calls("docker", "stop")) == code
 
@@ -200,14 +202,24 @@ def foreign():
 
 
 @pytest.mark.interop
-def test_the_demo_runs_in_podman_and_the_host_can_push(foreign):
+def test_the_demo_and_the_readmes_example_run_in_podman(foreign):
     output = foreign.run("scripts/demo --keep")
     assert "runs in a Debian container, with podman" in output and "Nothing was lost" in output, output
-    request = urllib.request.Request(re.search(r"The web UI is at (\S+)", output)[1], headers={"Accept": "text/html"})
-    with urllib.request.urlopen(request, timeout=30) as page:
-        assert b"<html" in page.read()
-    commands = [line for line in output.partition("still running")[2].splitlines() if line.startswith("    ")]
-    assert "dev/hello" in foreign.run("\n".join(commands))
+    demo = after_demo.KeptDemo(output)
+    inside = " ".join(demo.enter.split()[:4]).replace("-it", "-i")
+
+    def run_in_its_shell(script):
+        foreign.run(f"printf %s {shlex.quote(script)} | {inside} tee /tmp/example.sh")
+        # The shell reads from a terminal, as it does for a user.
+        return foreign.run(f"echo 'bash /tmp/example.sh 2>&1 | cat; exit ${{PIPESTATUS[0]}}' | {demo.enter}")
+
+    demo.check(run_in_its_shell)
+    host = demo.url.removeprefix("http://")
+    foreign.run(f"""{inside} sh -c '. {demo.enter.split()[-1]} && echo "$CAISSON_PASSWORD"' |
+        podman login --tls-verify=false --username admin --password-stdin {host}
+        {inside} tar -c -C /bin busybox | podman import - {host}/dev/hello:1.0
+        podman push --tls-verify=false {host}/dev/hello:1.0""")
+    foreign.run(demo.stop)
 
     foreign.run("scripts/in-debian sh -c 'mkdir -p build/out; cmake --build build -t caisson >build/out/log; exit 7'",
                 code=7)

@@ -1,4 +1,4 @@
-"""The commands in the README and the manual work as printed: see manual.py."""
+"""The commands in the manual work as printed: see manual.py."""
 import re
 import shutil
 import subprocess
@@ -16,7 +16,9 @@ import conda_tool  # noqa: E402
 import go_tool  # noqa: E402
 import pip_tool  # noqa: E402
 
-PAGES = [str(page.relative_to(caisson.ROOT)) for page in manual.pages() if manual.steps_of(page).exists()]
+# after_demo.py runs the README, because its example needs the cluster of the demo.
+PAGES = [str(page.relative_to(caisson.ROOT)) for page in manual.pages()
+         if manual.steps_of(page).exists() and page != caisson.ROOT / "README.md"]
 FIRST_STEPS = ("docs/start/quick-start.md", "docs/start/tutorial.md")
 # Steps find these programs in the variables of their names.
 PROGRAMS = {"COSIGN_2": conda_tool.COSIGN_2, "COSIGN_3": conda_tool.COSIGN, "KYVERNO": conda_tool.KYVERNO,
