@@ -35,6 +35,7 @@ def test_what_why_says_can_be_pasted(cluster, cli, tmp_path):
     assert early.returncode == 1 and "promote it to stage test first" in early.stderr, early
     assert cli("promote", f"dev/{name}/web:1.0", "--to", "test", "--wait", "20s").returncode == 0
 
+    person = new_approver(cluster, "ann" + name, f"prod/{name}/**")
     tried = cli("promote", image, "--to", "prod", "--dry-run")
     assert tried.returncode == 3 and "caisson approve" not in tried.stdout, tried
     asked = cli("promote", image, "--to", "prod", "-o", "json")
@@ -42,7 +43,6 @@ def test_what_why_says_can_be_pasted(cluster, cli, tmp_path):
     promotion = json.loads(asked.stdout)
     done = cli(*advised(promotion["gates"], "e2e"))
     assert done.returncode == 0 and "success" in done.stdout, done
-    person = new_approver(cluster, "ann" + name, f"prod/{name}/**")
     (tmp_path / "pw").write_text(person[1])
     done = cli(*advised(promotion["gates"], "4eyes"), "--user", person[0], "--password-file", tmp_path / "pw")
     assert done.returncode == 0 and "committed as revision 1" in done.stdout, done
