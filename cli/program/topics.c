@@ -19,7 +19,7 @@ static const struct gate_help {
      " gates: [{id: day, type: soak, min: 24h},\n"
      "       {id: hurry, type: approvals, rules: [{users: [\"group:sre\"]}]}]"},
     {"approvals", "Enough people approved the promotion.", "review",
-     " rules: [{users: [\"group:release-managers\"]}]"},
+     "\n       rules: [{users: [\"group:release-managers\"]}]"},
     {"attestation", "A signed attestation of this type meets your conditions.", "coverage",
      " predicate_type: \"https://example.com/c\",\n"
      "       conditions: [{pointer: /lines, op: \">=\", value: 80}]"},
