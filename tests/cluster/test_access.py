@@ -233,6 +233,7 @@ def test_an_upload_belongs_to_its_repository_and_its_person(cluster, place, owne
     assert done.status == 201, done
 
 
+@pytest.mark.slow
 def test_very_many_open_uploads_are_too_many(cluster, place):
     hoarder = new_user(cluster, "hoard" + place.name, ["push"], f"{place.name}/**")
     locations, refused = [], None
@@ -325,6 +326,7 @@ def test_a_password_that_can_be_set_can_log_in(cluster):
 # --- ports between nodes --------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_the_peers_port_gives_a_stranger_nothing(cluster, place):
     token = base64.b64encode(":".join(cluster.admin).encode()).decode()
     public = {"/healthz", "/readyz", "/metrics", "/api/v1/cluster"}
@@ -352,6 +354,7 @@ def test_the_clients_port_has_no_routes_of_peers(cluster):
 # --- secrets ----------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_no_secret_is_ever_logged(fresh_cluster):
     cluster = fresh_cluster(extra="log_level: debug\n")
     person = new_user(cluster, "person", ["pull", "push"], "**")

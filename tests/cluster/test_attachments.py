@@ -56,6 +56,7 @@ def test_an_sbom_is_searched_in_pages(image):
     assert image.call(f"/{loose}").status == 404
 
 
+@pytest.mark.slow
 def test_sboms_with_many_files_or_packages_are_read(image):
     files = [{"name": f"/{n}", "type": "file", "hashes": [{"alg": "SHA-1", "content": "a"}] * 2} for n in range(35_000)]
     bom = {"bomFormat": "CycloneDX", "components": [*files, *CYCLONEDX["components"], *files, *files]}

@@ -69,6 +69,7 @@ def test_each_push_is_taken_once_when_the_leader_dies(cluster):
     assert {one["requester"] for one in made} == {"admin"}
 
 
+@pytest.mark.slow
 def test_what_was_taken_back_does_not_come_again(cluster, run):
     name = new_pipeline(cluster, test={"auto": "newest"})
     repository = f"test/{name}/web"

@@ -289,6 +289,7 @@ def entries_once_still(cluster):
     return caisson.wait_until(is_still, 60, "nobody writes")
 
 
+@pytest.mark.slow
 def test_guesses_at_the_token_cost_the_cluster_nothing(cluster):
     """A wrong token causes no proposal, and many of them get 429."""
     body = json.dumps({"secret": "0" * 32, "csr": "x", "name": "evil",

@@ -60,6 +60,7 @@ def test_listed_pages_read_and_change_nothing(below):
     assert answer.status == 200 and "Access-Control-Allow-Origin" not in answer.headers
 
 
+@pytest.mark.slow
 def test_connections_wait_as_long_as_the_configuration_says(below):
     with socket.create_connection(("127.0.0.1", below.base_port + 1), timeout=60) as silent:
         used = http.client.HTTPConnection("127.0.0.1", below.base_port + 1, timeout=60)

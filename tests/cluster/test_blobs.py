@@ -155,6 +155,7 @@ def test_twenty_pushes_of_one_blob_at_once(cluster):
 
 # --- reads ----------------------------------------------------------------------------------------
 
+@pytest.mark.slow
 def test_third_copies_do_not_wait_for_an_upload_without_end(cluster):
     location, is_over = start_upload(cluster, 1, "blobs/endless"), threading.Event()
 
@@ -227,6 +228,7 @@ def parts_of(answer):
     return [(part["Content-Range"], part.get_payload(decode=True)) for part in message.get_payload()]
 
 
+@pytest.mark.slow
 def test_several_ranges_at_once(cluster):
     """Like clients that read single files of a layer. The parts are in several chunks, two of them in the same
     chunk, and in the requested order."""
@@ -325,6 +327,7 @@ def test_a_pushed_blob_outlives_the_node_that_took_it(fresh_cluster):
         cluster.wait_copies(seconds=60)
 
 
+@pytest.mark.slow
 def test_pushes_with_one_node_down_are_repaired(fresh_cluster):
     cluster = fresh_cluster()
     for down in (1, 2, 3):

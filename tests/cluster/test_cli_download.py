@@ -104,6 +104,7 @@ def test_a_part_of_a_program_is_not_served(node, files):
     expect_served(node, "/cli/linux-amd64", program)
 
 
+@pytest.mark.slow
 def test_slow_downloads_share_one_file_and_survive_an_upgrade(node, files):
     old, new = os.urandom(SIZE), os.urandom(SIZE)
     put(files, "amd64", old)

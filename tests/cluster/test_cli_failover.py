@@ -93,6 +93,7 @@ def test_another_member_answers(fresh_cluster, log_in):
     assert person.call(caisson.BINARY, "health").returncode == 5, "it is about one node"
 
 
+@pytest.mark.slow
 def test_former_address_of_a_member_gets_no_login(fresh_cluster, log_in):
     cluster = fresh_cluster()
     person = log_in(cluster, cluster.url(1))
@@ -109,6 +110,7 @@ def test_former_address_of_a_member_gets_no_login(fresh_cluster, log_in):
         assert any(path.startswith(PROOF) for _, path, _ in requests) and not any(login for _, _, login in requests)
 
 
+@pytest.mark.slow
 def test_restored_cluster_is_no_member(fresh_cluster, log_in, restored, tmp_path):
     """The stand-in is the login's server. The login is told that the restored node has a member's address."""
     cluster = fresh_cluster(nodes=1)
@@ -143,6 +145,7 @@ def test_restored_cluster_is_no_member(fresh_cluster, log_in, restored, tmp_path
     assert "team" in person.must(caisson.BINARY, "group", "list")
 
 
+@pytest.mark.slow
 def test_node_of_an_earlier_version_is_a_member(cluster, log_in):
     """Its proof has no id of the cluster."""
     relay = relay_to(cluster, 1)

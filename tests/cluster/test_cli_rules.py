@@ -119,6 +119,7 @@ def test_another_preset_keeps_the_registry(me, hub):
     me.run("remote delete own")
 
 
+@pytest.mark.slow
 def test_a_rule_shows_its_tags_and_asks(me):
     me.push("ask/web", "1", "2", "3")
     create = "retention create ask --repositories ask/** --keep-newest"

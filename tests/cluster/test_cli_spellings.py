@@ -46,6 +46,7 @@ def test_no_message_help_or_page_names_an_old_spelling(run, old):
     assert [one for one in named if one.split(":")[0] not in OF_EARLIER_LEVELS] == []
 
 
+@pytest.mark.slow
 def test_an_old_spelling_names_its_successor_and_is_not_offered(run, old):
     assert "group add" in old
     lists = {shell: run("completion", shell).stdout for shell in ("bash", "zsh", "fish")}

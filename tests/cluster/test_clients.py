@@ -84,6 +84,7 @@ def test_skopeo_copies_both_formats(place, client, layout, tmp_path, form):
         assert caisson.digest_of((back / "manifest.json").read_bytes()) == digest
 
 
+@pytest.mark.slow
 def test_skopeo_inspects_lists_and_deletes(place, client, layout):
     cluster, _ = place
     skopeo = client("skopeo")

@@ -296,6 +296,7 @@ def test_leaders_that_change_all_the_time_collect(collecting):
     caisson.wait_until(is_gone, 60, "the blob is collected while leaders change")
 
 
+@pytest.mark.slow
 def test_status_tells_what_is_due_and_why_it_stays(fresh_cluster, run):
     cluster = fresh_cluster(extra="collect_interval_ms: 600000\n")  # Collects only on request.
     nodes = (1, 2, 3)

@@ -19,6 +19,7 @@ def test_the_first_screen_is_short_and_leads_to_every_command(run):
     assert fits(run("help", "--all").stdout) and fits(run("help", "exit-codes").stdout)
 
 
+@pytest.mark.slow
 def test_each_command_has_its_own_help(run):
     names = offered(run)
     assert {"serve", "cluster init", "completion"} <= set(names) and "credential-provider" not in names

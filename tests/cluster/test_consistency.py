@@ -149,6 +149,7 @@ def test_a_minority_says_no_soon_and_still_reads_what_it_has(fresh_cluster):
     assert cluster.put_manifest(1, "minority/app", "two", manifest).status == 201
 
 
+@pytest.mark.slow
 def test_a_read_waits_out_an_election_as_a_write_does(fresh_cluster):
     cluster = fresh_cluster(extra="election_timeout_ms: 2200\n")  # Longer than the wait for an entry.
     cluster.push_image(1, "election/app", "one", "one")
@@ -196,6 +197,7 @@ class Creator(threading.Thread):
                 self.wrong.append((tag, "create", answer.status, answer.body))
 
 
+@pytest.mark.slow
 def test_each_command_happens_once_while_leadership_moves(cluster):
     manifest = manifest_of(cluster, "once/app", "one", "once")
     end = threading.Event()

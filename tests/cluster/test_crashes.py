@@ -165,6 +165,7 @@ def write_tests(tmp_path, source):
     (tmp_path / "pytest.ini").touch()
 
 
+@pytest.mark.slow
 def test_each_kind_of_crash_fails_its_own_test_and_keeps_the_logs(binary, tmp_path):
     write_tests(tmp_path, PROBES)
     outcomes, kept = tmp_path / "outcomes", tmp_path / "kept"
@@ -184,6 +185,7 @@ def test_each_kind_of_crash_fails_its_own_test_and_keeps_the_logs(binary, tmp_pa
     assert str(directory) in done.stdout and list(directory.glob("*node-3_caisson.log"))
 
 
+@pytest.mark.slow
 def test_forgotten_nodes_are_stopped_after_the_fixtures_of_their_file(binary, tmp_path):
     write_tests(tmp_path, LEAVES_NODES)
     (tmp_path / "cluster" / "test_then.py").write_text(FINDS_NO_NODES)
@@ -195,6 +197,7 @@ def test_forgotten_nodes_are_stopped_after_the_fixtures_of_their_file(binary, tm
     caisson.wait_until(lambda: not list(tmp_path.glob("caisson-test.*")), 30, "the removal of their directories")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("workers", ["0", "1"])
 def test_an_interruption_leaves_no_nodes_and_no_directories(binary, tmp_path, workers):
     write_tests(tmp_path, WAITS_FOR_INTERRUPTION)

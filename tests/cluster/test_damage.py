@@ -241,6 +241,7 @@ def test_damage_everywhere_is_loud_and_a_push_repairs_it(damaged_cluster):
     caisson.wait_until(lambda: cluster.status()["repair"]["lost_blobs"] == 0, 30, "nothing is lost")
 
 
+@pytest.mark.slow
 def test_a_holder_reports_a_missing_file_that_a_peer_asks_for(damaged_cluster):
     cluster = damaged_cluster
     digest, _ = push(cluster, "gone", 300_000)
@@ -275,6 +276,7 @@ def test_a_push_of_what_is_held_repairs_the_copy_there(damaged_cluster):
             assert file_of(cluster, node, digest).read_bytes() == data
 
 
+@pytest.mark.slow
 def test_a_wiped_disk_is_refilled(damaged_cluster):
     """I-3: within 30 s plus the bytes at 50 MB/s, found from the metadata; BUSY times that on a shared machine."""
     cluster = damaged_cluster

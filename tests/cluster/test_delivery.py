@@ -124,6 +124,7 @@ def test_events_come_signed_and_in_order_on_one_connection(node, new_hook):
     assert hook.receiver.wait(len(tags) + 1)[-1].body == requests[len(tags) - 1].body
 
 
+@pytest.mark.slow
 def test_files_of_secrets_are_read_for_each_attempt(node, new_hook):
     name = uuid.uuid4().hex
     hook = new_hook(url=None, url_secret=name)
@@ -148,6 +149,7 @@ def test_the_secret_of_a_gate_is_not_sent_in_a_header(node, new_hook):
     assert refused.status == 400 and "a gate signs" in refused.error()[1]
 
 
+@pytest.mark.slow
 def test_the_events_of_a_promotion_wait_for_its_receipts_but_not_for_ever(node, new_hook):
     shop = Shop(node)
     hook = new_hook(repositories=[f"test/{shop.name}/*"], events=["image.tagged"])
@@ -187,6 +189,7 @@ def test_only_allowed_addresses_are_called_and_only_for_administrators(node, new
 
 # --- bad receivers ----------------------------------------------------------------------------------------------------
 
+@pytest.mark.slow
 def test_failures_are_repeated_until_they_end(node, new_hook):
     cases = [(status, f"status {status}") for status in (401, 403, 404, 408, 410, 429, 500)] + [
         (Answer(302, headers={"Location": "/elsewhere"}), "redirects are not followed"),
@@ -211,6 +214,7 @@ def test_failures_are_repeated_until_they_end(node, new_hook):
         assert {request.path for request in hook.receiver.requests} == {"/" + HIDDEN}
 
 
+@pytest.mark.slow
 def test_a_disliked_event_is_skipped_and_a_long_answer_is_an_answer(new_hook):
     answers = {"1": 400, "2": Answer(200, bytes(10_000_000)), "3": Answer(422, bytes(10_000_000)), "4": 200}
     hook = new_hook(lambda request: answers[request.json["data"]["tag"]])
@@ -222,6 +226,7 @@ def test_a_disliked_event_is_skipped_and_a_long_answer_is_an_answer(new_hook):
     assert hook.metric("deliveries_total", ',result="skipped"') == 2
 
 
+@pytest.mark.slow
 def test_a_receiver_that_refuses_everything_fails_and_loses_nothing(new_hook):
     hook = new_hook(400)
     hook.push("1", "2", "3")
@@ -235,6 +240,7 @@ def test_a_receiver_that_refuses_everything_fails_and_loses_nothing(new_hook):
     assert [one.json["data"]["tag"] for one in hook.receiver.requests if one.path == "/on"] == ["1", "2", "3"]
 
 
+@pytest.mark.slow
 def test_retry_after_is_obeyed_until_the_webhook_is_changed(new_hook):
     patient, witness = new_hook(Answer(429, headers={"Retry-After": 3600})), new_hook(429)
     patient.push("1")
@@ -305,6 +311,7 @@ def push_somewhere(hook, tag, nodes):
     wait_until(lambda: hook.push(tag, node=next(turns)), 30, f"{tag} is pushed")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", ("kill", pytest.param("pause", marks=pytest.mark.long)))
 def test_all_have_each_event_in_order_when_the_leader_fails(fresh_cluster, new_hook, tmp_path, fault):
     cluster = fresh_cluster(extra=LOOPBACK)

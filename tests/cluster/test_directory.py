@@ -54,6 +54,7 @@ def test_one_account_however_the_name_is_written(company):
     assert [name for name in users if "alice" in name.lower()] == ["alice"]
 
 
+@pytest.mark.slow
 def test_strange_names_and_passwords_are_refused(company):
     cluster, _ = company
     for login in (("*)(uid=*", "alice-secret"), ("nobody", "x"), ("n" * 1024, "x"), ("alice\\", "alice-secret"),
@@ -90,6 +91,7 @@ def guess_at_once(cluster, uid, nodes, each=8):
         return list(pool.map(lambda login: log_in(cluster, login[1], login[0]).status, logins))
 
 
+@pytest.mark.slow
 def test_wrong_passwords_never_lock_the_account_of_the_directory(company):
     """Its policy locks accounts after 5; the nodes together stop at GUESSES_MAX."""
     cluster, server = company
@@ -100,6 +102,7 @@ def test_wrong_passwords_never_lock_the_account_of_the_directory(company):
     assert log_in(cluster, dora).status == 429, "nobody knows yet that it is right"
 
 
+@pytest.mark.slow
 def test_wrong_passwords_at_all_nodes_at_once_lock_nobody(company):
     cluster, server = company
     hugh, iris = add_developer(server, "hugh"), add_developer(server, "iris")
@@ -161,6 +164,7 @@ def test_refusals_do_not_tell_which_names_exist(company):
     assert cluster.call(2, "/v2/", auth=own, headers=elsewhere).status == 200, "the right one counts meanwhile"
 
 
+@pytest.mark.slow
 def test_strangers_keep_nobody_out_who_never_changed_their_password(company):
     """OpenLDAP changes the entry after each wrong password, and does not record the time of the right one."""
     cluster, server = company
@@ -229,6 +233,7 @@ def test_access_test_shows_each_step(company, run):
     assert done.returncode == 1 and not json.loads(done.stdout)["works"]
 
 
+@pytest.mark.slow
 def test_servers_that_fail(company):
     """Alice is found, or not. She could not log in here if she has an account from the other directory."""
     cluster, server = company
@@ -255,6 +260,7 @@ def test_a_user_who_is_linked_has_both_passwords(fresh_cluster):
         assert [log_in(cluster, login).status for login in (outside, bob, ("bob", "neither"))] == [200, 200, 401]
 
 
+@pytest.mark.slow
 def test_an_old_password_that_repeats_locks_nobody(fresh_cluster):
     """Even if the directory does not tell whether the password has changed since."""
     hidden = ("pwdChangedTime", "pwdFailureTime", "modifyTimestamp")
@@ -267,6 +273,7 @@ def test_an_old_password_that_repeats_locks_nobody(fresh_cluster):
         assert [log_in(cluster, ALICE, node).status for node in NODES] == [200] * 3
 
 
+@pytest.mark.slow
 def test_who_searches_is_not_locked_out_either(fresh_cluster):
     """The password of the account for searches has changed, and people log in at all nodes at once."""
     with slapd.Slapd(policy=True, people=24) as server:

@@ -78,6 +78,7 @@ def test_login_attribute_and_user_filter(company):
     assert "who has mial" in look_up(cluster, "ida")["warnings"][0]
 
 
+@pytest.mark.slow
 def test_all_spellings_share_one_count_of_wrong_passwords(company):
     cluster, server = company
     add_developer(server, "kai")
@@ -155,6 +156,7 @@ def state_of(cluster):
     return cluster.call(1, "/api/v1/directories/corp").json()["state"]
 
 
+@pytest.mark.slow
 def test_a_hidden_lock_is_an_outage(company):
     cluster, server = company
     hal, dee, lok, new = (add_developer(server, name) for name in ("hal", "dee", "lok", "hal-new"))
@@ -177,6 +179,7 @@ def test_a_hidden_lock_is_an_outage(company):
         server.hide()
 
 
+@pytest.mark.slow
 def test_one_hidden_person_is_reported_and_stops_nobody(company, run):
     cluster, server = company
     key, _ = (key_of(cluster, add_developer(server, name)) for name in ("pia", "pia-peer"))

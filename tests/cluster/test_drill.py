@@ -242,6 +242,7 @@ def let_node_1_lead(cluster):
         caisson.wait_until(lambda: cluster.leader() == 1, 20, "node 1 leads")
 
 
+@pytest.mark.slow
 def test_a_hung_disk_is_known_by_the_health_of_the_member(run, binary, login, cluster, tmp_path):
     hook, hung, out = tmp_path / "hook", tmp_path / "hung", tmp_path / "out"
     hook.write_text(f'#!/bin/sh\n[ "$1" = freeze ] || exec rm {hung}\ntouch {hung}\n'
@@ -269,6 +270,7 @@ def test_what_a_node_does_not_give_at_the_end_is_no_pass(run, login, cluster, lo
     assert done.returncode == code and why in done.stdout, done.stdout + done.stderr
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("layers, code, why", [
     pytest.param("refused", 1, "a layer cannot be pushed through node-1 (503", marks=pytest.mark.long),
     ("damaged", 6, "a layer cannot be pulled through node-1 (wrong bytes)")])
@@ -345,6 +347,7 @@ def test_the_script_finds_a_node_that_a_drill_started(run, login, cluster, tmp_p
     cluster.wait_ready()
 
 
+@pytest.mark.slow
 def test_the_hook_is_called_and_must_not_fail(run, login, cluster, tmp_path):
     log, hook = tmp_path / "log", tmp_path / "hook"
     script = caisson.ROOT / "scripts" / "cluster"
@@ -378,6 +381,7 @@ def test_a_drill_that_ends_badly_is_a_result(run, login, cluster, tmp_path):
     assert kept["id"] == report["id"] and kept["kinds"] == ["pause"] and not kept["passed"], kept
 
 
+@pytest.mark.slow
 def test_the_canary_leaves_nothing(run, login, cluster):
     done = run("drill", *QUICK, "--repository", "canary/clean", "--no-record", *login)
     assert done.returncode == 0, done.stdout + done.stderr

@@ -76,6 +76,7 @@ def test_both_figures_are_measured_and_only_one_standby_node_is_stopped(sites, c
     assert f"Recovery time, rehearsed  {time} ms" in cli("show", "latest").stdout
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("line, said", [("exit 0", "it printed nothing"),
                                         ('echo "cannot $1" >&2; exit 1', "cannot rehearse")])
 def test_a_hook_without_the_action_fails_before_a_node_is_stopped(sites, cli, hook, tmp_path, line, said):
@@ -84,12 +85,14 @@ def test_a_hook_without_the_action_fails_before_a_node_is_stopped(sites, cli, ho
     assert "kill" not in (tmp_path / "calls").read_text() and not latest(sites)["passed"]
 
 
+@pytest.mark.slow
 def test_an_interrupt_starts_the_node_again(sites, cli, hook, tmp_path):
     done = cli("run", "standby", *QUICK, "--hook", hook('[ "$1" != kill ] || kill -INT $PPID'))
     assert done.returncode == 1 and "interrupted" in done.stderr, done
     assert "kill" in (tmp_path / "calls").read_text() and all(sites.is_running(i) for i in STANDBY)
 
 
+@pytest.mark.slow
 def test_a_paused_site_fails_the_drill(sites, cli, hook, tmp_path):
     sites.script("pause", "--site", "standby")
     try:
@@ -101,6 +104,7 @@ def test_a_paused_site_fails_the_drill(sites, cli, hook, tmp_path):
     assert not report["passed"] and report["recovery_point_ms"] is None and not (tmp_path / "calls").exists()
 
 
+@pytest.mark.slow
 def test_a_switch_over_returns_to_the_first_site(sites, cli):
     done = cli("run", "switch-over", *QUICK, "-o", "json")
     assert done.returncode == 0, done.stdout + done.stderr
@@ -110,6 +114,7 @@ def test_a_switch_over_returns_to_the_first_site(sites, cli):
     assert {m["name"] for m in sites.status(1)["members"] if m["role"] != "learner"} == {f"node-{i}" for i in MAIN}
 
 
+@pytest.mark.slow
 def test_other_kinds_ignore_the_standby_site(sites, cli, hook):
     sites.kill(5)
     before = sites.pid(4)
@@ -121,6 +126,7 @@ def test_other_kinds_ignore_the_standby_site(sites, cli, hook):
     assert latest(sites)["zones"] == {"a": ["node-1"]} and sites.pid(4) == before
 
 
+@pytest.mark.slow
 def test_a_take_over_is_drilled_only_in_a_temporary_cluster(run):
     for refused in (("take-over",), ("--local", "take-over", "handover")):
         assert run("drill", "run", *refused, *QUICK).returncode == 64

@@ -63,6 +63,7 @@ def test_the_zone_of_the_leader_is_lost_and_returns(run, zoned_cluster, login, h
     assert "While zone a (node-1, node-4) was down" in run("drill", "show", "latest", *login).stdout
 
 
+@pytest.mark.slow
 def test_a_cluster_that_cannot_lose_a_zone_is_left_alone(run, zoned_cluster, login, hook):
     def dry_run():
         return run("drill", "run", "zone", "--dry-run", "--hook", hook(), *login)
@@ -76,6 +77,7 @@ def test_a_cluster_that_cannot_lose_a_zone_is_left_alone(run, zoned_cluster, log
     caisson.wait_until(lambda: dry_run().returncode == 0, 30, "the drill is allowed")
 
 
+@pytest.mark.slow
 def test_a_hook_that_spares_a_node_does_not_pass(run, zoned_cluster, login, hook):
     done = run("drill", "run", "zone", "--zone", "b", *QUICK, "--hook", hook('[ "$2" != node-5 ] || exit 0'), *login,
                timeout=300)
@@ -85,6 +87,7 @@ def test_a_hook_that_spares_a_node_does_not_pass(run, zoned_cluster, login, hook
     assert zoned_cluster.is_ready(2)
 
 
+@pytest.mark.slow
 def test_a_hook_that_fails_leaves_no_node_down(run, zoned_cluster, login, hook):
     before = zoned_cluster.pid(5)
     failing = hook('case "$1 $2" in "kill node-2") exit 3;; "start node-2") exit 0;; esac')

@@ -171,6 +171,7 @@ def test_other_changes_fail_no_push(cluster, name):
     assert finish(held, manifest).status == 201
 
 
+@pytest.mark.slow
 def test_a_node_that_is_behind_uses_no_old_right(cluster, name):
     """The route takes any right to push; only the handler knows that this push moves a tag."""
     repository = f"{name}/app"

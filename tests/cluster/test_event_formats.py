@@ -69,6 +69,7 @@ def test_deployment_tools_find_the_image(hooked, listen):
     assert readers.registry_events(untagged)[0]["target"] == {"repository": "tools/web", "tag": "1.0"}
 
 
+@pytest.mark.slow
 def test_approvers_hear_once_and_what_people_wrote_stays_text(hooked, listen):
     name = new_pipeline(hooked)
     ann = new_approver(hooked, "ann", f"prod/{name}/**")
@@ -106,6 +107,7 @@ def test_approvers_hear_once_and_what_people_wrote_stays_text(hooked, listen):
         assert rejected.live == [] and [link.split("/#/")[1] for link in rejected.links] == [f"promotion/{promotion}"]
 
 
+@pytest.mark.slow
 def test_every_team_hears_of_a_vulnerability_and_chats_get_a_summary(hooked, listen):
     """The image is in so many repositories that the last ones share an event."""
     name, found = new_pipeline(hooked), "vulnerability.found"

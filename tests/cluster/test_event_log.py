@@ -148,6 +148,7 @@ def test_a_cursor_ahead_waits_and_a_foreign_one_is_gone(cluster, name):
     assert "image.tagged?" in command.run(cluster, "event", "list", "--events", "image.taged", code=64)
 
 
+@pytest.mark.slow
 def test_follow_survives_the_death_of_its_node_the_leader(fresh_cluster):
     """More events than one page has, too."""
     cluster = fresh_cluster()

@@ -173,6 +173,7 @@ def test_openvex_excuses_what_does_not_affect_the_image(cluster, keys):
     assert say("release", image)["result"] == "pass"
 
 
+@pytest.mark.slow
 def test_more_evidence_than_a_verification_takes_into_memory(cluster, keys):
     """Two layers of 34 MB; the limit for all layers together is 64 MiB."""
     shop = Shop(cluster, keys, [{"id": "sig", "type": "signature"}])
@@ -247,6 +248,7 @@ def push_with_sbom(cluster, shop, tag):
     return answer.headers["Docker-Content-Digest"]
 
 
+@pytest.mark.slow
 def test_what_buildkit_puts_into_the_index_is_seen(cluster, keys):
     shop = Shop(cluster, keys, [{"id": "any", "type": "sbom", "signed": False},
                                 {"id": "signed", "type": "sbom"},

@@ -248,6 +248,7 @@ def test_users_see_only_exceptions_for_what_they_may_pull(node, cli):
     expect(node.call(1, f"{API}/future", "DELETE", auth=user), 403)
 
 
+@pytest.mark.slow
 def test_each_expiry_time_is_announced_once_by_any_leader(cluster):
     name, expected = new_name(), []
 

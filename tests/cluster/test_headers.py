@@ -6,6 +6,8 @@ import http.client
 import re
 import sys
 
+import pytest
+
 import caisson
 from openapi import changing
 from versions import NEXT, run_version
@@ -58,6 +60,7 @@ def test_the_root_is_for_browsers_and_for_balancers(cluster):
             assert (answer.status, answer.body) == (200, b"ready\n"), answer
 
 
+@pytest.mark.slow
 def test_nodes_of_two_versions_never_mix_their_pages(fresh_cluster):
     """One of the nodes is caisson-next, behind the same address as the others."""
     cluster = fresh_cluster()

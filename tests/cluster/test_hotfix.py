@@ -142,6 +142,7 @@ def test_lifting_marks_promotions_that_set_the_same_tag(node):
     assert shop.state(newer, wait=30) == "committed"
 
 
+@pytest.mark.slow
 def test_the_web_ui_exempts_and_lists(node, open_browser):
     shop = Frozen(node)
     fix = shop.ask("web", "1.0.1")

@@ -1,6 +1,8 @@
 """Copies keep the order of images in time, and pulls that only copy or scan an image are no use of it."""
 import json
 
+import pytest
+
 import command
 from api import API, expect_json
 from caisson import CONFIG, LAYER, MANIFEST, digest_of, expect, wait_until
@@ -37,6 +39,7 @@ def year(number):
     return f"{number}-01-01T00:00:00Z"
 
 
+@pytest.mark.slow
 def test_the_time_is_the_sources_or_else_the_images(cluster):
     with Retained(cluster) as place:
         copy(cluster, place.web, "source", year(2015), pushed=year(2024))
@@ -68,6 +71,7 @@ def test_the_order_survives_exports_releases_and_renamings(cluster, tmp_path):
         assert order(cluster, f"{place.name}/moved") == tags
 
 
+@pytest.mark.slow
 def test_a_restore_keeps_the_order_and_a_tag_that_was_asked_for(fresh_cluster, tmp_path):
     cluster, tags = fresh_cluster(nodes=1), ["b", "d", "a", "c"]
 
@@ -86,6 +90,7 @@ def test_a_restore_keeps_the_order_and_a_tag_that_was_asked_for(fresh_cluster, t
     assert order(cluster, "dev/web") == ["b", "d", "c"]
 
 
+@pytest.mark.slow
 def test_exports_and_scanners_do_not_use_images(cluster, tmp_path):
     with Retained(cluster) as place:
         scanner = new_approver(cluster, f"trivy-{place.name}", f"{place.name}/**")

@@ -277,6 +277,7 @@ def test_a_newer_image_here_stays(cluster, hub, into):
 # --- behaviour of registries ----------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_tokens_pages_limits_and_cuts(cluster, hub, into, tmp_path):
     """The import waits for all temporary failures, and resumes interrupted transfers."""
     large = os.urandom(9 * MIB)

@@ -142,6 +142,7 @@ def test_an_attestation_is_not_promoted_as_an_image(cluster, has_subject):
     assert answer.status == 400 and "is an attestation of BuildKit" in answer.body.decode(), answer
 
 
+@pytest.mark.slow
 def test_a_push_that_stopped_half_way_is_left_out(cluster):
     builder = Builder(cluster, test={"auto": "newest"})
     builder.put("latest", builder.attestation(), builder.image())
@@ -150,6 +151,7 @@ def test_a_push_that_stopped_half_way_is_left_out(cluster):
     assert builder.promotions() == []
 
 
+@pytest.mark.slow
 def test_a_version_whose_push_pauses_is_kept_for_the_index_or_says_why_not(cluster):
     builder = Builder(cluster, test={"auto": "newest", "tags": {"version": "semver"}})
     amd, arm, plain = builder.image(), builder.image(), builder.image()

@@ -316,6 +316,7 @@ def test_a_key_names_the_person_behind_the_job(trusting, issuer, run):
         assert (job["repository_id"], job["run"], job["commit"]) == ("456", "789", "c" * 40)
 
 
+@pytest.mark.slow
 def test_a_token_as_a_password_waits_for_the_issuers_new_key(fresh_cluster, tmp_path):
     cluster = fresh_cluster(extra="access_networks: [127.0.0.0/8]\n")
     with contextlib.closing(Issuer([Key(tmp_path, "old", "ES256")])) as issuer:

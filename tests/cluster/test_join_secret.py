@@ -151,6 +151,7 @@ def test_empty_nodes_wait_join_and_come_back_under_another_ca(nodes):
     assert nodes.identity(3)["member"] != before
 
 
+@pytest.mark.slow
 def test_a_damaged_node_is_not_empty_and_others_return_after_recovery_and_restore(nodes):
     nodes.serve(1)
     nodes.serve(2)
@@ -189,6 +190,7 @@ def test_a_damaged_node_is_not_empty_and_others_return_after_recovery_and_restor
     join_empty()
 
 
+@pytest.mark.slow
 def test_by_hand_a_request_may_be_repeated_until_its_member_has_run(nodes):
     def join(*more):
         return nodes.run("cluster", "join", *nodes.place(2), "--secret-file", nodes.secret(2), "--peer",

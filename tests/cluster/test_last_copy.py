@@ -1,6 +1,8 @@
 """A good copy is never given up for copies that only the records have. See test_bucket_cache.py for objects."""
 import random
 
+import pytest
+
 import caisson
 from buckets import must
 from membership import remove
@@ -32,6 +34,7 @@ def rot(path):
         file.write(bytes([byte ^ 1]))
 
 
+@pytest.mark.slow
 def test_a_surplus_copy_stays_until_the_others_are_good(fresh_cluster):
     """Whichever node has to release a blob, its copy is the only good one of every third blob or so."""
     cluster = fresh_cluster()

@@ -1,5 +1,7 @@
 """Transfers of leadership by command: on every node, to a named node or to any, and refused if
 necessary."""
+import pytest
+
 import caisson
 import command
 
@@ -61,6 +63,7 @@ def test_the_command_waits_until_it_shows(cluster, run, tmp_path):
     assert after != before and f"node-{after} leads now" in done.stdout
 
 
+@pytest.mark.slow
 def test_leadership_goes_to_a_member_that_is_up(fresh_cluster):
     cluster = fresh_cluster()
     leader = cluster.leader()

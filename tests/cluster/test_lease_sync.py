@@ -170,6 +170,7 @@ def test_retention_and_expiry_keep_an_index_whose_platform_runs(site, cluster):
     assert cluster.call(1, f"/v2/{site.web}/tags/list").json()["tags"] == ["arm", "ends", "multi", "new"]
 
 
+@pytest.mark.slow
 def test_eviction_and_collection_keep_what_runs(fresh_cluster, hub, tmp_path):
     cluster = fresh_cluster(nodes=1, extra="remote_networks: [127.0.0.1]\n")
     site, remote = Site(cluster, tmp_path), caches.Remote(cluster, hub, preset="docker-hub", serves=[], fresh="1h")

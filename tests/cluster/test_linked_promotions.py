@@ -156,6 +156,7 @@ def test_an_image_of_a_remote_reaches_both_regions(cluster, hub):
         assert cluster.call(3, f"/v2/{to}-{remote.name}/app/manifests/1.0").status == 200
 
 
+@pytest.mark.slow
 def test_the_web_ui_requests_and_approves_both_regions(cluster, open_browser):
     shop = Regions(cluster)
     page = open_browser(cluster.url(1)).log_in(shop.ann)

@@ -115,6 +115,7 @@ def test_users_of_an_htpasswd_file(cluster, run, tmp_path):
     assert cluster.call(3, "/v2/", auth=("old-ann", "my new password")).status == 200
 
 
+@pytest.mark.slow
 def test_a_node_without_a_quorum_does_not_call_an_unknown_user_wrong(fresh_cluster):
     """The other nodes may have created the user, and clients give up after a 401."""
     cluster = fresh_cluster()

@@ -29,6 +29,7 @@ def test_a_list_is_whole_on_both_sides_of_the_size_that_moves_it_to_the_backgrou
         assert page.json()["tags"] == tags[:n] and f"last={tags[n - 1]}&n={n}>" in page.headers["Link"], n
 
 
+@pytest.mark.slow
 def test_referrers_are_whole_on_both_sides_of_the_number_that_moves_them_to_the_background(place):
     place.blob()
     subject = {"mediaType": caisson.MANIFEST, "digest": caisson.digest_of(b"many"), "size": 4}

@@ -218,6 +218,7 @@ def quoted_lines(page):
         yield line_of(span), text, True
 
 
+@pytest.mark.slow
 def test_commands_exist_and_take_their_options(binary):
     calls = [(page, line, text, is_code) for page in PAGES for line, text, is_code in quoted_lines(page)
              if CALL.search(text)]

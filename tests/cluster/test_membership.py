@@ -146,6 +146,7 @@ def test_a_rolled_back_directory_does_not_vote(fresh_cluster, tmp_path):
     assert cluster.call(node, "/v2/back/app/manifests/t4").status == 200
 
 
+@pytest.mark.slow
 def test_a_foreign_directory_is_refused(fresh_cluster, binary):
     cluster = fresh_cluster()
     cluster.script("stop")
@@ -163,6 +164,7 @@ def test_a_foreign_directory_is_refused(fresh_cluster, binary):
     cluster.start()
 
 
+@pytest.mark.slow
 def test_a_node_that_runs_is_not_replaced_by_mistake(fresh_cluster, binary, tmp_path):
     """A command that was copied from another machine, with its name or addresses unchanged."""
     cluster = fresh_cluster()
@@ -186,6 +188,7 @@ def test_a_node_that_runs_is_not_replaced_by_mistake(fresh_cluster, binary, tmp_
     assert taken.returncode == 0 and names(cluster)["node-2"]["id"] != before["node-2"]["id"], taken
 
 
+@pytest.mark.slow
 def test_a_replacement_warns_of_last_copies_and_the_old_disk_brings_them_back(fresh_cluster, binary, tmp_path):
     cluster = fresh_cluster()
     caisson.expect(cluster.call(1, "/api/v1/settings", "PUT",

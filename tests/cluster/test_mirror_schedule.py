@@ -72,6 +72,7 @@ def test_a_quarantined_layer_holds_back_no_other_tag(nodes, hub, remote):
     assert remote.blob(b"a repaired base", 1).body == b"a repaired base"
 
 
+@pytest.mark.slow
 def test_tags_that_move_and_tags_that_are_deleted(nodes, hub, remote):
     hub.push(APP, "old", [b"soon deleted"])
     old = hub.repository(APP).tags["old"]
@@ -87,6 +88,7 @@ def test_tags_that_move_and_tags_that_are_deleted(nodes, hub, remote):
     assert remote.digest("old", 3) == old and remote.blob(b"soon deleted", 2).status == 200
 
 
+@pytest.mark.slow
 def test_a_clean_up_is_no_failure(nodes, hub, remote):
     """It does not delay tags that come after deleted ones in the list, either."""
     for number in range(5):
@@ -128,6 +130,7 @@ def test_a_tag_that_was_asked_for_too_early_comes_all_the_same(nodes, hub, remot
     assert mirror.looks()[name]["images"] == 2, mirror.looks()
 
 
+@pytest.mark.slow
 def test_an_image_that_is_kept_out_is_no_failure(nodes, hub, remote):
     bad = hub.push(APP, "2.0", [b"a backdoor"])
     assert remote.api("/drops", "POST", {"digest": bad, "reason": "a backdoor"}).status == 204
@@ -136,6 +139,7 @@ def test_an_image_that_is_kept_out_is_no_failure(nodes, hub, remote):
     assert remote.get("manifests/2.0", 2).status in (403, 404) and remote.digest("1.0", 3)
 
 
+@pytest.mark.slow
 def test_only_the_platforms_that_are_named(nodes, hub, remote):
     index, platforms = hub.push_index(APP, "2.0", {"linux/amd64": [b"for amd64"], "linux/arm64": [b"for arm64"]})
     Mirror(nodes, remote=remote.name, repositories=[APP], tags={"match": ["2.*"]},
@@ -146,6 +150,7 @@ def test_only_the_platforms_that_are_named(nodes, hub, remote):
     assert remote.get(f"manifests/{platforms['linux/amd64']}").status == 503
 
 
+@pytest.mark.slow
 def test_a_mirror_that_chose_nothing_says_so(nodes, hub, remote):
     hub.push_index("team/db", "17-alpine", {"linux/amd64": [b"for amd64"]})
     for settings, words in (({"repositories": ["taem/**"]}, "taem/** matches no repository"),
@@ -179,6 +184,7 @@ def test_tags_are_in_the_order_of_their_images(nodes, hub, remote):
     assert [row["tag"] for row in listed] == ["a", "c", "b"]
 
 
+@pytest.mark.slow
 def test_patterns_take_new_repositories_too(nodes, hub, remote):
     for name in ("team/a", "team/b/c", "other/a"):
         hub.push(name, "1.0", [name.encode()])
@@ -236,6 +242,7 @@ def test_a_budget_may_end_within_an_image(nodes, hub, remote):
     assert hub.count("manifest") == 3
 
 
+@pytest.mark.slow
 def test_the_last_pulls_are_for_people(nodes, hub, remote):
     hub.mood.remaining = 100
     mirror = Mirror(nodes, remote=remote.name, repositories=[APP])
@@ -251,6 +258,7 @@ def test_the_last_pulls_are_for_people(nodes, hub, remote):
     mirror.settle()
 
 
+@pytest.mark.slow
 def test_a_failure_has_a_reason_and_an_end(nodes, hub, remote):
     mirror = Mirror(nodes, remote=remote.name, repositories=[APP, "library/none"])
     mirror.trouble("no such repository")
@@ -319,6 +327,7 @@ def test_a_quiet_cluster_takes_over_from_a_dead_node(nodes, hub, remote):
         nodes.start()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fail", ["hang", None])
 def test_a_stop_waits_for_no_mirror(hub, fresh_cluster, fail):
     """Neither for a registry that hangs, nor for a long download."""
@@ -408,6 +417,7 @@ def login(cluster, logins, name):
     return site
 
 
+@pytest.mark.slow
 def test_a_second_site(nodes, logins):
     with contextlib.closing(Cluster(nodes=1)) as first:
         name = new_pipeline(first, [{"id": "4eyes", "type": "approvals", "rules": [{"min": 1}]}])

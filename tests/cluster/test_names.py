@@ -93,6 +93,7 @@ def scopes_of(answer):
     return {one["name"]: one["actions"] for one in json.loads(base64.urlsafe_b64decode(claims + "=="))["access"]}
 
 
+@pytest.mark.slow
 def test_a_node_that_is_behind_answers_by_the_newest_names(nodes, registry):
     registry.push("acme/tool", "1", [b"of the other registry"])
     expect(nodes.call(1, "/api/v1/remotes/far", "PUT", {"upstream": registry.url}), 200)
@@ -284,6 +285,7 @@ def test_a_remote_of_one_project_mirrors_only_that_part_of_its_host(nodes):
         assert f'[registry."{host}' not in command.run(nodes, "remote", "client-config", "buildkit")
 
 
+@pytest.mark.slow
 def test_without_a_majority_content_is_served_under_every_name(nodes, registry, request):
     registry.push("acme/cached", "1", [b"cached"])
     expect(nodes.call(1, "/api/v1/remotes/near", "PUT", {"upstream": registry.url}), 200)

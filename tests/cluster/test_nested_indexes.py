@@ -124,6 +124,7 @@ def test_lost_content_at_the_limit_is_repaired_from_a_backup(node, restored, tmp
     nested.check_pull(cluster=new)
 
 
+@pytest.mark.slow
 def test_a_deeper_image_survives_collection_and_a_backup(too_deep, restored, tmp_path):
     cluster = too_deep.cluster
     garbage = cluster.push_image(1, WEB, caisson.digest_of(cluster.image("garbage")[2]), "garbage")
@@ -206,6 +207,7 @@ def test_a_restore_names_the_attachments_that_it_leaves_out(node):
     assert node.call(1, f"/api/v1/deleted?repository={WEB}&attached_to=none").status == 400
 
 
+@pytest.mark.slow
 def test_a_mirror_fetches_up_to_the_limit_and_reports_deeper_images(node):
     with Upstream() as upstream:
         image = upstream.push("web")

@@ -5,6 +5,8 @@ import signal
 import subprocess
 import time
 
+import pytest
+
 import caisson
 
 
@@ -34,6 +36,7 @@ def test_a_paused_leader_is_replaced_and_follows_when_it_wakes(cluster):
     assert answer.status == 200 and answer.headers["Docker-Content-Digest"] == digest
 
 
+@pytest.mark.slow
 def test_a_node_is_ready_when_it_has_caught_up(fresh_cluster):
     """Hearing the leader is not enough: until then, its knowledge of copies and members is
     outdated."""
@@ -65,6 +68,7 @@ def test_a_node_is_ready_when_it_has_caught_up(fresh_cluster):
     assert behind > 0
 
 
+@pytest.mark.slow
 def test_without_a_quorum_nothing_is_decided(fresh_cluster):
     cluster = fresh_cluster()
     digest = cluster.push_image(1, "quorum/app", "one", "one")
@@ -158,6 +162,7 @@ def test_users_made_at_one_node_log_in_at_the_next(cluster):
                                             auth=login).status == 401, 5, "the user is gone")
 
 
+@pytest.mark.slow
 def test_users_passwords_and_rights_hold_at_every_node_at_once(cluster):
     """If one node has acknowledged something, a node that has not caught up must not refuse it."""
     for number in range(6):

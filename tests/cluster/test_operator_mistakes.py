@@ -24,6 +24,7 @@ def member_of(cluster, node):
     return json.loads((cluster.data_dir(node) / "node.json").read_text())["member"]
 
 
+@pytest.mark.slow
 def test_addresses_are_enough(run, binary, tmp_path):
     network = f"127.{random.randrange(1, 255)}.{random.randrange(255)}"  # The ports are the default ones.
     nodes = []

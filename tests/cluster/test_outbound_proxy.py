@@ -79,6 +79,7 @@ def test_a_webhook_leaves_by_the_proxy(office, keeper):
     assert len(keeper.seen) == 1 and "Proxy-Authorization" not in keeper.seen[0][0]
 
 
+@pytest.mark.slow
 def test_a_tunnel_and_a_changed_ca(office, keeper):
     """Unless told otherwise, libcurl caches CA files for a day, and that of Debian 13 resumes TLS sessions."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -112,6 +113,7 @@ def test_failures_name_the_proxy(office, keeper, scheme):
     assert keeper.seen == []
 
 
+@pytest.mark.slow
 def test_addresses_and_own_names_are_not_given_to_the_proxy(office, keeper):
     port = keeper.server.server_address[1]
     for host in ("127.0.0.1", "localhost", "api.localhost.", "127.1", "0x7f.0.0.1", "[::1]",

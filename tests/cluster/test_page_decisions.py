@@ -2,6 +2,8 @@
 rollback, and the effects of a freeze, a quarantine and an override on other users."""
 import copy
 
+import pytest
+
 import caisson
 import command
 from releases import login, new_waiting, page_as
@@ -16,6 +18,7 @@ HOLD_ANSWERS = """
 """
 
 
+@pytest.mark.slow
 def test_a_second_approval_is_seen_by_everybody_at_once(shop, open_browser):
     waiting = new_waiting(shop, "1.4.3")
     bob, carol = (page_as(shop, open_browser, user) for user in ("bob", "carol"))
@@ -53,6 +56,7 @@ def test_an_approval_counts_for_the_plan_that_was_shown(shop, open_browser):
     assert not [one for one in shop.do("GET", f"/promotions/{waiting}")["approvals"] if one["actor"] == "bob"]
 
 
+@pytest.mark.slow
 def test_a_rejection_is_asked_for_twice(shop, open_browser):
     waiting = new_waiting(shop, "1.4.5")
     page = page_as(shop, open_browser, "carol")
@@ -81,6 +85,7 @@ def test_a_version_is_asked_for_from_the_board(shop, open_browser):
     page.go("#/image/dev/shop/worker:0.9.4", "main a", "Already in test")
 
 
+@pytest.mark.slow
 def test_a_version_is_asked_for_from_its_stage(shop, open_browser):
     shop.push("dev/shop/cron", "0.1.0")
     page = page_as(shop, open_browser, "ci")
@@ -89,6 +94,7 @@ def test_a_version_is_asked_for_from_its_stage(shop, open_browser):
     page.until("h1", "Promote cron 0.1.0 to test")
 
 
+@pytest.mark.slow
 def test_a_change_of_a_pipeline_is_read_and_approved(shop, open_browser):
     rules = {"pipeline": "trial", "changes": {"users": ["alice"], "min": 1}, "stages": [
         {"name": "dev", "repos": "dev/trial/*", "write": "open"},
@@ -116,6 +122,7 @@ def test_a_change_of_a_pipeline_is_read_and_approved(shop, open_browser):
     assert shop.do("GET", "/retention/trial")["keep"] == {"newest": 7}
 
 
+@pytest.mark.slow
 def test_the_form_offers_channels_and_tells_which_stay(shop, open_browser):
     """The stage declares none."""
     shop.bring("feed", "1.0.0", tags=["1.0", "1.0.0", "stable"])
@@ -148,6 +155,7 @@ def test_an_image_with_only_a_channel_keeps_its_earlier_version(shop):
         assert (found["newest"]["version"], found["newest"]["has_version_tag"]) == (version, False)
 
 
+@pytest.mark.slow
 def test_a_stage_goes_back(shop, open_browser):
     for tag in ("1.0.0", "1.1.0"):
         shop.bring("mail", tag, tags=[tag, "stable"])
@@ -163,6 +171,7 @@ def test_a_stage_goes_back(shop, open_browser):
     page.until("main", "incident 1042")
 
 
+@pytest.mark.slow
 def test_freezes_quarantines_and_overrides_show_within_seconds(shop, open_browser):
     digest = shop.push("dev/shop/db", "3.0.0")
     shop.report(digest, "e2e")
@@ -185,6 +194,7 @@ def test_freezes_quarantines_and_overrides_show_within_seconds(shop, open_browse
     board.until_gone("p.bad", "frozen")
 
 
+@pytest.mark.slow
 def test_the_owner_of_a_robot_reads_why_its_request_is_their_own(shop, open_browser):
     shop.bring("till", "1.0.0", "test")
     grant = {"actions": ["pull", "push"], "repositories": "**"}
@@ -196,6 +206,7 @@ def test_the_owner_of_a_robot_reads_why_its_request_is_their_own(shop, open_brow
     assert "owns_requester" not in shop.do("GET", f"/promotions/{waiting}", user="alice")["you"]
 
 
+@pytest.mark.slow
 def test_a_difference_goes_to_the_regions_that_need_it_and_the_list_finds_it(shop, open_browser):
     regions = [{"name": name, "repos": f"prod/world/{name}/*", "write": "promotion-only", "from": "dev",
                 "override": {"group": "sre", "min": 2, "ttl": "1h", "freezes": True}} for name in ("eu", "us", "asia")]

@@ -2,6 +2,8 @@
 import os
 import time
 
+import pytest
+
 import caisson
 import command
 from artifacts import file_of
@@ -78,6 +80,7 @@ def push_away_from(cluster, name, leader):
     raise AssertionError("the leader holds every layer")
 
 
+@pytest.mark.slow
 def test_silent_holders_are_named_at_every_node_and_delay_no_other_promotion(fresh_cluster):
     cluster = fresh_cluster(nodes=5)
     leader = cluster.leader()

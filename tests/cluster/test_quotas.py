@@ -7,6 +7,8 @@ import itertools
 import json
 import socket
 
+import pytest
+
 import caisson
 
 QUOTAS = "/api/v1/quotas"
@@ -201,6 +203,7 @@ def test_unfinished_uploads_of_a_user_are_bounded(fresh_cluster):
     cluster.push_blob(1, "room-open", b"c" * (3 << 20))
 
 
+@pytest.mark.slow
 def test_each_node_has_its_own_mark_and_an_upload_may_stall_for_a_while(fresh_cluster):
     cluster = fresh_cluster(extra="upload_stall_seconds: 3\n")
     login = base64.b64encode(":".join(cluster.admin).encode()).decode()
@@ -324,6 +327,7 @@ def test_counts_survive_restarts(cluster):
     cluster.call(1, f"{QUOTAS}?repositories=room-restart", "DELETE")
 
 
+@pytest.mark.slow
 def test_settings_are_checked_and_used(cluster, run):
     before = cluster.call(1, SETTINGS).json()
     assert (before["copies"], before["write_quorum"], before["notice"]) == (3, 2, None), before

@@ -90,6 +90,7 @@ def test_the_short_text_of_a_nested_gate_names_its_check(cluster):
     assert [gate["short"] for gate in gates if gate["id"] == "either"] == ["check a has not reported"]
 
 
+@pytest.mark.slow
 def test_errors_name_every_field_of_a_gate_as_files_do(cluster):
     name = new_name()
 

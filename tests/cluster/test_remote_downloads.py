@@ -150,6 +150,7 @@ def read_from(cluster, node, remote, layer, offset):
     return got
 
 
+@pytest.mark.slow
 def test_a_wrong_bit_reaches_nobody(nodes, hub):
     layer = random.Random(5).randbytes(1_000_000)
     hub.push(APP, "1.0", [layer])

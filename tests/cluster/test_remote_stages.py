@@ -66,6 +66,7 @@ def test_a_closed_remote_says_where_its_images_are(nodes, hub, run):
     assert f"it is base-{name}/app:1.0" in run("remote", "tags", name, "--refused").stdout
 
 
+@pytest.mark.slow
 def test_a_tag_is_followed_after_its_image_left_the_remote(nodes, hub):
     """Nobody pulls from the remote, so its images are evicted first when space is short."""
     remote, others = Remote(nodes, hub), "vendor/other"
@@ -88,6 +89,7 @@ def test_a_tag_is_followed_after_its_image_left_the_remote(nodes, hub):
     wait_until(lambda: is_in_base(second), 60, "the second image in the next stage")
 
 
+@pytest.mark.slow
 def test_a_registry_may_go_back_to_an_older_image(nodes, hub):
     remote = Remote(nodes, hub)
     base = remote_pipeline(nodes, remote, auto="newest")
@@ -100,6 +102,7 @@ def test_a_registry_may_go_back_to_an_older_image(nodes, hub):
                    60, "the image in the next stage")
 
 
+@pytest.mark.slow
 def test_signature_gates_find_what_the_registry_has_attached(nodes, tmp_path):
     """With a tag, like cosign, and with a referrer. The registry is another Caisson."""
     key = Signer(tmp_path)

@@ -43,6 +43,7 @@ def test_one_question_a_minute_for_all_nodes(nodes, hub):
     assert hub.count("head") == 1
 
 
+@pytest.mark.slow
 def test_an_unknown_tag_is_asked_for_once(remote, hub):
     with concurrent.futures.ThreadPoolExecutor(30) as pool:
         answers = list(pool.map(lambda i: remote.get("manifests/none", i % 3 + 1), range(1000)))
@@ -51,6 +52,7 @@ def test_an_unknown_tag_is_asked_for_once(remote, hub):
     assert hub.count("head", "manifest") == 1
 
 
+@pytest.mark.slow
 def test_a_deleted_tag_stays_for_a_while(nodes, hub):
     remote = Remote(nodes, hub, keep={"gone": "5s"})
     digest = remote.digest()
@@ -94,6 +96,7 @@ def test_frozen_tags_do_not_move(remote, hub):
     wait_until(lambda: remote.digest() == new, 5, "the tag moves again")
 
 
+@pytest.mark.slow
 def test_a_dropped_digest_stays_out(remote):
     digest = remote.digest()
     assert remote.api("/drops", "POST", {"digest": digest, "reason": "a backdoor"}).status == 204
@@ -167,6 +170,7 @@ def test_trouble_is_known_whichever_node_is_asked(nodes, hub):
     assert remote.api("?nodes=some").status == 400
 
 
+@pytest.mark.slow
 def test_a_newer_image_that_cannot_be_had_hides_no_older_one(nodes, hub):
     """Docker Hub limits pulls, but not requests for a tag's digest."""
     remote = Remote(nodes, hub)
@@ -194,6 +198,7 @@ def test_offline_asks_nothing(nodes, hub):
     assert hub.count() == 0
 
 
+@pytest.mark.slow
 def test_a_node_and_the_registry_die(nodes, hub):
     """All images that were pulled before remain available from any remaining node."""
     layer = random.Random(1).randbytes(300_000)

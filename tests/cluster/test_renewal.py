@@ -90,6 +90,7 @@ def test_a_node_that_was_left_out_is_told_why(fresh_cluster):
     push_everywhere(cluster, (1, 2, 3), "again")
 
 
+@pytest.mark.slow
 def test_the_ends_of_certificates_are_told(cluster):
     def told():
         return all("peers" in member.get("certificates", {}) for member in cluster.status(2)["members"])

@@ -118,6 +118,7 @@ def leads_elsewhere(cluster, node):
     return status["leader"] and names[status["leader"]] != f"node-{node}"
 
 
+@pytest.mark.slow
 def test_what_is_in_flight_ends_well_when_the_leader_stops(fresh_cluster):
     """A download in progress and an upload with half of its body, both on the leader."""
     cluster = fresh_cluster(extra="drain_seconds: 120\n")

@@ -156,6 +156,7 @@ def test_a_leader_that_dies_in_the_middle_takes_nothing_along(fresh_cluster):
         assert place.tags(node) == expected
 
 
+@pytest.mark.slow
 def test_a_pull_counts_for_any_repository(cluster):
     with Retained(cluster) as place:
         place.push("1.0")

@@ -1,4 +1,6 @@
 """The present, earlier and restored content of a stage: environments, differences, rollbacks, on every node."""
+import pytest
+
 from api import put_json
 from caisson import wait_until
 from command import admin_env
@@ -70,6 +72,7 @@ def release(cluster, name, repository, seed, tags):
     return digest
 
 
+@pytest.mark.slow
 def test_a_rollback_undoes_promotions_and_not_retention(cluster, run):
     name = new_pipeline(cluster)
     web, rule = f"test/{name}/web", f"{API}/retention/{name}"

@@ -139,6 +139,7 @@ def test_a_rollback_with_more_tags_than_fit_in_one_request_is_split(node):
     assert wide.api("/environments/wide?pipeline=wide&revision=50&changed=true")["repositories"] == []
 
 
+@pytest.mark.slow
 def test_the_web_ui_rolls_back_only_the_chosen_image(node, open_browser):
     live = Registry(node, "live")
     for version in ("1.0.0", "1.1.0"):

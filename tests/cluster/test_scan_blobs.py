@@ -145,6 +145,7 @@ def test_results_of_level_7_are_migrated(fresh_cluster, released):
     cluster.wait_same_state()
 
 
+@pytest.mark.slow
 def test_a_receipt_keeps_only_findings_that_exist_and_their_loss_has_a_remedy(fresh_cluster, tmp_path):
     cluster = fresh_cluster(nodes=1)
     versions.wait_announced(cluster)

@@ -156,6 +156,7 @@ def test_the_third_failure_is_recorded(cluster, worker):
     assert b"no room: " in cluster.call(1, "/api/v1/scans").body
 
 
+@pytest.mark.slow
 def test_an_image_of_a_closed_remote_is_scanned_before_anybody_gets_it(fresh_cluster, hub):
     cluster = fresh_cluster(extra="remote_networks: [127.0.0.1]\n")
     remote, layers = Remote(cluster, hub, direct=False), {"bad": b"an old layer", "good": b"a new layer"}

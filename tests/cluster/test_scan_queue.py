@@ -144,6 +144,7 @@ def test_failures_and_databases_reach_the_list_the_doctor_and_the_metrics(cluste
     caisson.wait_until(lambda: not listed(worker, "failures"), 60, "the failure is no longer the scanner's")
 
 
+@pytest.mark.slow
 def test_a_request_outlasts_its_leader(fresh_cluster):
     cluster = fresh_cluster()
     worker = new_worker(cluster)

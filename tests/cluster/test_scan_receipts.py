@@ -3,6 +3,8 @@ import base64
 import json
 import sys
 
+import pytest
+
 import caisson
 import command
 import versions
@@ -104,6 +106,7 @@ def test_the_evidence_of_each_platform_outlives_the_image_and_the_scanner(fresh_
         assert cluster.call(1, f"{PROMOTIONS}/{done['id']}/{path}", auth=("outsider", user["password"])).status == 404
 
 
+@pytest.mark.slow
 def test_an_automatic_promotion_records_the_judgement_of_a_gate_that_warns(cluster):
     name = new_name()
     with ScanWorker(cluster, f"*/{name}/*") as worker:

@@ -83,6 +83,7 @@ def test_a_search_ignores_spaces_and_refuses_wildcards(cluster, worker):
         assert "does not accept wildcards" in run(cluster, *words, code=64)
 
 
+@pytest.mark.slow
 def test_a_platform_that_a_remote_has_not_fetched_is_not_scanned(fresh_cluster, hub):
     cluster = fresh_cluster(extra="remote_networks: [127.0.0.1]\n")
     remote = Remote(cluster, hub, fresh="1h")
@@ -149,6 +150,7 @@ def test_a_verified_report_about_an_index_covers_its_platforms(cluster, worker, 
     assert findings(worker, "package=zlib&installed=true")["coverage"]["incomplete"] == 2
 
 
+@pytest.mark.slow
 def test_all_findings_of_a_large_result_are_shown_and_found(cluster, worker):
     many = [Finding(f"CVE-2026-{n}", "low", "linux-libc-dev") for n in range(6000)]
     large, other, _ = (push(worker, tag) for tag in "123")
@@ -166,6 +168,7 @@ def test_all_findings_of_a_large_result_are_shown_and_found(cluster, worker):
         "complete": 2, "outdated": 0, "incomplete": 0, "unreadable": 0, "not_scanned": 1}
 
 
+@pytest.mark.slow
 def test_findings_beyond_one_answer_are_counted(cluster, worker):
     many = [Finding(f"CVE-2026-{n}", "low", "p" * 90, "1" * 40, "2" * 60) for n in range(30_000)]
     worker.scan(push(worker, "1"), [*many, Finding(scanning.CVE, "critical")])

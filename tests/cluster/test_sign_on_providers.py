@@ -254,6 +254,7 @@ def test_refusals_give_what_the_remedy_needs(sso):
     assert "role offline_access" in sso.log_in((400, {"error": "not_allowed"})).error()[1]
 
 
+@pytest.mark.slow
 def test_an_outage_is_not_taken_for_leaving(sso, cluster, tmp_path):
     names = [f"{sso.name}{letter}" for letter in "abc"]
     refusal, answers, asked = (400, {"error": "invalid_grant"}), {}, []

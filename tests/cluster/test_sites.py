@@ -76,6 +76,7 @@ def test_a_push_at_either_site_is_in_the_active_one_first_and_in_both_later(site
     assert [roles[f"node-{i}"] for i in STANDBY] == ["learner"] * len(STANDBY)
 
 
+@pytest.mark.slow
 def test_the_active_site_goes_on_alone_and_only_the_gate_waits(sites, cli):
     stages = [{"name": "dev", "repos": "dev/*", "write": "open"},
               {"name": "prod", "repos": "prod/*", "write": "promotion-only", "from": "dev",
@@ -105,6 +106,7 @@ def test_the_active_site_goes_on_alone_and_only_the_gate_waits(sites, cli):
     assert on_disks(sites, layer) & set(STANDBY) and on_disks(sites, manifest) & set(STANDBY)
 
 
+@pytest.mark.slow
 def test_old_tags_are_served_only_within_stale_for(sites, cli):
     node = STANDBY[0]
     manifest, layer = push(sites, 1, "stale/app", "v1")
@@ -225,6 +227,7 @@ def test_sites_are_settings(sites, cli, tmp_path):
         assert refused.returncode != 0 and text in refused.stderr, refused
 
 
+@pytest.mark.slow
 def test_a_standby_node_recovers_the_cluster_as_its_active_site(sites, run):
     """This ends the shared cluster, so it is the last test."""
     node = STANDBY[0]

@@ -145,6 +145,7 @@ def test_each_service_has_a_row_and_only_evidence_counts(cluster, team):
     assert "matches no repository" in team.diff("--repositories", "dev/none/*", code=1)
 
 
+@pytest.mark.slow
 def test_cached_numbers_follow_rescans_exceptions_and_gates(cluster, team):
     """The findings of all services but the first are read ahead, and those of s2 are too large for that."""
     many = [Finding(f"CVE-2025-{i}", "low", "a-package-with-a-long-name") for i in range(2000)]
@@ -363,6 +364,7 @@ def test_more_services_than_one_promotion_holds(cluster, team):
     assert team.revision() == 0
 
 
+@pytest.mark.slow
 def test_the_web_ui_shows_and_promotes_the_difference(cluster, team, open_browser):
     team.release_twice()
     team.withdraw_api()

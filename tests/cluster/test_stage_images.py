@@ -165,6 +165,7 @@ def wait_verdicts(cluster, name, node=1, **expected):
                        30, f"the verdicts {expected}")
 
 
+@pytest.mark.slow
 def test_evidence_is_verified_again_after_a_key_is_removed_and_after_a_failover(cluster, tmp_path):
     name, old, new = new_name(), Signer(tmp_path, "old"), Signer(tmp_path, "new")
 

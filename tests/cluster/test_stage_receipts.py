@@ -149,6 +149,7 @@ def test_only_the_cluster_writes_them(cluster, shop):
     assert shop.tags() == shop.wanted
 
 
+@pytest.mark.slow
 def test_those_that_cannot_be_stored_are_told_of(cluster, shop):
     shop.run("quota", "create", shop.receipts, "--tags", "1")
     try:
@@ -160,6 +161,7 @@ def test_those_that_cannot_be_stored_are_told_of(cluster, shop):
     assert pending(cluster) == 0
 
 
+@pytest.mark.slow
 def test_exports_backups_and_mirrors_carry_them(fresh_cluster, run, tmp_path):
     shop = Shop(fresh_cluster(nodes=1))
     second = fresh_cluster(nodes=1, extra=f"remote_networks: [127.0.0.1]\nremote_credentials: {tmp_path}\n")

@@ -187,6 +187,7 @@ def test_the_service_manager_hears_when_clients_are_served(tmp_path, binary, mon
         assert manager.recv(100).startswith(b"STOPPING=1\nEXTEND_TIMEOUT_USEC=")
 
 
+@pytest.mark.slow
 def test_the_service_manager_hears_that_the_node_lives(tmp_path, binary, monkeypatch):
     """WatchdogSec=1 in a unit: without regular signals, systemd would kill the node."""
     lone = Lone(tmp_path / "data", binary)
@@ -205,6 +206,7 @@ def test_the_service_manager_hears_that_the_node_lives(tmp_path, binary, monkeyp
             assert not select.select([manager], [], [], 2)[0]
 
 
+@pytest.mark.slow
 def test_a_node_says_where_its_clients_reach_it(tmp_path, binary):
     lone = Lone(tmp_path / "data", binary)
     with lone.runs():

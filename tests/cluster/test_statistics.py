@@ -1,4 +1,6 @@
 """Figures over time: what counts, and who sees them."""
+import pytest
+
 import caches
 import caisson
 import command
@@ -38,6 +40,7 @@ def test_pushes_pulls_and_the_hits_of_a_remote(fresh_cluster, hub):
     assert cluster.call(1, f"{PATH}?{query}", auth=new_approver(cluster, "reader", "**")).status == 403
 
 
+@pytest.mark.slow
 def test_releases_and_rollbacks(cluster):
     name = new_pipeline(cluster, [{"id": "4eyes", "type": "approvals", "rules": [{"min": 1}]},
                                   {"id": "soak", "type": "soak", "min": "1s"}])
@@ -73,6 +76,7 @@ def test_questions_without_an_answer(cluster):
     assert cluster.call(1, PATH, auth=None).status == 401
 
 
+@pytest.mark.slow
 def test_the_time_at_a_gate(cluster):
     name = new_pipeline(cluster, [{"id": "4eyes", "type": "approvals", "rules": [{"min": 1}]}])
     cluster.push_image(1, f"dev/{name}/web", "1", name)

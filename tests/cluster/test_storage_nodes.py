@@ -58,6 +58,7 @@ def test_two_voters_keep_writing_while_four_nodes_are_dead(six):
     assert voters(six, 1) == {1, 2, 3}
 
 
+@pytest.mark.slow
 def test_a_node_without_a_vote_cannot_be_made_the_leader(six):
     for more in ((), ("--dry-run",)):
         refusal = command.run(six, "cluster", "transfer-leader", "node-4", *more, code=1)
@@ -88,6 +89,7 @@ def test_the_leader_loses_its_vote_under_load(six):
     assert_pulls(six, range(1, 7), "moving/app", load.layers)
 
 
+@pytest.mark.slow
 def test_the_last_voter_stays_and_a_storage_node_can_be_recovered(fresh_cluster):
     cluster = fresh_cluster(nodes=2)
     assert "only one node votes" in update(cluster, 2, "--votes", "no", "--zone", "b")

@@ -184,6 +184,7 @@ def test_two_take_overs_at_once_make_one_cluster_which_fences_the_old_site_and_g
     assert sites.pull(1, "shop/web", "newer") == newer
 
 
+@pytest.mark.slow
 def test_a_forced_take_over_names_broken_tags_and_fences_the_node_that_was_off(make):
     sites = make(2)
     whole, _ = sites.push(1, "shop/web", "stable")

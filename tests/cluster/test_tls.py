@@ -90,6 +90,7 @@ def test_a_renewed_certificate(tmp_path, binary):
                     assert get(connection)[0].startswith(b"HTTP/1.1 200 ")
 
 
+@pytest.mark.slow
 def test_changed_files_need_no_signal(tmp_path, binary):
     def shown():
         with node.connect() as connection:

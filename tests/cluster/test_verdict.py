@@ -4,6 +4,8 @@ import os
 import re
 import threading
 
+import pytest
+
 import caisson
 import command
 from metrics_format import parse_metrics
@@ -52,6 +54,7 @@ def test_a_node_may_go_while_new_content_waits_for_its_last_copy(cluster):
         pushes.result()
 
 
+@pytest.mark.slow
 def test_a_node_that_is_away_leaves_the_others_safe_even_after_their_restart(cluster):
     wait_well(cluster)
     cluster.kill(3)

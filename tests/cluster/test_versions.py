@@ -93,6 +93,7 @@ def new_rights(node):
             ("access/subjects/anonymous", {"grant": pull}, "POST")]
 
 
+@pytest.mark.slow
 def test_new_rights_wait_for_all_members(fresh_cluster):
     """A member that does not know an action would decide differently."""
     with binary(NEXT, CAISSON_TEST_LEVEL="2"):
@@ -125,6 +126,7 @@ def test_new_rights_wait_for_all_members(fresh_cluster):
     cluster.wait_same_state()
 
 
+@pytest.mark.slow
 def test_names_of_hosts_wait_for_all_members(fresh_cluster):
     """A member of an earlier version could not find another one by its name."""
     with binary(NEXT, CAISSON_TEST_LEVEL="5"):

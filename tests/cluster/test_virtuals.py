@@ -222,6 +222,7 @@ def test_helms_index_asks_the_remotes_about_promoted_charts(nodes, hub):
     assert virtual.explain(f"{team}/image", 1)["state"] == "unsure"
 
 
+@pytest.mark.slow
 def test_helms_index_goes_on_without_a_silent_remote(nodes, hub):
     virtual = Virtual(nodes, hub=hub)
     push_chart(nodes, 1, f"{virtual.apps}/a/shop", "1.0.0")
@@ -326,6 +327,7 @@ def test_the_outside_replaces_nothing_of_ours(nodes, hub):
     assert virtual.explain("acme/secret-tool")["member"] == virtual.apps
 
 
+@pytest.mark.slow
 def test_without_the_remotes_word_a_new_name_is_pushed_and_not_served(nodes, hub):
     virtual = Virtual(nodes, hub=hub)
     hub.mood.fail = "hang"

@@ -139,6 +139,7 @@ def test_what_misbehaves_decides_nothing(hooked, keeper, behave, word):
     assert len({headers["webhook-id"] for headers, _, _ in keeper.seen}) == 1
 
 
+@pytest.mark.slow
 def test_nobody_reaches_inside_through_the_registry(hooked, cluster, keeper):
     """Never the nodes' own ports, and loopback only if the configuration allows it."""
     keeper.behave = approve

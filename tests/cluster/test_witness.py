@@ -67,6 +67,7 @@ def test_content_goes_to_the_large_nodes_through_any_node(trio):
     assert refused.status == 400 and b"is a witness" in refused.body
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("victim,fault", [(1, "kill"), (2, "kill"), pytest.param(1, "pause", marks=pytest.mark.long)])
 def test_either_large_node_dies_under_pushes(trio, victim, fault):
     other, repository = 3 - victim, f"dies/{fault}-{victim}"

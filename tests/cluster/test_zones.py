@@ -72,6 +72,7 @@ def test_acknowledged_content_is_in_two_zones(six):
                                    for data in layers), 60, "one copy in each zone")
 
 
+@pytest.mark.slow
 def test_pushes_and_pulls_go_on_without_the_leaders_zone(six):
     zone = SIX[six.leader() - 1]
     others = [node for node in range(1, 7) if SIX[node - 1] != zone]
@@ -89,6 +90,7 @@ def test_pushes_and_pulls_go_on_without_the_leaders_zone(six):
 # --- one zone has a majority of the votes ---
 
 
+@pytest.mark.slow
 def test_small_content_is_copied_if_one_zone_can_commit_alone(lopsided):
     for node in (1, 2, 3, 4) * 3:
         data = os.urandom(1000)
@@ -129,6 +131,7 @@ def test_no_push_is_acknowledged_while_two_zones_are_full(lopsided):
         assert_no_push(lopsided, 507)
 
 
+@pytest.mark.slow
 def test_two_zones_are_only_a_preference(lopsided):
     update(lopsided, 4, "--zone", "b")
 
@@ -217,6 +220,7 @@ def filled(fresh_cluster, nodes, n_layers, **more):
     return cluster, layers
 
 
+@pytest.mark.slow
 def test_labelling_a_filled_cluster_under_load(fresh_cluster):
     zones = "aabbc"
     cluster, layers = filled(fresh_cluster, 5, 80)
@@ -241,6 +245,7 @@ def test_labelling_a_filled_cluster_under_load(fresh_cluster):
     assert sorted(entry["object"] for entry in trail["entries"]) == [f"node-{node}" for node in range(1, 6)]
 
 
+@pytest.mark.slow
 def test_a_weight_gives_a_share_and_moves_what_the_dry_run_says(fresh_cluster):
     cluster, layers = filled(fresh_cluster, 4, 150)
     before = [holders(cluster, data) for data in layers]
@@ -257,6 +262,7 @@ def test_a_weight_gives_a_share_and_moves_what_the_dry_run_says(fresh_cluster):
     assert shares[3] >= 135 and all(20 <= share <= 85 for share in shares[:3]), shares
 
 
+@pytest.mark.slow
 def test_labels_are_refused_below_level_8(fresh_cluster, tmp_path):
     with versions.binary(caisson.built(versions.NEXT), CAISSON_TEST_LEVEL="7"):
         cluster = fresh_cluster(nodes=1)
