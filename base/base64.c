@@ -82,9 +82,8 @@ enum error base64_decode(struct bytes text, enum base64_form form, struct buffer
     return buffer_status(out);
 }
 
-void base64_encode(struct bytes bytes, struct buffer *out)
+static void encode(struct bytes bytes, const char *digits, bool is_padded, struct buffer *out)
 {
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     size_t i, k;
 
     for (i = 0; i < bytes.size; i += 3) {
@@ -93,8 +92,20 @@ void base64_encode(struct bytes bytes, struct buffer *out)
 
         group |= n > 1 ? (uint32_t)bytes.data[i + 1] << 8 : 0;
         group |= n > 2 ? (uint32_t)bytes.data[i + 2] : 0;
-        for (k = 0; k < 4; k++) {
+        for (k = 0; k < (is_padded ? 4 : n + 1); k++) {
             buffer_append_byte(out, k <= n ? (uint8_t)digits[group >> (18 - 6 * k) & 63] : '=');
         }
     }
+}
+
+#define SHARED_DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
+
+void base64_encode(struct bytes bytes, struct buffer *out)
+{
+    encode(bytes, SHARED_DIGITS "+/", true, out);
+}
+
+void base64_encode_url(struct bytes bytes, struct buffer *out)
+{
+    encode(bytes, SHARED_DIGITS "-_", false, out);
 }

@@ -19,5 +19,7 @@ enum base64_form {
 enum error base64_decode(struct bytes text, enum base64_form form, struct buffer *out) MUST_USE;
 /* Append the text of bytes, standard and padded. */
 void base64_encode(struct bytes bytes, struct buffer *out);
+/* Append the text of bytes in the form BASE64_URL. */
+void base64_encode_url(struct bytes bytes, struct buffer *out);
 
 #endif

@@ -186,12 +186,9 @@ static void challenge_of(const char *verifier, char challenge[64])
 
     sha256_of(&text, 1, hash);
     buffer_init(&out, 64);
-    base64_encode(bytes_of(hash, sizeof hash), &out);
+    base64_encode_url(bytes_of(hash, sizeof hash), &out);
     snprintf(challenge, 64, "%s", buffer_string(&out));
     buffer_release(&out);
-    for (char *at = challenge; *at != '\0'; at++) {
-        *at = *at == '+' ? '-' : *at == '/' ? '_' : *at == '=' ? '\0' : *at;
-    }
 }
 
 static void send_person(const struct cli_client *client, const char *provider, struct visit *visit)

@@ -23,20 +23,6 @@
 
 /* --- writing ---------------------------------------------------------------------------------- */
 
-/* Like base64_encode(), but in the URL alphabet and without padding. */
-static void encode(struct bytes bytes, struct buffer *out)
-{
-    size_t from = out->size;
-
-    base64_encode(bytes, out);
-    while (out->size > from && out->data[out->size - 1] == '=') {
-        buffer_set_size(out, out->size - 1);
-    }
-    for (size_t i = from; i < out->size; i++) {
-        out->data[i] = out->data[i] == '+' ? '-' : out->data[i] == '/' ? '_' : out->data[i];
-    }
-}
-
 static json_t *claims_of(struct bytes user, uint64_t revision, json_t *access, uint64_t now_s)
 {
     char id[17];
@@ -57,12 +43,12 @@ enum error token_sign(const struct token_key *key, const json_t *claims, struct 
     buffer_init(&payload, TOKEN_MAX);
     buffer_print(&header, HEADER_START "%llu" HEADER_END, (unsigned long long)key->made_ms);
     json_write(&payload, claims);
-    encode(buffer_view(&header), out);
+    base64_encode_url(buffer_view(&header), out);
     buffer_append_string(out, ".");
-    encode(buffer_view(&payload), out);
+    base64_encode_url(buffer_view(&payload), out);
     signature_sign(key->private_key.data, buffer_view(out), signature);
     buffer_append_string(out, ".");
-    encode(bytes_of(signature, sizeof signature), out);
+    base64_encode_url(bytes_of(signature, sizeof signature), out);
     if (buffer_status(&payload) != OK || out->size > TOKEN_MAX) {
         buffer_clear(out);
     }

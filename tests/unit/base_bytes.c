@@ -294,6 +294,26 @@ static void test_base64__is_strict(void **state)
     buffer_release(&out);
 }
 
+static void test_base64__each_encoding_is_what_its_strict_form_reads(void **state)
+{
+    const uint8_t data[] = {0xfb, 0xff, 0xbf, 0xfb, 0xef, 0xff, 0}; /* It needs digits 62 and 63. */
+
+    (void)state;
+    for (size_t size = 0; size <= sizeof data; size++) {
+        for (enum base64_form form = BASE64_STANDARD; form <= BASE64_URL; form++) {
+            struct buffer text, decoded;
+
+            buffer_init(&text, 16);
+            buffer_init(&decoded, 16);
+            (form == BASE64_URL ? base64_encode_url : base64_encode)(bytes_of(data, size), &text);
+            assert_int_equal(base64_decode(buffer_view(&text), form, &decoded), OK);
+            assert_true(bytes_equal(buffer_view(&decoded), bytes_of(data, size)));
+            buffer_release(&text);
+            buffer_release(&decoded);
+        }
+    }
+}
+
 static void test_base64__of_a_login_is_read_loosely(void **state)
 {
     static const char *const good[] = {"QTpi", "QTpiYw==", "QTpiYw", "QTpiYw=", "QTpiYx=====", ""};
@@ -367,6 +387,7 @@ int main(void)
         cmocka_unit_test(test_sha256__of_parts_is_that_of_the_whole),
         cmocka_unit_test(test_hex__has_one_text_for_a_value),
         cmocka_unit_test(test_base64__is_strict),
+        cmocka_unit_test(test_base64__each_encoding_is_what_its_strict_form_reads),
         cmocka_unit_test(test_base64__of_a_login_is_read_loosely),
         cmocka_unit_test(test_pack__round_trip),
         cmocka_unit_test(test_unpack__hostile_counts_are_refused),

@@ -23,19 +23,6 @@
 
 /* --- an issuer -------------------------------------------------------------------------------- */
 
-static void encode(struct bytes bytes, struct buffer *out)
-{
-    size_t from = out->size;
-
-    base64_encode(bytes, out);
-    while (out->size > from && out->data[out->size - 1] == '=') {
-        buffer_set_size(out, out->size - 1);
-    }
-    for (size_t i = from; i < out->size; i++) {
-        out->data[i] = out->data[i] == '+' ? '-' : out->data[i] == '/' ? '_' : out->data[i];
-    }
-}
-
 static void set_number(json_t *jwk, const char *name, EVP_PKEY *key, const char *parameter,
                        int size)
 {
@@ -47,7 +34,7 @@ static void set_number(json_t *jwk, const char *name, EVP_PKEY *key, const char 
     size = size > 0 ? size : BN_num_bytes(number);
     assert_int_equal(BN_bn2binpad(number, raw, size), size);
     buffer_init(&text, 2000);
-    encode(bytes_of(raw, (size_t)size), &text);
+    base64_encode_url(bytes_of(raw, (size_t)size), &text);
     json_object_set_new(jwk, name, json_stringn((const char *)text.data, text.size));
     buffer_release(&text);
     BN_free(number);
@@ -74,7 +61,7 @@ static json_t *jwk_of(EVP_PKEY *key, const char *id)
     } else {
         assert_int_equal(EVP_PKEY_get_raw_public_key(key, raw, &size), 1);
         buffer_init(&text, 100);
-        encode(bytes_of(raw, size), &text);
+        base64_encode_url(bytes_of(raw, size), &text);
         json_object_set_new(jwk, "kty", json_string("OKP"));
         json_object_set_new(jwk, "crv", json_string("Ed25519"));
         json_object_set_new(jwk, "x", json_stringn((const char *)text.data, text.size));
@@ -110,9 +97,9 @@ static void sign(EVP_PKEY *key, const char *algorithm, const char *id, const cha
 
     buffer_init(&header, 200);
     buffer_print(&header, "{\"alg\":\"%s\",\"kid\":\"%s\"}", algorithm, id);
-    encode(buffer_view(&header), out);
+    base64_encode_url(buffer_view(&header), out);
     buffer_append_string(out, ".");
-    encode(bytes_of_string(claims), out);
+    base64_encode_url(bytes_of_string(claims), out);
     assert_int_equal(
         EVP_DigestSignInit_ex(context, &settings,
                               EVP_PKEY_get_base_id(key) == EVP_PKEY_ED25519 ? NULL : hash, NULL,
@@ -128,7 +115,7 @@ static void sign(EVP_PKEY *key, const char *algorithm, const char *id, const cha
         raw_ecdsa(signature, &size, (EVP_PKEY_get_bits(key) + 7) / 8);
     }
     buffer_append_string(out, ".");
-    encode(bytes_of(signature, size), out);
+    base64_encode_url(bytes_of(signature, size), out);
     buffer_release(&header);
 }
 

@@ -51,16 +51,9 @@
 static void challenge_of(struct bytes verifier, struct buffer *out)
 {
     uint8_t hash[SHA256_SIZE];
-    size_t from = out->size;
 
     sha256_of(&verifier, 1, hash);
-    base64_encode(bytes_of(hash, sizeof hash), out);
-    while (out->size > from && out->data[out->size - 1] == '=') {
-        buffer_set_size(out, out->size - 1);
-    }
-    for (size_t i = from; i < out->size; i++) {
-        out->data[i] = out->data[i] == '+' ? '-' : out->data[i] == '/' ? '_' : out->data[i];
-    }
+    base64_encode_url(bytes_of(hash, sizeof hash), out);
 }
 
 static char *query_text(struct exchange *exchange, const char *key)
