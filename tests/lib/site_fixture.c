@@ -15,13 +15,24 @@ enum error site_join_only(struct catalog_fixture *fixture, uint64_t id, struct l
     return fixture_apply(fixture, &command);
 }
 
+static unsigned level_of(struct catalog_fixture *fixture)
+{
+    struct catalog_txn txn;
+    unsigned level;
+
+    catalog_read(fixture->catalog, &txn);
+    level = catalog_level(&txn);
+    catalog_read_end(&txn);
+    return level;
+}
+
 void site_join(struct catalog_fixture *fixture, uint64_t id, struct label_change labels)
 {
     struct command_id command_id = fixture_id(fixture);
     struct buffer command = fixture_command();
 
     assert_int_equal(site_join_only(fixture, id, labels), OK);
-    command_member_announce(&command, &command_id, text_of("node/x"), id, LEVEL_VERIFIED,
+    command_member_announce(&command, &command_id, text_of("node/x"), id, level_of(fixture),
                             text_of("1.0"));
     assert_int_equal(fixture_apply(fixture, &command), OK);
 }

@@ -5,7 +5,8 @@
 #include "store/catalog/sites.h"
 #include "tests/lib/catalog_fixture.h"
 
-/* Members with labels, sites, and the holders of content, for a catalog at LEVEL_VERIFIED. */
+/* Members with labels, sites, and the holders of content, for a catalog at LEVEL_VERIFIED or later.
+ */
 
 /* A list of member ids, as the two arguments that functions take. */
 #define IDS(...)                                                                                   \
@@ -14,7 +15,7 @@
 /* A member joins as a newcomer. Its name is node-N, where N is id modulo 100, so the member 102
  * replaces the member 2. */
 enum error site_join_only(struct catalog_fixture *fixture, uint64_t id, struct label_change labels);
-/* The same, and it announces itself. */
+/* The same, and it announces the cluster's level. */
 void site_join(struct catalog_fixture *fixture, uint64_t id, struct label_change labels);
 enum error site_update_member(struct catalog_fixture *fixture, uint64_t id,
                               struct label_change labels);
