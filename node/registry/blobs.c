@@ -189,7 +189,8 @@ static void blob_delete_handler(struct exchange *exchange)
     struct command_id id;
     struct digest digest;
 
-    if (!digest_parameter(exchange, &digest) || !write_rule_lets_change(exchange)) {
+    if (!digest_parameter(exchange, &digest) ||
+        !write_rule_lets_change(exchange, blob_delete_handler)) {
         return;
     }
     request = memory_zero(sizeof *request);

@@ -94,7 +94,8 @@ void manifest_delete_handler(struct exchange *exchange)
     struct digest expected;
     struct removal *removal;
 
-    if (!reference_read(exchange, &reference) || !write_rule_lets_change(exchange)) {
+    if (!reference_read(exchange, &reference) ||
+        !write_rule_lets_change(exchange, manifest_delete_handler)) {
         return;
     }
     if (!if_match_read(exchange, &expected)) {

@@ -730,13 +730,16 @@ static bool read_condition(struct push *push)
 
 void manifest_put_handler(struct exchange *exchange)
 {
-    struct push *push = memory_zero(sizeof *push);
+    struct push *push;
 
+    if (!write_rule_allows(exchange, manifest_put_handler)) {
+        return;
+    }
+    push = memory_zero(sizeof *push);
     push->exchange = exchange;
     push->state = PUSH_READING_BODY;
     exchange_set_data(exchange, push, push_free);
-    if (write_rule_allows(exchange) && reference_read(exchange, &push->reference) &&
-        read_tags(push) && read_condition(push) &&
+    if (reference_read(exchange, &push->reference) && read_tags(push) && read_condition(push) &&
         (push->n_tags == 0 || pushed_at_read(exchange, &push->pushed))) {
         exchange_read_body(exchange, MANIFEST_SIZE_MAX, body_read_cb);
     }

@@ -68,7 +68,7 @@ void upload_body_handler(struct exchange *exchange)
 {
     struct reason why;
 
-    if (!write_rule_allows(exchange)) {
+    if (!write_rule_allows(exchange, upload_body_handler)) {
         return;
     }
     if (check_room(exchange, &why) == OK) {

@@ -136,6 +136,29 @@ def test_a_node_that_is_behind_answers_by_the_newest_names(nodes, registry):
     assert answers["lease"].json()["repository"] == "team/after"
 
 
+@pytest.mark.slow
+def test_a_node_that_is_behind_refuses_no_write_by_a_rule_that_has_ended(nodes):
+    nodes.push_image(1, "thawed/web", "old", "thawed")
+    _, layer, manifest = nodes.image("thawed")
+    spare = nodes.push_blob(1, "thawed/web", b"spare")
+    pipeline = new_pipeline(nodes)
+    command.run(nodes, "read-only", "create", "thawed/**", "--reason", "maintenance")
+    nodes.wait_same_state()
+
+    def change(leader):
+        expect(nodes.call(leader, "/api/v1/read-only?repositories=thawed/**", "DELETE"), 204)
+        expect(nodes.call(leader, f"/api/v1/pipelines/{pipeline}", "DELETE"), 204)
+
+    answers = ask_behind(nodes, change, {
+        "upload": ("POST", "/v2/thawed/web/blobs/uploads/"),
+        "manifest": ("PUT", "/v2/thawed/web/manifests/new", manifest),
+        "delete a tag": ("DELETE", "/v2/thawed/web/manifests/old"),
+        "delete a blob": ("DELETE", f"/v2/thawed/web/blobs/{spare}"),
+        "former stage": ("POST", f"/v2/prod/{pipeline}/web/blobs/uploads/?digest={caisson.digest_of(layer)}", layer)})
+    assert {key: answer.status for key, answer in answers.items()} == {
+        "upload": 202, "manifest": 201, "delete a tag": 202, "delete a blob": 202, "former stage": 201}
+
+
 def test_no_pull_fails_during_renames(nodes):
     digest = nodes.push_image(1, "moving/n0", "1", "moving")
     statuses, is_over = set(), threading.Event()

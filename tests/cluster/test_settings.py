@@ -189,6 +189,7 @@ def test_read_only_refuses_changes_with_its_text(nodes):
     digest = nodes.push_image(1, "still/web", "1.0", "before")
     command.run(nodes, "read-only", "create", "still/**", "--reason", "back at 9")
     try:
+        nodes.wait_same_state()  # A node that is behind would open the upload, and refuse its end.
         for node in (1, 2, 3):
             start = nodes.call(node, "/v2/still/web/blobs/uploads/", "POST", b"")
             assert start.status == 403 and "back at 9" in start.error()[1], start

@@ -7,7 +7,9 @@
 #include "node/core/worker.h"
 #include "node/http/error.h"
 #include "node/http/exchange.h"
+#include "node/http/handler/fresh.h"
 #include "node/http/response.h"
+#include "node/http/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/read_only.h"
@@ -57,7 +59,18 @@ void write_rule_refuse(struct exchange *exchange, const char *text)
     exchange_fail_with(exchange, &answer, detail, text);
 }
 
-bool write_rule_lets_change(struct exchange *exchange)
+/* Before a refusal. Returns true if the handler decides again, in a newer view. */
+static bool decides_again(struct exchange *exchange, void (*handler)(struct exchange *exchange))
+{
+    bool may_be_behind = exchange_may_be_behind(exchange, FRESH_IF_POSSIBLE);
+
+    if (may_be_behind) {
+        exchange_read_fresh(exchange, FRESH_IF_POSSIBLE, handler);
+    }
+    return may_be_behind;
+}
+
+bool write_rule_lets_change(struct exchange *exchange, void (*handler)(struct exchange *exchange))
 {
     struct bytes repository = exchange_parameter(exchange, "name");
     struct read_only read_only;
@@ -71,13 +84,13 @@ bool write_rule_lets_change(struct exchange *exchange)
         (void)read_only_refuse(repository, &read_only, &why);
     }
     catalog_read_end(&txn);
-    if (is_read_only) {
+    if (is_read_only && !decides_again(exchange, handler)) {
         exchange_fail(exchange, ERROR_DENIED, &why);
     }
     return !is_read_only;
 }
 
-bool write_rule_allows(struct exchange *exchange)
+bool write_rule_allows(struct exchange *exchange, void (*handler)(struct exchange *exchange))
 {
     struct bytes repository = exchange_parameter(exchange, "name");
     struct decision decision = {.action = ACTIONS_UPLOAD, .repository = repository};
@@ -102,12 +115,18 @@ bool write_rule_allows(struct exchange *exchange)
         has_receipts = write_rule_is_of_receipts(&rule, repository, &why);
     }
     catalog_read_end(&txn);
+    if (is_open) {
+        return write_rule_lets_change(exchange, handler);
+    }
+    if (decides_again(exchange, handler)) {
+        return false;
+    }
     if (is_remote) {
         refuse_for_remote(exchange, repository);
     } else if (has_receipts) {
         exchange_fail(exchange, ERROR_DENIED, &why);
-    } else if (!is_open) {
+    } else {
         write_rule_refuse(exchange, why.text);
     }
-    return is_open && write_rule_lets_change(exchange);
+    return false;
 }
