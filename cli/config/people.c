@@ -5,12 +5,13 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "store/catalog/access/account_name.h"
+#include "store/catalog/access/groups.h"
 
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-/* Warn once of each string in value that is not a user. */
+/* Warn once of each string in value that is neither a user nor a group. */
 static void check_names(json_t *users, const json_t *value, const char *place)
 {
     const char *name = json_string_value(value);
@@ -22,7 +23,8 @@ static void check_names(json_t *users, const json_t *value, const char *place)
 
         (void)account_name_from_outside(bytes_of_string(name), here);
         is_here = json_object_get(users, here) != NULL;
-        fprintf(stderr, "warning: %s names '%s', but there is no such user%s%s\n", place, name,
+        fprintf(stderr, "warning: %s names '%s', but there is no such %s%s%s\n", place, name,
+                strncmp(name, SUBJECT_GROUP, strlen(SUBJECT_GROUP)) == 0 ? "group" : "user",
                 is_here ? ": write " : "", is_here ? here : "");
         json_object_set_new(users, name, json_true());
     }

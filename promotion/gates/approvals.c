@@ -634,6 +634,7 @@ struct approver_search {
     struct tally best;        /* The tally after everyone who can approve has done so. */
     unsigned unknown_rules;   /* The rules that more people may fit than were found. */
     unsigned requester_rules; /* The rules that the requester could approve for otherwise. */
+    unsigned builder_rules;   /* The same for the users who count as builders. */
     size_t n_looks;
     struct approvers *out;
 };
@@ -659,6 +660,7 @@ static bool examine_account(struct approver_search *search, struct bytes account
     role = role_of(txn, promotion, account);
     if (!role_may_approve(settings, role)) {
         role.is_requester = false;
+        search->builder_rules |= has_right && !role_may_approve(settings, role) ? rules : 0;
         search->requester_rules |= has_right && role_may_approve(settings, role) ? rules : 0;
         return false;
     }
@@ -719,6 +721,7 @@ static bool find_approvers(const struct gate_input *input, bool shows_members,
 
     count_approvals(input, &search.now);
     search.best = search.now;
+    out->needs_several |= search.now.missing > 1;
     for (size_t k = 0; k < settings->n_rules; k++) {
         const json_t *users = settings->rules[k].users;
 
@@ -740,6 +743,7 @@ static bool find_approvers(const struct gate_input *input, bool shows_members,
         return true;
     }
     out->short_rule = &settings->rules[__builtin_ctz(search.best.lacking)];
+    out->excludes_builder |= (search.builder_rules & search.best.lacking) != 0;
     if (search.requester_rules != 0) {
         seats_add(&search.best.seats, catalog_person(input->txn, input->promotion->requester),
                   search.requester_rules);
@@ -755,16 +759,25 @@ void approvals_find_approvers(const struct gate_input *input, bool shows_members
     const struct gate *gates = input->gate->n_parts > 0 ? input->gate->parts : input->gate;
     size_t n = input->gate->n_parts > 0 ? input->gate->n_parts : 1;
     struct gate_input part = *input;
-    bool can_pass = false;
+    bool can_pass[GATE_PARTS_MAX], has_way = false;
 
     *out = (struct approvers){.names = json_array()};
     for (size_t i = 0; i < n; i++) {
         part.gate = &gates[i];
-        can_pass |= part.gate->kind == &gate_kind_approvals &&
-                    find_approvers(&part, shows_members, out);
+        can_pass[i] = part.gate->kind == &gate_kind_approvals &&
+                      find_approvers(&part, shows_members, out);
+        has_way |= can_pass[i];
     }
-    if (can_pass) {
-        out->short_rule = NULL;
-        out->needs_requester = false;
+    if (!has_way || out->short_rule == NULL) {
+        return;
+    }
+    /* It would not help to ask the approvers of a part that cannot pass. */
+    json_array_clear(out->names);
+    *out = (struct approvers){.names = out->names};
+    for (size_t i = 0; i < n; i++) {
+        part.gate = &gates[i];
+        if (can_pass[i]) {
+            (void)find_approvers(&part, shows_members, out);
+        }
     }
 }

@@ -37,10 +37,13 @@ struct approvers {
      * members that are hidden or unknown. The caller owns the list. */
     json_t *names;
     bool has_others; /* A rule accepts everyone with the permission; they are hidden or unknown. */
-    /* A rule that too few people can approve for, so that the gate cannot pass. It is NULL if there
-     * are enough people, or if that is unknown. It is borrowed from the pipeline. */
+    bool needs_several; /* One more approval may not be enough. */
+    /* A rule that too few people can approve for, so that approvals cannot make the gate pass. It
+     * is NULL if there are enough people, or if that is unknown. It is borrowed from the pipeline.
+     */
     const struct people_rule *short_rule;
-    bool needs_requester; /* With short_rule: the requester is the only approver who is missing. */
+    bool needs_requester;  /* With short_rule: the requester is the only approver who is missing. */
+    bool excludes_builder; /* With short_rule: an approver is ruled out as the image's builder. */
 };
 
 /* input->gate: an approvals gate that has not passed, or an any-gate with such parts.

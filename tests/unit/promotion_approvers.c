@@ -18,9 +18,10 @@
 #define RELEASE       "\"group:release\""
 #define SRE           "\"group:sre\""
 
-/* eve lacks the permission, ally is an account of alice, bot is a robot, and gone was deleted. */
-static const char *const accounts[] = {"alice", "ally", "bob", "bot",
-                                       "carol", "dave", "eve", "gone"};
+/* eve lacks the permission, ally is an account of alice, bot is a robot, and gone was deleted.
+ * cindy is an account of ci, which pushes the images. */
+static const char *const accounts[] = {"alice", "ally", "bob", "bot", "carol",
+                                       "cindy", "dave", "eve", "gone"};
 
 /* members: names in bytewise order, ending with NULL. mapping: NULL for a group without one. */
 static void put_group(struct catalog_fixture *fixture, const char *name, const char *const *members,
@@ -66,6 +67,7 @@ static void open_shop(struct catalog_fixture *fixture)
 {
     shop_open(fixture);
     shop_account(fixture, "ally", "prod/**", ACTION_PULL | ACTION_APPROVE, "alice");
+    shop_account(fixture, "cindy", "prod/**", ACTION_PULL | ACTION_APPROVE, "ci");
     shop_user(fixture, "gone", "prod/**", ACTION_PULL | ACTION_APPROVE);
     add_robot(fixture);
     put_group(fixture, "sre", (const char *[]){"ally", "bot", "eve", "gone", NULL}, NULL);
@@ -212,11 +214,12 @@ static void expect_advice(struct catalog_fixture *fixture, const struct advice_c
     }
 }
 
-#define ONE(users) GATE("\"rules\":[" RULE(users) "]")
-#define ANY(first, second)                                                                         \
-    "\"id\":\"review\",\"type\":\"any\",\"gates\":[{\"id\":\"a\",\"type\":\"approvals\","          \
-    "\"rules\":[" RULE(first) "]},{\"id\":\"b\",\"type\":\"approvals\",\"rules\":[" RULE(          \
-        second) "]}]"
+#define ONE(users)         GATE("\"rules\":[" RULE(users) "]")
+#define APPROVAL_BY(users) "\"type\":\"approvals\",\"rules\":[" RULE(users) "]"
+#define ANY_OF(first, second)                                                                      \
+    "\"id\":\"review\",\"type\":\"any\",\"gates\":[{\"id\":\"a\"," first "},{\"id\":\"b\"," second \
+    "}]"
+#define ANY(first, second) ANY_OF(APPROVAL_BY(first), APPROVAL_BY(second))
 
 static void test_approvers__are_named_in_the_advice(void **state)
 {
@@ -225,14 +228,30 @@ static void test_approvers__are_named_in_the_advice(void **state)
         {ONE(RELEASE), "alice", true, "ask bob to run", ""},
         {ONE(RELEASE), "alice", false, "ask a member of group release to run", ""},
         {GATE("\"rules\":[{\"min\":1}]"), "ci", false, "ask people who may approve there", ""},
-        {GATE("\"rules\":[{\"min\":1}," RULE("\"bob\"") "]"), "ci", false, "ask bob or another",
-         ""},
-        {ONE(SRE), "ally", false, "nobody can approve this promotion. Let another user request it",
+        {GATE("\"rules\":[{\"min\":1}," RULE("\"bob\"") "]"), "ci", false, "ask bob and other", ""},
+        {GATE("\"rules\":[{\"users\":[" RELEASE "],\"min\":2}]"), "ci", false,
+         "ask members of group release to", ""},
+        {GATE("\"rules\":[" RULE("\"bob\"") "," RULE("\"carol\"") "]"), "ci", false,
+         "ask bob and carol to", ""},
+        {ONE(SRE), "ally", false,
+         "nobody can approve this promotion. If you cancel it and another user requests it, alice "
+         "can",
          "caisson group update sre --add-member USER"},
-        {ONE("\"eve\""), "ci", false, "nobody can approve this promotion. Ask", "in the pipeline"},
+        {ONE("\"dave\""), "bot", false, "nobody can approve", "requests it, dave can approve it"},
+        {ONE("\"group:missing\""), "ci", false, "nobody can approve",
+         "caisson group create missing --member USER"},
+        {ONE("\"cindy\""), "bob", false, "nobody can approve",
+         "an image that they or their robot pushed"},
+        {ONE("\"eve\""), "ci", false, "nobody can approve this promotion. An approver needs",
+         "in the pipeline"},
         {GATE("\"rules\":[{\"min\":5}]"), "bob", false, "too few people can approve", "stage prod"},
         {ANY("\"alice\"", "\"bob\""), "alice", false, "ask bob to run", ""},
         {ANY("\"alice\"", "\"eve\""), "alice", false, "nobody can approve", ""},
+        {ANY_OF("\"type\":\"approvals\",\"rules\":[{\"group\":\"managers\",\"min\":2}]",
+                APPROVAL_BY("\"bob\"")),
+         "alice", false, "ask bob to run", ""},
+        {ANY_OF(APPROVAL_BY("\"alice\""), "\"type\":\"soak\",\"min\":\"24h\""), "alice", false,
+         "nobody can approve", "No approval is needed if gate b passes"},
     };
     struct catalog_fixture fixture;
 
