@@ -102,7 +102,7 @@ static const char create_usage[] =
     "and this key.\n"
     "\n"
     "Example:\n"
-    "  caisson robot create ci --person alice --grant 'pull,push:dev/**'\n";
+    "  caisson robot create ci --person admin --grant 'pull,push:dev/**'\n";
 
 static const struct cli_option create_options[] = {
     CLI_OPTION("--grant", given.grants),
