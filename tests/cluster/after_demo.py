@@ -1,5 +1,5 @@
-"""Runs `scripts/demo --keep`, and then does what a new user does next: the README's example, the approval that waits,
-and the command that stops the cluster. It needs no privileges.
+"""Runs `scripts/demo --keep`, and then does what a new user does next: the README's example, the failure of a node, the
+approval that waits, and the command that stops the cluster. It needs no privileges.
 
 This is a program and not a test of pytest, because scripts/test runs the demo alone and never retries it:
 
@@ -21,7 +21,7 @@ class KeptDemo:
     """What the last lines of `scripts/demo --keep` tell the user."""
 
     def __init__(self, output):
-        self.enter, self.stop = re.findall(r"^    (\S.*)", output.partition("is still running")[2], re.M)
+        self.enter, self.kill, self.stop = re.findall(r"^    (\S.*)", output.partition("is still running")[2], re.M)
         login = re.search(r"Open (\S+)/ and log in as (\S+) with the password (\S+)", output)
         self.url, self.approver = login[1], (login[2], login[3])
 
@@ -40,6 +40,7 @@ class KeptDemo:
         parts, _ = manual.with_steps(caisson.ROOT / "README.md")
         manual.check_output(parts, run_in_shell(manual.script(parts)))
 
+        run_in_shell(f"{self.kill}\ncaisson stage show prod")
         path = f"api/v1/promotions/{waiting['id']}"
         self.call(f"{path}/approvals", "POST", {"decision": "approve"})
         assert self.call(f"{path}?wait=30")["state"] == "committed"
@@ -82,7 +83,7 @@ def main():
         check_as_new_user(KeptDemo(output))
         directory = pathlib.Path(*shlex.split(stop[2]))
         nodes = [pathlib.Path("/proc", path.read_text().strip(), "cwd") for path in directory.glob("node-*.pid")]
-        assert len(nodes) == 3 and all(node.exists() for node in nodes), "a node has ended"
+        assert sorted(node.exists() for node in nodes) == [False, True, True], "only the killed node may have ended"
     finally:
         if stop:
             shell(stop[1])
