@@ -24,7 +24,6 @@ BINARY = pathlib.Path(os.environ.get("CAISSON", ROOT / "build" / "caisson")).abs
 DEBUG = pathlib.Path(os.environ.get("CAISSON_DEBUG", ROOT / "build" / "asan" / "caisson")).absolute()
 # The folder with what a sanitized build lacks: caisson-next, the credential provider and the rules for installing.
 BUILD = ROOT / "build" if crashes.IS_SANITIZED else BINARY.resolve().parent
-VERSION = re.search(r"project\(caisson VERSION ([0-9.]+)", (ROOT / "CMakeLists.txt").read_text())[1]
 CLUSTERS = os.environ.get("CAISSON_CLUSTERS") or None  # For their files; None: the usual temporary directory.
 MANIFEST = "application/vnd.oci.image.manifest.v1+json"
 INDEX = "application/vnd.oci.image.index.v1+json"
@@ -32,6 +31,11 @@ CONFIG = "application/vnd.oci.image.config.v1+json"
 LAYER = "application/vnd.oci.image.layer.v1.tar"
 COPIED = 64 * 1024 + 1  # Content of this size is copied before its entry; smaller content travels in the log.
 BUSY = 3  # A busy machine may take this many times as long.
+
+
+def version():
+    """The version that the sources have. It is no constant, because some tests run in a tree without the sources."""
+    return re.search(r"project\(caisson VERSION ([0-9.]+)", (ROOT / "CMakeLists.txt").read_text())[1]
 
 
 def digest_of(data):

@@ -20,14 +20,14 @@ IMAGE = r"registry\.example/caisson:([\w.]+)"
 def test_files_repeat_the_version_of_the_program(files, pattern):
     found = {(str(path.relative_to(caisson.ROOT)), version) for path in caisson.ROOT.glob(files)
              for version in re.findall(pattern, path.read_text(), re.M)}
-    assert {version for _, version in found} == {caisson.VERSION}, found
+    assert {version for _, version in found} == {caisson.version()}, found
 
 
 def test_status_shows_the_version_of_each_node(cluster):
     login = {"CAISSON_URL": cluster.url(1), "CAISSON_USER": cluster.admin[0], "CAISSON_PASSWORD": cluster.admin[1]}
     said = subprocess.run([caisson.BINARY, "status"], env=os.environ | login, capture_output=True, text=True,
                           timeout=60, check=False).stdout
-    assert len(re.findall(rf"^node-\d .* {re.escape(caisson.VERSION)}\b", said, re.M)) == cluster.nodes, said
+    assert len(re.findall(rf"^node-\d .* {re.escape(caisson.version())}\b", said, re.M)) == cluster.nodes, said
 
 
 @pytest.mark.parametrize("version, words", [("0.1.0", "version 0.1.0 was already released"),

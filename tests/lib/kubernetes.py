@@ -33,7 +33,7 @@ import crashes  # noqa: E402 pylint: disable=wrong-import-position
 
 KUBE = pathlib.Path(__file__).with_name("kube")
 CHART = caisson.ROOT / "scripts" / "packaging" / "helm" / "caisson"
-IMAGE = "registry.example/caisson:" + os.environ.get("CAISSON_KUBE_TAG", caisson.VERSION)
+IMAGE = "registry.example/caisson:" + os.environ.get("CAISSON_KUBE_TAG", caisson.version())
 BUSYBOX = "localhost/busybox:1"
 NODES = ("worker-1", "worker-2", "worker-3")
 PROVIDER = "caisson-credential-provider"

@@ -21,7 +21,7 @@ class Reader(kubernetes.Release):
         super().__init__(k, namespace)
         self.top, self.folder = top, top / MANIFESTS
         shutil.copytree(caisson.ROOT / MANIFESTS, self.folder)
-        self.edit(f"registry.example/caisson:{caisson.VERSION}", kubernetes.IMAGE)
+        self.edit(f"registry.example/caisson:{caisson.version()}", kubernetes.IMAGE)
         config = json.loads((k.dir / "admin.conf").read_text())
         config["contexts"][0]["context"]["namespace"] = namespace
         (top / "kubeconfig").write_text(json.dumps(config))
