@@ -6670,6 +6670,7 @@ components:
             or whom the caller may not see
           items: {type: string}
         lacks_people: {type: boolean, description: Present only if it is certain that too few people can approve}
+        advice: {type: string, description: "Whom to ask for a missing approval, or what to do if nobody can approve. Show it instead of fix"}
         code: {type: string}
         fix: {type: string}
         remedy: {type: string, description: The fix in the current wording; absent if that is the same}

@@ -116,45 +116,25 @@ static void write_shortage(const struct gate_input *input, const struct approver
     write_how_to_add(input, approvers->short_rule->users, out);
 }
 
-static void replace_fix(struct bytes fix, json_t *gate, json_t *document)
-{
-    struct bytes old = json_member_bytes(gate, "fix");
-    struct bytes summary = json_member_bytes(document, "summary");
-    json_t *quoted = json_sprintf("gate %s: " BYTES_FMT "; " BYTES_FMT,
-                                  json_member_string(gate, "id"),
-                                  BYTES_ARG(json_member_bytes(gate, "detail")), BYTES_ARG(old));
-
-    if (json_equal(quoted, json_object_get(document, "summary"))) {
-        json_object_set_new(
-            document, "summary",
-            json_sprintf(BYTES_FMT BYTES_FMT,
-                         BYTES_ARG(bytes_slice(summary, 0, summary.size - old.size)),
-                         BYTES_ARG(fix)));
-    }
-    json_decref(quoted);
-    json_object_set_new(gate, "fix", json_of_text(fix));
-}
-
-void approval_advice_add(const struct gate_input *input, bool shows_members, json_t *gate,
-                         json_t *document)
+void approval_advice_add(const struct gate_input *input, bool shows_members, json_t *gate)
 {
     struct approvers approvers;
-    struct buffer fix;
+    struct buffer advice;
 
     approvals_find_approvers(input, shows_members, &approvers);
-    buffer_init(&fix, REMEDY_SIZE);
+    buffer_init(&advice, REMEDY_SIZE);
     if (json_array_size(approvers.names) > 0) {
         json_object_set(gate, "people", approvers.names);
     }
     if (approvers.short_rule != NULL) {
         json_object_set_new(gate, "lacks_people", json_true());
-        write_shortage(input, &approvers, &fix);
+        write_shortage(input, &approvers, &advice);
     } else if (json_array_size(approvers.names) > 0) {
-        write_request(input->promotion, &approvers, &fix);
+        write_request(input->promotion, &approvers, &advice);
     }
-    if (fix.size > 0) { /* Otherwise, the gate's own advice says all that is known. */
-        replace_fix(buffer_view(&fix), gate, document);
+    if (advice.size > 0) { /* Otherwise, the gate's "fix" says all that is known. */
+        json_object_set_new(gate, "advice", json_of_text(buffer_view(&advice)));
     }
-    buffer_release(&fix);
+    buffer_release(&advice);
     json_decref(approvers.names);
 }

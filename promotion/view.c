@@ -206,14 +206,14 @@ void view_add_briefs(struct catalog_txn *txn, const struct stage *stage,
 }
 
 void view_add_approvers(struct catalog_txn *txn, const struct promotion *promotion, uint64_t now_ms,
-                        const struct evaluation *evaluation, bool shows_members, json_t *document)
+                        const struct evaluation *evaluation, bool shows_members, json_t *gates)
 {
     struct gate_input input = {txn, NULL, NULL, promotion, now_ms};
     struct pipeline *pipeline = NULL;
 
     for (size_t i = 0; i < evaluation->n_gates; i++) {
         const struct gate_outcome *outcome = &evaluation->gates[i];
-        json_t *view = json_array_get(json_object_get(document, "gates"), i);
+        json_t *view = json_array_get(gates, i);
 
         if (json_object_get(view, "fix") == NULL ||
             strcmp(outcome->code, "APPROVALS_MISSING") != 0) {
@@ -224,7 +224,7 @@ void view_add_approvers(struct catalog_txn *txn, const struct promotion *promoti
         }
         input.gate = gate_of(input.stage, outcome);
         if (input.gate != NULL) {
-            approval_advice_add(&input, shows_members, view, document);
+            approval_advice_add(&input, shows_members, view);
         }
     }
     pipeline_release(pipeline);

@@ -33,11 +33,10 @@ json_t *view_gates_in_full(struct catalog_txn *txn, const struct promotion *prom
 void view_add_briefs(struct catalog_txn *txn, const struct stage *stage,
                      const struct promotion *promotion, uint64_t now_ms,
                      const struct evaluation *evaluation, json_t *gates);
-/* Say who can still approve (promotion/approval_advice.h) in a document that has the "gates" of
- * view_gates() and a "summary". shows_members: the caller may see all users and the members of
- * groups. Not to be stored. */
+/* Say who can still approve (promotion/approval_advice.h) in the gates of view_gates().
+ * shows_members: the caller may see all users and the members of groups. Not to be stored. */
 void view_add_approvers(struct catalog_txn *txn, const struct promotion *promotion, uint64_t now_ms,
-                        const struct evaluation *evaluation, bool shows_members, json_t *document);
+                        const struct evaluation *evaluation, bool shows_members, json_t *gates);
 /* A sentence for users: the promotion's state, and the next step. */
 json_t *view_summary(const struct promotion *promotion, const struct evaluation *evaluation);
 /* "ready", "evaluating", "awaiting_approval", "blocked", "superseded" or "closed". */

@@ -82,6 +82,7 @@ static const char *short_digest(const json_t *object, const char *key, char text
 static void print_remedies(const json_t *gate)
 {
     const json_t *steps = json_object_get(gate, "fixes");
+    const char *fix = cli_text_or(gate, "advice", cli_text(gate, "fix"));
     char text[REMEDY_SIZE];
 
     for (size_t i = 0; i < json_array_size(steps); i++) {
@@ -90,9 +91,8 @@ static void print_remedies(const json_t *gate)
         cli_line("-> %s: %s", cli_text(gate, "id"),
                  step != NULL ? remedy_reword_step(step, text, sizeof text) : "?");
     }
-    if (json_array_size(steps) == 0 && cli_text(gate, "fix")[0] != '\0') {
-        cli_line("-> %s: %s", cli_text(gate, "id"),
-                 remedy_respell(cli_text(gate, "fix"), text, sizeof text));
+    if (json_array_size(steps) == 0 && fix[0] != '\0') {
+        cli_line("-> %s: %s", cli_text(gate, "id"), remedy_respell(fix, text, sizeof text));
     }
 }
 

@@ -65,7 +65,7 @@ def test_why_names_the_approvers_that_the_caller_may_see(cluster, shop, run):
 
     list_as_approvers(f"group:{shop.name}")
     asked = shop.ask("web", auth=ann)
-    assert ben[0].encode() not in asked.body and f"a member of group {shop.name}" in asked.json()["summary"]
+    assert ben[0].encode() not in asked.body and f"ask a member of group {shop.name}" in asked.body.decode()
     id_ = asked.json()["id"]
     assert f"ask {ben[0]} to run: caisson approve {id_}" in as_user(cluster.admin, "why", id_)
     assert f"ask a member of group {shop.name} to run" in as_user(ann, "why", id_)

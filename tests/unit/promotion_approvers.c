@@ -99,22 +99,19 @@ static json_t *look(struct catalog_fixture *fixture, const char *name, bool show
     struct promotion promotion = shop_load(fixture, name);
     struct evaluation evaluation;
     struct catalog_txn txn;
-    json_t *document, *gate, *found = NULL;
+    json_t *gates, *gate, *found = NULL;
     size_t i;
 
     catalog_read(fixture->catalog, &txn);
     evaluate_stored(&txn, &promotion, fixture->time_ms, &evaluation);
-    document = json_pack("{s:o, s:o}", "summary", view_summary(&promotion, &evaluation), "gates",
-                         view_gates_in_full(&txn, &promotion, fixture->time_ms, &evaluation));
-    view_add_approvers(&txn, &promotion, fixture->time_ms, &evaluation, shows_members, document);
+    gates = view_gates_in_full(&txn, &promotion, fixture->time_ms, &evaluation);
+    view_add_approvers(&txn, &promotion, fixture->time_ms, &evaluation, shows_members, gates);
     catalog_read_end(&txn);
-    json_array_foreach(json_object_get(document, "gates"), i, gate)
+    json_array_foreach(gates, i, gate)
     {
         found = strcmp(json_member_string(gate, "id"), "review") == 0 ? json_incref(gate) : found;
     }
-    assert_true(
-        bytes_ends_with(json_member_bytes(document, "summary"), json_member_bytes(found, "fix")));
-    json_decref(document);
+    json_decref(gates);
     promotion_release(&promotion);
     return found;
 }
@@ -206,7 +203,7 @@ static void expect_advice(struct catalog_fixture *fixture, const struct advice_c
         snprintf(name, sizeof name, "P%03zuX", i);
         request(fixture, cases[i].gate, cases[i].requester, name);
         gate = look(fixture, name, cases[i].shows_members);
-        fix = json_member_string(gate, "fix");
+        fix = json_member_string(gate, json_object_get(gate, "advice") != NULL ? "advice" : "fix");
         if (strstr(fix, cases[i].start) != fix || strstr(fix, cases[i].part) == NULL) {
             fail_msg("case %zu: %s", i, fix);
         }

@@ -248,7 +248,8 @@ void promotion_add_approvers(struct exchange *exchange, struct catalog_txn *txn,
                              json_t *document)
 {
     view_add_approvers(txn, promotion, agreed_time_ms(exchange_worker(exchange)), evaluation,
-                       exchange_may_in(exchange, txn, ACTION_ADMIN, BYTES_NONE), document);
+                       exchange_may_in(exchange, txn, ACTION_ADMIN, BYTES_NONE),
+                       json_object_get(document, "gates"));
 }
 
 /* For an open promotion, after its evaluation. */

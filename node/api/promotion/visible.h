@@ -34,7 +34,7 @@ bool candidate_image_is_visible(const struct access_view *access, struct bytes r
 json_t *promotion_visible_view(struct exchange *exchange, struct catalog_txn *txn,
                                const struct promotion *promotion,
                                const struct evaluation *evaluation);
-/* In a document's "summary" and "gates", say who can still approve. Everybody sees the names that
+/* In a document's "gates", say who can still approve. Everybody sees the names that
  * the pipeline lists, but only administrators see other users and the members of groups. */
 void promotion_add_approvers(struct exchange *exchange, struct catalog_txn *txn,
                              const struct promotion *promotion, const struct evaluation *evaluation,

@@ -172,7 +172,7 @@ function wayOut(gate) {
         gate.people?.length > 0 && h('p', {class: 'soft'}, 'Can be approved by ',
             gate.people.map((name) => name.replace(/^group:/, 'the group ')).join(', ')),
         (gate.type !== 'approvals' || gate.lacks_people) && gate.fix &&
-            h('p', {class: 'soft'}, 'What to do: ', gate.remedy ?? gate.fix),
+            h('p', {class: 'soft'}, 'What to do: ', gate.advice ?? gate.remedy ?? gate.fix),
         gate.ready_at && h('p', {class: 'soft'}, 'Not before ', moment(gate.ready_at))
     ];
 }
