@@ -238,8 +238,9 @@ def test_a_switch_over_ends_by_itself_after_a_fault(cluster, n_moves, fault):
         try:
             return push(cluster, node, "moving/app", os.urandom(8).hex(), LAYER)
         except AssertionError as error:
-            # A standby node forwards its uploads, so the killed node may have had this one.
-            has_lost_upload = fault is kill_the_leader and "BLOB_UPLOAD_UNKNOWN" in str(error)
+            # A standby node forwards its uploads, so this one may be at the killed node, or behind the cut link.
+            has_lost_upload = "BLOB_UPLOAD_UNKNOWN" in str(error) and (
+                fault is kill_the_leader or "this upload is unreachable" in str(error))
             if cluster.processes[node] is process and not has_lost_upload:
                 raise
             raise OSError("the upload has ended with its node") from error
