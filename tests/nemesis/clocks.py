@@ -22,10 +22,16 @@ def skew_of(cluster, node, other):
     return 0
 
 
+def preload():
+    """Returns the variables with which libfaketime changes only the wall clock. Its workaround for monotonic clocks
+    must be off, or timed waits return at once and idle threads use a whole core."""
+    return {"LD_PRELOAD": str(faketime()), "FAKETIME_DONT_FAKE_MONOTONIC": "1", "FAKETIME_FORCE_MONOTONIC_FIX": "0",
+            "NO_FAKE_STAT": "1"}
+
+
 def clock(path):
     """The environment of a node whose clock the file shifts. Files keep the times that the node gives them."""
-    return {"LD_PRELOAD": str(faketime()), "FAKETIME_DONT_FAKE_MONOTONIC": "1", "FAKETIME_NO_CACHE": "1",
-            "NO_FAKE_STAT": "1", "FAKETIME_TIMESTAMP_FILE": str(path)}
+    return {**preload(), "FAKETIME_NO_CACHE": "1", "FAKETIME_TIMESTAMP_FILE": str(path)}
 
 
 def set_days(path, days):

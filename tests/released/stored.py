@@ -104,8 +104,7 @@ class Stored(caisson.Cluster):
             stored_at = max(member.mtime for member in packed)
         # The kernel's time, because this process may itself run with libfaketime.
         shift = int(stored_at + AGE - self.dir.stat().st_ctime)
-        self.environment = {"LD_PRELOAD": str(clocks.faketime()), "FAKETIME": f"{shift:+d}",
-                            "FAKETIME_DONT_FAKE_MONOTONIC": "1", "NO_FAKE_STAT": "1"}
+        self.environment = {**clocks.preload(), "FAKETIME": f"{shift:+d}"}
         (self.dir / "history").unlink(missing_ok=True)  # It is about processes of the day when the data was stored.
         for path in self.dir.glob("node-*.yaml"):
             text = path.read_text().replace(self.then["directory"], str(self.dir))
