@@ -297,8 +297,9 @@ def stop(nodes):
     running = [node for node in nodes if node.poll() is None]
     for node in running:
         must_check_leaks = (IS_SANITIZED or node.is_sanitized()) and not interrupted.is_set()
+        if must_check_leaks:
+            node.signal(signal.SIGCONT)  # First, because a SIGCONT during the search for leaks can make it hang.
         node.signal(signal.SIGTERM if must_check_leaks else signal.SIGKILL)
-        node.signal(signal.SIGCONT)
     for node in running:
         if node.wait(STOP_SECONDS) is None:
             add_finding(f"{node.name} did not stop within {STOP_SECONDS} s")
