@@ -211,8 +211,9 @@ def test_one_pull_of_a_damaged_object_is_enough(bucket, node):
     reads, refused = [], []
 
     def slowly(request):  # The client then has its first bytes, so that the node cannot begin anew.
-        if request.key.endswith("owner.json") and len(reads) == 2:  # The check gets no verdict.
-            refused.append(request.key)
+        # The first check gets no verdict. It is the second read of the object, or a later one.
+        if request.key.endswith("owner.json") and len(reads) >= 2 and refused[:1] in ([], [len(reads)]):
+            refused.append(len(reads))
             return buckets.error(500, "InternalError")
         if request.key.endswith(key):
             reads.append(key)
