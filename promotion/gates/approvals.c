@@ -677,12 +677,9 @@ static bool examine_account(struct approver_search *search, struct bytes account
 
 static void add_name(json_t *names, struct bytes name)
 {
-    for (size_t i = 0; i < json_array_size(names); i++) {
-        if (bytes_equal_string(name, json_string_value(json_array_get(names, i)))) {
-            return;
-        }
+    if (!json_list_has(names, name)) {
+        json_array_append_new(names, json_of_text(name));
     }
-    json_array_append_new(names, json_of_text(name));
 }
 
 /* entry: as for people_expand(). rule: the set that has only the entry's rule. */

@@ -118,13 +118,7 @@ static json_t *look(struct catalog_fixture *fixture, const char *name, bool show
 
 static bool is_named(const json_t *gate, const char *account)
 {
-    const json_t *people = json_object_get(gate, "people");
-    bool is_found = false;
-
-    for (size_t i = 0; i < json_array_size(people); i++) {
-        is_found |= strcmp(json_string_value(json_array_get(people, i)), account) == 0;
-    }
-    return is_found;
+    return json_list_has(json_object_get(gate, "people"), text_of(account));
 }
 
 /* Every account tries to approve, starting with the one at `first`. */
