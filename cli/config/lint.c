@@ -18,7 +18,7 @@
 #include "node/api/setting_patterns.h"
 #include "promotion/gates/approvals.h"
 #include "promotion/gates/gate_kinds.h"
-#include "promotion/pipeline_parse.h"
+#include "promotion/pipelines/pipeline_parse.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/stage_sources.h"
 

@@ -10,7 +10,7 @@
 #include "cli/promotion/promotion.h"
 #include "cli/report.h"
 #include "cli/terminal.h"
-#include "promotion/linked.h"
+#include "promotion/plans/linked.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -6,7 +6,8 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-/* Linked promotions (promotion/linked.h) in the commands that request and decide promotions. */
+/* Linked promotions (promotion/plans/linked.h) in the commands that request and decide promotions.
+ */
 
 struct cli_client;
 struct cli_list;
@@ -15,7 +16,7 @@ struct cli_list;
  * caller owns *out, a list without repetitions. Returns CLI_OK, or CLI_USAGE after a message. */
 int cli_linked_stages(const struct cli_list *options, json_t **out) MUST_USE;
 
-/* Print the document of promotion/linked_view.h as text or as data, or for -q all ids. */
+/* Print the document of promotion/views/linked_view.h as text or as data, or for -q all ids. */
 void cli_linked_print(const json_t *request);
 /* If the promotion's commit failed, report why on stderr. */
 void cli_linked_report_commit(const json_t *promotion);

@@ -14,7 +14,7 @@
 #include "cli/report.h"
 #include "cli/table.h"
 #include "cli/terminal.h"
-#include "promotion/remedy.h"
+#include "promotion/wording/remedy.h"
 
 #include <stdint.h>
 #include <stdio.h>

@@ -12,7 +12,7 @@
 #include "cli/promotion/linked.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
-#include "promotion/linked_view.h"
+#include "promotion/views/linked_view.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -91,7 +91,7 @@ static int send_request(const struct cli_client *client, const char *key, json_t
     }
 }
 
-/* Is this the document about a request for several stages (promotion/linked_view.h)? */
+/* Is this the document about a request for several stages (promotion/views/linked_view.h)? */
 static bool is_linked(const json_t *document)
 {
     return json_array_size(json_object_get(document, "promotions")) > 0;

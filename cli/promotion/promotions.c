@@ -16,13 +16,13 @@
 #include "cli/quantity.h"
 #include "cli/report.h"
 #include "cli/table.h"
-#include "promotion/view.h"
+#include "promotion/views/view.h"
 
 #include <stdio.h>
 #include <string.h>
 
-/* `caisson promotion list`, `show`, `why` and `receipt`. view_promotion() (promotion/view.c) writes
- * the members that they print; docs/openapi.yaml describes them. */
+/* `caisson promotion list`, `show`, `why` and `receipt`. view_promotion() (promotion/views/view.c)
+ * writes the members that they print; docs/openapi.yaml describes them. */
 
 static struct {
     const char *pipeline, *stage, *since, *state, *findings, *limit;

@@ -14,7 +14,7 @@
 #include "cli/output.h"
 #include "cli/report.h"
 #include "cli/table.h"
-#include "promotion/exception_commands.h"
+#include "promotion/changes/exception_commands.h"
 #include "store/catalog/scans/exceptions.h"
 
 #include <ctype.h>

@@ -8,7 +8,7 @@
 #include "node/access/token.h"
 #include "node/core/route.h"
 #include "node/core/worker.h"
-#include "promotion/holds.h"
+#include "promotion/holds/holds.h"
 #include "store/catalog/access/auth_context.h"
 #include "store/catalog/access/groups.h"
 #include "store/catalog/access/keys.h"

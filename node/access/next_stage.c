@@ -2,11 +2,11 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
-#include "promotion/holds.h"
+#include "promotion/holds/holds.h"
+#include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
 #include "promotion/policy/stage_tags.h"
-#include "promotion/policy_load.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/content/rules.h"
 #include "store/catalog/name.h"

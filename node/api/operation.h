@@ -206,9 +206,9 @@ const json_t *api_in_same_files(const struct api_call *call, const char *kind, s
 /* Returns ERROR_NOT_FOUND, with a message that names the missing object of this kind and
  * suggests `caisson <command> list`. */
 enum error api_not_found(struct api_call *call, const char *kind, const char *command) MUST_USE;
-/* Returns the response for a change that only waits for a pipeline's vote (promotion/vote.h). It
- * has the fields "state" (which is "waiting"), "pipeline", "revision", "agreed", "wanted" and
- * "message". The caller owns the result. */
+/* Returns the response for a change that only waits for a pipeline's vote
+ * (promotion/changes/vote.h). It has the fields "state" (which is "waiting"), "pipeline",
+ * "revision", "agreed", "wanted" and "message". The caller owns the result. */
 json_t *api_waiting_json(const struct policy_result *result, struct bytes pipeline);
 
 #endif

@@ -6,9 +6,9 @@
 #include "node/api/operation.h"
 #include "node/http/exchange.h"
 #include "node/http/response.h"
+#include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
-#include "promotion/policy_load.h"
 #include "store/catalog/content/rules.h"
 #include "store/catalog/table.h"
 

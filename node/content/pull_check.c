@@ -17,11 +17,11 @@
 #include "node/core/log_time.h"
 #include "node/core/peers/peers.h"
 #include "node/core/worker.h"
-#include "promotion/commands.h"
-#include "promotion/evaluate.h"
+#include "promotion/evaluation/evaluate.h"
+#include "promotion/evaluation/storage.h"
+#include "promotion/lifecycle/commands.h"
 #include "promotion/record/closure.h"
 #include "promotion/record/promotion.h"
-#include "promotion/storage.h"
 #include "store/blobs/chunk_sums.h"
 #include "store/blobs/read.h"
 #include "store/catalog/catalog_read.h"
@@ -170,7 +170,7 @@ static void batch_work_cb(struct pool_work *work)
 
 /* --- what must be checked --------------------------------------------------------------------- */
 
-/* The cases in which promotion/storage.c is content with the object alone. */
+/* The cases in which promotion/evaluation/storage.c is content with the object alone. */
 static bool is_object_enough(struct catalog_txn *txn, const struct promotion *promotion,
                              const struct promotion_item *item, const struct digest *digest)
 {

@@ -5,9 +5,9 @@
 
 /* Fresh evidence that the images of a promotion can be pulled: for each blob, one holder has a
  * readable file of the right size. Whoever proposes a commit asks for it first, because apply sees
- * only the records of the copies (promotion/storage.h). A holder whose file fails reports that to
- * the log, which changes the next evaluation. The same is checked for the scan findings that the
- * promotion's receipt will keep.
+ * only the records of the copies (promotion/evaluation/storage.h). A holder whose file fails
+ * reports that to the log, which changes the next evaluation. The same is checked for the scan
+ * findings that the promotion's receipt will keep.
  *
  * For a promotion whose layers are being fetched, it instead checks that the bucket delivers one of
  * them, only to tell users what holds the fetch up. On any worker. */

@@ -4,7 +4,7 @@
 #include "base/json.h"
 #include "node/events/event.h"
 #include "promotion/evidence/severity.h"
-#include "promotion/stage_receipts.h"
+#include "promotion/receipts/stage_receipts.h"
 
 #include <string.h>
 

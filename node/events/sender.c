@@ -19,7 +19,7 @@
 #include "node/events/event.h"
 #include "node/events/lane.h"
 #include "node/events/post.h"
-#include "promotion/stage_receipts.h"
+#include "promotion/receipts/stage_receipts.h"
 #include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/changes.h"

@@ -7,7 +7,7 @@
 #include "base/text/letters.h"
 #include "node/events/event.h"
 #include "promotion/evidence/severity.h"
-#include "promotion/remedy.h"
+#include "promotion/wording/remedy.h"
 
 #include <inttypes.h>
 #include <stdio.h>

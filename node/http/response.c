@@ -27,7 +27,7 @@
 #include "node/http/record.h"
 #include "node/http/refusal.h"
 #include "node/http/settled.h"
-#include "promotion/remedy.h"
+#include "promotion/wording/remedy.h"
 #include "store/catalog/access/rights.h"
 
 #include <stdarg.h>

@@ -2,8 +2,8 @@
 #define NODE_PROMOTER_ATTACHMENTS_H
 
 /* Merges attachments, such as signatures, that two stages have under the same tag
- * (promotion/merge.h): loads both manifests, unites them in a new one, makes that durable and
- * proposes it. One merge at a time, on the leader only. */
+ * (promotion/evaluation/merge.h): loads both manifests, unites them in a new one, makes that
+ * durable and proposes it. One merge at a time, on the leader only. */
 
 struct attachments;
 struct worker;

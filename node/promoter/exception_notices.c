@@ -8,7 +8,7 @@
 #include "node/core/log_time.h"
 #include "node/core/periodic.h"
 #include "node/core/worker.h"
-#include "promotion/exception_commands.h"
+#include "promotion/changes/exception_commands.h"
 #include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"

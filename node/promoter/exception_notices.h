@@ -1,7 +1,7 @@
 #ifndef NODE_PROMOTER_EXCEPTION_NOTICES_H
 #define NODE_PROMOTER_EXCEPTION_NOTICES_H
 
-/* The leader's job that proposes exception.notice (promotion/exception_commands.h) when an
+/* The leader's job that proposes exception.notice (promotion/changes/exception_commands.h) when an
  * exception is about to expire or has expired. It keeps no state of its own. */
 
 struct exception_notices;

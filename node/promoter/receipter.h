@@ -1,8 +1,8 @@
 #ifndef NODE_PROMOTER_RECEIPTER_H
 #define NODE_PROMOTER_RECEIPTER_H
 
-/* The leader's work for stage receipts (promotion/stage_receipts.h): signs those that are wanted,
- * makes them durable and proposes them, and has those withdrawn that no longer count. */
+/* The leader's work for stage receipts (promotion/receipts/stage_receipts.h): signs those that are
+ * wanted, makes them durable and proposes them, and has those withdrawn that no longer count. */
 
 struct receipter;
 struct worker;

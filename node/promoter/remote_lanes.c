@@ -3,7 +3,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/memory.h"
-#include "promotion/pipeline_parse.h"
+#include "promotion/pipelines/pipeline_parse.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
 #include "promotion/policy/repository_map.h"

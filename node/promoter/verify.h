@@ -5,8 +5,8 @@
 #include "base/pool.h"
 #include "node/content/manifest_load.h"
 #include "node/core/control/control.h"
+#include "promotion/evaluation/evidence_wanted.h"
 #include "promotion/evidence/evidence.h"
-#include "promotion/evidence_wanted.h"
 
 /* Verifies the evidence that gates depend on, one piece after the other:
  *

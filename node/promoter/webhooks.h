@@ -1,9 +1,9 @@
 #ifndef NODE_PROMOTER_WEBHOOKS_H
 #define NODE_PROMOTER_WEBHOOKS_H
 
-/* Sends the requests of gates of type "webhook" (promotion/webhook.h) to the deciding services, and
- * puts their answers into the log; on the leader only. A request is repeated until it is answered,
- * even by the next leader, with the same webhook-id. */
+/* Sends the requests of gates of type "webhook" (promotion/evaluation/webhook.h) to the deciding
+ * services, and puts their answers into the log; on the leader only. A request is repeated until it
+ * is answered, even by the next leader, with the same webhook-id. */
 
 struct webhooks;
 struct worker;

@@ -2,9 +2,9 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "promotion/lifecycle/watch.h"
 #include "promotion/record/promotion.h"
 #include "promotion/scans/scan_wanted.h"
-#include "promotion/watch.h"
 #include "store/catalog/changes.h"
 #include "store/catalog/table.h"
 

@@ -16,14 +16,15 @@
  * quote names whole; gate_finish() ends those that do not fit.
  *
  * The texts of decide() are stored, so never reword them in place. To change what users see, add a
- * row to promotion/remedy_wordings.c. The errors of parse() are not stored, and may be reworded.
+ * row to promotion/wording/remedy_wordings.c. The errors of parse() are not stored, and may be
+ * reworded.
  *
  * To add a kind:
  *   1. write its file here; age.c is a short example. Set .level to one more than the newest folder
  *      of tests/released/: pipelines may use the kind once every member of the cluster knows it;
  *   2. add it to the list below;
- *   3. if decide() reads a table that is in idle[] of promotion/watch.c, remove it there, so that
- *      its changes wake waiting promotions;
+ *   3. if decide() reads a table that is in idle[] of promotion/lifecycle/watch.c, remove it there,
+ * so that its changes wake waiting promotions;
  *   4. test it in tests/unit/promotion_gates.c, give it a row in promotion_gate_evidence.c there,
  *      and describe it in docs/reference/gates.md.
  *
@@ -85,7 +86,7 @@ struct gate_kind {
      * promotion/gates/brief.h. Never stored, either. NULL if the outcome's code is enough. */
     void (*sum_up)(const struct gate_input *input, json_t *view);
     /* True, with the reason, if no promotion can pass with the accounts that there are
-     * (promotion/shortfalls.h). NULL if the gate waits for no account. */
+     * (promotion/views/shortfalls.h). NULL if the gate waits for no account. */
     bool (*lacks_people)(const struct gate *gate, const struct stage *stage, struct roster *roster,
                          struct reason *why);
 };

@@ -9,7 +9,7 @@
  * functions explain a blocked promotion on any node and allow its commit in apply. */
 
 /* From passing to failing. Warn: the gate does not pass, but its mode lets the promotion through.
- * Overridden: it does not pass, but people overrode it (promotion/override.h). */
+ * Overridden: it does not pass, but people overrode it (promotion/holds/override.h). */
 enum gate_result { GATE_PASS, GATE_WARN, GATE_OVERRIDDEN, GATE_PENDING, GATE_FAIL };
 
 #define GATE_EVIDENCE_MAX 8

@@ -64,7 +64,7 @@ struct stage {
     const char *name;
     struct digest trust; /* The pipeline's trust_revision. */
     struct repository_pattern repos;
-    /* The repository for receipts (promotion/stage_receipts.h), or empty. */
+    /* The repository for receipts (promotion/receipts/stage_receipts.h), or empty. */
     struct bytes receipts;
     bool is_promotion_only;
     bool is_remote;           /* Filled by a remote (store/catalog/remotes/remotes.h). */
@@ -87,7 +87,7 @@ struct stage {
     enum supersede supersede;
     /* Set by "lateReferrers": "include". Later attachments are promoted without a new plan. */
     bool includes_late;
-    bool is_automatic;        /* "auto": "newest": promotion/automatic.h. */
+    bool is_automatic;        /* "auto": "newest": promotion/automatic/automatic.h. */
     const json_t *sync_gates; /* The ids of the gates for a sync, or NULL if not specified. */
 };
 

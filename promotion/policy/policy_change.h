@@ -13,7 +13,7 @@
  * force counts, so a change of the list needs them, too. One change waits at a time: a different
  * proposal replaces it, and any other document that comes into force voids it.
  *
- * Other commands wait for the same people, with the same record: promotion/vote.h. */
+ * Other commands wait for the same people, with the same record: promotion/changes/vote.h. */
 
 struct catalog_txn;
 struct command_context;

@@ -6,7 +6,7 @@
 #include <jansson.h>
 
 /* The people who can override the gates of a stage together, and the time limit
- * (promotion/override.h). */
+ * (promotion/holds/override.h). */
 
 struct stage;
 

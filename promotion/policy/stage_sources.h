@@ -5,8 +5,8 @@
 
 /* The order of a pipeline's stages. The sources of a stage are the stages in its "from", which is a
  * name or a list of names. Images are copied from the first source, but must be in all of them
- * (promotion/source_check.h). So use stage->from to find an image's repository, and these functions
- * to find out which stages come before or after a stage. */
+ * (promotion/evaluation/source_check.h). So use stage->from to find an image's repository, and
+ * these functions to find out which stages come before or after a stage. */
 
 /* Returns the sources from 0 on, and NULL after the last. */
 const struct stage *stage_source_at(const struct stage *stage, size_t i);

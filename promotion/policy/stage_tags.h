@@ -20,7 +20,7 @@
  *
  * The rule for waiting promotions when a new one sets the same tag: they end, or the new one is
  * refused. Without it, all of them wait, and the first commit wins. It does not apply to rollbacks
- * (promotion/supersede.h). */
+ * (promotion/lifecycle/supersede.h). */
 
 struct catalog_txn;
 struct pipeline;

@@ -31,7 +31,7 @@ bool attachment_is_receipt(struct catalog_txn *txn, struct bytes repository, str
 enum attachment_step {
     ATTACHMENT_SET,      /* Absent in the target, or the source has all of it and more. */
     ATTACHMENT_KEEP,     /* Equal, or the target has all of the source's and more. */
-    ATTACHMENT_CONFLICT, /* Each has some that the other lacks: promotion/merge.h. */
+    ATTACHMENT_CONFLICT, /* Each has some that the other lacks: promotion/evaluation/merge.h. */
 };
 
 /* manifest: the digest that the tag names in source. */

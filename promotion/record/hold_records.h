@@ -8,7 +8,8 @@
 /* Holds stop promotions regardless of their gates: a freeze of a stage, a whole pipeline or some
  * repositories, or a quarantined digest. Each has a scope, a reason and optionally an end; it
  * expires or is lifted, and both leave an audit record. No gate mode or approval bypasses a
- * hold, but a stage can let people exempt one promotion from a freeze (promotion/hold_check.h).
+ * hold, but a stage can let people exempt one promotion from a freeze
+ * (promotion/holds/hold_check.h).
  *
  * From LEVEL_VERIFIED on, the quarantine of an index also covers the runnable platforms below it,
  * as if each had the same quarantine. They are stored with the hold, so that it outlasts the index.
@@ -82,7 +83,8 @@ size_t holds_find_freezes(struct catalog_txn *txn, const struct promotion *promo
 bool hold_allows_pull(struct catalog_txn *txn, struct bytes repository, const struct digest *digest,
                       const struct manifest_record *manifest, uint64_t now_ms, struct hold *out);
 
-/* --- for promotion/holds.c -------------------------------------------------------------------- */
+/* --- for promotion/holds/holds.c
+ * -------------------------------------------------------------------- */
 
 void hold_pack_scope(struct buffer *out, const struct hold *hold);
 void hold_unpack_scope(struct unpacker *in, struct hold *hold);

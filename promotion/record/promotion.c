@@ -401,8 +401,8 @@ void promotion_save(struct catalog_txn *txn, const struct promotion *promotion)
         table_put(txn, TABLE_PROMOTIONS, table_key_view(&open), BYTES_LITERAL("1"));
     } else {
         (void)table_delete(txn, TABLE_PROMOTIONS, table_key_view(&open));
-        (void)table_delete(txn, TABLE_AWAITED, promotion->id); /* promotion/awaited.c */
-        copies_end_reservations(txn, promotion->id);           /* promotion/storage.h */
+        (void)table_delete(txn, TABLE_AWAITED, promotion->id); /* promotion/lifecycle/awaited.c */
+        copies_end_reservations(txn, promotion->id);           /* promotion/evaluation/storage.h */
     }
     pin_items(txn, promotion);
 }

@@ -9,7 +9,7 @@
 
 /* The record of a promotion in the replicated state: the request, its plan, approvals, rejections,
  * overrides, and its outcome. The readiness of an open promotion is not stored: it also depends on
- * the time, and is evaluated from the record each time (promotion/evaluate.h). */
+ * the time, and is evaluated from the record each time (promotion/evaluation/evaluate.h). */
 
 struct catalog_txn;
 
@@ -35,11 +35,12 @@ struct catalog_txn;
  * commit, it stays open, with the reason. If the plan has changed since people saw it, the commit
  * stores the new plan, which needs approvals of its own. Without a commit it ends as
  *
- *   rejected     by one person who may approve it (promotion/decide.c)
- *   cancelled    by its requester, or by a person who may approve it (promotion/decide.c); or
- *                because its requester may no longer ask for it (promotion/commit.c)
- *   superseded   by another promotion (promotion/supersede.c), or because a tag that it sets has
- *                moved (promotion/commit.c)
+ *   rejected     by one person who may approve it (promotion/lifecycle/decide.c)
+ *   cancelled    by its requester, or by a person who may approve it
+ * (promotion/lifecycle/decide.c); or because its requester may no longer ask for it
+ * (promotion/lifecycle/commit.c) superseded   by another promotion
+ * (promotion/lifecycle/supersede.c), or because a tag that it sets has moved
+ * (promotion/lifecycle/commit.c)
  *
  * All states but open are final. */
 #define PROMOTION_STATE_LIST(X)                                                                    \
@@ -66,8 +67,8 @@ enum promotion_kind {
     KIND_PROMOTE,
     KIND_ROLLBACK,  /* Bring back earlier images of the stage, in its own repositories. */
     KIND_SYNC,      /* Bring later attachments of images already in the stage; no tags. */
-    KIND_AUTOMATIC, /* Bring new images without a request: promotion/automatic.h. */
-    KIND_IMPORT,    /* Images from another registry: promotion/import.h. Never open. */
+    KIND_AUTOMATIC, /* Bring new images without a request: promotion/automatic/automatic.h. */
+    KIND_IMPORT,    /* Images from another registry: promotion/changes/import.h. Never open. */
     KIND_N
 };
 
@@ -117,9 +118,9 @@ struct promotion {
     struct override *overrides;
     size_t n_overrides;
     struct bytes answers;    /* Answers to a checklist: a JSON object of strings, or "". */
-    struct digest candidate; /* promotion/candidate.h */
+    struct digest candidate; /* promotion/plans/candidate.h */
     /* If its request had several stages: the ids of all promotions of that request, including this
-     * one, without separators (promotion/linked.h). Otherwise empty. */
+     * one, without separators (promotion/plans/linked.h). Otherwise empty. */
     struct bytes linked;
     /* Once committed. */
     struct bytes gates; /* Their outcomes at the commit: JSON, as the API shows them. */

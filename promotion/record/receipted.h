@@ -6,8 +6,8 @@
 #include "base/error.h"
 #include "store/catalog/table.h"
 
-/* The records behind stage receipts (promotion/stage_receipts.h): the stages that have them, and
- * the images that were promoted to these. The table is empty while there are none. */
+/* The records behind stage receipts (promotion/receipts/stage_receipts.h): the stages that have
+ * them, and the images that were promoted to these. The table is empty while there are none. */
 
 /* --- stages ----------------------------------------------------------------------------------- */
 

@@ -7,8 +7,8 @@
 #include "promotion/gates/registry_scans.h"
 #include "promotion/gates/scope.h"
 #include "promotion/gates/vulnerabilities.h"
+#include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
-#include "promotion/policy_load.h"
 #include "promotion/record/image_walk.h"
 #include "promotion/record/promotion.h"
 

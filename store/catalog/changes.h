@@ -7,11 +7,11 @@
 #include "store/catalog/table.h"
 
 /* The records that changed recently, for readers that would otherwise scan the tables again and
- * again (promotion/watch.h). They are kept in memory, and only for a while: a reader that comes too
- * late must scan everything. A change is listed only once its entry can be read. Records that every
- * command writes (results, state) are left out, and so are last pulls, of which there are
- * thousands, and the order of tags, which follows from the tags. Of the events of an entry, only
- * the first is listed. */
+ * again (promotion/lifecycle/watch.h). They are kept in memory, and only for a while: a reader that
+ * comes too late must scan everything. A change is listed only once its entry can be read. Records
+ * that every command writes (results, state) are left out, and so are last pulls, of which there
+ * are thousands, and the order of tags, which follows from the tags. Of the events of an entry,
+ * only the first is listed. */
 
 struct catalog;
 

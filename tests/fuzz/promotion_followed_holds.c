@@ -5,7 +5,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "promotion/followed_holds.h"
+#include "promotion/holds/followed_holds.h"
 #include "tests/lib/promotion_fixture.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
-#include "promotion/remedy.h"
+#include "promotion/wording/remedy.h"
 
 #include <stdlib.h>
 #include <string.h>

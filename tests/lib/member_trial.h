@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "promotion/pipeline_parse.h"
+#include "promotion/pipelines/pipeline_parse.h"
 #include "promotion/policy/pipeline.h"
 #include "tests/lib/test.h"
 

@@ -6,7 +6,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
-#include "promotion/holds.h"
+#include "promotion/holds/holds.h"
 #include "promotion/retention/sweep.h"
 #include "promotion/retention/sweep_plan.h"
 #include "store/catalog/catalog_read.h"

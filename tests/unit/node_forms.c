@@ -5,7 +5,7 @@
 #include "node/api/config/kinds.h"
 #include "node/api/forms/form.h"
 #include "promotion/gates/gate_kinds.h"
-#include "promotion/pipeline_parse.h"
+#include "promotion/pipelines/pipeline_parse.h"
 #include "tests/lib/catalog_fixture.h"
 
 #include <ctype.h>

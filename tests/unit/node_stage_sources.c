@@ -1,9 +1,9 @@
 #include "base/error.h"
 #include "node/scans/need.h"
-#include "promotion/pipeline_parse.h"
+#include "promotion/lifecycle/watch.h"
+#include "promotion/pipelines/pipeline_parse.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/stage_sources.h"
-#include "promotion/watch.h"
 #include "tests/lib/promotion_fixture.h"
 
 /* The order of stages in pipelines that branch and join. */

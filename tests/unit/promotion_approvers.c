@@ -1,8 +1,8 @@
 /* The advice on who can approve agrees with what happens when people really approve. */
 
 #include "base/json.h"
-#include "promotion/evaluate.h"
-#include "promotion/view.h"
+#include "promotion/evaluation/evaluate.h"
+#include "promotion/views/view.h"
 #include "store/catalog/access/groups.h"
 #include "store/catalog/access/mappings.h"
 #include "store/catalog/access/providers.h"

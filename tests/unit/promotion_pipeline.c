@@ -4,10 +4,10 @@
 #include "base/json.h"
 #include "base/memory.h"
 #include "base/text/duration.h"
-#include "promotion/pipeline_parse.h"
+#include "promotion/pipelines/pipeline_parse.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
-#include "promotion/view.h"
+#include "promotion/views/view.h"
 #include "tests/lib/test.h"
 
 #include <stdio.h>

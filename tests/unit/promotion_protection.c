@@ -3,7 +3,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
-#include "promotion/policy_delete.h"
+#include "promotion/changes/policy_delete.h"
 #include "store/catalog/content/read_only.h"
 #include "store/catalog/content/renames.h"
 #include "tests/lib/sweep_fixture.h"

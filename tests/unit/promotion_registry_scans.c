@@ -4,7 +4,7 @@
 #include "base/json.h"
 #include "promotion/gates/gates.h"
 #include "promotion/scans/scan_wanted.h"
-#include "promotion/shortfalls.h"
+#include "promotion/views/shortfalls.h"
 #include "store/catalog/content/artifact_kind.h"
 #include "store/catalog/level.h"
 #include "tests/lib/registry_scan_fixture.h"

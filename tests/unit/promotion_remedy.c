@@ -1,8 +1,8 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/json.h"
-#include "promotion/remedy.h"
-#include "promotion/remedy_wordings.h"
+#include "promotion/wording/remedy.h"
+#include "promotion/wording/remedy_wordings.h"
 #include "tests/lib/test.h"
 
 #include <glob.h>
@@ -145,8 +145,7 @@ static void test_remedy__each_stored_wording_is_in_the_sources(void **state)
     glob_t files;
 
     (void)state;
-    assert_int_equal(glob("promotion/*.c", 0, NULL, &files), 0);
-    assert_int_equal(glob("promotion/*/*.c", GLOB_APPEND, NULL, &files), 0);
+    assert_int_equal(glob("promotion/*/*.c", 0, NULL, &files), 0);
     assert_int_equal(glob("store/catalog/content/read_only.c", GLOB_APPEND, NULL, &files), 0);
     buffer_init(&sources, SOURCES_SIZE);
     for (size_t i = 0; i < files.gl_pathc; i++) {

@@ -4,7 +4,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "promotion/import.h"
+#include "promotion/changes/import.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/manifests.h"

@@ -2,9 +2,9 @@
 
 #include "base/digest.h"
 #include "base/error.h"
-#include "promotion/commands.h"
+#include "promotion/changes/scanner_vote.h"
+#include "promotion/lifecycle/commands.h"
 #include "promotion/policy/policy_change.h"
-#include "promotion/scanner_vote.h"
 #include "store/catalog/level.h"
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/scans/scans.h"

@@ -1,7 +1,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/error.h"
-#include "promotion/evaluate.h"
+#include "promotion/evaluation/evaluate.h"
 #include "promotion/record/image_walk.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/catalog_read.h"

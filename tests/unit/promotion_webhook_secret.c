@@ -1,10 +1,10 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/pack.h"
-#include "promotion/pipeline_parse.h"
+#include "promotion/evaluation/webhook.h"
+#include "promotion/pipelines/pipeline_parse.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
-#include "promotion/webhook.h"
 #include "tests/lib/promotion_fixture.h"
 
 /* Whether a secret is a gate's, which no webhook for events may send as it is. */

@@ -7,7 +7,7 @@
 #include "node/access/bindings.h"
 #include "node/api/operation.h"
 #include "node/core/log_time.h"
-#include "promotion/shortfalls.h"
+#include "promotion/views/shortfalls.h"
 #include "store/catalog/access/account_name.h"
 #include "store/catalog/access/external_identities.h"
 #include "store/catalog/access/groups.h"

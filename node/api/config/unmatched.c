@@ -8,7 +8,7 @@
 #include "node/api/pattern_matches.h"
 #include "node/api/setting_patterns.h"
 #include "node/core/log_time.h"
-#include "promotion/holds.h"
+#include "promotion/holds/holds.h"
 #include "store/catalog/content/read_only.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 #include "node/api/forms/form.h"
 
-/* The fields of a pipeline. Its parsers (promotion/pipeline_parse.h) know them by their names in
- * the API. */
+/* The fields of a pipeline. Its parsers (promotion/pipelines/pipeline_parse.h) know them by their
+ * names in the API. */
 
 /* clang-format off */
 #define PEOPLE {"group", FORM_TEXT, "One of the pipeline's groups"},                               \

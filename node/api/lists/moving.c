@@ -9,11 +9,11 @@
 #include "node/api/promotion/you.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
-#include "promotion/evaluate.h"
+#include "promotion/evaluation/evaluate.h"
 #include "promotion/gates/gate.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
-#include "promotion/view.h"
+#include "promotion/views/view.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 #ifndef NODE_API_LISTS_STAGE_STATE_IMAGE_H
 #define NODE_API_LISTS_STAGE_STATE_IMAGE_H
 
+#include "promotion/evaluation/regate.h"
 #include "promotion/evidence/severity.h"
-#include "promotion/regate.h"
 
 #include <jansson.h>
 #include <stdbool.h>

@@ -16,9 +16,9 @@
 #include "node/api/promotion/promotion.h"
 #include "node/api/version_tags.h"
 #include "node/http/exchange.h"
+#include "promotion/evaluation/regate.h"
 #include "promotion/gates/gate_kinds.h"
 #include "promotion/policy/pipeline.h"
-#include "promotion/regate.h"
 #include "store/catalog/untagged_lifetime.h"
 
 #include <stdio.h>

@@ -4,9 +4,9 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "node/api/lists/stage_state.h"
+#include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
-#include "promotion/policy_load.h"
 
 #include <stdio.h>
 

@@ -8,8 +8,8 @@
 #include "base/text/document.h"
 #include "base/text/name.h"
 #include "node/http/exchange.h"
-#include "promotion/create.h"
-#include "promotion/linked.h"
+#include "promotion/lifecycle/create.h"
+#include "promotion/plans/linked.h"
 #include "promotion/record/promotion.h"
 
 #include <stdio.h>

@@ -4,8 +4,8 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
-#include "promotion/linked.h"
-#include "promotion/plan.h"
+#include "promotion/plans/linked.h"
+#include "promotion/plans/plan.h"
 
 #include <jansson.h>
 

@@ -9,7 +9,7 @@
 #include "node/api/promotion/visible.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
-#include "promotion/holds.h"
+#include "promotion/holds/holds.h"
 #include "promotion/record/promotion.h"
 #include "promotion/record/statuses.h"
 #include "store/catalog/access/rights.h"

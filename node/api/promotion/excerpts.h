@@ -2,7 +2,7 @@
 #define NODE_API_PROMOTION_EXCERPTS_H
 
 #include "base/error.h"
-#include "promotion/evidence_wanted.h"
+#include "promotion/evaluation/evidence_wanted.h"
 
 #include <stdbool.h>
 

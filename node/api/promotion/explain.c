@@ -14,11 +14,11 @@
 #include "node/http/response.h"
 #include "node/scans/queue.h"
 #include "node/scans/roster.h"
-#include "promotion/evaluate.h"
+#include "promotion/evaluation/evaluate.h"
 #include "promotion/record/promotion.h"
-#include "promotion/remedy.h"
 #include "promotion/scans/scan_wanted.h"
-#include "promotion/view.h"
+#include "promotion/views/view.h"
+#include "promotion/wording/remedy.h"
 #include "store/catalog/access/account_name.h"
 
 #include <inttypes.h>

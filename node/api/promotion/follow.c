@@ -12,7 +12,7 @@
 #include "node/http/handler/event_stream.h"
 #include "node/http/handler/fresh.h"
 #include "node/http/response.h"
-#include "promotion/evaluate.h"
+#include "promotion/evaluation/evaluate.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/table.h"

@@ -6,8 +6,8 @@
 #include "node/api/operation.h"
 #include "node/core/log_time.h"
 #include "node/http/remote_name.h"
-#include "promotion/commands.h"
-#include "promotion/import.h"
+#include "promotion/changes/import.h"
+#include "promotion/lifecycle/commands.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/name.h"
 

@@ -5,9 +5,9 @@
 #include "node/content/content.h"
 #include "node/content/repair.h"
 #include "node/core/worker.h"
-#include "promotion/evaluate.h"
+#include "promotion/evaluation/evaluate.h"
+#include "promotion/evaluation/storage.h"
 #include "promotion/gates/gates.h"
-#include "promotion/storage.h"
 
 #include <string.h>
 

@@ -5,8 +5,8 @@
 
 #include <stdbool.h>
 
-/* What this node knows about a promotion's fetch from the bucket (promotion/storage.h) that the
- * catalog does not: whether something stops it. Call from any worker. */
+/* What this node knows about a promotion's fetch from the bucket (promotion/evaluation/storage.h)
+ * that the catalog does not: whether something stops it. Call from any worker. */
 
 struct evaluation;
 struct worker;

@@ -3,15 +3,16 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
-#include "promotion/linked_decide.h"
+#include "promotion/lifecycle/linked_decide.h"
 
 #include <jansson.h>
 
-/* Calls (call.h) about linked promotions (promotion/linked.h). After its one command, such a call
- * evaluates and commits each promotion in turn, and collects their answers.
+/* Calls (call.h) about linked promotions (promotion/plans/linked.h). After its one command, such a
+ * call evaluates and commits each promotion in turn, and collects their answers.
  *
- * A request whose "to" is a list gets the document of promotion/linked_view.h. A decision whose
- * body has "linked": [{"id", "plan_hash"}] gets the promotion of its path, with "linked_decisions":
+ * A request whose "to" is a list gets the document of promotion/views/linked_view.h. A decision
+ * whose body has "linked": [{"id", "plan_hash"}] gets the promotion of its path, with
+ * "linked_decisions":
  * [{"is_recorded", "code", "message", "promotion"}]. */
 
 struct command_id;

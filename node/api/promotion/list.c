@@ -12,12 +12,12 @@
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
 #include "node/http/remote_name.h"
-#include "promotion/commands.h"
-#include "promotion/evaluate.h"
+#include "promotion/evaluation/evaluate.h"
+#include "promotion/lifecycle/commands.h"
+#include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
-#include "promotion/policy_load.h"
 #include "promotion/record/promotion.h"
-#include "promotion/view.h"
+#include "promotion/views/view.h"
 #include "store/catalog/table.h"
 
 /* GET /promotions: those that the caller may see, filtered, in either order. */

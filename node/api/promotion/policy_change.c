@@ -17,17 +17,17 @@
 #include "node/core/log_time.h"
 #include "node/http/dry_run.h"
 #include "node/http/exchange.h"
-#include "promotion/import.h"
+#include "promotion/changes/import.h"
+#include "promotion/changes/retention_vote.h"
+#include "promotion/changes/scanner_vote.h"
+#include "promotion/changes/vote.h"
+#include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/people.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
 #include "promotion/policy/policy_change.h"
-#include "promotion/policy_load.h"
-#include "promotion/receipt_warnings.h"
-#include "promotion/retention_vote.h"
-#include "promotion/scanner_vote.h"
-#include "promotion/view.h"
-#include "promotion/vote.h"
+#include "promotion/receipts/receipt_warnings.h"
+#include "promotion/views/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/robots.h"
 #include "store/catalog/audit/changes/scanner_records.h"
@@ -38,8 +38,8 @@
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/table.h"
 
-/* New documents and pending changes (promotion/vote.h) that wait for approval: show one, approve it
- * or reject it. */
+/* New documents and pending changes (promotion/changes/vote.h) that wait for approval: show one,
+ * approve it or reject it. */
 
 /* --- GET /pipelines/{pipeline}/change --------------------------------------------------------- */
 

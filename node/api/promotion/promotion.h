@@ -17,7 +17,7 @@ struct pipeline;
 struct stage;
 
 /* Promotions and pipelines under /api/v1 (bodies: node/api/promotion/body.h,
- * promotion/policy/pipeline.h, promotion/view.h). Tables end with a row of zeros.
+ * promotion/policy/pipeline.h, promotion/views/view.h). Tables end with a row of zeros.
  *
  *   GET  /api/v1/pipelines                      {"pipelines": [...]}
  *   GET  /api/v1/pipelines/{name}               the document, its revision as ETag; ?number=N: an
@@ -39,11 +39,11 @@ struct stage;
  *   POST /api/v1/promotions/{id}/cancel         {"reason"}
  *   GET  /api/v1/promotions/{id}/receipt        its effects, as a signed statement (DSSE)
  *   POST /api/v1/imports                        {"from", "repository"}: adopt the images that a
- *                                               stage had in another registry (promotion/import.h)
- *   GET  /api/v1/environments/{stage}           ?pipeline=: the stage's images, now or at
- *                                               ?revision=N, ?index=N, ?at=2026-11-23T18:00:00Z
- *   GET  /api/v1/environments/{stage}/history   ?pipeline=&n=&before=: revisions, newest first
- *   GET  /api/v1/environments/{stage}/lock      ?pipeline=&format=json, env, kustomize or helm&
+ *                                               stage had in another registry
+ * (promotion/changes/import.h) GET  /api/v1/environments/{stage}           ?pipeline=: the stage's
+ * images, now or at ?revision=N, ?index=N, ?at=2026-11-23T18:00:00Z GET
+ * /api/v1/environments/{stage}/history   ?pipeline=&n=&before=: revisions, newest first GET
+ * /api/v1/environments/{stage}/lock      ?pipeline=&format=json, env, kustomize or helm&
  *                                               tag=&registry=, and revision, index or at
  *   GET  /api/v1/digests/{digest}               its places, reports, holds and promotions
  *   GET  /api/v1/diff                           ?pipeline=&from=&to=: tags of two stages side by

@@ -17,7 +17,7 @@
 #include "promotion/record/kept_scans.h"
 #include "promotion/record/promotion.h"
 #include "promotion/record/signing_key.h"
-#include "promotion/view.h"
+#include "promotion/views/view.h"
 #include "store/catalog/scans/scans.h"
 
 /* GET /promotions/{id}/receipt: the effects and reasons of a committed promotion, as an in-toto

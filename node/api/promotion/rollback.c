@@ -7,9 +7,9 @@
 #include "node/api/operation.h"
 #include "node/api/version_tags.h"
 #include "node/http/exchange.h"
-#include "promotion/environment.h"
 #include "promotion/record/promotion.h"
-#include "promotion/rollback.h"
+#include "promotion/releases/environment.h"
+#include "promotion/releases/rollback.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/content/tags.h"
 

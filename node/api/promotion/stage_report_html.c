@@ -7,7 +7,7 @@
 #include "base/controls.h"
 #include "base/json.h"
 #include "promotion/evidence/severity.h"
-#include "promotion/remedy.h"
+#include "promotion/wording/remedy.h"
 
 #include <string.h>
 

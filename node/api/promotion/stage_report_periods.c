@@ -6,7 +6,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "promotion/pipeline_parse.h"
+#include "promotion/pipelines/pipeline_parse.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
 #include "promotion/policy/repository_map.h"

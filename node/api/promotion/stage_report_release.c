@@ -11,7 +11,7 @@
 #include "promotion/record/kept_scans.h"
 #include "promotion/record/promotion.h"
 #include "promotion/record/statuses.h"
-#include "promotion/view.h"
+#include "promotion/views/view.h"
 
 #define CHECKS_MAX 400u /* In one release; further ones are counted. */
 

@@ -9,13 +9,13 @@
 #include "node/api/version_tags.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
-#include "promotion/linked.h"
+#include "promotion/pipelines/policy_load.h"
+#include "promotion/plans/linked.h"
 #include "promotion/policy/pipeline.h"
-#include "promotion/policy_load.h"
+#include "promotion/receipts/stage_receipts.h"
 #include "promotion/record/promotion.h"
-#include "promotion/remedy.h"
-#include "promotion/stage_receipts.h"
-#include "promotion/view.h"
+#include "promotion/views/view.h"
+#include "promotion/wording/remedy.h"
 #include "store/catalog/access/rights.h"
 
 #include <stdio.h>

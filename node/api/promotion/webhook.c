@@ -12,11 +12,11 @@
 #include "node/core/worker.h"
 #include "node/events/webhook_sign.h"
 #include "node/http/exchange.h"
+#include "promotion/evaluation/webhook.h"
+#include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
-#include "promotion/policy_load.h"
 #include "promotion/record/promotion.h"
 #include "promotion/record/webhook_answer.h"
-#include "promotion/webhook.h"
 #include "store/catalog/command.h"
 #include "store/catalog/table.h"
 

@@ -9,7 +9,7 @@
 #include "node/api/operation.h"
 #include "node/core/log_time.h"
 #include "node/http/dry_run.h"
-#include "promotion/holds.h"
+#include "promotion/holds/holds.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/history_move.h"
 #include "store/catalog/content/renames.h"

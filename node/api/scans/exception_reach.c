@@ -2,13 +2,13 @@
 
 #include "base/error.h"
 #include "base/json.h"
-#include "promotion/exception_commands.h"
+#include "promotion/changes/exception_commands.h"
 #include "promotion/gates/gate_kinds.h"
-#include "promotion/pipeline_parse.h"
+#include "promotion/pipelines/pipeline_parse.h"
+#include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
 #include "promotion/policy/repository_map.h"
-#include "promotion/policy_load.h"
 #include "store/catalog/scans/exceptions.h"
 
 #include <string.h>

@@ -21,7 +21,7 @@
 #include "node/scans/queue.h"
 #include "node/scans/roster.h"
 #include "promotion/scans/image_scan.h"
-#include "promotion/shortfalls.h"
+#include "promotion/views/shortfalls.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/manifests.h"

@@ -24,7 +24,7 @@
 #include "node/core/control/leader_space.h"
 #include "node/core/log_time.h"
 #include "node/core/worker.h"
-#include "promotion/shortfalls.h"
+#include "promotion/views/shortfalls.h"
 #include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"

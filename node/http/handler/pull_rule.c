@@ -2,7 +2,7 @@
 
 #include "base/reason_code.h"
 #include "node/core/log_time.h"
-#include "promotion/holds.h"
+#include "promotion/holds/holds.h"
 #include "store/catalog/content/caches.h"
 #include "store/catalog/remotes/remotes.h"
 

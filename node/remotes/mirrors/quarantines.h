@@ -4,12 +4,12 @@
 #include "base/error.h"
 #include "node/core/control/control.h"
 #include "node/remotes/upstream/upstream.h"
-#include "promotion/followed_holds.h"
+#include "promotion/holds/followed_holds.h"
 
 #include <stdbool.h>
 
 /* Gets the quarantines of the Caisson that a mirror follows, and sets and lifts their copies here
- * (promotion/followed_holds.h). Runs on the home worker (node/remotes/remotes.h). */
+ * (promotion/holds/followed_holds.h). Runs on the home worker (node/remotes/remotes.h). */
 
 struct quarantines_fetch;
 struct worker;

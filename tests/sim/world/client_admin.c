@@ -3,7 +3,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/pack.h"
-#include "promotion/commands.h"
+#include "promotion/lifecycle/commands.h"
 #include "raft/consensus.h"
 #include "store/catalog/access/joining.h"
 #include "store/catalog/access/users.h"

@@ -5,7 +5,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "promotion/commands.h"
+#include "promotion/lifecycle/commands.h"
 #include "raft/consensus.h"
 #include "raft/core.h"
 #include "store/catalog/catalog_read.h"

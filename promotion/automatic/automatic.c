@@ -1,0 +1,437 @@
+#include "promotion/automatic/automatic.h"
+
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "base/json.h"
+#include "base/memory.h"
+#include "base/pack.h"
+#include "base/text/name.h"
+#include "promotion/lifecycle/create.h"
+#include "promotion/pipelines/policy_load.h"
+#include "promotion/plans/plan.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/policy/repository_map.h"
+#include "promotion/policy/stage_tags.h"
+#include "promotion/record/apply.h"
+#include "promotion/record/attachment.h"
+#include "promotion/record/promotion.h"
+#include "store/catalog/audit/trail.h"
+#include "store/catalog/command.h"
+#include "store/catalog/content/index_parts.h"
+#include "store/catalog/content/manifests.h"
+#include "store/catalog/content/tags.h"
+#include "store/catalog/keys.h"
+#include "store/catalog/level.h"
+#include "store/catalog/name.h"
+#include "store/catalog/table.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+/* promotion.automatic: [id, pipeline, stage, time, [[repository, tag or "", subject or nil], ...]].
+ * TABLE_PROMOTIONS, "a" pipeline stage -> time of the last change taken.
+ *
+ *   skip if taken already --> mark as taken --> choose its tags, else its attachments --> open
+ *
+ * The mark moves even if no promotion results: a tag that may not enter, or a plan that cannot be
+ * made, is left out for good. The audit trail says why, unless the stage takes no such tags. */
+
+static struct table_key mark_key(struct bytes pipeline, struct bytes stage)
+{
+    struct table_key key = key_of_names(BYTES_LITERAL("a"), pipeline);
+
+    table_key_add(&key, stage);
+    return key;
+}
+
+uint64_t automatic_mark(struct catalog_txn *txn, struct bytes pipeline, struct bytes stage)
+{
+    struct table_key key = mark_key(pipeline, stage);
+
+    return number_get(txn, TABLE_PROMOTIONS, table_key_view(&key));
+}
+
+static void set_mark(struct catalog_txn *txn, struct bytes pipeline, struct bytes stage,
+                     uint64_t time_ms)
+{
+    struct table_key key = mark_key(pipeline, stage);
+
+    number_put(txn, TABLE_PROMOTIONS, table_key_view(&key), time_ms);
+}
+
+static bool goes_on(const struct stage *before, const struct stage *now)
+{
+    return before != NULL && before->is_automatic && before->from != NULL &&
+           bytes_equal(before->from->repos.text, now->from->repos.text) &&
+           bytes_equal(before->repos.text, now->repos.text);
+}
+
+void automatic_begin(const struct command_context *context, const struct pipeline *pipeline)
+{
+    struct bytes name = bytes_of_string(pipeline->name);
+    struct pipeline *before = NULL;
+    struct reason why;
+    bool is_there = policy_load(context->txn, name, &before, &why) == OK;
+    size_t i;
+
+    for (i = 0; i < pipeline->n_stages; i++) {
+        const struct stage *stage = &pipeline->stages[i];
+        struct bytes stage_name = bytes_of_string(stage->name);
+
+        if (stage->is_automatic &&
+            !goes_on(is_there ? pipeline_stage(before, stage_name) : NULL, stage)) {
+            set_mark(context->txn, name, stage_name, context->time_ms);
+        }
+    }
+    pipeline_release(before);
+}
+
+void command_promotion_automatic(struct buffer *out, const struct command_id *id,
+                                 struct bytes actor, struct bytes promotion, struct bytes pipeline,
+                                 struct bytes stage, uint64_t time_ms,
+                                 const struct automatic_thing *things, size_t n)
+{
+    size_t i;
+
+    command_begin(out, COMMAND_PROMOTION_AUTOMATIC, id, actor);
+    pack_array(out, 5);
+    pack_string(out, promotion);
+    pack_string(out, pipeline);
+    pack_string(out, stage);
+    pack_uint(out, time_ms);
+    pack_array(out, n);
+    for (i = 0; i < n; i++) {
+        pack_array(out, 3);
+        pack_string(out, things[i].repository);
+        pack_string(out, things[i].tag);
+        pack_digest(out, &things[i].subject);
+    }
+}
+
+/* --- taking a change -------------------------------------------------------------------------- */
+
+struct taking {
+    const struct command_context *context;
+    struct bytes id, pipeline_name, stage_name;
+    uint64_t time_ms;
+    struct automatic_thing *things;
+    size_t n_things;
+    const struct pipeline *pipeline;
+    const struct stage *stage;
+    struct promotion_request request;
+    char reason[PIPELINE_NAME_MAX + 16], requester[ACTOR_MAX];
+};
+
+/* Record each omission, so that users can find out why an image is missing. */
+static void audit_left_out(const struct taking *taking, struct bytes repository, struct bytes tag,
+                           const char *code, const char *text)
+{
+    audit_append(taking->context, "promotion.left-out", taking->pipeline_name, BYTES_NONE,
+                 json_pack("{s:s%, s:s%, s:s%, s:s, s:o}", "stage", taking->stage_name.data,
+                           taking->stage_name.size, "repository", repository.data, repository.size,
+                           "tag", tag.data, tag.size, "code", code, "text",
+                           json_of_text(bytes_of_string(text))));
+}
+
+static struct promotion_request_item *item_of(struct taking *taking, struct bytes repository,
+                                              const struct digest *root)
+{
+    struct promotion_request *request = &taking->request;
+    struct promotion_request_item *item;
+    size_t i;
+
+    for (i = 0; i < request->n_items; i++) {
+        item = &request->items[i];
+        if (bytes_equal(item->source, repository) && digest_equal(&item->root, root)) {
+            return item;
+        }
+    }
+    if (request->n_items == PROMOTION_ITEMS_MAX) {
+        return NULL;
+    }
+    item = &request->items[request->n_items++];
+    *item = (struct promotion_request_item){.source = repository, .root = *root};
+    return item;
+}
+
+static bool is_there_already(const struct taking *taking, struct bytes target, struct bytes tag,
+                             const struct digest *root)
+{
+    struct tag_record record;
+
+    return catalog_tag(taking->context->txn, target, tag, &record) == OK &&
+           digest_equal(&record.digest, root);
+}
+
+/* An image that a rollback brought back is not new: the next stage has its own history for
+ * rollbacks. */
+static bool is_rolled_back(struct catalog_txn *txn, struct bytes repository, struct bytes tag)
+{
+    struct tag_interval interval;
+    struct promotion promotion;
+    bool is_rollback = false;
+
+    if (catalog_tag_interval(txn, repository, tag, &interval) == OK &&
+        interval.from_promotion.size > 0 &&
+        promotion_load(txn, interval.from_promotion, &promotion) == OK) {
+        is_rollback = promotion_is(&promotion, KIND_ROLLBACK);
+        promotion_release(&promotion);
+    }
+    return is_rollback;
+}
+
+static bool has_tag(const struct promotion_item *item, struct bytes tag)
+{
+    for (size_t i = 0; i < item->n_tags; i++) {
+        if (bytes_equal(item->tags[i].name, tag)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Does an open promotion take the image to the stage, under this tag unless that is empty? */
+static bool is_under_way(const struct taking *taking, struct bytes repository,
+                         const struct digest *root, struct bytes tag)
+{
+    struct promotion promotion;
+    bool is_found = false;
+    struct bytes id;
+
+    OPEN_PROMOTION_FOR_EACH (id, taking->context->txn) {
+        if (promotion_load(taking->context->txn, id, &promotion) != OK) {
+            continue;
+        }
+        for (size_t i = 0; i < promotion.n_items && bytes_equal(promotion.to, taking->stage_name);
+             i++) {
+            is_found |= bytes_equal(promotion.items[i].source, repository) &&
+                        digest_equal(&promotion.items[i].root, root) &&
+                        (tag.size == 0 || has_tag(&promotion.items[i], tag));
+        }
+        promotion_release(&promotion);
+        if (is_found) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static size_t count_tags(const struct taking *taking)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < taking->n_things; i++) {
+        n += taking->things[i].tag.size > 0;
+    }
+    return n;
+}
+
+/* A tag that has moved meanwhile belongs to a later change. */
+static void take_tag(struct taking *taking, const struct automatic_thing *thing,
+                     struct bytes target)
+{
+    struct promotion_item planned = {.source = thing->repository, .target = target};
+    struct promotion_request_item *item;
+    struct catalog_txn *txn = taking->context->txn;
+    struct tag_record record;
+    struct reason why = {""};
+    const char *code = "";
+    enum error error;
+
+    if (attachment_tag_is(thing->tag) && catalog_level(txn) >= LEVEL_GUARANTEES) {
+        return; /* No request may set such a tag either: see promotion_request_check(). */
+    }
+    if (catalog_tag(txn, thing->repository, thing->tag, &record) != OK ||
+        record.time_ms != taking->time_ms ||
+        is_there_already(taking, target, thing->tag, &record.digest) ||
+        is_rolled_back(txn, thing->repository, thing->tag)) {
+        return;
+    }
+    /* The same index was pushed again: a new promotion would lose the approvals of the open one. */
+    if (tag_unchanged_since(txn, thing->repository, thing->tag) < record.time_ms &&
+        is_under_way(taking, thing->repository, &record.digest, thing->tag)) {
+        return;
+    }
+    planned.root = record.digest;
+    error = stage_tag_check_automatic(txn, taking->stage, &planned, thing->tag, count_tags(taking),
+                                      &code, &why);
+    if (strcmp(code, "TAG_NOT_ALLOWED") == 0) {
+        return; /* The tag is not meant for this stage. */
+    }
+    if (error != OK) {
+        audit_left_out(taking, thing->repository, thing->tag, code, why.text);
+        return;
+    }
+    if (tag_names_part(txn, thing->repository, thing->tag,
+                       pipeline_tag_is_version(txn, taking->pipeline, thing->tag))) {
+        audit_left_out(taking, thing->repository, thing->tag, "PUSH_INCOMPLETE",
+                       "the tag seems to name only a part of an index: if the push has failed, "
+                       "repeat it; if the image is complete, use `caisson promote`");
+        return;
+    }
+    item = item_of(taking, thing->repository, &record.digest);
+    if (item == NULL || item->n_tags == PROMOTION_TAGS_MAX) {
+        audit_left_out(taking, thing->repository, thing->tag, "TOO_MANY_TAGS",
+                       "too much was set at once for one promotion");
+        return;
+    }
+    item->tags[item->n_tags++] = thing->tag;
+}
+
+/* An open promotion of the same image is planned again and takes the attachment along. */
+static void take_subject(struct taking *taking, const struct automatic_thing *thing,
+                         struct bytes target)
+{
+    struct catalog_txn *txn = taking->context->txn;
+    struct manifest_record manifest;
+
+    if (thing->subject.algorithm == 0 ||
+        catalog_manifest(txn, thing->repository, &thing->subject, &manifest) != OK ||
+        catalog_manifest(txn, target, &thing->subject, &manifest) != OK) {
+        return;
+    }
+    if (!is_under_way(taking, thing->repository, &thing->subject, BYTES_NONE) &&
+        item_of(taking, thing->repository, &thing->subject) == NULL) {
+        audit_left_out(taking, thing->repository, BYTES_LITERAL(""), "TOO_MANY_IMAGES",
+                       "too much was attached at once for one promotion");
+    }
+}
+
+static void take_things(struct taking *taking, bool are_tags)
+{
+    struct buffer target;
+    size_t i;
+
+    buffer_init(&target, NAME_MAX_SIZE);
+    for (i = 0; i < taking->n_things; i++) {
+        const struct automatic_thing *thing = &taking->things[i];
+        struct reason why;
+
+        buffer_clear(&target);
+        if ((thing->tag.size > 0) != are_tags ||
+            repository_pattern_map(&taking->stage->from->repos, &taking->stage->repos,
+                                   thing->repository, &target, &why) != OK) {
+            continue;
+        }
+        if (are_tags) {
+            take_tag(taking, thing, buffer_view(&target));
+        } else {
+            take_subject(taking, thing, buffer_view(&target));
+        }
+    }
+    buffer_release(&target);
+}
+
+/* The user who pushed the image or requested the promotion that brought it, so that people cannot
+ * approve their own changes. Returns a copy, since tables change before the record is written. */
+static struct bytes find_requester(struct taking *taking)
+{
+    const struct promotion_request_item *item = &taking->request.items[0];
+    struct catalog_txn *txn = taking->context->txn;
+    struct bytes actor = taking->context->actor;
+    struct tag_interval interval;
+    struct promotion promotion = {0};
+    size_t size;
+
+    if (item->n_tags > 0 &&
+        catalog_tag_interval(txn, item->source, item->tags[0], &interval) == OK) {
+        actor = interval.from_actor;
+        if (interval.from_promotion.size > 0 &&
+            promotion_load(txn, interval.from_promotion, &promotion) == OK) {
+            actor = promotion.requester;
+        }
+    }
+    size = actor.size < ACTOR_MAX ? actor.size : ACTOR_MAX;
+    memcpy(taking->requester, actor.data, size);
+    promotion_release(&promotion);
+    return bytes_of(taking->requester, size);
+}
+
+static void open_promotion(struct taking *taking, struct outcome *outcome)
+{
+    struct promotion_request *request = &taking->request;
+    struct promotion promotion;
+    struct reason why = {""};
+    enum error error;
+
+    snprintf(taking->reason, sizeof taking->reason, "new in %s", taking->stage->from->name);
+    request->reason = bytes_of_string(taking->reason);
+    promotion_init(&promotion, request->n_items);
+    promotion.id = taking->id;
+    promotion.requester = find_requester(taking);
+    error = apply_open(taking->context, taking->pipeline, request, &promotion, &why);
+    if (error != OK) {
+        audit_left_out(taking, request->items[0].source,
+                       request->items[0].n_tags > 0 ? request->items[0].tags[0] : BYTES_LITERAL(""),
+                       "PLAN_IMPOSSIBLE", why.text);
+    }
+    apply_answer(outcome, error == OK ? taking->id : BYTES_LITERAL(""), error, "", why.text, false);
+    promotion_release(&promotion);
+}
+
+static void take_change(struct taking *taking, struct outcome *outcome)
+{
+    struct catalog_txn *txn = taking->context->txn;
+    struct pipeline *pipeline = NULL;
+    struct reason why = {""};
+    enum error error = policy_load(txn, taking->pipeline_name, &pipeline, &why);
+
+    taking->pipeline = pipeline;
+    taking->stage = error == OK ? pipeline_stage(pipeline, taking->stage_name) : NULL;
+    if (taking->stage == NULL || !taking->stage->is_automatic ||
+        automatic_mark(txn, taking->pipeline_name, taking->stage_name) >= taking->time_ms) {
+        apply_answer(outcome, BYTES_LITERAL(""), OK, "", "", true);
+        pipeline_release(pipeline);
+        return;
+    }
+    set_mark(txn, taking->pipeline_name, taking->stage_name, taking->time_ms);
+    taking->request = (struct promotion_request){
+        .pipeline = taking->pipeline_name, .to = taking->stage_name, .kind = KIND_AUTOMATIC};
+    taking->request.items = memory_zero(PROMOTION_ITEMS_MAX * sizeof *taking->request.items);
+    take_things(taking, true);
+    if (taking->request.n_items == 0) {
+        taking->request.kind = KIND_SYNC;
+        take_things(taking, false);
+    }
+    if (taking->request.n_items > 0) {
+        open_promotion(taking, outcome);
+    } else {
+        apply_answer(outcome, BYTES_LITERAL(""), OK, "", "", false);
+    }
+    free(taking->request.items);
+    pipeline_release(pipeline);
+}
+
+void apply_promotion_automatic(const struct command_context *context, struct unpacker *body,
+                               struct outcome *outcome)
+{
+    struct taking taking = {.context = context};
+    struct promotion existing;
+    size_t i, n;
+
+    unpack_array_of(body, 5);
+    taking.id = unpack_string(body, PROMOTION_ID_SIZE);
+    taking.pipeline_name = unpack_string(body, PIPELINE_NAME_MAX);
+    taking.stage_name = unpack_string(body, PIPELINE_NAME_MAX);
+    taking.time_ms = unpack_uint(body);
+    n = unpack_array(body);
+    taking.n_things = n > AUTOMATIC_THINGS_MAX ? 0 : n; /* Too many: the end check fails. */
+    taking.things = memory_zero((taking.n_things + 1) * sizeof *taking.things);
+    for (i = 0; i < taking.n_things; i++) {
+        unpack_array_of(body, 3);
+        taking.things[i].repository = unpack_string(body, NAME_MAX_SIZE);
+        taking.things[i].tag = unpack_string(body, TAG_MAX_SIZE);
+        unpack_digest(body, &taking.things[i].subject);
+    }
+    if (unpack_end(body) != OK || taking.id.size != PROMOTION_ID_SIZE ||
+        bytes_find(taking.id, 0) >= 0 || !pipeline_name_is_valid(taking.stage_name)) {
+        (void)outcome_fail(outcome, ERROR_INVALID, "promotion.automatic: malformed command");
+    } else if (promotion_load(context->txn, taking.id, &existing) == OK) {
+        promotion_release(&existing);
+        (void)outcome_fail(outcome, ERROR_EXISTS, "this promotion id is already in use");
+    } else {
+        take_change(&taking, outcome);
+    }
+    free(taking.things);
+}

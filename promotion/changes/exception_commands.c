@@ -1,0 +1,336 @@
+#include "promotion/changes/exception_commands.h"
+
+#include "base/assert.h"
+#include "base/clock.h"
+#include "base/pack.h"
+#include "promotion/changes/vote.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/policy/repository_map.h"
+#include "store/catalog/audit/changes/exception_records.h"
+#include "store/catalog/audit/trail.h"
+#include "store/catalog/command.h"
+#include "store/catalog/name.h"
+#include "store/catalog/scans/exceptions.h"
+#include "store/catalog/table.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define CAPITALS_AND_DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+#define LETTERS_AND_DIGITS  CAPITALS_AND_DIGITS "abcdefghijklmnopqrstuvwxyz"
+#define UNTIL_MAX_MS        253402300799999ull /* The end of the year 9999. */
+#define NOTICES_MAX         32u                /* Events in one entry of the log. */
+
+/* --- rules ------------------------------------------------------------------------------------ */
+
+enum exception_state exception_state_at(const struct exception_record *exception, uint64_t now_ms)
+{
+    if (now_ms >= exception->until_ms) {
+        return EXCEPTION_EXPIRED;
+    }
+    return exception->until_ms - now_ms <= EXCEPTION_WARNING_MS ? EXCEPTION_EXPIRING
+                                                                : EXCEPTION_ACTIVE;
+}
+
+static bool has_only(struct bytes text, const char *characters)
+{
+    for (size_t i = 0; i < text.size; i++) {
+        if (text.data[i] == '\0' || strchr(characters, text.data[i]) == NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool is_text(struct bytes text, size_t max)
+{
+    return text.size <= max && !has_only(text, " \t\r\n") && bytes_find(text, '\0') < 0;
+}
+
+enum error exception_name_check(struct bytes name, struct reason *why)
+{
+    if (!is_text(name, EXCEPTION_NAME_MAX) ||
+        !has_only(bytes_slice(name, 0, 1), LETTERS_AND_DIGITS) ||
+        !has_only(name, LETTERS_AND_DIGITS "-_.")) {
+        return fail(why, ERROR_INVALID,
+                    "the name of an exception must have 1 to %u letters, digits, '-', '_' or '.', "
+                    "and begin with a letter or a digit",
+                    EXCEPTION_NAME_MAX);
+    }
+    return OK;
+}
+
+enum error exception_check(const struct exception_record *exception, struct reason *why)
+{
+    if (!is_text(exception->vulnerability, EXCEPTION_TEXT_MAX) ||
+        !has_only(exception->vulnerability, CAPITALS_AND_DIGITS "-_.:")) {
+        return fail(why, ERROR_INVALID,
+                    "vulnerability must be one id as scanners report it, such as CVE-2026-1111");
+    }
+    if (exception_name_check(exception->name, why) != OK) {
+        return ERROR_INVALID;
+    }
+    if (!is_text(exception->repositories, NAME_MAX_SIZE)) {
+        return fail(why, ERROR_INVALID, "repositories must be a pattern, such as prod/shop/web");
+    }
+    if (exception->package.size > 0 && !is_text(exception->package, EXCEPTION_TEXT_MAX)) {
+        return fail(why, ERROR_INVALID, "package must be a package name of at most %u bytes",
+                    EXCEPTION_TEXT_MAX);
+    }
+    if (!is_text(exception->reason, EXCEPTION_REASON_MAX)) {
+        return fail(why, ERROR_INVALID, "an exception requires a reason of at most %u bytes",
+                    EXCEPTION_REASON_MAX);
+    }
+    if (exception->until_ms == 0 || exception->until_ms > UNTIL_MAX_MS) {
+        return fail(why, ERROR_INVALID,
+                    "until must be a date such as 2099-01-31, or a time such as "
+                    "2099-01-31T18:00:00Z");
+    }
+    return OK;
+}
+
+bool exception_reaches(struct bytes glob, const struct pipeline *pipeline)
+{
+    for (size_t i = 0; i < pipeline->n_stages; i++) {
+        if (repository_pattern_overlap(&(struct repository_pattern){.text = glob},
+                                       &pipeline->stages[i].repos)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True only if `wide` matches every name that `narrow` matches. It recognizes the common cases;
+ * the others need a vote. */
+static bool glob_includes(struct bytes wide, struct bytes narrow)
+{
+    ptrdiff_t star = bytes_find(wide, '*');
+
+    if (bytes_find(narrow, '*') < 0) {
+        return repository_glob_match(wide, narrow);
+    }
+    return bytes_equal(wide, narrow) ||
+           (star >= 0 && bytes_equal_string(bytes_slice(wide, (size_t)star, wide.size), "**") &&
+            bytes_starts_with(narrow, bytes_slice(wide, 0, (size_t)star)));
+}
+
+static bool accepts_no_more(const struct exception_record *after,
+                            const struct exception_record *before)
+{
+    return bytes_equal(after->vulnerability, before->vulnerability) &&
+           glob_includes(before->repositories, after->repositories) &&
+           (before->package.size == 0 || bytes_equal(after->package, before->package)) &&
+           after->until_ms <= before->until_ms;
+}
+
+static void name_subject(struct bytes name, char out[PENDING_CHANGE_SUBJECT_MAX])
+{
+    snprintf(out, PENDING_CHANGE_SUBJECT_MAX, "exception " BYTES_FMT, BYTES_ARG(name));
+}
+
+/* --- exception.put: [name, vulnerability, repositories, package, reason, until_ms] ------------ */
+
+void command_exception_put(struct buffer *out, const struct command_id *id, struct bytes actor,
+                           const struct exception_record *exception)
+{
+    command_begin(out, COMMAND_EXCEPTION_PUT, id, actor);
+    pack_array(out, 6);
+    pack_string(out, exception->name);
+    pack_string(out, exception->vulnerability);
+    pack_string(out, exception->repositories);
+    pack_string(out, exception->package);
+    pack_string(out, exception->reason);
+    pack_uint(out, exception->until_ms);
+}
+
+bool exception_put_read(struct bytes body, struct exception_record *out, struct outcome *outcome)
+{
+    struct unpacker in;
+
+    *out = (struct exception_record){.notices = EXCEPTION_ACTIVE};
+    unpack_start(&in, body);
+    unpack_array_of(&in, 6);
+    out->name = unpack_string(&in, SIZE_MAX);
+    out->vulnerability = unpack_string(&in, SIZE_MAX);
+    out->repositories = unpack_string(&in, SIZE_MAX);
+    out->package = unpack_string(&in, SIZE_MAX);
+    out->reason = unpack_string(&in, SIZE_MAX);
+    out->until_ms = unpack_uint(&in);
+    if (body_check(&in, outcome)) {
+        outcome->error = exception_check(out, &outcome->why);
+    }
+    return outcome->error == OK;
+}
+
+enum error exception_time_check(const struct exception_record *exception, uint64_t now_ms,
+                                struct reason *why)
+{
+    char until[CLOCK_TEXT_MAX];
+
+    if (exception_state_at(exception, now_ms) != EXCEPTION_EXPIRED) {
+        return OK;
+    }
+    clock_format(exception->until_ms, until);
+    return fail(why, ERROR_INVALID, "the expiry time %s has already passed: specify a later time",
+                until);
+}
+
+/* An expired exception can be stored, so that an old export can be applied to a new cluster. But a
+ * voter must learn that the approval came too late. */
+static bool may_store(const struct command_context *context, const struct exception_record *after,
+                      bool exists, bool is_approval, struct outcome *outcome)
+{
+    if (!exists && table_count(context->txn, TABLE_EXCEPTIONS) >= EXCEPTIONS_MAX) {
+        (void)outcome_fail(outcome, ERROR_DENIED,
+                           "a cluster can have at most %u exceptions: delete expired ones first",
+                           EXCEPTIONS_MAX);
+    } else if (is_approval) {
+        outcome->error = exception_time_check(after, context->time_ms, &outcome->why);
+    }
+    return outcome->error == OK;
+}
+
+static bool have_same_settings(const struct exception_record *a, const struct exception_record *b)
+{
+    return accepts_no_more(a, b) && accepts_no_more(b, a) && bytes_equal(a->reason, b->reason);
+}
+
+static bool concerns_pipeline(const void *data, const struct pipeline *pipeline)
+{
+    const struct exception_record *exception = data;
+
+    return exception_reaches(exception->repositories, pipeline);
+}
+
+void exception_put_apply(const struct command_context *context, struct bytes body,
+                         const struct digest *approved, struct outcome *outcome)
+{
+    struct exception_record after, before;
+    struct pending_change pending = {.kind = COMMAND_EXCEPTION_PUT,
+                                     .body = body,
+                                     .approved = approved,
+                                     .concerns_pipeline = concerns_pipeline,
+                                     .data = &after};
+    struct vote vote;
+    bool exists, is_expired;
+
+    if (!exception_put_read(body, &after, outcome)) {
+        return;
+    }
+    exists = catalog_exception(context->txn, after.name, &before) == OK;
+    if (!may_store(context, &after, exists, approved != NULL, outcome)) {
+        return;
+    }
+    after.time_ms = context->time_ms;
+    is_expired = exception_state_at(&after, context->time_ms) == EXCEPTION_EXPIRED;
+    if (exists && before.until_ms == after.until_ms) {
+        after.notices = before.notices;
+    } else if (is_expired) {
+        after.notices = EXCEPTION_EXPIRED;
+    }
+    name_subject(after.name, pending.subject);
+    if (approved == NULL && (is_expired || (exists && accepts_no_more(&after, &before)))) {
+        /* Whoever repeats the stored settings does not become the author. */
+        if (!exists || !have_same_settings(&before, &after)) {
+            after.author = context->actor;
+            exception_save(context->txn, &after);
+            pending_change_withdraw(context->txn, pending.subject);
+        }
+        return;
+    }
+    pending_change_hash_body(&pending);
+    if (vote_passes(context, &pending, &vote, outcome)) {
+        after.author = vote.change.author;
+        exception_save(context->txn, &after);
+    }
+    vote_release(&vote);
+}
+
+void apply_exception_put(const struct command_context *context, struct unpacker *body,
+                         struct outcome *outcome)
+{
+    exception_put_apply(context, unpack_raw(body), NULL, outcome);
+}
+
+/* --- exception.delete: name ------------------------------------------------------------------- */
+
+void command_exception_delete(struct buffer *out, const struct command_id *id, struct bytes actor,
+                              struct bytes name)
+{
+    command_begin(out, COMMAND_EXCEPTION_DELETE, id, actor);
+    pack_string(out, name);
+}
+
+void apply_exception_delete(const struct command_context *context, struct unpacker *body,
+                            struct outcome *outcome)
+{
+    struct bytes name = unpack_string(body, SIZE_MAX);
+    char subject[PENDING_CHANGE_SUBJECT_MAX];
+    struct exception_record exception;
+
+    if (!body_check(body, outcome)) {
+        return;
+    }
+    if (catalog_exception(context->txn, name, &exception) != OK) {
+        (void)outcome_fail(outcome, ERROR_NOT_FOUND,
+                           "there is no such exception: see `caisson exception list`");
+        return;
+    }
+    CHECK(table_delete(context->txn, TABLE_EXCEPTIONS, name) == OK);
+    /* Otherwise the approval of an earlier extension would bring the exception back. */
+    name_subject(name, subject);
+    pending_change_withdraw(context->txn, subject);
+}
+
+/* --- exception.notice: [] --------------------------------------------------------------------- */
+
+void command_exception_notice(struct buffer *out, const struct command_id *id)
+{
+    command_begin(out, COMMAND_EXCEPTION_NOTICE, id, BYTES_LITERAL("caisson"));
+    pack_array(out, 0);
+}
+
+/* A record's `notices` is the last state that an event has reported. */
+static bool find_due(struct catalog_txn *txn, uint64_t now_ms, struct exception_record *out)
+{
+    struct exception_record exception;
+
+    EXCEPTION_FOR_EACH (exception, txn) {
+        if (exception.notices < exception_state_at(&exception, now_ms)) {
+            *out = exception;
+            return true;
+        }
+    }
+    return false;
+}
+
+bool exception_notice_is_due(struct catalog_txn *txn, uint64_t now_ms)
+{
+    struct exception_record exception;
+
+    return find_due(txn, now_ms, &exception);
+}
+
+void apply_exception_notice(const struct command_context *context, struct unpacker *body,
+                            struct outcome *outcome)
+{
+    struct exception_record exception;
+
+    unpack_array_of(body, 0);
+    if (!body_check(body, outcome)) {
+        return;
+    }
+    for (size_t i = 0; i < NOTICES_MAX && find_due(context->txn, context->time_ms, &exception);
+         i++) {
+        json_t *details = exception_audit_json(&exception);
+        char name[EXCEPTION_NAME_MAX + 1]; /* The write invalidates the borrowed name. */
+
+        snprintf(name, sizeof name, BYTES_FMT, BYTES_ARG(exception.name));
+        exception.notices = exception_state_at(&exception, context->time_ms);
+        exception_save(context->txn, &exception);
+        audit_append(context,
+                     exception.notices == EXCEPTION_EXPIRED ? "exception.expired"
+                                                            : "exception.expiring",
+                     BYTES_NONE, bytes_of_string(name), details);
+    }
+}

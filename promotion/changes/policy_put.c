@@ -1,0 +1,365 @@
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "base/pack.h"
+#include "base/text/name.h"
+#include "promotion/automatic/automatic.h"
+#include "promotion/changes/exception_commands.h"
+#include "promotion/changes/import.h"
+#include "promotion/changes/policy_delete.h"
+#include "promotion/changes/retention_vote.h"
+#include "promotion/changes/scanner_vote.h"
+#include "promotion/changes/vote.h"
+#include "promotion/pipelines/pipeline_parse.h"
+#include "promotion/pipelines/policy_load.h"
+#include "promotion/policy/people.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/policy/policy.h"
+#include "promotion/policy/policy_change.h"
+#include "promotion/receipts/stage_receipts.h"
+#include "promotion/record/apply.h"
+#include "store/catalog/access/robots.h"
+#include "store/catalog/audit/trail.h"
+#include "store/catalog/command.h"
+#include "store/catalog/level.h"
+
+/* pipeline.put: [name, document, expected revision or nil]; pipeline.decide: [name, revision of the
+ * waiting change, yes or no]. Both answer with a policy_result.
+ *
+ *   put --> in force                           the first document, or no agreement is needed
+ *   put --> waits --> enough agree --> in force
+ *
+ * A waiting change ends without effect if one of the people (or its author) rejects it, its time
+ * runs out, someone proposes another one, or another document comes into force.
+ *
+ * pipeline.decide also decides about pending changes (promotion/changes/vote.h). */
+
+struct putting {
+    const struct command_context *context;
+    struct bytes name;
+    struct policy_record before; /* Zeros: there was none. */
+    const struct pipeline *pipeline;
+    struct outcome *outcome;
+};
+
+static void answer(const struct putting *putting, uint64_t number, unsigned given, unsigned wanted)
+{
+    policy_result_write(&putting->outcome->body,
+                        &(struct policy_result){.number = number,
+                                                .revision = putting->pipeline->revision,
+                                                .given = given,
+                                                .wanted = wanted});
+}
+
+/* Bring the document into force. change: NULL if no agreement was needed. */
+static void put_in_force(const struct putting *putting, const struct policy_change *change)
+{
+    const struct command_context *context = putting->context;
+    char now[DIGEST_TEXT_MAX], previous[DIGEST_TEXT_MAX] = "";
+    json_t *people = change != NULL ? policy_change_people(change) : json_array();
+    uint64_t number;
+
+    if (putting->before.revision.algorithm != 0) {
+        digest_format(&putting->before.revision, previous);
+    }
+    digest_format(&putting->pipeline->revision, now);
+    automatic_begin(context, putting->pipeline);
+    number = policy_save(context, putting->pipeline);
+    stage_receipts_configure(context, putting->name, putting->pipeline);
+    policy_change_drop(context->txn, putting->name);
+    if (putting->pipeline->changes.min == 0) {
+        pending_changes_drop(context->txn, putting->name);
+    }
+    audit_append(context, "policy.changed", putting->name, BYTES_NONE,
+                 json_pack("{s:I, s:s, s:s, s:o}", "number", (json_int_t)number, "revision", now,
+                           "previous", previous, "agreed", people));
+    answer(putting, number, 0, 0);
+}
+
+static void audit_change(const struct putting *putting, const char *kind)
+{
+    char now[DIGEST_TEXT_MAX], base[DIGEST_TEXT_MAX];
+
+    digest_format(&putting->pipeline->revision, now);
+    digest_format(&putting->before.revision, base);
+    audit_append(putting->context, kind, putting->name, BYTES_NONE,
+                 json_pack("{s:s, s:s}", "revision", now, "base", base));
+}
+
+/* Add the actor's agreement. With enough of them the document comes into force, and the audit
+ * record names all who agreed; otherwise it waits. The change is borrowed from the state: write
+ * nothing before its last use. */
+static void agree(const struct putting *putting, const struct pipeline *in_force,
+                  struct policy_change *change, const char *kind)
+{
+    const struct command_context *context = putting->context;
+    unsigned given;
+
+    if (!policy_change_agree(context, change, putting->outcome)) {
+        return;
+    }
+    given = policy_change_count(context->txn, change, &in_force->changes);
+    if (given >= in_force->changes.min) {
+        put_in_force(putting, change);
+        return;
+    }
+    policy_change_save(context->txn, putting->name, change);
+    audit_change(putting, kind);
+    answer(putting, putting->before.number, given, in_force->changes.min);
+}
+
+/* Everyone who may put a document may propose it. Whether an agreement counts is decided later,
+ * when they are counted. */
+static void propose(const struct putting *putting, const struct pipeline *in_force)
+{
+    const struct command_context *context = putting->context;
+    const char *kind = "policy.change-approved";
+    struct policy_change change;
+    struct buffer document;
+
+    buffer_init(&document, (size_t)PIPELINE_SIZE_MAX * 6);
+    pipeline_write(putting->pipeline, &document);
+    CHECK(buffer_status(&document) == OK);
+    if (policy_change_find(context->txn, putting->name, context->time_ms, &change) != OK ||
+        !digest_equal(&change.revision, &putting->pipeline->revision) ||
+        policy_change_has_lapsed(context->txn, &change)) {
+        kind = "policy.change-proposed";
+        change = (struct policy_change){.revision = putting->pipeline->revision,
+                                        .base = putting->before.revision,
+                                        .author = context->actor,
+                                        .rights = context->rights,
+                                        .time_ms = context->time_ms,
+                                        .until_ms = context->time_ms + in_force->changes_ms};
+    }
+    change.document = buffer_view(&document);
+    agree(putting, in_force, &change, kind);
+    buffer_release(&document);
+}
+
+static void put(const struct putting *putting)
+{
+    struct pipeline *in_force = NULL;
+    struct reason why = {""};
+    enum error error;
+
+    if (digest_equal(&putting->before.revision, &putting->pipeline->revision)) {
+        answer(putting, putting->before.number, 0, 0);
+        return;
+    }
+    if (putting->before.revision.algorithm == 0) {
+        put_in_force(putting, NULL);
+        return;
+    }
+    error = policy_load(putting->context->txn, putting->name, &in_force, &why);
+    if (error != OK) {
+        (void)outcome_fail(putting->outcome, error, "%s", why.text);
+    } else if (in_force->changes.min == 0) {
+        put_in_force(putting, NULL);
+    } else {
+        propose(putting, in_force);
+    }
+    pipeline_release(in_force);
+}
+
+static enum error check_document(struct catalog_txn *txn, const struct pipeline *pipeline,
+                                 struct reason *why)
+{
+    enum error error = policy_check(txn, pipeline, why);
+
+    return error != OK ? error : stage_receipts_check(txn, pipeline, why);
+}
+
+static void put_document(struct putting *putting, struct bytes document)
+{
+    struct pipeline *pipeline = NULL;
+    struct reason why = {""};
+    enum error error = pipeline_parse_at(catalog_level(putting->context->txn), document,
+                                         putting->name, &pipeline, &why);
+
+    if (error == OK) {
+        error = check_document(putting->context->txn, pipeline, &why);
+    }
+    putting->pipeline = pipeline;
+    if (error == OK) {
+        put(putting);
+    } else {
+        (void)outcome_fail(putting->outcome, error, "%s", why.text);
+    }
+    pipeline_release(pipeline);
+}
+
+void apply_pipeline_put(const struct command_context *context, struct unpacker *body,
+                        struct outcome *outcome)
+{
+    struct putting putting = {.context = context, .outcome = outcome};
+    struct digest expected;
+    struct bytes document;
+
+    unpack_array_of(body, 3);
+    putting.name = unpack_string(body, PIPELINE_NAME_MAX);
+    document = unpack_string(body, PIPELINE_SIZE_MAX);
+    unpack_digest(body, &expected);
+    if (unpack_end(body) != OK) {
+        (void)outcome_fail(outcome, ERROR_INVALID, "pipeline.put: malformed command");
+        return;
+    }
+    if (policy_find(context->txn, putting.name, &putting.before) != OK) {
+        putting.before = (struct policy_record){0};
+    }
+    if (expected.algorithm != 0 && !digest_equal(&expected, &putting.before.revision)) {
+        (void)outcome_fail(outcome, ERROR_CONFLICT,
+                           "pipeline %.*s was changed in the meantime: read it again, and apply "
+                           "your change to the current version",
+                           BYTES_ARG(putting.name));
+        return;
+    }
+    put_document(&putting, document);
+}
+
+/* --- deciding about a waiting change ---------------------------------------------------------- */
+
+static void reject(const struct putting *putting)
+{
+    policy_change_drop(putting->context->txn, putting->name);
+    audit_change(putting, "policy.change-rejected");
+    answer(putting, putting->before.number, 0, 0);
+}
+
+/* Load the document in force, and check that it gives the actor a say. Authors may withdraw.
+ * Approving takes no right, so the change rests on that of its author. */
+static enum error check_say(const struct putting *putting, const struct policy_change *change,
+                            bool is_approval, struct pipeline **in_force, struct reason *why)
+{
+    struct catalog_txn *txn = putting->context->txn;
+    struct bytes actor = putting->context->actor;
+    enum error error = policy_load(txn, putting->name, in_force, why);
+
+    if (error == OK &&
+        (!approvers_include(txn, &(*in_force)->changes, actor) || catalog_is_robot(txn, actor)) &&
+        (is_approval || !bytes_equal(actor, change->author))) {
+        return fail(why, ERROR_NOT_ELIGIBLE,
+                    "%.*s cannot approve or reject changes to pipeline %.*s: its \"changes\" "
+                    "setting lists who can",
+                    BYTES_ARG(actor), BYTES_ARG(putting->name));
+    }
+    if (error == OK && is_approval && policy_change_has_lapsed(txn, change)) {
+        return fail(
+            why, ERROR_CONFLICT,
+            "%.*s, who proposed this change, was removed or disabled, or lost the permission to "
+            "make it: reject the change, or have a user with that permission submit it again",
+            BYTES_ARG(change->author));
+    }
+    return error;
+}
+
+static void approve_pending_change(const struct putting *putting,
+                                   const struct waiting_change *pending)
+{
+    const struct digest *revision = &pending->change.revision;
+    struct buffer body;
+
+    buffer_init(&body, pending->body.size);
+    buffer_append(&body, pending->body); /* Its record is about to change. */
+    if (pending->kind == COMMAND_STAGE_IMPORT) {
+        import_apply(putting->context, buffer_view(&body), revision, putting->outcome);
+    } else if (pending->kind == COMMAND_PIPELINE_DELETE) {
+        policy_delete_apply(putting->context, buffer_view(&body), revision, putting->outcome);
+    } else if (pending->kind == COMMAND_EXCEPTION_PUT) {
+        exception_put_apply(putting->context, buffer_view(&body), revision, putting->outcome);
+    } else if (command_is_of_scanner(pending->kind)) {
+        scanner_apply(putting->context, pending->kind, buffer_view(&body), revision,
+                      putting->outcome);
+    } else {
+        retention_apply(putting->context, pending->kind, buffer_view(&body), revision,
+                        putting->outcome);
+    }
+    buffer_release(&body);
+}
+
+static void decide_pending_change(const struct putting *putting,
+                                  const struct waiting_change *pending, bool is_approval)
+{
+    struct outcome *outcome = putting->outcome;
+    struct pipeline *in_force = NULL;
+    struct policy_result result;
+
+    outcome->error = check_say(putting, &pending->change, is_approval, &in_force, &outcome->why);
+    pipeline_release(in_force);
+    if (outcome->error != OK) {
+        return;
+    }
+    if (is_approval) {
+        approve_pending_change(putting, pending);
+    } else {
+        pending_change_reject(putting->context, putting->name, pending);
+    }
+    if (outcome->error == OK && !policy_result_waits(buffer_view(&outcome->body), &result)) {
+        result = (struct policy_result){.number = putting->before.number,
+                                        .revision = pending->change.revision};
+        buffer_clear(&outcome->body);
+        policy_result_write(&outcome->body, &result);
+    }
+}
+
+static void decide(struct putting *putting, struct policy_change *change, bool is_approval)
+{
+    struct pipeline *in_force = NULL, *pipeline = NULL;
+    struct reason why = {""};
+    enum error error = check_say(putting, change, is_approval, &in_force, &why);
+
+    if (error == OK) {
+        error = pipeline_parse(change->document, putting->name, &pipeline, &why);
+    }
+    if (error == OK && is_approval) {
+        error = check_document(putting->context->txn, pipeline, &why);
+    }
+    putting->pipeline = pipeline;
+    if (error != OK) {
+        (void)outcome_fail(putting->outcome, error, "%s", why.text);
+    } else if (is_approval) {
+        agree(putting, in_force, change, "policy.change-approved");
+    } else {
+        reject(putting);
+    }
+    pipeline_release(pipeline);
+    pipeline_release(in_force);
+}
+
+void apply_pipeline_decide(const struct command_context *context, struct unpacker *body,
+                           struct outcome *outcome)
+{
+    struct putting putting = {.context = context, .outcome = outcome};
+    struct waiting_change pending;
+    struct policy_change change;
+    struct digest revision;
+    bool is_approval;
+
+    unpack_array_of(body, 3);
+    putting.name = unpack_string(body, PIPELINE_NAME_MAX);
+    unpack_digest(body, &revision);
+    is_approval = unpack_bool(body);
+    if (unpack_end(body) != OK) {
+        (void)outcome_fail(outcome, ERROR_INVALID, "pipeline.decide: malformed command");
+        return;
+    }
+    if (policy_find(context->txn, putting.name, &putting.before) == OK &&
+        pending_change_find(context->txn, putting.name, &revision, context->time_ms, &pending)) {
+        decide_pending_change(&putting, &pending, is_approval);
+        return;
+    }
+    if (policy_change_find(context->txn, putting.name, context->time_ms, &change) != OK) {
+        (void)outcome_fail(
+            outcome, ERROR_NOT_FOUND, "no change of this pipeline waits: put one with caisson %s",
+            catalog_level(context->txn) >= LEVEL_GUARANTEES ? "apply" : "pipeline apply");
+        return;
+    }
+    if (!digest_equal(&change.revision, &revision)) {
+        (void)outcome_fail(outcome, ERROR_CONFLICT,
+                           "the pending change of pipeline %.*s is not the one that you reviewed: "
+                           "review it again, then decide",
+                           BYTES_ARG(putting.name));
+        return;
+    }
+    decide(&putting, &change, is_approval);
+}

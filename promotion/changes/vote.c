@@ -1,0 +1,403 @@
+#include "promotion/changes/vote.h"
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "base/json.h"
+#include "base/memory.h"
+#include "base/pack.h"
+#include "base/text/name.h"
+#include "promotion/pipelines/policy_load.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/policy/policy.h"
+#include "promotion/policy/policy_change.h"
+#include "store/catalog/audit/trail.h"
+#include "store/catalog/bundle_memory.h"
+#include "store/catalog/command.h"
+#include "store/catalog/keys.h"
+#include "store/catalog/level.h"
+#include "store/catalog/table.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+/* TABLE_PIPELINES: "w" subject -> a policy_change, whose document is these packed values: the
+ * command's kind, its body, and the name of each pipeline that it concerns. */
+
+#define PREFIX     BYTES_LITERAL("w\0")
+#define PACKED_MAX ((size_t)PIPELINE_SIZE_MAX)
+
+/* --- records ---------------------------------------------------------------------------------- */
+
+static struct table_key key_of(struct bytes subject)
+{
+    return key_of_names(BYTES_LITERAL("w"), subject);
+}
+
+static void drop(struct catalog_txn *txn, struct bytes subject)
+{
+    struct table_key key = key_of(subject);
+
+    (void)table_delete(txn, TABLE_PIPELINES, table_key_view(&key)); /* There may be none. */
+}
+
+/* Take the next of several packed texts; false at their end. */
+static bool next_text(struct unpacker *in, struct bytes *out)
+{
+    *out = unpack_string(in, PENDING_CHANGE_SUBJECT_MAX);
+    return unpack_status(in) == OK;
+}
+
+static bool names_pipeline(const struct waiting_change *pending, struct bytes pipeline)
+{
+    struct unpacker in;
+    struct bytes name;
+
+    unpack_start(&in, pending->pipelines);
+    while (next_text(&in, &name)) {
+        if (bytes_equal(name, pipeline)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+json_t *pending_change_pipelines(const struct waiting_change *pending)
+{
+    json_t *names = json_array();
+    struct unpacker in;
+    struct bytes name;
+
+    unpack_start(&in, pending->pipelines);
+    while (next_text(&in, &name)) {
+        json_array_append_new(names, json_of_text(name));
+    }
+    return names;
+}
+
+struct table_cursor pending_change_cursor(struct catalog_txn *txn)
+{
+    return table_cursor_under(txn, TABLE_PIPELINES, PREFIX);
+}
+
+bool pending_change_next(struct table_cursor *cursor, struct bytes pipeline, uint64_t now_ms,
+                         struct waiting_change *out)
+{
+    struct unpacker in;
+
+    while (table_cursor_next(cursor)) {
+        policy_change_read(cursor->value, &out->change);
+        out->change.subject = table_cursor_rest(cursor);
+        unpack_start(&in, out->change.document);
+        out->kind = (enum command_kind)unpack_uint(&in);
+        out->body = unpack_bin(&in, PACKED_MAX);
+        out->pipelines = unpack_bin(&in, PACKED_MAX);
+        record_check(&in, TABLE_PIPELINES);
+        if (now_ms < out->change.until_ms &&
+            (pipeline.size == 0 || names_pipeline(out, pipeline))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool pending_change_find(struct catalog_txn *txn, struct bytes pipeline,
+                         const struct digest *revision, uint64_t now_ms, struct waiting_change *out)
+{
+    struct waiting_change pending;
+
+    PENDING_CHANGE_FOR_EACH (pending, txn, pipeline, now_ms) {
+        if (revision == NULL || digest_equal(&pending.change.revision, revision)) {
+            *out = pending;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Drop the pending changes of the pipeline (empty: of all) that end by this time; returns how many
+ * stay. */
+static size_t drop_ended(struct catalog_txn *txn, struct bytes pipeline, uint64_t by_ms)
+{
+    struct waiting_change pending;
+    struct buffer ended; /* Their subjects, packed. */
+    struct bytes subject;
+    struct unpacker in;
+    size_t n_left = 0;
+
+    buffer_init(&ended, (size_t)PENDING_CHANGES_MAX * (PENDING_CHANGE_SUBJECT_MAX + 8));
+    PENDING_CHANGE_FOR_EACH (pending, txn, pipeline, 0) {
+        if (pending.change.until_ms <= by_ms) {
+            pack_string(&ended, pending.change.subject);
+        } else {
+            n_left++;
+        }
+    }
+    CHECK(buffer_status(&ended) == OK);
+    unpack_start(&in, buffer_view(&ended));
+    while (next_text(&in, &subject)) {
+        drop(txn, subject);
+    }
+    buffer_release(&ended);
+    return n_left;
+}
+
+void pending_changes_drop(struct catalog_txn *txn, struct bytes pipeline)
+{
+    (void)drop_ended(txn, pipeline, UINT64_MAX);
+}
+
+void pending_change_withdraw(struct catalog_txn *txn, const char *subject)
+{
+    drop(txn, bytes_of_string(subject));
+}
+
+static json_t *details_of(const struct policy_change *change)
+{
+    return json_pack("{s:o, s:o, s:o, s:o}", "revision", json_of_digest(&change->revision),
+                     "subject", json_of_text(change->subject), "author",
+                     json_of_text(change->author), "agreed", policy_change_people(change));
+}
+
+void pending_change_reject(const struct command_context *context, struct bytes pipeline,
+                           const struct waiting_change *pending)
+{
+    json_t *details = details_of(&pending->change);
+
+    drop(context->txn, pending->change.subject);
+    audit_append(context, "policy.change-rejected", pipeline, BYTES_NONE, details);
+}
+
+/* --- counting --------------------------------------------------------------------------------- */
+
+struct tally {
+    struct catalog_txn *txn;
+    const struct pending_change *pending;
+    struct policy_change *change;
+    struct buffer pipelines;     /* The packed names of those that the pending change concerns. */
+    struct policy_result result; /* Of the first one whose people have not agreed yet. */
+    struct outcome *outcome;
+};
+
+static bool is_concerned(const struct pending_change *pending, const struct pipeline *pipeline)
+{
+    if (pending->concerns_pipeline != NULL) {
+        return pending->concerns_pipeline(pending->data, pipeline);
+    }
+    if (pending->concerns == NULL) {
+        return bytes_equal_string(pending->pipeline, pipeline->name);
+    }
+    for (size_t i = 0; i < pipeline->n_stages; i++) {
+        if (pipeline->stages[i].is_promotion_only &&
+            pending->concerns(pending->data, &pipeline->stages[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void count_in(struct tally *tally, const struct pipeline *pipeline, uint64_t number)
+{
+    struct policy_change *change = tally->change;
+    unsigned given = policy_change_count(tally->txn, change, &pipeline->changes);
+
+    pack_text(&tally->pipelines, pipeline->name);
+    if (change->time_ms + pipeline->changes_ms < change->until_ms) {
+        change->until_ms = change->time_ms + pipeline->changes_ms;
+    }
+    if (given < pipeline->changes.min && tally->result.wanted == 0) {
+        tally->result = (struct policy_result){.number = number,
+                                               .revision = change->revision,
+                                               .given = given,
+                                               .wanted = pipeline->changes.min};
+        snprintf(tally->result.pipeline, sizeof tally->result.pipeline, "%s", pipeline->name);
+    }
+}
+
+/* The pipelines that were parsed for a vote, in the order of POLICY_FOR_EACH. The changes in a
+ * bundle share them. */
+struct parsed {
+    struct parsed_pipeline {
+        struct digest revision;
+        struct pipeline *pipeline; /* NULL if it needs no approval for changes. */
+    } *list;
+    size_t n;
+};
+
+static void parsed_release(void *memory)
+{
+    struct parsed *parsed = memory;
+
+    for (size_t i = 0; i < parsed->n; i++) {
+        pipeline_release(parsed->list[i].pipeline);
+    }
+    free(parsed->list);
+}
+
+static enum error parse_at(struct catalog_txn *txn, const struct policy_record *policy,
+                           struct parsed *parsed, size_t place, struct reason *why)
+{
+    struct pipeline *pipeline = NULL;
+    enum error error;
+
+    if (place == parsed->n) {
+        parsed->list = memory_resize(parsed->list, ++parsed->n * sizeof *parsed->list);
+        parsed->list[place] = (struct parsed_pipeline){.pipeline = NULL};
+    } else if (digest_equal(&parsed->list[place].revision, &policy->revision)) {
+        return OK;
+    }
+    error = policy_load(txn, policy->name, &pipeline, why);
+    if (error != OK) {
+        return error;
+    }
+    if (pipeline->changes.min == 0) {
+        pipeline_release(pipeline);
+        pipeline = NULL;
+    }
+    pipeline_release(parsed->list[place].pipeline);
+    parsed->list[place] = (struct parsed_pipeline){policy->revision, pipeline};
+    return OK;
+}
+
+/* Count the votes in every pipeline that the change concerns. */
+static enum error count_all(struct tally *tally, struct reason *why)
+{
+    static const struct bundle_memory_kind kind = {sizeof(struct parsed), parsed_release};
+    struct parsed own = {.n = 0}, *shared = bundle_memory(tally->txn, &kind);
+    struct parsed *parsed = shared != NULL ? shared : &own;
+    struct policy_record policy;
+    enum error error = OK;
+    size_t place = 0;
+
+    POLICY_FOR_EACH (policy, tally->txn) {
+        const struct pipeline *pipeline;
+
+        error = parse_at(tally->txn, &policy, parsed, place, why);
+        if (error != OK) {
+            break;
+        }
+        pipeline = parsed->list[place++].pipeline;
+        if (pipeline != NULL && is_concerned(tally->pending, pipeline)) {
+            count_in(tally, pipeline, policy.number);
+        }
+    }
+    parsed_release(&own);
+    return error;
+}
+
+/* Continue the vote on this very pending change, if it waits. Returns false for a new one. */
+static bool resume(const struct command_context *context, const struct pending_change *pending,
+                   struct vote *vote)
+{
+    struct table_key key = key_of(vote->change.subject);
+    struct policy_change stored;
+    struct bytes value;
+
+    if (table_get(context->txn, TABLE_PIPELINES, table_key_view(&key), &value) != OK) {
+        return false;
+    }
+    buffer_init(&vote->memory, value.size);
+    buffer_append(&vote->memory, value); /* The people are needed after tables have changed. */
+    policy_change_read(buffer_view(&vote->memory), &stored);
+    if (!digest_equal(&stored.revision, &pending->revision) ||
+        context->time_ms >= stored.until_ms || policy_change_has_lapsed(context->txn, &stored)) {
+        return false;
+    }
+    stored.subject = vote->change.subject;
+    vote->change = stored;
+    return true;
+}
+
+static void save(const struct command_context *context, const struct tally *tally)
+{
+    struct policy_change change = *tally->change;
+    struct table_key key = key_of(change.subject);
+    struct buffer document;
+
+    buffer_init(&document, PACKED_MAX);
+    pack_uint(&document, tally->pending->kind);
+    pack_bin(&document, tally->pending->body);
+    pack_bin(&document, buffer_view(&tally->pipelines));
+    if (drop_ended(context->txn, BYTES_NONE, context->time_ms) >= PENDING_CHANGES_MAX ||
+        buffer_status(&document) != OK || buffer_status(&tally->pipelines) != OK) {
+        (void)outcome_fail(tally->outcome, ERROR_TOO_LARGE,
+                           "too many changes are waiting for approval: approve or reject some "
+                           "first (caisson pipeline show %s --pending)",
+                           tally->result.pipeline);
+    } else {
+        change.document = buffer_view(&document);
+        policy_change_put(context->txn, &key, &change);
+        policy_result_write(&tally->outcome->body, &tally->result);
+    }
+    buffer_release(&document);
+}
+
+static void audit_all(const struct command_context *context, const struct tally *tally,
+                      const char *kind)
+{
+    struct bytes pipeline;
+    struct unpacker in;
+
+    unpack_start(&in, buffer_view(&tally->pipelines));
+    while (next_text(&in, &pipeline)) {
+        audit_append(context, kind, pipeline, BYTES_NONE, details_of(tally->change));
+    }
+}
+
+void pending_change_hash_body(struct pending_change *pending)
+{
+    struct hasher hasher;
+
+    hasher_init(&hasher, DIGEST_SHA256);
+    hasher_update(&hasher, bytes_of(pending->subject, strlen(pending->subject) + 1));
+    hasher_update(&hasher, pending->body);
+    hasher_peek(&hasher, &pending->revision);
+    hasher_release(&hasher);
+}
+
+bool vote_passes(const struct command_context *context, const struct pending_change *pending,
+                 struct vote *out, struct outcome *outcome)
+{
+    struct tally tally = {
+        .txn = context->txn, .pending = pending, .change = &out->change, .outcome = outcome};
+    const char *kind;
+
+    *out = (struct vote){.change = {.revision = pending->revision,
+                                    .subject = bytes_of_string(pending->subject),
+                                    .author = context->actor,
+                                    .rights = context->rights,
+                                    .time_ms = context->time_ms,
+                                    .until_ms = UINT64_MAX}};
+    if (catalog_level(context->txn) < LEVEL_GUARANTEES) {
+        return true;
+    }
+    if (pending->approved != NULL && !digest_equal(pending->approved, &pending->revision)) {
+        (void)outcome_fail(
+            outcome, ERROR_CONFLICT,
+            "%s would now have a different effect than when it was proposed: propose it again",
+            pending->subject);
+        return false;
+    }
+    kind = resume(context, pending, out) ? "policy.change-approved" : "policy.change-proposed";
+    if (!policy_change_agree(context, &out->change, outcome)) {
+        return false;
+    }
+    buffer_init(&tally.pipelines, PACKED_MAX);
+    outcome->error = count_all(&tally, &outcome->why);
+    if (outcome->error == OK) {
+        drop(context->txn, out->change.subject);
+        if (tally.result.wanted > 0) {
+            save(context, &tally);
+        }
+        audit_all(context, &tally, tally.result.wanted > 0 ? kind : "policy.change-made");
+    }
+    out->was_needed = tally.pipelines.size > 0;
+    buffer_release(&tally.pipelines);
+    return outcome->error == OK && tally.result.wanted == 0;
+}
+
+void vote_release(struct vote *vote)
+{
+    buffer_release(&vote->memory);
+}

@@ -1,0 +1,316 @@
+#include "promotion/evaluation/evaluate.h"
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "promotion/evaluation/merge.h"
+#include "promotion/evaluation/source_check.h"
+#include "promotion/evaluation/storage.h"
+#include "promotion/evaluation/webhook.h"
+#include "promotion/gates/gate.h"
+#include "promotion/gates/gate_kinds.h"
+#include "promotion/gates/gates.h"
+#include "promotion/holds/hold_check.h"
+#include "promotion/holds/override.h"
+#include "promotion/pipelines/policy_load.h"
+#include "promotion/plans/plan.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/policy/stage_tags.h"
+#include "promotion/record/promotion.h"
+#include "store/catalog/access/external_identities.h"
+#include "store/catalog/access/users.h"
+#include "store/catalog/content/tags.h"
+#include "store/catalog/table.h"
+
+#include <stdio.h>
+
+static struct gate_outcome *add_outcome(struct evaluation *evaluation, const char *name)
+{
+    struct gate_outcome *outcome;
+
+    CHECK(evaluation->n_gates < EVALUATION_GATES_MAX);
+    outcome = &evaluation->gates[evaluation->n_gates++];
+    *outcome = (struct gate_outcome){.type = name, .result = GATE_PASS, .code = ""};
+    snprintf(outcome->id, sizeof outcome->id, "%s", name);
+    return outcome;
+}
+
+/* Compare and set: each tag of the target must name the image that the plan expects. */
+static void check_tags(struct catalog_txn *txn, const struct promotion *promotion,
+                       struct evaluation *evaluation)
+{
+    struct gate_outcome *out = add_outcome(evaluation, "tags");
+    char now[DIGEST_TEXT_MAX] = "absent", expected[DIGEST_TEXT_MAX] = "absent";
+    size_t i, k, n = 0;
+
+    for (i = 0; i < promotion->n_items; i++) {
+        const struct promotion_item *item = &promotion->items[i];
+
+        for (k = 0; k < item->n_tags; k++, n++) {
+            const struct promotion_tag *tag = &item->tags[k];
+            struct tag_record record = {0};
+            bool is_there = catalog_tag(txn, item->target, tag->name, &record) == OK;
+
+            if (is_there ? digest_equal(&record.digest, &tag->expect)
+                         : tag->expect.algorithm == 0) {
+                continue;
+            }
+            if (is_there) {
+                digest_format(&record.digest, now);
+            }
+            if (tag->expect.algorithm != 0) {
+                digest_format(&tag->expect, expected);
+            }
+            out->result = GATE_FAIL;
+            out->code = "TAG_MOVED";
+            snprintf(out->text, sizeof out->text, "%.*s:%.*s is %.19s now, not %.19s as planned",
+                     BYTES_ARG(item->target), BYTES_ARG(tag->name), now, expected);
+            snprintf(
+                out->next, sizeof out->next,
+                "look at what is there now, and ask for a new promotion if it is still wanted");
+            evaluation->verdict = VERDICT_MOVED;
+            return;
+        }
+    }
+    snprintf(out->text, sizeof out->text, "%zu %s as the plan expects", n,
+             gate_words(txn, promotion, n, "tag is", "tags are"));
+}
+
+/* The plan followed the rules of its time. This check finds changed rules, and version tags that
+ * were set meanwhile. */
+static void check_tag_rules(struct catalog_txn *txn, const struct stage *stage,
+                            const struct promotion *promotion, struct evaluation *evaluation)
+{
+    struct gate_outcome *out;
+    const char *code = "";
+    struct reason why = {""};
+
+    if (stage_tags_check(txn, stage, promotion, &code, &why) == OK) {
+        return;
+    }
+    out = add_outcome(evaluation, "tag-rules");
+    out->result = GATE_FAIL;
+    out->code = code;
+    snprintf(out->text, sizeof out->text, "%s", why.text);
+    snprintf(out->next, sizeof out->next,
+             "cancel this, and ask for a new promotion with another tag");
+}
+
+static void check_attachments(struct catalog_txn *txn, const struct promotion *promotion,
+                              uint64_t now_ms, struct evaluation *evaluation)
+{
+    struct attachment_merge merge;
+    struct gate_outcome *out;
+    struct reason why;
+
+    if (!merge_find(txn, promotion, &merge)) {
+        return;
+    }
+    out = add_outcome(evaluation, "attachments");
+    out->result = GATE_PENDING;
+    out->code = "ATTACHMENT_CONFLICT";
+    evaluation->has_work = true;
+    snprintf(out->text, sizeof out->text,
+             "%.*s and %.*s each have attachments under %.*s that the other lacks",
+             BYTES_ARG(merge.source), BYTES_ARG(merge.target), BYTES_ARG(merge.tag));
+    snprintf(out->next, sizeof out->next, "%.*s", (int)sizeof out->next - 1,
+             merge_admit(txn, promotion, &merge, now_ms, &why) == OK
+                 ? "the leader merges them by itself, so that nothing is lost"
+                 : why.text);
+}
+
+static void check_holds(struct catalog_txn *txn, const struct stage *stage,
+                        const struct promotion *promotion, uint64_t now_ms,
+                        struct evaluation *evaluation)
+{
+    CHECK(evaluation->n_gates < EVALUATION_GATES_MAX);
+    evaluation->n_gates +=
+        hold_check(txn, stage, promotion, now_ms, &evaluation->gates[evaluation->n_gates]);
+}
+
+/* The code of the first check that fails, else of the first that waits. If the plan changed, that
+ * comes first, since the gates were decided for another plan. */
+static const char *deciding_code(const struct evaluation *evaluation)
+{
+    const char *code = "";
+    size_t i;
+
+    for (i = 0; i < evaluation->n_gates; i++) {
+        const struct gate_outcome *gate = &evaluation->gates[i];
+
+        if (gate->result == GATE_FAIL) {
+            return gate->code;
+        }
+        if (gate->result == GATE_PENDING && code[0] == '\0') {
+            code = gate->code;
+        }
+        if (evaluation->verdict == VERDICT_CHANGED && code[0] != '\0') {
+            break;
+        }
+    }
+    return code;
+}
+
+static void conclude(struct catalog_txn *txn, struct evaluation *evaluation)
+{
+    bool is_blocked = false, is_waiting = false, is_approval = false;
+    size_t i;
+
+    for (i = 0; i < evaluation->n_gates; i++) {
+        struct gate_outcome *gate = &evaluation->gates[i];
+
+        gate_finish(txn, gate);
+        is_blocked = is_blocked || gate->result == GATE_FAIL;
+        is_approval = is_approval || (gate->result == GATE_PENDING && gate->is_for_people);
+        is_waiting = is_waiting || gate->result == GATE_PENDING;
+    }
+    evaluation->code = deciding_code(evaluation);
+    if (evaluation->verdict == VERDICT_READY) {
+        evaluation->verdict = is_blocked    ? VERDICT_BLOCKED
+                              : is_approval ? VERDICT_APPROVAL
+                              : is_waiting  ? VERDICT_WAITING
+                                            : VERDICT_READY;
+    }
+}
+
+static void run_checks(struct catalog_txn *txn, const struct pipeline *pipeline,
+                       const struct promotion *promotion, uint64_t now_ms,
+                       struct evaluation *evaluation)
+{
+    const struct stage *stage = pipeline_stage(pipeline, promotion->to);
+    size_t i;
+
+    PRE(stage != NULL);
+    check_tags(txn, promotion, evaluation);
+    check_tag_rules(txn, stage, promotion, evaluation);
+    check_attachments(txn, promotion, now_ms, evaluation);
+    storage_check(txn, promotion, add_outcome(evaluation, "replicated"));
+    check_holds(txn, stage, promotion, now_ms, evaluation);
+    CHECK(evaluation->n_gates < EVALUATION_GATES_MAX);
+    evaluation->n_gates +=
+        source_check(txn, stage, promotion, &evaluation->gates[evaluation->n_gates]);
+    for (i = 0; i < stage->n_gates; i++) {
+        if (!gate_applies(stage, &stage->gates[i], promotion)) {
+            continue;
+        }
+        CHECK(evaluation->n_gates < EVALUATION_GATES_MAX);
+        evaluation->asks_for_evidence |= gate_is_about_evidence(&stage->gates[i]);
+        gate_decide(txn, stage, &stage->gates[i], promotion, now_ms,
+                    &evaluation->gates[evaluation->n_gates]);
+        override_decide(txn, stage, &stage->gates[i], promotion, now_ms,
+                        &evaluation->gates[evaluation->n_gates++]);
+    }
+    evaluation->has_work =
+        evaluation->has_work ||
+        (promotion->id.size > 0 && webhook_wanted(txn, stage, promotion, now_ms, NULL, NULL));
+}
+
+void evaluate_planned(struct catalog_txn *txn, const struct pipeline *pipeline,
+                      const struct promotion *promotion, uint64_t now_ms, struct evaluation *out)
+{
+    *out = (struct evaluation){.verdict = VERDICT_READY, .code = ""};
+    run_checks(txn, pipeline, promotion, now_ms, out);
+    conclude(txn, out);
+}
+
+static void plan_outcome(struct evaluation *evaluation, enum gate_result result, const char *code,
+                         const char *text, const char *next)
+{
+    struct gate_outcome *out = add_outcome(evaluation, "plan");
+
+    out->result = result;
+    out->code = code;
+    snprintf(out->text, sizeof out->text, "%s", text);
+    snprintf(out->next, sizeof out->next, "%s", next);
+}
+
+/* The differences from the plan that people approved. */
+static void compare_plans(const struct promotion *now, const struct digest *plan_hash,
+                          const struct digest *policy, struct evaluation *out)
+{
+    if (digest_equal(&now->plan_hash, plan_hash)) {
+        return;
+    }
+    out->verdict = VERDICT_CHANGED;
+    if (!digest_equal(&now->policy_revision, policy)) {
+        plan_outcome(out, GATE_PENDING, "POLICY_CHANGED",
+                     "the pipeline was changed after this was planned",
+                     "it is planned again by itself; approvals have to be given again");
+    } else {
+        plan_outcome(out, GATE_PENDING, "CLOSURE_CHANGED",
+                     "something was attached to the image after this was planned",
+                     "it is planned again by itself, with what came; approvals have to be given "
+                     "again");
+    }
+}
+
+/* A right that is only missing while a directory is silent may come back, so the promotion waits.
+ * Otherwise the text has the remedy, too: only the text is kept when the promotion ends. */
+static void lapse(struct catalog_txn *txn, const struct promotion *promotion,
+                  struct evaluation *evaluation)
+{
+    struct gate_outcome *out = add_outcome(evaluation, "requester");
+
+    if (catalog_account_persists(txn, promotion->requester, promotion->created_ms) &&
+        catalog_external_is_lost(txn, promotion->requester)) {
+        out->result = GATE_PENDING;
+        out->code = "REQUESTER_UNCONFIRMED";
+        snprintf(
+            out->text, sizeof out->text,
+            "the groups of %.*s, who asked for it, do not count while their directory is silent",
+            BYTES_ARG(promotion->requester));
+        snprintf(out->next, sizeof out->next,
+                 "it goes on when the directory answers; or somebody else requests it again");
+        return;
+    }
+    out->result = GATE_FAIL;
+    out->code = "REQUESTER_NOT_ELIGIBLE";
+    snprintf(out->text, sizeof out->text,
+             "%.*s, who asked for it, was removed or disabled, or lost the right to ask: somebody "
+             "who has that right can request it again",
+             BYTES_ARG(promotion->requester));
+    snprintf(out->next, sizeof out->next, "this request is cancelled in a moment");
+    evaluation->verdict = VERDICT_LAPSED;
+}
+
+void evaluate_stored(struct catalog_txn *txn, struct promotion *promotion, uint64_t now_ms,
+                     struct evaluation *out)
+{
+    struct digest plan_hash = promotion->plan_hash, policy = promotion->policy_revision;
+    struct pipeline *pipeline = NULL;
+    struct reason why = {""};
+    enum error error;
+
+    *out = (struct evaluation){.verdict = VERDICT_READY, .code = ""};
+    if (promotion->state != PROMOTION_OPEN) {
+        out->verdict = VERDICT_CLOSED;
+        return;
+    }
+    if (promotion_has_lapsed(txn, promotion)) {
+        lapse(txn, promotion, out);
+        conclude(txn, out);
+        return;
+    }
+    error = policy_load(txn, promotion->pipeline, &pipeline, &why);
+    if (error == OK) {
+        error = plan_again(txn, pipeline, promotion, &why);
+    }
+    if (error != OK) {
+        plan_outcome(out, GATE_FAIL, "PLAN_IMPOSSIBLE", why.text,
+                     "put it right, or cancel this promotion");
+    } else {
+        compare_plans(promotion, &plan_hash, &policy, out);
+        run_checks(txn, pipeline, promotion, now_ms, out);
+    }
+    conclude(txn, out);
+    storage_conclude(txn, promotion, out);
+    pipeline_release(pipeline);
+}
+
+bool evaluation_is_due(const struct evaluation *evaluation)
+{
+    return evaluation->verdict == VERDICT_READY || evaluation->verdict == VERDICT_CHANGED ||
+           evaluation->verdict == VERDICT_MOVED || evaluation->verdict == VERDICT_LAPSED ||
+           evaluation->reservation != RESERVATION_KEEP || evaluation->is_unconfirmed;
+}

@@ -1,0 +1,60 @@
+#ifndef PROMOTION_EVALUATION_EVALUATE_H
+#define PROMOTION_EVALUATION_EVALUATE_H
+
+#include "promotion/gates/gates.h"
+#include "promotion/policy/pipeline.h"
+
+/* Determines whether a promotion is ready, and if not, why. The evaluation checks everything
+ * that a commit depends on: the requester still has permission, the plan is current, each tag
+ * points to the expected digest, every blob is on enough nodes, and the stage's gates pass. It
+ * is deterministic and has no side effects. apply runs it before a commit, and any node can run
+ * it to explain a promotion. */
+
+struct catalog_txn;
+struct promotion;
+
+enum verdict {
+    VERDICT_READY,
+    VERDICT_WAITING,  /* It waits for time to pass, or for copies of blobs. */
+    VERDICT_APPROVAL, /* It waits for approvals, and perhaps also for time to pass. */
+    VERDICT_BLOCKED,  /* A gate fails, so something has to change. */
+    VERDICT_CHANGED,  /* The plan changed and has to be made again. */
+    VERDICT_MOVED,    /* A tag moved: this promotion can no longer commit. */
+    VERDICT_LAPSED,   /* Its requester no longer has permission, so it is about to be cancelled. */
+    VERDICT_CLOSED,   /* The promotion is not open. */
+};
+
+/* What a commit would do with the promotion's reservations of content
+ * (promotion/evaluation/storage.h). */
+enum reservation_change { RESERVATION_KEEP, RESERVATION_MAKE, RESERVATION_END };
+
+#define EVALUATION_GATES_MAX (GATES_MAX + 7)
+
+struct evaluation {
+    enum verdict verdict;
+    const char *code; /* The code of the first gate that does not pass, or "" if all pass. */
+    struct gate_outcome gates[EVALUATION_GATES_MAX];
+    size_t n_gates;
+    /* A gate reads evidence, even if it only warns: promotion/evaluation/evidence_wanted.h. */
+    bool asks_for_evidence;
+    /* The leader has to act outside the log: call a webhook or merge attachments. */
+    bool has_work;
+    /* Only evaluate_stored() sets the remaining fields. */
+    enum reservation_change reservation;
+    bool is_fetching;    /* It waits for nothing but layers from the bucket. */
+    bool awaits_bucket;  /* Its layers are reserved and being fetched, and no commit is due. */
+    bool is_unconfirmed; /* It would be ready, but the last check of its files did not pass. */
+};
+
+/* Evaluate a promotion that was planned in this transaction. */
+void evaluate_planned(struct catalog_txn *txn, const struct pipeline *pipeline,
+                      const struct promotion *promotion, uint64_t now_ms, struct evaluation *out);
+/* Plan a stored promotion again and evaluate it. The caller has loaded it with promotion_load(); it
+ * then holds the new plan. */
+void evaluate_stored(struct catalog_txn *txn, struct promotion *promotion, uint64_t now_ms,
+                     struct evaluation *out);
+/* Returns true if a commit command would have an effect: commit the promotion, plan it again,
+ * close it, or change its reservations. */
+bool evaluation_is_due(const struct evaluation *evaluation);
+
+#endif

@@ -1,0 +1,226 @@
+#include "promotion/evaluation/evidence_record.h"
+
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "base/json.h"
+#include "base/memory.h"
+#include "base/pack.h"
+#include "base/text/name.h"
+#include "promotion/evidence/evidence.h"
+#include "promotion/evidence/facts.h"
+#include "promotion/pipelines/policy_load.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/record/apply.h"
+#include "promotion/record/finding_records.h"
+#include "promotion/record/findings.h"
+#include "store/catalog/command.h"
+#include "store/catalog/content/holders.h"
+#include "store/catalog/level.h"
+
+#include <stdlib.h>
+
+/* evidence.record: [pipeline, keys, subject, evidence, verifier, [fact], [[code, text]]].
+ *
+ *   evidence_wanted_find() --> a node verifies (node/promoter/verify.c) --> evidence.record
+ *
+ * The finding is refused if the pipeline's keys have changed, a newer version has verified the
+ * evidence meanwhile, or the image or its evidence is gone. Evidence that is still wanted is then
+ * verified again. */
+
+#define SUMMARY_MAX   512
+#define FACT_RESERVED 2560 /* For a fact whose details are at most a summary. */
+
+/* --- proposing -------------------------------------------------------------------------------- */
+
+/* Keep only the scanner and the time, so that a newer report still supersedes it. */
+static void summarize(struct bytes details, struct buffer *out)
+{
+    static const char *const members[] = {"scanner", "time", "nothing"};
+    json_t *all = NULL, *some = json_object();
+
+    json_object_set_new(some, "truncated", json_true());
+    if (json_parse(details, EVIDENCE_DETAILS_MAX, &all, NULL) == OK) {
+        for (size_t i = 0; i < sizeof members / sizeof members[0]; i++) {
+            json_object_set(some, members[i], json_object_get(all, members[i]));
+        }
+    }
+    json_write(out, some);
+    json_decref(all);
+    json_decref(some);
+}
+
+/* Pack the last facts in full while there is room, since tools add new reports at the end, and the
+ * others without their details; a gate that needs those does not pass. */
+static void pack_facts(struct buffer *out, const struct evidence_facts *found, unsigned level)
+{
+    size_t max = level >= EVIDENCE_PACKAGES_LEVEL ? EVIDENCE_PACKAGES_MAX : EVIDENCE_DETAILS_MAX;
+    /* Reserve room for every fact without its details. */
+    size_t needed = found->n_facts * FACT_RESERVED, first = found->n_facts, i;
+    size_t room = needed < FINDING_SIZE_MAX ? FINDING_SIZE_MAX - needed : 0;
+
+    while (first > 0 && found->facts[first - 1].details.size <= room) {
+        room -= found->facts[--first].details.size;
+    }
+    pack_array(out, found->n_facts);
+    for (i = 0; i < found->n_facts; i++) {
+        struct evidence_fact fact = found->facts[i];
+        struct buffer summary;
+
+        buffer_init(&summary, FACT_RESERVED);
+        if ((i < first && fact.details.size > SUMMARY_MAX) || fact.details.size > max) {
+            summarize(fact.details, &summary);
+            fact.details = buffer_status(&summary) == OK && summary.size <= SUMMARY_MAX
+                               ? buffer_view(&summary)
+                               : BYTES_LITERAL("{\"truncated\":true}");
+        }
+        evidence_fact_pack(out, &fact);
+        buffer_release(&summary);
+    }
+}
+
+void command_evidence_record(struct buffer *out, const struct command_id *id, struct bytes actor,
+                             const struct finding_record *record)
+{
+    const struct evidence_facts *found = record->found;
+    struct evidence_facts kept = {.facts = memory_zero((found->n_facts + 1) * sizeof *kept.facts)};
+    size_t n, i;
+
+    /* Earlier versions would take the fact of a failed summary for one that passed. */
+    for (i = 0; i < found->n_facts; i++) {
+        if (record->level >= LEVEL_VERIFIED || !evidence_fact_is_failure(&found->facts[i])) {
+            kept.facts[kept.n_facts++] = found->facts[i];
+        }
+    }
+    n = found->n_refused + (found->n_facts - kept.n_facts);
+    n = n < FINDING_REFUSALS_MAX ? n : FINDING_REFUSALS_MAX;
+    command_begin(out, COMMAND_EVIDENCE_RECORD, id, actor);
+    pack_array(out, 7);
+    pack_string(out, record->pipeline);
+    pack_digest(out, &record->trust);
+    pack_digest(out, &record->subject);
+    pack_digest(out, &record->evidence);
+    pack_uint(out, EVIDENCE_VERIFIER_REVISION);
+    pack_facts(out, &kept, record->level);
+    pack_array(out, n);
+    for (i = 0; i < n; i++) {
+        bool is_failure = i >= found->n_refused;
+
+        pack_array(out, 2);
+        pack_text(out, is_failure ? EVIDENCE_FAILED_CODE : found->refused[i].refusal.code);
+        pack_text(out, is_failure ? EVIDENCE_FAILED_TEXT : found->refused[i].refusal.why.text);
+    }
+    free(kept.facts);
+}
+
+unsigned evidence_record_level(void)
+{
+    return EVIDENCE_REPORTS_LEVEL;
+}
+
+/* --- applying --------------------------------------------------------------------------------- */
+
+/* The fields of the command. */
+struct recording {
+    struct bytes pipeline;
+    struct finding_place place;
+    struct finding finding;
+    bool is_coherent; /* All facts match the command's subject, evidence and verifier. */
+};
+
+static void read_facts(struct unpacker *body, struct recording *recording)
+{
+    const struct finding_place *place = &recording->place;
+    struct unpacker facts = *body;
+    struct evidence_fact fact;
+    size_t n;
+
+    recording->finding.facts = unpack_raw(body);
+    recording->is_coherent = true;
+    for (n = unpack_array(&facts); n > 0 && unpack_status(&facts) == OK; n--) {
+        evidence_fact_unpack(&facts, &fact);
+        recording->is_coherent = recording->is_coherent &&
+                                 digest_equal(&fact.subject, &place->subject) &&
+                                 digest_equal(&fact.evidence, &place->evidence) &&
+                                 fact.trust_revision == finding_trust_number(&place->trust) &&
+                                 fact.verifier_revision == recording->finding.verifier_revision;
+    }
+    body->error = body->error == OK ? unpack_status(&facts) : body->error;
+}
+
+static void read_refusals(struct unpacker *body, struct recording *recording)
+{
+    struct unpacker refusals = *body;
+    size_t n = unpack_array(&refusals);
+
+    recording->finding.refusals = unpack_raw(body);
+    recording->is_coherent = recording->is_coherent && n <= FINDING_REFUSALS_MAX;
+    for (; n > 0 && unpack_status(&refusals) == OK; n--) {
+        unpack_array_of(&refusals, 2);
+        (void)unpack_string(&refusals, FINDING_CODE_MAX);
+        (void)unpack_string(&refusals, sizeof(struct reason));
+    }
+    body->error = body->error == OK ? unpack_status(&refusals) : body->error;
+}
+
+static enum error read_recording(struct unpacker *body, struct recording *out)
+{
+    unpack_array_of(body, 7);
+    out->pipeline = unpack_string(body, PIPELINE_NAME_MAX);
+    unpack_digest(body, &out->place.trust);
+    unpack_digest(body, &out->place.subject);
+    unpack_digest(body, &out->place.evidence);
+    out->finding.verifier_revision = unpack_uint(body);
+    read_facts(body, out);
+    read_refusals(body, out);
+    return unpack_end(body) == OK && out->is_coherent && out->place.trust.algorithm != 0 &&
+                   out->place.subject.algorithm != 0 && out->place.evidence.algorithm != 0 &&
+                   out->finding.facts.size + out->finding.refusals.size <=
+                       FINDING_SIZE_MAX + (size_t)64 * 1024
+               ? OK
+               : ERROR_INVALID;
+}
+
+/* Check that the pipeline still has these keys, that no newer verifier is in use, and that the
+ * subject and the evidence exist. */
+static enum error check_recording(struct catalog_txn *txn, const struct recording *recording,
+                                  struct reason *why)
+{
+    struct pipeline *pipeline = NULL;
+    struct blob_record blob;
+    enum error error = policy_load(txn, recording->pipeline, &pipeline, why);
+
+    if (error == OK && !digest_equal(&pipeline->trust_revision, &recording->place.trust)) {
+        error = fail(why, ERROR_CONFLICT, "the keys of pipeline %.*s were changed in the meantime",
+                     BYTES_ARG(recording->pipeline));
+    }
+    if (error == OK && recording->finding.verifier_revision < finding_newest_verifier(txn)) {
+        error = fail(why, ERROR_CONFLICT, "a newer version now verifies evidence");
+    }
+    if (error == OK && (catalog_blob(txn, &recording->place.subject, &blob) != OK ||
+                        catalog_blob(txn, &recording->place.evidence, &blob) != OK)) {
+        error = fail(why, ERROR_MANIFEST_UNKNOWN, "the image or its evidence does not exist");
+    }
+    pipeline_release(pipeline);
+    return error;
+}
+
+void apply_evidence_record(const struct command_context *context, struct unpacker *body,
+                           struct outcome *outcome)
+{
+    struct recording recording = {0};
+    struct reason why = {""};
+    enum error error;
+
+    if (read_recording(body, &recording) != OK) {
+        (void)outcome_fail(outcome, ERROR_INVALID, "evidence.record: malformed command");
+        return;
+    }
+    error = check_recording(context->txn, &recording, &why);
+    if (error == OK) {
+        error = finding_save(context, &recording.place, &recording.finding, &why);
+    }
+    if (error != OK) {
+        (void)outcome_fail(outcome, error, "%s", why.text);
+    }
+}

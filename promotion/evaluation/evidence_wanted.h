@@ -1,0 +1,68 @@
+#ifndef PROMOTION_EVALUATION_EVIDENCE_WANTED_H
+#define PROMOTION_EVALUATION_EVIDENCE_WANTED_H
+
+#include "base/digest.h"
+#include "store/catalog/access/account_name.h"
+#include "store/catalog/name.h"
+
+#include <jansson.h>
+
+/* Evidence that a node has to verify before the gates of a promotion can be decided: it is attached
+ * to the promotion's images and has no finding yet. The same goes for scan results of which a gate
+ * needs an excerpt (promotion/gates/scan_judge.h). */
+
+struct catalog_txn;
+struct evaluation;
+struct pipeline;
+struct promotion;
+struct regate;
+
+#define EVIDENCE_MEDIA_TYPE_MAX 255
+
+struct evidence_task {
+    char repository[NAME_MAX_SIZE + 1];
+    struct digest subject, evidence;
+    uint64_t subject_size;
+    char subject_media_type[EVIDENCE_MEDIA_TYPE_MAX + 1];
+    /* Not NULL: the task is an excerpt, and evidence is the blob of the scanner's findings. */
+    json_t *question;
+    struct digest question_digest;
+    char scanner[ACCOUNT_NAME_MAX + 1];
+};
+
+#define EVIDENCE_TASKS_MAX 256
+
+struct evidence_wanted {
+    struct pipeline *pipeline; /* Its keys count; may be NULL if no evidence is wanted. */
+    struct evidence_task *tasks;
+    size_t n; /* At most EVIDENCE_TASKS_MAX: call again when those are done. */
+};
+
+/* Find the evidence for a planned and evaluated promotion; none if no gate reads evidence. Always
+ * release the result. */
+void evidence_wanted_find(struct catalog_txn *txn, const struct promotion *promotion,
+                          const struct evaluation *evaluation, uint64_t now_ms,
+                          struct evidence_wanted *out);
+/* The same, but only excerpts. */
+void evidence_wanted_find_excerpts(struct catalog_txn *txn, const struct promotion *promotion,
+                                   const struct evaluation *evaluation, uint64_t now_ms,
+                                   struct evidence_wanted *out);
+/* Add the excerpts for a promotion that was planned with this pipeline; out may be all zero. */
+void evidence_wanted_add_excerpts(struct catalog_txn *txn, const struct pipeline *pipeline,
+                                  const struct promotion *promotion, uint64_t now_ms,
+                                  struct evidence_wanted *out);
+
+/* The evidence of images in a stage is verified again this long before its finding expires. */
+#define EVIDENCE_RENEWAL_MS ((uint64_t)7 * 24 * 3600 * 1000)
+
+/* Returns false to skip the task. trust is the revision of the keys. */
+typedef bool (*evidence_task_filter)(void *data, const struct digest *trust,
+                                     const struct evidence_task *task);
+/* Find one piece of evidence of an image in a stage that has no finding, or whose finding expires
+ * soon. It is the first that the filter (may be NULL) accepts. Returns false, with out all zero, if
+ * there is none. Otherwise the caller sets out->pipeline, and releases the result. */
+bool evidence_wanted_find_due(const struct regate *image, evidence_task_filter filter, void *data,
+                              struct evidence_wanted *out);
+void evidence_wanted_release(struct evidence_wanted *wanted);
+
+#endif

@@ -1,0 +1,73 @@
+#include "promotion/evaluation/source_check.h"
+
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "promotion/gates/gate.h"
+#include "promotion/gates/gates.h"
+#include "promotion/gates/presence.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/policy/repository_map.h"
+#include "promotion/policy/stage_sources.h"
+#include "promotion/record/promotion.h"
+#include "store/catalog/changes.h"
+#include "store/catalog/name.h"
+
+#include <stdio.h>
+
+/* The text names only the item's own repository, because readers of the promotion may lack
+ * permission for the repositories of the other sources. */
+static void check_item(struct catalog_txn *txn, const struct stage *stage,
+                       const struct stage *source, const struct promotion_item *item,
+                       size_t *reads_left, struct gate_outcome *out)
+{
+    enum presence presence = PRESENCE_NO_TAG;
+    const char *absence = "has no valid repository name in stage";
+    char digest[DIGEST_TEXT_MAX];
+    struct buffer name;
+    struct reason why;
+
+    buffer_init(&name, NAME_MAX_SIZE);
+    if (repository_pattern_map(&stage->repos, &source->repos, item->target, &name, &why) == OK) {
+        presence = presence_find(txn, source, buffer_view(&name), &item->root, reads_left);
+        absence = presence_describe(presence);
+    }
+    if (presence != PRESENCE_IN_STAGE) {
+        digest_format(&item->root, digest);
+        gate_refuse(out, GATE_PENDING, "STAGE_MISSING");
+        out->awaited_repository = change_head(buffer_view(&name));
+        snprintf(out->text, sizeof out->text, "%.*s@%.19s %s %s", BYTES_ARG(item->source), digest,
+                 absence, source->name);
+        presence_advise(presence, source, out->next, sizeof out->next);
+    }
+    buffer_release(&name);
+}
+
+bool source_check(struct catalog_txn *txn, const struct stage *stage,
+                  const struct promotion *promotion, struct gate_outcome *out)
+{
+    const struct stage *source;
+    size_t used, reads_left = PRESENCE_READS_MAX;
+
+    if (stage->n_also_from == 0 || promotion_is(promotion, KIND_ROLLBACK) ||
+        promotion_is(promotion, KIND_SYNC)) {
+        return false;
+    }
+    *out =
+        (struct gate_outcome){.id = "sources", .type = "sources", .result = GATE_PASS, .code = ""};
+    for (size_t k = 0; (source = stage_source_at(stage, k)) != NULL; k++) {
+        for (size_t i = 0; i < promotion->n_items && out->result == GATE_PASS; i++) {
+            check_item(txn, stage, source, &promotion->items[i], &reads_left, out);
+        }
+    }
+    if (out->result != GATE_PASS) {
+        return true;
+    }
+    used = (size_t)snprintf(out->text, sizeof out->text, "every image is in the stages %s",
+                            stage->from->name);
+    for (size_t k = 0; k < stage->n_also_from && used < sizeof out->text; k++) {
+        used += (size_t)snprintf(out->text + used, sizeof out->text - used, ", %s",
+                                 stage->also_from[k]->name);
+    }
+    return true;
+}

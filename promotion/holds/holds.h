@@ -1,0 +1,23 @@
+#ifndef PROMOTION_HOLDS_HOLDS_H
+#define PROMOTION_HOLDS_HOLDS_H
+
+#include "base/bytes.h"
+#include "promotion/record/hold_records.h"
+
+/* The commands that set and lift holds. */
+
+struct command_context;
+struct command_id;
+
+/* In apply, after a rollback of an automatic stage: hold its automatic promotions, or the images
+ * that were just rolled back would return by themselves. */
+void hold_automatic(const struct command_context *context, const struct promotion *rollback);
+
+/* ERROR_EXISTS: the id is taken. ERROR_TOO_LARGE: HOLDS_MAX are in force. */
+void command_hold_put(struct buffer *out, const struct command_id *id, struct bytes actor,
+                      const struct hold *hold);
+/* ERROR_NOT_FOUND. */
+void command_hold_lift(struct buffer *out, const struct command_id *id, struct bytes actor,
+                       struct bytes hold, struct bytes reason);
+
+#endif

@@ -1,0 +1,413 @@
+#include "promotion/lifecycle/create.h"
+
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "base/failpoint.h"
+#include "base/memory.h"
+#include "base/pack.h"
+#include "base/text/name.h"
+#include "promotion/lifecycle/supersede.h"
+#include "promotion/pipelines/policy_load.h"
+#include "promotion/plans/candidate.h"
+#include "promotion/plans/linked.h"
+#include "promotion/plans/plan.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/record/apply.h"
+#include "promotion/record/attachment.h"
+#include "promotion/record/idempotency.h"
+#include "promotion/record/promotion.h"
+#include "store/catalog/audit/trail.h"
+#include "store/catalog/command.h"
+#include "store/catalog/level.h"
+#include "store/catalog/name.h"
+
+#include <stdlib.h>
+
+/* promotion.create: [id, key, request hash, kind, pipeline, to, reason, answers,
+ *   [[source, root or nil, tag, [tag, ...]], ...], [[target, tag, digest or nil], ...]].
+ * promotion.create-linked has one id for each stage in its first field, and appends [stage, ...].
+ *
+ *   check the request --> plan --> supersede others --> save it as open
+ *
+ * A request repeated with the same key gets the promotion of the first. A refusal fails the
+ * command, which then stores nothing, so the promotions that it would have superseded stay open. */
+
+#define EXPECTS_MAX ((size_t)PROMOTION_ITEMS_MAX * PROMOTION_TAGS_MAX)
+
+/* Without this refusal, a promotion could remove a bad report from an image in a stage that is
+ * closed to pushes. */
+#define REFUSED_ATTACHMENT                                                                         \
+    "tag %.*s holds the attachments of an image: promote that image, and its attachments are "     \
+    "promoted with it"
+
+static enum error check_item(const struct promotion_request_item *item, struct reason *why)
+{
+    size_t i;
+
+    if (!repository_name_is_valid(item->source)) {
+        return fail(why, ERROR_INVALID, "repo \"%.*s\" is not a valid repository name",
+                    item->source.size > 80 ? 80 : (int)item->source.size,
+                    (const char *)item->source.data);
+    }
+    if ((item->root.algorithm == 0) == (item->tag.size == 0)) {
+        return fail(why, ERROR_INVALID, "%.*s: specify either a digest or a tag",
+                    BYTES_ARG(item->source));
+    }
+    if (item->tag.size > 0 && !tag_is_valid(item->tag)) {
+        return fail(why, ERROR_INVALID, "%.*s: the tag to promote is not valid",
+                    BYTES_ARG(item->source));
+    }
+    if (attachment_tag_is(item->tag)) {
+        return fail(why, ERROR_INVALID, REFUSED_ATTACHMENT, BYTES_ARG(item->tag));
+    }
+    if (item->n_tags > PROMOTION_TAGS_MAX) {
+        return fail(why, ERROR_INVALID, "%.*s: at most %d tags are allowed",
+                    BYTES_ARG(item->source), PROMOTION_TAGS_MAX);
+    }
+    for (i = 0; i < item->n_tags; i++) {
+        if (!tag_is_valid(item->tags[i])) {
+            return fail(why, ERROR_INVALID, "%.*s: \"%.*s\" is not a valid tag",
+                        BYTES_ARG(item->source),
+                        item->tags[i].size > 128 ? 128 : (int)item->tags[i].size,
+                        (const char *)item->tags[i].data);
+        }
+        if (attachment_tag_is(item->tags[i])) {
+            return fail(why, ERROR_INVALID, REFUSED_ATTACHMENT, BYTES_ARG(item->tags[i]));
+        }
+    }
+    return OK;
+}
+
+enum error promotion_request_check(const struct promotion_request *request, struct reason *why)
+{
+    enum error error = OK;
+    size_t i;
+
+    if (!pipeline_name_is_valid(request->pipeline) || !pipeline_name_is_valid(request->to)) {
+        return fail(why, ERROR_INVALID,
+                    "a promotion requires \"pipeline\" and \"to\": the names of the pipeline and "
+                    "of the target stage");
+    }
+    if (request->kind > KIND_SYNC) {
+        return fail(why, ERROR_INVALID, "kind must be promote, rollback or sync");
+    }
+    if (request->n_items == 0 || request->n_items > PROMOTION_ITEMS_MAX) {
+        return fail(why, ERROR_INVALID, "a promotion must have 1 to %d items", PROMOTION_ITEMS_MAX);
+    }
+    if (request->reason.size > PROMOTION_TEXT_MAX) {
+        return fail(why, ERROR_INVALID, "the reason is longer than %d bytes", PROMOTION_TEXT_MAX);
+    }
+    for (i = 0; i < request->n_items && error == OK; i++) {
+        error = check_item(&request->items[i], why);
+    }
+    for (i = 0; i < request->n_expects && error == OK; i++) {
+        if (!repository_name_is_valid(request->expects[i].target) ||
+            !tag_is_valid(request->expects[i].tag)) {
+            error = fail(why, ERROR_INVALID,
+                         "expect: each key must be a \"repository:tag\" in the target stage");
+        }
+    }
+    return error;
+}
+
+static void read_item(struct unpacker *in, struct promotion_request_item *item)
+{
+    size_t i, n;
+
+    unpack_array_of(in, 4);
+    item->source = unpack_string(in, NAME_MAX_SIZE);
+    unpack_digest(in, &item->root);
+    item->tag = unpack_string(in, TAG_MAX_SIZE);
+    n = unpack_array(in);
+    for (i = 0; i < n && i < PROMOTION_TAGS_MAX; i++) {
+        item->tags[item->n_tags++] = unpack_string(in, TAG_MAX_SIZE);
+    }
+}
+
+/* Items beyond the limits stay unread, and the final check fails. */
+static void read_request(struct unpacker *in, struct promotion_request *out)
+{
+    size_t i, n;
+
+    out->kind = (enum promotion_kind)unpack_uint(in);
+    out->pipeline = unpack_string(in, PIPELINE_NAME_MAX);
+    out->to = unpack_string(in, PIPELINE_NAME_MAX);
+    out->reason = unpack_string(in, PROMOTION_TEXT_MAX);
+    out->answers = unpack_string(in, ANSWERS_MAX);
+    n = unpack_array(in);
+    out->n_items = n > PROMOTION_ITEMS_MAX ? 0 : n;
+    out->items = memory_zero((out->n_items + 1) * sizeof *out->items);
+    for (i = 0; i < out->n_items; i++) {
+        read_item(in, &out->items[i]);
+    }
+    n = unpack_array(in);
+    out->n_expects = n > EXPECTS_MAX ? 0 : n;
+    out->expects = memory_zero((out->n_expects + 1) * sizeof *out->expects);
+    for (i = 0; i < out->n_expects; i++) {
+        unpack_array_of(in, 3);
+        out->expects[i].target = unpack_string(in, NAME_MAX_SIZE);
+        out->expects[i].tag = unpack_string(in, TAG_MAX_SIZE);
+        unpack_digest(in, &out->expects[i].digest);
+    }
+}
+
+static json_t *tag_details(const struct promotion_item *item)
+{
+    json_t *tags = json_object();
+    size_t i;
+
+    for (i = 0; i < item->n_tags; i++) {
+        char name[TAG_MAX_SIZE + 1] = "", expect[DIGEST_TEXT_MAX] = "";
+
+        memcpy(name, item->tags[i].name.data, item->tags[i].name.size);
+        if (item->tags[i].expect.algorithm != 0) {
+            digest_format(&item->tags[i].expect, expect);
+        }
+        json_object_set_new(tags, name, expect[0] != '\0' ? json_string(expect) : json_null());
+    }
+    return tags;
+}
+
+json_t *apply_plan_details(const struct promotion *promotion)
+{
+    json_t *items = json_array();
+    char plan[DIGEST_TEXT_MAX], policy[DIGEST_TEXT_MAX];
+    size_t i;
+
+    for (i = 0; i < promotion->n_items; i++) {
+        const struct promotion_item *item = &promotion->items[i];
+        char root[DIGEST_TEXT_MAX], closure[DIGEST_TEXT_MAX];
+
+        digest_format(&item->root, root);
+        digest_format(&item->closure_hash, closure);
+        json_array_append_new(
+            items, json_pack("{s:s%, s:s%, s:s, s:s, s:I, s:o}", "from", item->source.data,
+                             item->source.size, "to", item->target.data, item->target.size,
+                             "digest", root, "closure_hash", closure, "digests",
+                             (json_int_t)item->closure_n, "tags", tag_details(item)));
+    }
+    digest_format(&promotion->plan_hash, plan);
+    digest_format(&promotion->policy_revision, policy);
+    return json_pack("{s:s, s:s, s:s%, s:o}", "plan_hash", plan, "policy_revision", policy, "stage",
+                     promotion->to.data, promotion->to.size, "items", items);
+}
+
+enum error apply_open(const struct command_context *context, const struct pipeline *pipeline,
+                      const struct promotion_request *request, struct promotion *promotion,
+                      struct reason *why)
+{
+    enum error error = plan_make(context->txn, pipeline, request, promotion, why);
+    struct candidate candidate;
+
+    if (error == OK) {
+        error = stage_supersede(context, pipeline_stage(pipeline, promotion->to), promotion, why);
+    }
+    if (error != OK) {
+        return error;
+    }
+    promotion->created_ms = promotion->updated_ms = context->time_ms;
+    promotion->plans = 1;
+    candidate_of(pipeline, promotion, &candidate);
+    promotion->candidate = candidate.id;
+    candidate_keep(context, promotion->pipeline, &candidate);
+    candidate_release(&candidate);
+    FAILPOINT("promotion.before_create");
+    promotion_save(context->txn, promotion);
+    audit_append(context, "promotion.requested", promotion->pipeline, promotion->id,
+                 apply_plan_details(promotion));
+    return OK;
+}
+
+/* A command that creates one promotion for each of its stages. */
+struct creation {
+    struct bytes ids, key;
+    struct digest request_hash;
+    struct promotion_request request;
+    struct linked_stages stages;
+};
+
+static enum error create_one(const struct command_context *context, const struct pipeline *pipeline,
+                             const struct creation *creation, size_t index, struct reason *why)
+{
+    struct promotion_request part;
+    struct promotion promotion;
+    enum error error;
+
+    linked_request_part(pipeline, &creation->request, &creation->stages, index, &part);
+    promotion_init(&promotion, part.n_items);
+    promotion.id = linked_id(creation->ids, index);
+    promotion.key = creation->key;
+    promotion.linked = creation->stages.n > 1 ? creation->ids : BYTES_NONE;
+    promotion.requester = context->actor;
+    promotion.needs_right = context->rights.size > 0;
+    error = apply_open(context, pipeline, &part, &promotion, why);
+    if (creation->stages.n > 1 && error != OK) {
+        linked_explain(part.to, why);
+    } else if (creation->stages.n > 1) {
+        error = linked_size_check(&promotion, creation->stages.n, why);
+    }
+    promotion_release(&promotion);
+    free(part.expects);
+    return error;
+}
+
+static void create(const struct command_context *context, const struct creation *creation,
+                   struct outcome *outcome)
+{
+    struct bytes first = linked_id(creation->ids, 0);
+    struct pipeline *pipeline = NULL;
+    struct reason why = {""};
+    enum error error = policy_load(context->txn, creation->request.pipeline, &pipeline, &why);
+
+    for (size_t i = 0; i < creation->stages.n && error == OK; i++) {
+        error = create_one(context, pipeline, creation, i, &why);
+    }
+    pipeline_release(pipeline);
+    if (error != OK) {
+        (void)outcome_fail(outcome, error, "%s", why.text);
+        return;
+    }
+    if (creation->key.size > 0) {
+        idempotency_save(context->txn, context->actor, creation->key, context->index, first,
+                         &creation->request_hash);
+    }
+    FAILPOINT("promotion.after_create");
+    apply_answer(outcome, first, OK, "", "", false);
+}
+
+/* Users cannot request automatic promotions. The leader requests them for remotes, which exist only
+ * from their feature level on. */
+static enum error check_request(const struct command_context *context,
+                                const struct promotion_request *request, struct reason *why)
+{
+    struct promotion_request checked = *request;
+
+    if (request->kind == KIND_AUTOMATIC && catalog_level(context->txn) >= LEVEL_REMOTES &&
+        bytes_starts_with(context->actor, BYTES_LITERAL("remote/"))) {
+        checked.kind = KIND_PROMOTE;
+    }
+    return promotion_request_check(&checked, why);
+}
+
+static bool is_stored(struct catalog_txn *txn, struct bytes id)
+{
+    struct promotion promotion;
+
+    if (promotion_load(txn, id, &promotion) != OK) {
+        return false;
+    }
+    promotion_release(&promotion);
+    return true;
+}
+
+/* Fails the outcome if the promotion, or one that is linked to it, was removed from the history. A
+ * response with only the remaining ones could report a success that never happened. */
+static bool is_in_history(struct catalog_txn *txn, struct bytes id, struct outcome *outcome)
+{
+    struct promotion promotion = {0};
+    bool is_kept = promotion_load(txn, id, &promotion) == OK;
+
+    for (size_t i = 0; is_kept && i < linked_count(promotion.linked); i++) {
+        id = linked_id(promotion.linked, i);
+        is_kept = is_stored(txn, id);
+    }
+    if (!is_kept) {
+        (void)outcome_fail(outcome, ERROR_IDEMPOTENCY,
+                           "this Idempotency-Key was used for promotion %.*s, which has since been "
+                           "removed from the history: use a new key",
+                           BYTES_ARG(id));
+    }
+    promotion_release(&promotion);
+    return is_kept;
+}
+
+static bool answer_repeat(const struct command_context *context, struct bytes key,
+                          const struct digest *request_hash, struct outcome *outcome)
+{
+    struct digest first;
+    struct bytes id;
+
+    if (key.size == 0 || idempotency_find(context->txn, context->actor, key, &id, &first) != OK) {
+        return false;
+    }
+    if (!is_in_history(context->txn, id, outcome)) {
+        return true;
+    }
+    if (digest_equal(&first, request_hash)) {
+        apply_answer(outcome, id, OK, "", "", true);
+    } else {
+        (void)outcome_fail(outcome, ERROR_IDEMPOTENCY,
+                           "this Idempotency-Key was used for another request, which became "
+                           "promotion %.*s: use a new key",
+                           BYTES_ARG(id));
+    }
+    return true;
+}
+
+static bool are_unused(struct catalog_txn *txn, struct bytes ids)
+{
+    for (size_t i = 0; i < linked_count(ids); i++) {
+        struct bytes id = linked_id(ids, i);
+
+        if (is_stored(txn, id) || linked_has(bytes_slice(ids, 0, i * PROMOTION_ID_SIZE), id)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* False: the command is malformed. The caller frees the request's lists in any case. */
+static bool read_creation(struct unpacker *in, bool is_linked, struct creation *out)
+{
+    size_t n = 1;
+
+    unpack_array_of(in, is_linked ? 11 : 10);
+    out->ids = unpack_string(in, (size_t)PROMOTION_ID_SIZE * LINKED_MAX);
+    out->key = unpack_string(in, PROMOTION_KEY_MAX);
+    unpack_digest(in, &out->request_hash);
+    read_request(in, &out->request);
+    if (is_linked) {
+        n = unpack_array(in);
+    }
+    for (out->stages.n = 0; out->stages.n < n && out->stages.n < LINKED_MAX; out->stages.n++) {
+        out->stages.names[out->stages.n] = is_linked ? unpack_string(in, PIPELINE_NAME_MAX)
+                                                     : out->request.to;
+    }
+    return unpack_end(in) == OK && n > 0 && out->ids.size == n * PROMOTION_ID_SIZE &&
+           bytes_find(out->ids, 0) < 0 && bytes_find(out->key, 0) < 0;
+}
+
+static void apply_creation(const struct command_context *context, struct unpacker *body,
+                           bool is_linked, struct outcome *outcome)
+{
+    struct creation creation = {0};
+    struct reason why = {""};
+
+    if (!read_creation(body, is_linked, &creation)) {
+        (void)outcome_fail(outcome, ERROR_INVALID, "promotion.create: malformed command");
+    } else if (answer_repeat(context, creation.key, &creation.request_hash, outcome)) {
+        /* A repeated request or an error: the outcome is set. */
+    } else if (check_request(context, &creation.request, &why) != OK ||
+               linked_stages_check(&creation.stages, &creation.request, &why) != OK) {
+        (void)outcome_fail(outcome, ERROR_INVALID, "%s", why.text);
+    } else if (!are_unused(context->txn, creation.ids)) {
+        (void)outcome_fail(outcome, ERROR_EXISTS, "this promotion id is already in use");
+    } else {
+        create(context, &creation, outcome);
+    }
+    free(creation.request.items);
+    free(creation.request.expects);
+}
+
+void apply_promotion_create(const struct command_context *context, struct unpacker *body,
+                            struct outcome *outcome)
+{
+    apply_creation(context, body, false, outcome);
+}
+
+void apply_promotion_create_linked(const struct command_context *context, struct unpacker *body,
+                                   struct outcome *outcome)
+{
+    apply_creation(context, body, true, outcome);
+}

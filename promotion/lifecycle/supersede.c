@@ -1,0 +1,239 @@
+#include "promotion/lifecycle/supersede.h"
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/record/promotion.h"
+#include "store/catalog/audit/trail.h"
+#include "store/catalog/command.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+/* An open promotion has rivals: others of its pipeline that lead to the same stage and set one of
+ * its tags, or, for automatic ones, a tag in one of its repositories. They are found first and
+ * ended afterwards, since the list of open promotions must not change while it is read. One that
+ * has lapsed is nobody's rival: it cannot commit. */
+
+typedef bool (*rival_test)(const struct promotion *promotion, const struct promotion *other);
+
+struct rivals {
+    char (*ids)[PROMOTION_ID_SIZE + 1]; /* Oldest first. */
+    size_t n, capacity;
+};
+
+static bool sets_tag(const struct promotion_item *item, struct bytes target, struct bytes tag)
+{
+    size_t i;
+
+    for (i = 0; i < item->n_tags && bytes_equal(item->target, target); i++) {
+        if (bytes_equal(item->tags[i].name, tag)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool share_tag(const struct promotion *a, const struct promotion *b)
+{
+    size_t i, k, t;
+
+    for (i = 0; i < a->n_items; i++) {
+        for (t = 0; t < a->items[i].n_tags; t++) {
+            for (k = 0; k < b->n_items; k++) {
+                if (sets_tag(&b->items[k], a->items[i].target, a->items[i].tags[t].name)) {
+                    return true;
+                }
+            }
+        }
+    }
+    return false;
+}
+
+static bool is_rival(const struct promotion *promotion, const struct promotion *other)
+{
+    return !promotion_is(other, KIND_ROLLBACK) && share_tag(promotion, other);
+}
+
+static bool is_automatic_rival(const struct promotion *promotion, const struct promotion *other)
+{
+    return promotion_is(other, KIND_AUTOMATIC) && share_tag(promotion, other);
+}
+
+static bool is_automatic_neighbour(const struct promotion *promotion, const struct promotion *other)
+{
+    size_t i, k;
+
+    for (i = 0; i < promotion->n_items && promotion_is(other, KIND_AUTOMATIC); i++) {
+        for (k = 0; k < other->n_items; k++) {
+            if (bytes_equal(promotion->items[i].target, other->items[k].target)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static bool is_older_neighbour(const struct promotion *promotion, const struct promotion *other)
+{
+    return other->created_ms < promotion->created_ms && is_automatic_neighbour(promotion, other);
+}
+
+static void add_rival(struct rivals *rivals, struct bytes id)
+{
+    if (rivals->n == rivals->capacity) {
+        rivals->capacity = rivals->capacity * 2 + 4;
+        rivals->ids = memory_resize(rivals->ids, rivals->capacity * sizeof *rivals->ids);
+    }
+    snprintf(rivals->ids[rivals->n++], PROMOTION_ID_SIZE + 1, "%.*s", BYTES_ARG(id));
+}
+
+/* Returns the other open promotions to the same stage. This walks over those of all pipelines, so
+ * do it only once for a promotion. The caller frees the ids of the result. */
+static struct rivals find_candidates(struct catalog_txn *txn, const struct promotion *promotion)
+{
+    struct rivals candidates = {.n = 0};
+    struct bytes id;
+
+    OPEN_PROMOTION_FOR_EACH (id, txn) {
+        if (promotion_leads_to(txn, id, promotion->pipeline, promotion->to) &&
+            !bytes_equal(id, promotion->id)) {
+            add_rival(&candidates, id);
+        }
+    }
+    return candidates;
+}
+
+/* Skips the candidates that have ended meanwhile. The caller frees the ids of the result. */
+static struct rivals find_rivals(struct catalog_txn *txn, const struct promotion *promotion,
+                                 const struct rivals *candidates, rival_test test)
+{
+    struct rivals rivals = {.n = 0};
+    struct promotion other;
+
+    for (size_t i = 0; i < candidates->n; i++) {
+        if (promotion_load(txn, bytes_of_string(candidates->ids[i]), &other) != OK) {
+            continue;
+        }
+        if (other.state == PROMOTION_OPEN && test(promotion, &other) &&
+            !promotion_has_lapsed(txn, &other)) {
+            add_rival(&rivals, other.id);
+        }
+        promotion_release(&other);
+    }
+    return rivals;
+}
+
+static void end_rival(const struct command_context *context, const char *id,
+                      const struct promotion *by, const char *why)
+{
+    struct promotion other;
+    char text[128];
+
+    if (promotion_load(context->txn, bytes_of_string(id), &other) != OK) {
+        return;
+    }
+    CHECK(other.state == PROMOTION_OPEN);
+    snprintf(text, sizeof text, "promotion %.*s %s", BYTES_ARG(by->id), why);
+    other.state = PROMOTION_SUPERSEDED;
+    other.code = BYTES_LITERAL("SUPERSEDED");
+    other.text = bytes_of_string(text);
+    other.updated_ms = context->time_ms;
+    promotion_save(context->txn, &other);
+    audit_append(context, "promotion.superseded", other.pipeline, other.id,
+                 json_pack("{s:s, s:s%}", "code", "SUPERSEDED", "by", by->id.data, by->id.size));
+    other.text = BYTES_NONE;
+    promotion_release(&other);
+}
+
+static void end_rivals(const struct command_context *context, const struct promotion *promotion,
+                       const struct rivals *candidates, rival_test test, const char *why)
+{
+    struct rivals rivals = find_rivals(context->txn, promotion, candidates, test);
+    size_t i;
+
+    for (i = 0; i < rivals.n; i++) {
+        end_rival(context, rivals.ids[i], promotion, why);
+    }
+    free(rivals.ids);
+}
+
+static void make_room(const struct command_context *context, const struct promotion *promotion,
+                      const struct rivals *candidates)
+{
+    struct rivals waiting =
+        find_rivals(context->txn, promotion, candidates, is_automatic_neighbour);
+
+    if (waiting.n >= AUTOMATIC_WAITING_MAX) {
+        end_rival(context, waiting.ids[waiting.n - 1], promotion, "is newer");
+    }
+    free(waiting.ids);
+}
+
+static enum error refuse_second(const struct command_context *context, const struct stage *stage,
+                                const struct promotion *promotion, const struct rivals *candidates,
+                                struct reason *why)
+{
+    struct rivals rivals = find_rivals(context->txn, promotion, candidates, is_rival);
+    enum error error = OK;
+
+    if (rivals.n > 0) {
+        error = fail(why, ERROR_CONFLICT,
+                     "promotion %s waits to set the same tag in stage %s: wait for its end, or "
+                     "cancel it",
+                     rivals.ids[0], stage->name);
+    }
+    free(rivals.ids);
+    return error;
+}
+
+static enum error follow_rule(const struct command_context *context, const struct stage *stage,
+                              const struct promotion *promotion, const struct rivals *candidates,
+                              struct reason *why)
+{
+    static const char same_tag[] = "asks for the same tag";
+
+    if (promotion_is(promotion, KIND_AUTOMATIC)) {
+        end_rivals(context, promotion, candidates, is_automatic_rival, same_tag);
+        make_room(context, promotion, candidates);
+    }
+    switch (stage->supersede) {
+    case SUPERSEDE_NOTHING:
+        return OK;
+    case SUPERSEDE_FAIL:
+        return promotion_is(promotion, KIND_ROLLBACK)
+                   ? OK
+                   : refuse_second(context, stage, promotion, candidates, why);
+    case SUPERSEDE_PENDING:
+        if (!promotion_is(promotion, KIND_AUTOMATIC)) {
+            end_rivals(context, promotion, candidates, is_rival, same_tag);
+        }
+        return OK;
+    }
+    IMPOSSIBLE("no such rule");
+}
+
+enum error stage_supersede(const struct command_context *context, const struct stage *stage,
+                           const struct promotion *promotion, struct reason *why)
+{
+    struct rivals candidates;
+    enum error error;
+
+    if (stage->supersede == SUPERSEDE_NOTHING && !promotion_is(promotion, KIND_AUTOMATIC)) {
+        return OK;
+    }
+    candidates = find_candidates(context->txn, promotion);
+    error = follow_rule(context, stage, promotion, &candidates, why);
+    free(candidates.ids);
+    return error;
+}
+
+void supersede_older(const struct command_context *context, const struct promotion *promotion)
+{
+    struct rivals candidates = find_candidates(context->txn, promotion);
+
+    end_rivals(context, promotion, &candidates, is_older_neighbour, "brought a newer image");
+    free(candidates.ids);
+}

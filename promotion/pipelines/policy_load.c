@@ -1,0 +1,186 @@
+#include "promotion/pipelines/policy_load.h"
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/text/field_name.h"
+#include "promotion/evidence/trust.h"
+#include "promotion/gates/gate_kinds.h"
+#include "promotion/gates/scan_settings.h"
+#include "promotion/pipelines/pipeline_parse.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/policy/policy.h"
+#include "promotion/policy/repository_map.h"
+#include "store/catalog/level.h"
+#include "store/catalog/matching.h"
+#include "store/catalog/stage_rules.h"
+
+enum error policy_load(struct catalog_txn *txn, struct bytes name, struct pipeline **out,
+                       struct reason *why)
+{
+    struct policy_record record;
+    enum error error = policy_find(txn, name, &record);
+
+    if (error != OK) {
+        return fail(why, error,
+                    "there is no pipeline \"%.*s\": see `caisson pipeline list`, or make it with "
+                    "`caisson pipeline apply -f FILE`",
+                    name.size > 64 ? 64 : (int)name.size, (const char *)name.data);
+    }
+    return pipeline_parse(record.document, name, out, why);
+}
+
+static enum error check_apart(const struct pipeline *pipeline, const struct pipeline *other,
+                              struct reason *why)
+{
+    for (size_t i = 0; i < pipeline->n_stages; i++) {
+        for (size_t k = 0; k < other->n_stages; k++) {
+            const struct stage *ours = &pipeline->stages[i], *theirs = &other->stages[k];
+
+            if (repository_pattern_overlap(&ours->repos, &theirs->repos)) {
+                return fail(why, ERROR_INVALID,
+                            "stage %s: %s \"%.*s\" overlap \"%.*s\" of pipeline %s: a repository "
+                            "can belong to only one pipeline",
+                            ours->name, field_name("repos"), BYTES_ARG(ours->repos.text),
+                            BYTES_ARG(theirs->repos.text), other->name);
+            }
+        }
+    }
+    return OK;
+}
+
+static enum error check_receipts(const struct pipeline *pipeline, const struct pipeline *other,
+                                 struct reason *why)
+{
+    enum error error = OK;
+
+    for (size_t i = 0; i < pipeline->n_stages && error == OK; i++) {
+        error = pipeline_check_receipts(other, &pipeline->stages[i], why);
+    }
+    return error;
+}
+
+static enum error refuse_groups(const char *place, struct reason *why)
+{
+    return fail(why, ERROR_INVALID,
+                "%s: cluster groups require a newer version on all nodes: upgrade them first",
+                place);
+}
+
+/* Older members refuse an unknown type of gate with ERROR_INVALID. This one must do the same, since
+ * results are part of the state. */
+static enum error check_levels(struct catalog_txn *txn, const struct pipeline *pipeline,
+                               struct reason *why)
+{
+    unsigned level = catalog_level(txn);
+    const char *time = level < LEVEL_CLIENTS ? pipeline_offset_time(pipeline) : NULL;
+    size_t i, k;
+
+    if (time != NULL) {
+        return fail(
+            why, ERROR_INVALID,
+            "%s: write it in UTC, such as 2026-12-24T18:00:00Z, until all nodes are upgraded",
+            time);
+    }
+    if (level < LEVEL_GUARANTEES && trust_has_trusted_root(pipeline->trust)) {
+        return fail(why, ERROR_INVALID, "roots: use pem instead of %s until all nodes are upgraded",
+                    field_name("trustedRoot"));
+    }
+    if (level < LEVEL_GUARANTEES && trust_has_scanner(pipeline->trust)) {
+        return fail(why, ERROR_INVALID,
+                    "keys: a scanner requires a newer version on all nodes: upgrade them first");
+    }
+    if (pipeline->changes.level > level) {
+        return refuse_groups("changes", why);
+    }
+    for (i = 0; i < pipeline->n_stages; i++) {
+        const struct stage *stage = &pipeline->stages[i];
+
+        if (stage->override.level > level) {
+            return refuse_groups(stage->name, why);
+        }
+        if (stage->is_remote && level < LEVEL_REMOTES) {
+            return fail(
+                why, ERROR_INVALID,
+                "stage %s: write must be open or promotion-only until all nodes are upgraded",
+                stage->name);
+        }
+        for (k = 0; k < stage->n_gates; k++) {
+            unsigned needed = gate_level(&stage->gates[k]);
+
+            if (needed > level) {
+                return fail(why, ERROR_INVALID,
+                            "stage %s, gate %s: it requires feature level %u, but the cluster is "
+                            "at level %u: upgrade all nodes first",
+                            stage->name, stage->gates[k].id, needed, level);
+            }
+        }
+    }
+    return OK;
+}
+
+static enum error check_scan_gates(struct catalog_txn *txn, const struct pipeline *pipeline,
+                                   struct reason *why)
+{
+    struct pipeline *in_force = NULL;
+    enum error error;
+
+    if (catalog_level(txn) < LEVEL_VERIFIED) {
+        return OK;
+    }
+    if (policy_load(txn, bytes_of_string(pipeline->name), &in_force, NULL) != OK) {
+        in_force = NULL;
+    }
+    error = scan_settings_check(txn, pipeline, in_force, why);
+    pipeline_release(in_force);
+    return error;
+}
+
+/* The write rules have the patterns and the receipts of all stages, so most other pipelines need
+ * not be parsed. */
+static bool may_conflict(const struct pipeline *pipeline, const struct stage_rule *rule)
+{
+    for (size_t i = 0; i < pipeline->n_stages; i++) {
+        const struct stage *stage = &pipeline->stages[i];
+
+        if (repository_globs_may_meet(stage->repos.text, rule->pattern) ||
+            (stage->receipts.size > 0 &&
+             repository_globs_may_meet(stage->receipts, rule->pattern))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum error check_other(struct catalog_txn *txn, const struct pipeline *pipeline,
+                              struct bytes name, struct reason *why)
+{
+    struct pipeline *other = NULL;
+    enum error error = policy_load(txn, name, &other, why);
+
+    error = error != OK ? error : check_apart(pipeline, other, why);
+    error = error != OK ? error : check_receipts(pipeline, other, why);
+    error = error != OK ? error : check_receipts(other, pipeline, why);
+    pipeline_release(other);
+    return error;
+}
+
+enum error policy_check(struct catalog_txn *txn, const struct pipeline *pipeline,
+                        struct reason *why)
+{
+    enum error error = check_levels(txn, pipeline, why);
+    struct bytes checked = BYTES_NONE;
+    struct stage_rule rule;
+
+    error = error != OK ? error : check_scan_gates(txn, pipeline, why);
+    STAGE_RULE_FOR_EACH (rule, txn) {
+        if (error != OK) {
+            break;
+        }
+        if (may_conflict(pipeline, &rule) && !bytes_equal(rule.pipeline, checked) &&
+            !bytes_equal_string(rule.pipeline, pipeline->name)) {
+            checked = rule.pipeline;
+            error = check_other(txn, pipeline, checked, why);
+        }
+    }
+    return error;
+}

@@ -1,0 +1,20 @@
+#ifndef PROMOTION_PIPELINES_POLICY_LOAD_H
+#define PROMOTION_PIPELINES_POLICY_LOAD_H
+
+#include "base/bytes.h"
+#include "base/error.h"
+
+/* Stored pipelines (promotion/policy/policy.h), parsed. */
+
+struct catalog_txn;
+struct pipeline;
+
+/* The document in force, parsed; pipeline_release() it. ERROR_NOT_FOUND with a sentence. */
+enum error policy_load(struct catalog_txn *txn, struct bytes name, struct pipeline **out,
+                       struct reason *why) MUST_USE;
+/* Check that the pipeline may come into force. ERROR_INVALID: its repositories overlap another's,
+ * a member does not know one of its gate types yet, or a gate excludes a scanner that it names. */
+enum error policy_check(struct catalog_txn *txn, const struct pipeline *pipeline,
+                        struct reason *why) MUST_USE;
+
+#endif

@@ -1,0 +1,58 @@
+#ifndef PROMOTION_PLANS_PLAN_H
+#define PROMOTION_PLANS_PLAN_H
+
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "promotion/record/promotion.h"
+
+/* The plan of a promotion, derived from the replicated state alone: the target of each image, all
+ * content that moves with it, the tags to set and the digests they must name until then. The plan
+ * hash covers all of it. Approvals are given to a plan hash, so a changed plan voids them. */
+
+struct catalog_txn;
+struct pipeline;
+
+/* One image of a request. Bytes are borrowed. */
+struct promotion_request_item {
+    struct bytes source;
+    struct digest root; /* Algorithm 0: use the image that tag names. */
+    struct bytes tag;   /* A tag of the source; empty if root is given. */
+    /* The tags to set in the target; none: the source's tag, if any. */
+    struct bytes tags[PROMOTION_TAGS_MAX];
+    size_t n_tags;
+};
+
+/* The digest that the requester expects under a tag of the target (algorithm 0: no such tag).
+ * Without it, the plan expects the digest that the tag names at the time of the request. */
+struct promotion_expect {
+    struct bytes target, tag;
+    struct digest digest;
+};
+
+struct promotion_request {
+    struct bytes pipeline, to, reason;
+    struct bytes answers; /* As in struct promotion. */
+    enum promotion_kind kind;
+    struct promotion_request_item *items;
+    size_t n_items;
+    struct promotion_expect *expects;
+    size_t n_expects;
+};
+
+/* Fill in the promotion's stages, items and hashes. It must be initialised with as many items as
+ * the request has, and borrows from the request. ERROR_INVALID and the errors of closure_find() and
+ * stage_tags_check(), with a sentence. */
+enum error plan_make(struct catalog_txn *txn, const struct pipeline *pipeline,
+                     const struct promotion_request *request, struct promotion *out,
+                     struct reason *why) MUST_USE;
+
+/* Plan a loaded promotion again: same images, tags and expectations, but the current policy and
+ * closures. Changes its stages, targets and hashes. Errors as for plan_make(). */
+enum error plan_again(struct catalog_txn *txn, const struct pipeline *pipeline,
+                      struct promotion *promotion, struct reason *why) MUST_USE;
+
+/* True if the target already has everything that this planned sync would bring. */
+bool plan_brings_nothing(struct catalog_txn *txn, const struct promotion *promotion);
+
+#endif

@@ -1,0 +1,245 @@
+#include "promotion/releases/environment.h"
+
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/policy/repository_map.h"
+#include "promotion/record/attachment.h"
+#include "promotion/record/promotion.h"
+#include "store/catalog/content/tags.h"
+#include "store/catalog/cut_marks.h"
+#include "store/catalog/history_lifetimes.h"
+#include "store/catalog/remotes/remotes.h"
+#include "store/catalog/table.h"
+
+enum error environment_of_revision(struct catalog_txn *txn, const struct pipeline *pipeline,
+                                   const struct stage *stage, uint64_t revision,
+                                   struct environment_instant *out, struct reason *why)
+{
+    struct bytes name = bytes_of_string(pipeline->name), to = bytes_of_string(stage->name), id;
+    struct promotion promotion;
+
+    if (promotion_of_revision(txn, name, to, revision, &id) != OK ||
+        promotion_load(txn, id, &promotion) != OK) {
+        uint64_t last = promotion_stage_revision(txn, name, to);
+
+        if (revision >= 1 && revision <= last) {
+            return fail(why, ERROR_NOT_FOUND,
+                        "revision %llu of stage %s was removed from the history, because its "
+                        "images were deleted: caisson stage history lists the remaining revisions",
+                        (unsigned long long)revision, stage->name);
+        }
+        if (last <= 1) {
+            return fail(
+                why, ERROR_NOT_FOUND, "stage %s of pipeline %s has %s", stage->name, pipeline->name,
+                last == 0 ? "no revision yet: nothing was promoted to it" : "only revision 1");
+        }
+        return fail(why, ERROR_NOT_FOUND, "stage %s of pipeline %s has the revisions 1 to %llu",
+                    stage->name, pipeline->name, (unsigned long long)last);
+    }
+    /* Commands that arrive together share an index, but each has a time of its own. */
+    *out = (struct environment_instant){.time_ms = promotion.committed_ms};
+    promotion_release(&promotion);
+    return OK;
+}
+
+static bool is_reached(struct catalog_txn *txn, struct bytes id,
+                       const struct environment_instant *instant)
+{
+    struct promotion promotion;
+    bool is_reached;
+
+    if (promotion_load(txn, id, &promotion) != OK) {
+        return true;
+    }
+    is_reached = instant->time_ms > 0 ? promotion.committed_ms <= instant->time_ms
+                                      : promotion.commit_index <= instant->index;
+    promotion_release(&promotion);
+    return is_reached;
+}
+
+/* May something that was cut have ended after the instant? */
+static bool is_before_cut(const struct environment_instant *instant, const struct cut_mark *mark)
+{
+    return !instant->is_now &&
+           (instant->time_ms > 0 ? instant->time_ms < mark->time_ms : instant->index < mark->index);
+}
+
+uint64_t environment_revision(struct catalog_txn *txn, const struct pipeline *pipeline,
+                              const struct stage *stage, const struct environment_instant *instant)
+{
+    struct bytes name = bytes_of_string(pipeline->name), to = bytes_of_string(stage->name), id;
+    uint64_t revision = promotion_stage_revision(txn, name, to), least = 0;
+    const struct cut_mark mark = catalog_cut_mark(txn, HISTORY_PROMOTIONS, BYTES_NONE);
+
+    while (!instant->is_now && least < revision) {
+        uint64_t middle = revision - (revision - least) / 2;
+        uint64_t kept = promotion_revision_before(txn, name, to, middle + 1);
+
+        if (promotion_of_revision(txn, name, to, kept, &id) != OK || is_reached(txn, id, instant)) {
+            least = middle;
+        } else {
+            revision = kept - 1;
+        }
+    }
+    /* The search ends at the last of the revisions that were cut between two others. */
+    if (revision > 0 && is_before_cut(instant, &mark) &&
+        promotion_of_revision(txn, name, to, revision, &id) != OK) {
+        return ENVIRONMENT_REVISION_UNKNOWN;
+    }
+    return revision;
+}
+
+enum error environment_check_kept(struct catalog_txn *txn, const struct environment_part *part,
+                                  struct reason *why)
+{
+    struct bytes repository, capture;
+    char time[CLOCK_TEXT_MAX];
+    uint64_t complete_ms = 0;
+    struct cut_mark mark;
+
+    if (part->instant.is_now) {
+        return OK;
+    }
+    TAG_CUT_FOR_EACH (repository, mark, txn) {
+        if (mark.time_ms > complete_ms && is_before_cut(&part->instant, &mark) &&
+            (part->only.size > 0
+                 ? bytes_equal(repository, part->only)
+                 : repository_pattern_match(&part->stage->repos, repository, &capture))) {
+            complete_ms = mark.time_ms;
+        }
+    }
+    if (complete_ms == 0) {
+        return OK;
+    }
+    clock_format(complete_ms, time);
+    return fail(why, ERROR_NOT_FOUND,
+                "the content of stage %s at that time is no longer known, because its tag history "
+                "only goes back to %s (see caisson gc show)",
+                part->stage->name, time);
+}
+
+bool environment_is_at(const struct tag_interval *interval,
+                       const struct environment_instant *instant)
+{
+    if (instant->is_now) {
+        return interval->to_index == 0;
+    }
+    if (instant->time_ms > 0) {
+        return interval->from_ms <= instant->time_ms &&
+               (interval->to_index == 0 || interval->to_ms > instant->time_ms);
+    }
+    return interval->from_index <= instant->index &&
+           (interval->to_index == 0 || interval->to_index > instant->index);
+}
+
+/* The history of the current repository, if that is in the part. */
+static struct table_cursor intervals_of(const struct environment_walk *walk)
+{
+    const struct environment_part *part = &walk->part;
+    struct bytes name = walk->repository, capture;
+    int order = bytes_compare(name, part->after_repository);
+
+    /* What a remote left under a stage's names, before that was refused, is not served. */
+    if (name.size == 0 || order < 0 ||
+        !repository_pattern_match(&part->stage->repos, name, &capture) ||
+        (part->stage->is_promotion_only && remote_of_repository(walk->txn, name, NULL))) {
+        return table_cursor_none();
+    }
+    return tag_interval_cursor_after(walk->txn, name, order == 0 ? part->after_tag : BYTES_NONE);
+}
+
+struct environment_walk environment_walk(struct catalog_txn *txn,
+                                         const struct environment_part *part)
+{
+    struct environment_walk walk = {.txn = txn, .part = *part};
+
+    /* Not the repositories of today: one that was emptied since has disappeared. */
+    walk.repository = part->only.size > 0 ? part->only
+                      : part->after_repository.size > 0
+                          ? part->after_repository
+                          : catalog_next_with_history(txn, BYTES_NONE);
+    walk.intervals = intervals_of(&walk);
+    return walk;
+}
+
+bool environment_walk_next(struct environment_walk *walk, struct environment_tag *out)
+{
+    while (walk->repository.size > 0) {
+        while (tag_interval_next(&walk->intervals, &out->interval)) {
+            if (!attachment_tag_is(out->interval.tag) &&
+                environment_is_at(&out->interval, &walk->part.instant)) {
+                out->repository = walk->repository;
+                return true;
+            }
+        }
+        table_cursor_close(&walk->intervals);
+        walk->repository = walk->part.only.size > 0
+                               ? BYTES_NONE
+                               : catalog_next_with_history(walk->txn, walk->repository);
+        walk->intervals = intervals_of(walk);
+    }
+    return false;
+}
+
+void environment_walk_close(struct environment_walk *walk)
+{
+    table_cursor_close(&walk->intervals);
+}
+
+bool environment_had_tag(struct catalog_txn *txn, struct bytes repository, struct bytes tag,
+                         const struct environment_instant *instant)
+{
+    struct tag_interval interval;
+
+    INTERVAL_FOR_EACH (interval, txn, repository, tag) {
+        if (environment_is_at(&interval, instant)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool environment_lost_tag(struct catalog_txn *txn, struct bytes repository, struct bytes tag,
+                          const struct environment_instant *instant)
+{
+    const struct cut_mark mark = catalog_cut_mark(txn, HISTORY_TAGS, repository);
+    struct tag_interval first;
+
+    if (is_before_cut(instant, &mark)) {
+        INTERVAL_FOR_EACH (first, txn, repository, tag) {
+            return instant->time_ms > 0 ? first.from_ms <= instant->time_ms
+                                        : first.from_index <= instant->index;
+        }
+    }
+    return false;
+}
+
+/* Attachments that came along with an image passed no gate. */
+static bool is_promotion_of(const struct tag_interval *interval, const struct digest *digest)
+{
+    return !attachment_tag_is(interval->tag) && interval->from_promotion.size > 0 &&
+           digest_equal(&interval->digest, digest);
+}
+
+bool stage_ever_had(struct catalog_txn *txn, const struct promotion_item *item)
+{
+    struct tag_interval interval;
+
+    /* Usually the tag to restore had it, which spares a search of all tags for each item. */
+    if (item->n_tags > 0) {
+        INTERVAL_FOR_EACH_BACK (interval, txn, item->target, item->tags[0].name, SIZE_MAX) {
+            if (is_promotion_of(&interval, &item->root)) {
+                return true;
+            }
+        }
+    }
+    INTERVAL_FOR_EACH (interval, txn, item->target, BYTES_NONE) {
+        if (is_promotion_of(&interval, &item->root)) {
+            return true;
+        }
+    }
+    return false;
+}

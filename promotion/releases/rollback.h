@@ -1,0 +1,35 @@
+#ifndef PROMOTION_RELEASES_ROLLBACK_H
+#define PROMOTION_RELEASES_ROLLBACK_H
+
+#include "base/bytes.h"
+#include "base/error.h"
+
+/* Which tags a rollback sets. It undoes promotions, and not the work of retention rules: their
+ * images may be gone, and the rule would remove the tags again. */
+
+struct catalog_txn;
+struct promotion;
+struct stage;
+struct tag_interval;
+
+enum rollback_effect {
+    ROLLBACK_SAME,     /* The tag names the same image now. */
+    ROLLBACK_RESTORES, /* It gets its image back. */
+    ROLLBACK_LEAVES,   /* It was removed or pushed over, and stays as it is. */
+    ROLLBACK_BARRED,   /* The stage's rules for tags no longer let it move. */
+    ROLLBACK_FAILS,    /* A promotion moved it, and its image is gone. */
+    ROLLBACK_UNGATED,  /* A promotion moved it, and its image came by no promotion. */
+};
+
+/* The effect on a tag of a rollback to an instant in the interval `then`. */
+enum rollback_effect rollback_effect_of(struct catalog_txn *txn, const struct stage *stage,
+                                        struct bytes repository, struct bytes tag,
+                                        const struct tag_interval *then);
+
+/* The earlier rollback that would be undone if the tag got the image of `then` back: the one that
+ * last moved the tag away from that image. Release *out with promotion_release().
+ * ERROR_NOT_FOUND: something else moved it, or the promotion was cut from the history. */
+enum error rollback_find_undone(struct catalog_txn *txn, struct bytes repository,
+                                const struct tag_interval *then, struct promotion *out) MUST_USE;
+
+#endif

@@ -1,0 +1,399 @@
+#include "promotion/views/view.h"
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "base/json.h"
+#include "promotion/evaluation/evaluate.h"
+#include "promotion/gates/brief.h"
+#include "promotion/gates/gate.h"
+#include "promotion/gates/gate_kind.h"
+#include "promotion/gates/gate_kinds.h"
+#include "promotion/gates/gates.h"
+#include "promotion/holds/holds.h"
+#include "promotion/pipelines/policy_load.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/record/promotion.h"
+#include "promotion/views/approval_advice.h"
+#include "store/catalog/name.h"
+
+#include <stdio.h>
+
+json_t *view_hold(const struct hold *hold)
+{
+    return json_pack(
+        "{s:o, s:s, s:o, s:o, s:o, s:o, s:s, s:o, s:o, s:o, s:o}", "id", json_of_text(hold->id),
+        "kind", hold_kind_name(hold->kind), "pipeline", json_of_text(hold->pipeline), "stage",
+        json_of_text(hold->stage), "repositories", json_of_text(hold->repositories), "digest",
+        json_of_digest(&hold->digest), "mode", hold->blocks_pull ? "block-pull" : "block-promotion",
+        "reason", json_of_text(hold->reason), "by", json_of_text(hold->actor), "since",
+        json_of_time(hold->time_ms), "until", json_of_time(hold->until_ms));
+}
+
+/* Webhooks are objects with this type at any depth: gates may hold gates. */
+static void hide_urls(json_t *value)
+{
+    const char *type = json_member_string(value, "type"), *url = json_member_string(value, "url");
+    const char *host = url != NULL ? strstr(url, "//") : NULL;
+    json_t *member;
+    const char *key;
+    size_t i;
+
+    if (type != NULL && strcmp(type, "webhook") == 0 && host != NULL) {
+        size_t size = (size_t)(host - url) + 2 + strcspn(host + 2, "/?#");
+
+        if (url[size] != '\0') {
+            json_object_set_new(value, "url", json_sprintf("%.*s/ (hidden)", (int)size, url));
+        }
+    }
+    json_object_foreach(value, key, member)
+    {
+        hide_urls(member);
+    }
+    json_array_foreach(value, i, member)
+    {
+        hide_urls(member);
+    }
+}
+
+json_t *view_document(struct bytes document, bool is_whole)
+{
+    json_t *value = json_loadb((const char *)document.data, document.size, JSON_ALLOW_NUL, NULL);
+
+    if (value == NULL) {
+        return json_null();
+    }
+    if (!is_whole) {
+        hide_urls(value);
+    }
+    return value;
+}
+
+static json_t *view_item(const struct promotion_item *item)
+{
+    json_t *tags = json_array();
+    size_t i;
+
+    for (i = 0; i < item->n_tags; i++) {
+        json_array_append_new(tags,
+                              json_pack("{s:o, s:o}", "name", json_of_text(item->tags[i].name),
+                                        "expect", json_of_digest(&item->tags[i].expect)));
+    }
+    return json_pack("{s:o, s:o, s:o, s:o, s:I, s:I, s:o}", "repo", json_of_text(item->source),
+                     "target", json_of_text(item->target), "digest", json_of_digest(&item->root),
+                     "closure_hash", json_of_digest(&item->closure_hash), "digests",
+                     (json_int_t)item->closure_n, "bytes", (json_int_t)item->closure_bytes, "tags",
+                     tags);
+}
+
+static json_t *view_approval(const struct promotion *promotion, const struct approval *approval)
+{
+    return json_pack("{s:o, s:s, s:o, s:o, s:o, s:b}", "actor", json_of_text(approval->actor),
+                     "decision", approval->is_approval ? "approve" : "reject", "comment",
+                     json_of_text(approval->comment), "plan_hash",
+                     json_of_digest(&approval->plan_hash), "time", json_of_time(approval->time_ms),
+                     "is_for_this_plan", digest_equal(&approval->plan_hash, &promotion->plan_hash));
+}
+
+static json_t *view_override(const struct promotion *promotion, const struct override *override)
+{
+    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:b}", "actor", json_of_text(override->actor),
+                     "gates", json_of_text(override->gates), "reason",
+                     json_of_text(override->reason), "plan_hash",
+                     json_of_digest(&override->plan_hash), "time", json_of_time(override->time_ms),
+                     "until", json_of_time(override->until_ms), "is_for_this_plan",
+                     digest_equal(&override->plan_hash, &promotion->plan_hash));
+}
+
+/* The tags that a commit moved: {"prod/shop/web:stable": {"from", "to"}}. */
+static json_t *view_moved(const struct promotion *promotion)
+{
+    json_t *moved = json_object();
+    size_t i, k;
+
+    for (i = 0; i < promotion->n_items; i++) {
+        const struct promotion_item *item = &promotion->items[i];
+
+        for (k = 0; k < item->n_tags; k++) {
+            char name[NAME_MAX_SIZE + TAG_MAX_SIZE + 2];
+
+            snprintf(name, sizeof name, "%.*s:%.*s", BYTES_ARG(item->target),
+                     BYTES_ARG(item->tags[k].name));
+            json_object_set_new(moved, name,
+                                json_pack("{s:o, s:o}", "from",
+                                          json_of_digest(&item->tags[k].expect), "to",
+                                          json_of_digest(&item->root)));
+        }
+    }
+    return moved;
+}
+
+static json_t *view_evidence(const struct gate_outcome *gate)
+{
+    json_t *list = json_array();
+    size_t i;
+
+    for (i = 0; i < gate->n_evidence; i++) {
+        json_array_append_new(list, json_of_digest(&gate->evidence[i]));
+    }
+    return list;
+}
+
+json_t *view_gates(const struct evaluation *evaluation)
+{
+    json_t *gates = json_array();
+    size_t i;
+
+    for (i = 0; i < evaluation->n_gates; i++) {
+        const struct gate_outcome *gate = &evaluation->gates[i];
+        json_t *value = json_pack("{s:s, s:s, s:s, s:o}", "id", gate->id, "type", gate->type,
+                                  "result", gate_result_name(gate->result), "detail",
+                                  json_of_text(bytes_of_string(gate->text)));
+
+        if (gate->result != GATE_PASS) {
+            json_object_set_new(value, "code", json_string(gate->code));
+        }
+        if (gate->result != GATE_PASS && gate->result != GATE_OVERRIDDEN) {
+            json_object_set_new(value, "fix", json_of_text(bytes_of_string(gate->next)));
+        }
+        if (gate->result == GATE_FAIL && gate->is_by_scanner) {
+            json_object_set_new(value, "by_scanner", json_true());
+        }
+        if (gate->ready_ms != 0) {
+            json_object_set_new(value, "ready_at", json_of_time(gate->ready_ms));
+        }
+        if (gate->n_evidence > 0) {
+            json_object_set_new(value, "evidence", view_evidence(gate));
+        }
+        json_array_append_new(gates, value);
+    }
+    return gates;
+}
+
+static void add_steps(json_t *view, json_t *steps)
+{
+    if (json_array_size(steps) > 1) {
+        json_object_set(view, "fixes", steps);
+    }
+    json_decref(steps);
+}
+
+/* The gate of an outcome; NULL for one of the checks that every promotion has. */
+static const struct gate *gate_of(const struct stage *stage, const struct gate_outcome *outcome)
+{
+    for (size_t i = 0; stage != NULL && i < stage->n_gates; i++) {
+        const struct gate *gate = &stage->gates[i];
+
+        if (strcmp(gate->id, outcome->id) == 0 &&
+            strcmp(gate_type_name(gate), outcome->type) == 0) {
+            return gate;
+        }
+    }
+    return NULL;
+}
+
+void view_add_briefs(struct catalog_txn *txn, const struct stage *stage,
+                     const struct promotion *promotion, uint64_t now_ms,
+                     const struct evaluation *evaluation, json_t *gates)
+{
+    struct gate_input input = {txn, stage, NULL, promotion, now_ms};
+
+    for (size_t i = 0; i < evaluation->n_gates && i < json_array_size(gates); i++) {
+        input.gate = gate_of(stage, &evaluation->gates[i]);
+        gate_brief(&input, &evaluation->gates[i], json_array_get(gates, i));
+    }
+}
+
+void view_add_approvers(struct catalog_txn *txn, const struct promotion *promotion, uint64_t now_ms,
+                        const struct evaluation *evaluation, bool shows_members, json_t *gates)
+{
+    struct gate_input input = {txn, NULL, NULL, promotion, now_ms};
+    struct pipeline *pipeline = NULL;
+
+    for (size_t i = 0; i < evaluation->n_gates; i++) {
+        const struct gate_outcome *outcome = &evaluation->gates[i];
+        json_t *view = json_array_get(gates, i);
+
+        if (json_object_get(view, "fix") == NULL ||
+            strcmp(outcome->code, "APPROVALS_MISSING") != 0) {
+            continue;
+        }
+        if (pipeline == NULL && policy_load(txn, promotion->pipeline, &pipeline, NULL) == OK) {
+            input.stage = pipeline_stage(pipeline, promotion->to);
+        }
+        input.gate = gate_of(input.stage, outcome);
+        if (input.gate != NULL) {
+            approval_advice_add(&input, shows_members, view);
+        }
+    }
+    pipeline_release(pipeline);
+}
+
+json_t *view_gates_in_full(struct catalog_txn *txn, const struct promotion *promotion,
+                           uint64_t now_ms, const struct evaluation *evaluation)
+{
+    json_t *gates = view_gates(evaluation), *view;
+    struct pipeline *pipeline = NULL;
+    const struct stage *stage = NULL;
+    struct reason why = {""};
+    size_t i;
+
+    if (evaluation->n_gates > 0 && policy_load(txn, promotion->pipeline, &pipeline, &why) == OK) {
+        stage = pipeline_stage(pipeline, promotion->to);
+    }
+    json_array_foreach(gates, i, view)
+    {
+        const struct gate *gate = gate_of(stage, &evaluation->gates[i]);
+
+        if (gate != NULL && json_object_get(view, "fix") != NULL) {
+            add_steps(view, gate_steps(txn, stage, gate, promotion, now_ms));
+        }
+    }
+    view_add_briefs(txn, stage, promotion, now_ms, evaluation, gates);
+    pipeline_release(pipeline);
+    return gates;
+}
+
+static json_t *view_answers(const struct promotion *promotion)
+{
+    json_t *answers =
+        json_loadb((const char *)promotion->answers.data, promotion->answers.size, 0, NULL);
+
+    return answers != NULL ? answers : json_object();
+}
+
+/* The gates' outcomes at the commit. */
+static json_t *view_kept_gates(const struct promotion *promotion)
+{
+    json_t *gates = json_loadb((const char *)promotion->gates.data, promotion->gates.size, 0, NULL);
+
+    return gates != NULL ? gates : json_array();
+}
+
+const char *view_verdict(const struct evaluation *evaluation)
+{
+    switch (evaluation->verdict) {
+    case VERDICT_READY:
+        return "ready";
+    case VERDICT_WAITING:
+    case VERDICT_CHANGED:
+        return "evaluating";
+    case VERDICT_APPROVAL:
+        return "awaiting_approval";
+    case VERDICT_BLOCKED:
+    case VERDICT_LAPSED:
+        return "blocked";
+    case VERDICT_MOVED:
+        return "superseded";
+    case VERDICT_CLOSED:
+        return "closed";
+    }
+    IMPOSSIBLE("no such verdict");
+}
+
+const char *view_state(const struct promotion *promotion, const struct evaluation *evaluation)
+{
+    return promotion->state == PROMOTION_OPEN && evaluation != NULL
+               ? view_verdict(evaluation)
+               : promotion_state_name(promotion->state);
+}
+
+bool view_state_is_known(struct bytes state)
+{
+    static const char *const names[] = {"open",      "evaluating", "awaiting_approval",
+                                        "blocked",   "ready",      "committed",
+                                        "cancelled", "rejected",   "superseded"};
+
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (bytes_equal_string(state, names[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void write_summary(const struct promotion *promotion, const struct evaluation *evaluation,
+                          struct buffer *out)
+{
+    if (promotion->state == PROMOTION_COMMITTED) {
+        buffer_print(out, "committed as revision %llu of stage %.*s",
+                     (unsigned long long)promotion->stage_revision, BYTES_ARG(promotion->to));
+        return;
+    }
+    if (promotion->state != PROMOTION_OPEN || evaluation == NULL) {
+        buffer_print(out, "%s%s", promotion_state_name(promotion->state),
+                     promotion->text.size > 0 ? ": " : "");
+        buffer_append(out, promotion->text);
+        return;
+    }
+    for (size_t i = 0; i < evaluation->n_gates; i++) {
+        const struct gate_outcome *gate = &evaluation->gates[i];
+
+        if (!gate_result_passes(gate->result) && strcmp(gate->code, evaluation->code) == 0) {
+            json_t *text =
+                json_of_text(bytes_of_string(gate->text)); /* Ends with a whole character. */
+
+            buffer_print(out, "gate %s: %s; %s", gate->id,
+                         json_is_string(text) ? json_string_value(text) : "", gate->next);
+            json_decref(text);
+            return;
+        }
+    }
+    buffer_append_string(out, promotion->id.size == 0
+                                  ? "every gate passes: without a dry run it would be committed"
+                                  : "every gate passes; it is committed in a moment");
+}
+
+json_t *view_summary(const struct promotion *promotion, const struct evaluation *evaluation)
+{
+    struct buffer text;
+    json_t *summary;
+
+    buffer_init(&text, 2 * GATE_TEXT_SIZE + GATE_NEXT_SIZE);
+    write_summary(promotion, evaluation, &text);
+    summary = json_of_text(buffer_view(&text));
+    buffer_release(&text);
+    return summary;
+}
+
+json_t *view_promotion(const struct promotion *promotion, const struct evaluation *evaluation)
+{
+    json_t *items = json_array(), *approvals = json_array(), *overrides = json_array(), *value;
+    size_t i;
+
+    for (i = 0; i < promotion->n_items; i++) {
+        json_array_append_new(items, view_item(&promotion->items[i]));
+    }
+    for (i = 0; i < promotion->n_approvals; i++) {
+        json_array_append_new(approvals, view_approval(promotion, &promotion->approvals[i]));
+    }
+    for (i = 0; i < promotion->n_overrides; i++) {
+        json_array_append_new(overrides, view_override(promotion, &promotion->overrides[i]));
+    }
+    value = json_pack(
+        "{s:o, s:o, s:o, s:o, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}",
+        "id", json_of_text(promotion->id), "pipeline", json_of_text(promotion->pipeline), "from",
+        json_of_text(promotion->from), "to", json_of_text(promotion->to), "kind",
+        json_of_text(promotion->kind), "state", view_state(promotion, evaluation), "code",
+        json_of_text(promotion->code), "summary", view_summary(promotion, evaluation), "requester",
+        json_of_text(promotion->requester), "reason", json_of_text(promotion->reason), "created",
+        json_of_time(promotion->created_ms), "updated", json_of_time(promotion->updated_ms),
+        "plan_hash", json_of_digest(&promotion->plan_hash), "policy_revision",
+        json_of_digest(&promotion->policy_revision), "items", items, "approvals", approvals,
+        "overrides", overrides);
+    json_object_set_new(value, "candidate", json_of_digest(&promotion->candidate));
+    json_object_set_new(value, "answers", view_answers(promotion));
+    if (evaluation != NULL && promotion->state == PROMOTION_OPEN) {
+        json_object_set_new(value, "gates", view_gates(evaluation));
+    }
+    if (promotion->state == PROMOTION_COMMITTED) {
+        json_object_set_new(value, "revision", json_integer((json_int_t)promotion->stage_revision));
+        json_object_set_new(value, "raft_index", json_integer((json_int_t)promotion->commit_index));
+        json_object_set_new(value, "committed", json_of_time(promotion->committed_ms));
+        json_object_set_new(value, "committer", json_of_text(promotion->committer));
+        json_object_set_new(value, "moved", view_moved(promotion));
+        json_object_set_new(value, "gates", view_kept_gates(promotion));
+    }
+    return value;
+}

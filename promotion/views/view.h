@@ -1,0 +1,49 @@
+#ifndef PROMOTION_VIEWS_VIEW_H
+#define PROMOTION_VIEWS_VIEW_H
+
+#include "base/bytes.h"
+
+#include <jansson.h>
+
+/* JSON documents of the API, built from records. The caller owns each returned value. */
+
+struct catalog_txn;
+struct evaluation;
+struct hold;
+struct promotion;
+struct reason;
+struct stage;
+
+/* A freeze or a quarantine. */
+json_t *view_hold(const struct hold *hold);
+/* A pipeline's document. Unless is_whole, URLs of webhooks are cut after the host, since the rest
+ * may be a secret; pipeline.put refuses such a URL. */
+json_t *view_document(struct bytes document, bool is_whole);
+
+/* A promotion with its gates; without them if evaluation is NULL. */
+json_t *view_promotion(const struct promotion *promotion, const struct evaluation *evaluation);
+/* Only the gates: [{"id","type","result","code","detail","fix","ready_at"}]. */
+json_t *view_gates(const struct evaluation *evaluation);
+/* Like view_gates() and view_add_briefs(), after evaluate_stored(). A gate that needs more than one
+ * step to pass also has the full list, "fixes". Not to be stored. */
+json_t *view_gates_in_full(struct catalog_txn *txn, const struct promotion *promotion,
+                           uint64_t now_ms, const struct evaluation *evaluation);
+/* Add the short texts for lists (promotion/gates/brief.h) to the gates of view_gates(), after
+ * evaluate_stored(). stage: the target stage; NULL if it is gone. Not to be stored. */
+void view_add_briefs(struct catalog_txn *txn, const struct stage *stage,
+                     const struct promotion *promotion, uint64_t now_ms,
+                     const struct evaluation *evaluation, json_t *gates);
+/* Say who can still approve (promotion/views/approval_advice.h) in the gates of view_gates().
+ * shows_members: the caller may see all users and the members of groups. Not to be stored. */
+void view_add_approvers(struct catalog_txn *txn, const struct promotion *promotion, uint64_t now_ms,
+                        const struct evaluation *evaluation, bool shows_members, json_t *gates);
+/* A sentence for users: the promotion's state, and the next step. */
+json_t *view_summary(const struct promotion *promotion, const struct evaluation *evaluation);
+/* "ready", "evaluating", "awaiting_approval", "blocked", "superseded" or "closed". */
+const char *view_verdict(const struct evaluation *evaluation);
+/* The name of its state, or of the verdict while it is open. */
+const char *view_state(const struct promotion *promotion, const struct evaluation *evaluation);
+/* True if it is one of these names, or "open". */
+bool view_state_is_known(struct bytes state);
+
+#endif

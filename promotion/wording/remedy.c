@@ -1,0 +1,207 @@
+#include "promotion/wording/remedy.h"
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/json.h"
+#include "promotion/wording/remedy_wordings.h"
+
+#include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+
+#define CAPTURES_MAX 9
+/* Limits the recursion for a text that nests itself. The rest is shown as it is. */
+#define DEPTH_MAX 16
+
+struct match {
+    struct bytes captures[CAPTURES_MAX];
+    const char *nested; /* The start of the capture of %r; NULL: none. */
+    const char *end;    /* The end of the text, or the "; " before its next clause. */
+};
+
+struct output {
+    char *text;
+    size_t size, used;
+};
+
+static void put(struct output *out, struct bytes text)
+{
+    size_t room = out->size - 1 - out->used, n = text.size < room ? text.size : room;
+
+    memcpy(out->text + out->used, text.data, n);
+    out->used += n;
+    out->text[out->used] = '\0';
+}
+
+/* The most bytes that a placeholder of this kind can match at the start of text. */
+static size_t longest_capture(char kind, const char *text)
+{
+    const char *colon = kind == 'l' ? strstr(text, ": ") : NULL;
+
+    return kind == 'w' ? strcspn(text, " ") : colon != NULL ? (size_t)(colon - text) : strlen(text);
+}
+
+/* n: the number of placeholders before pattern. */
+static bool matches(const char *pattern, const char *text, size_t n, struct match *match)
+{
+    size_t longest;
+    char kind;
+
+    for (; *pattern != '\0' && *pattern != '%'; pattern++) {
+        if (*pattern != '|' && *pattern != *text++) {
+            return false;
+        }
+    }
+    if (*pattern == '\0') {
+        match->end = text;
+        return *text == '\0' || strncmp(text, "; ", 2) == 0;
+    }
+    PRE(n < CAPTURES_MAX);
+    kind = pattern[1];
+    longest = longest_capture(kind, text);
+    for (size_t i = 0; i <= longest; i++) {
+        size_t size = kind == 's' || kind == 'r' ? longest - i : i;
+
+        if ((kind != 'w' || (size > 0 && text[size - 1] != ':')) &&
+            matches(pattern + 2, text + size, n + 1, match)) {
+            match->captures[n] = bytes_of(text, size);
+            match->nested = kind == 'r' ? text : match->nested;
+            return true;
+        }
+    }
+    return false;
+}
+
+static const char *find_in(const struct wording *table, const char *text, struct match *match)
+{
+    for (; table->stored != NULL; table++) {
+        if (matches(table->stored, text, 0, match)) {
+            return table->shown;
+        }
+    }
+    return NULL;
+}
+
+static void reword(const struct wording *table, const char *text, unsigned depth,
+                   struct output *out)
+{
+    struct match match = {.nested = NULL};
+    const char *shown = find_in(table, text, &match);
+
+    if (shown == NULL && table != remedy_errors) {
+        shown = find_in(remedy_errors, text, &match);
+    }
+    if (shown == NULL || depth == DEPTH_MAX) {
+        put(out, bytes_of_string(text));
+        return;
+    }
+    for (; *shown != '\0'; shown++) {
+        struct bytes part = *shown == '$' ? match.captures[*++shown - '1'] : bytes_of(shown, 1);
+
+        if (match.nested != NULL && (const char *)part.data == match.nested) {
+            reword(table, match.nested, depth + 1, out);
+        } else {
+            put(out, part);
+        }
+    }
+    if (*match.end != '\0') {
+        put(out, BYTES_LITERAL("; "));
+        reword(table, match.end + 2, depth + 1, out);
+    }
+}
+
+static const char *reword_into(const struct wording *table, const char *text, char *out,
+                               size_t size)
+{
+    PRE(size > 0);
+    out[0] = '\0';
+    reword(table, text, 0, &(struct output){out, size, 0});
+    return out;
+}
+
+const char *remedy_reword_detail(const char *detail, char *out, size_t size)
+{
+    return reword_into(remedy_details, detail, out, size);
+}
+
+const char *remedy_respell(const char *remedy, char *out, size_t size)
+{
+    return reword_into(remedy_fixes, remedy, out, size);
+}
+
+const char *remedy_reword_step(const char *step, char *out, size_t size)
+{
+    /* Only the detail can quote free text, so the outermost separators are the real ones. */
+    const char *colon = strstr(step, ": "), *semicolon = strrchr(step, ';');
+    char stored[REMEDY_SIZE], detail[REMEDY_SIZE], fix[REMEDY_SIZE];
+    struct output shown = {out, size, 0};
+
+    PRE(size > 0);
+    if (colon == NULL || semicolon == NULL || semicolon < colon || semicolon[1] != ' ') {
+        return remedy_respell(step, out, size);
+    }
+    snprintf(stored, sizeof stored, "%.*s", (int)(semicolon - colon - 2), colon + 2);
+    put(&shown, bytes_of(step, (size_t)(colon + 2 - step)));
+    put(&shown, bytes_of_string(remedy_reword_detail(stored, detail, sizeof detail)));
+    put(&shown, BYTES_LITERAL("; "));
+    put(&shown, bytes_of_string(remedy_respell(semicolon + 2, fix, sizeof fix)));
+    return out;
+}
+
+const char *remedy_respell_in_error(const char *message, char *out, size_t size)
+{
+    return reword_into(remedy_errors, message, out, size);
+}
+
+/* --- views ------------------------------------------------------------------------------------ */
+
+static void add_reworded(json_t *gate, const char *from, const struct wording *table,
+                         const char *to)
+{
+    const char *stored = json_member_string(gate, from);
+    char shown[REMEDY_SIZE];
+
+    json_object_del(gate, to);
+    if (stored != NULL && strcmp(reword_into(table, stored, shown, sizeof shown), stored) != 0) {
+        json_object_set_new(gate, to, json_of_text(bytes_of_string(shown)));
+    }
+}
+
+void remedy_add_to_gate(json_t *gate)
+{
+    add_reworded(gate, "detail", remedy_details, "explanation");
+    add_reworded(gate, "fix", remedy_fixes, "remedy");
+}
+
+/* The summary that view.c writes for a promotion that this gate stops, from the members detail and
+ * fix if the gate has them. NULL if the gate passes. The caller owns the result. */
+static json_t *summary_of(const json_t *gate, const char *detail, const char *fix)
+{
+    const char *id = json_member_string(gate, "id");
+
+    detail = json_member_string(gate, json_object_get(gate, detail) != NULL ? detail : "detail");
+    fix = json_member_string(gate, json_object_get(gate, fix) != NULL ? fix : "fix");
+    return id != NULL && detail != NULL && fix != NULL
+               ? json_sprintf("gate %s: %s; %s", id, detail, fix)
+               : NULL;
+}
+
+void remedy_add_to_promotion(json_t *promotion)
+{
+    const json_t *summary = json_object_get(promotion, "summary");
+    json_t *gate;
+    size_t i;
+
+    json_array_foreach(json_object_get(promotion, "gates"), i, gate)
+    {
+        json_t *stored = summary_of(gate, "detail", "fix"), *shown;
+
+        remedy_add_to_gate(gate);
+        shown = json_equal(stored, summary) ? summary_of(gate, "explanation", "remedy") : NULL;
+        if (shown != NULL && !json_equal(shown, summary)) {
+            json_object_set(promotion, "explanation", shown);
+        }
+        json_decref(shown);
+        json_decref(stored);
+    }
+}
