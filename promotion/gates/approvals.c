@@ -430,7 +430,7 @@ static bool lacks_people(const struct gate *gate, const struct stage *stage, str
             roster_find(roster, &settings->rules[i], &stage->repos, people, DOCUMENT_NAMES_MAX);
 
         seats.wanted[i] = n < DOCUMENT_NAMES_MAX ? settings->rules[i].min : 0; /* Else: plenty. */
-        for (size_t k = 0; k < n; k++) {
+        for (size_t k = 0; k < n && n < DOCUMENT_NAMES_MAX; k++) {
             seats_add(&seats, people[k], 1u << i);
         }
     }
@@ -653,7 +653,7 @@ static bool examine_account(struct approver_search *search, struct bytes account
 
     /* An identity provider may give the permission at the user's next login. */
     if (!has_right && ((catalog_user(txn, account, &user) == OK && !user_is_external(txn, &user)) ||
-                       !people_come_from_outside(txn))) {
+                       !roster_has_outside_groups(txn))) {
         return false;
     }
     rules = rules_of(txn, settings, account);
@@ -682,11 +682,20 @@ static void add_name(json_t *names, struct bytes name)
     }
 }
 
-/* entry: as for people_expand(). rule: the set that has only the entry's rule. */
+static bool add_account(void *data, struct bytes account)
+{
+    struct names *accounts = data;
+
+    names_add(accounts, account);
+    return accounts->n <= DOCUMENT_NAMES_MAX;
+}
+
+/* entry: as for roster_walk(). rule: the set that has only the entry's rule. */
 static void examine_entry(struct approver_search *search, struct bytes entry, unsigned rule)
 {
     struct names accounts = {.n = 0};
-    bool is_known = people_expand(search->input->txn, entry, &accounts) &&
+    struct roster roster = {.txn = search->input->txn, .looks_max = LOOKS_MAX};
+    bool is_known = roster_walk(&roster, entry, add_account, &accounts) &&
                     search->n_looks + accounts.n <= LOOKS_MAX;
     bool is_needed = (search->now.lacking & rule) != 0, has_unnamed = !is_known;
 
@@ -707,6 +716,7 @@ static void examine_entry(struct approver_search *search, struct bytes entry, un
     }
     search->out->has_others |= has_unnamed && is_needed && entry.size == 0;
     free(accounts.more);
+    roster_release(&roster);
 }
 
 /* Returns true if the gate can pass, or if that is unknown. */

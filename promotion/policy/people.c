@@ -4,7 +4,6 @@
 #include "base/error.h"
 #include "base/text/document.h"
 #include "store/catalog/access/groups.h"
-#include "store/catalog/access/mappings.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
@@ -117,77 +116,6 @@ bool approvers_include(struct catalog_txn *txn, const struct people_rule *rule, 
     }
     free(groups.more);
     return is_included;
-}
-
-/* group: empty for any group. */
-static bool is_mapped(struct catalog_txn *txn, struct bytes group)
-{
-    struct mapping mapping;
-
-    MAPPING_FOR_EACH (mapping, txn, BYTES_NONE) {
-        if (group.size == 0 || bytes_equal(mapping.group, group)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-bool people_come_from_outside(struct catalog_txn *txn)
-{
-    return is_mapped(txn, BYTES_NONE);
-}
-
-/* Returns false if that list has become too long. */
-static bool add_subject(struct bytes subject, struct names *groups, struct names *users)
-{
-    struct bytes prefix = BYTES_LITERAL(SUBJECT_GROUP);
-    bool is_group = bytes_starts_with(subject, prefix);
-    struct names *list = is_group ? groups : users;
-
-    names_add(list, is_group ? bytes_slice(subject, prefix.size, subject.size) : subject);
-    return list->n <= DOCUMENT_NAMES_MAX;
-}
-
-static bool add_members(struct catalog_txn *txn, struct bytes name, struct names *groups,
-                        struct names *users)
-{
-    struct group_record group;
-    struct bytes member;
-
-    if (name.size == 0 || catalog_group(txn, name, &group) != OK) {
-        return true;
-    }
-    NAME_FOR_EACH (member, group.members) {
-        if (!add_subject(member, groups, users)) {
-            return false;
-        }
-    }
-    return !is_mapped(txn, name);
-}
-
-static bool add_everyone(struct catalog_txn *txn, struct names *users)
-{
-    struct user_record user;
-
-    USER_FOR_EACH (user, txn) {
-        if (users->n == DOCUMENT_NAMES_MAX) {
-            return false;
-        }
-        names_append(users, user.name);
-    }
-    return !people_come_from_outside(txn);
-}
-
-bool people_expand(struct catalog_txn *txn, struct bytes entry, struct names *out)
-{
-    struct names groups = {.n = 0};
-    bool is_complete = entry.size == 0 ? add_everyone(txn, out) : add_subject(entry, &groups, out);
-
-    for (size_t i = 0; i < groups.n && is_complete; i++) {
-        is_complete = add_members(txn, names_at(&groups, i), &groups, out);
-    }
-    free(groups.more);
-    return is_complete;
 }
 
 bool people_confuse_groups(struct catalog_txn *txn, const struct people_rule *rule,

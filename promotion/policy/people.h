@@ -12,7 +12,6 @@
  * the time of the decision. */
 
 struct catalog_txn;
-struct names;
 
 struct people_rule {
     const char *group;   /* NULL: none given. */
@@ -26,13 +25,6 @@ struct people_rule {
 enum error people_parse(const json_t *object, const char *place, const json_t *groups,
                         struct people_rule *out, struct reason *why) MUST_USE;
 bool approvers_include(struct catalog_txn *txn, const struct people_rule *rule, struct bytes actor);
-/* Add the accounts that an entry of a rule stands for to the empty list `out`. The entry is a user,
- * "group:NAME", or empty for everyone. Returns false if the list is not complete, because there are
- * more than DOCUMENT_NAMES_MAX accounts or groups, or because an identity provider decides who
- * belongs to it. The names are borrowed from txn and entry. The caller frees out->more. */
-bool people_expand(struct catalog_txn *txn, struct bytes entry, struct names *out);
-/* True if an identity provider can give users permissions when they log in. */
-bool people_come_from_outside(struct catalog_txn *txn);
 /* True if the rule does not include the actor, although it names a group of the pipeline and the
  * actor is in a cluster group with the same name. */
 bool people_confuse_groups(struct catalog_txn *txn, const struct people_rule *rule,

@@ -9,8 +9,11 @@
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/robots.h"
 #include "store/catalog/access/users.h"
+#include "store/catalog/name.h"
 #include "store/catalog/name_set.h"
 
+#include "base/json.h"
+#include "store/catalog/access/mappings.h"
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -57,7 +60,32 @@ static bool may_approve(struct catalog_txn *txn, struct bytes user,
            (!search.is_refused || subject_rights(txn, user, BYTES_NONE).is_administrator);
 }
 
-/* --- all accounts ----------------------------------------------------------------------------- */
+/* --- the accounts of an entry ----------------------------------------------------------------- */
+
+struct walk {
+    struct roster *roster;
+    roster_visit visit;
+    void *data;
+    struct names groups; /* Those that were found so far. */
+};
+
+/* group: empty for any group. */
+static bool is_mapped(struct catalog_txn *txn, struct bytes group)
+{
+    struct mapping mapping;
+
+    MAPPING_FOR_EACH (mapping, txn, BYTES_NONE) {
+        if (group.size == 0 || bytes_equal(mapping.group, group)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool roster_has_outside_groups(struct catalog_txn *txn)
+{
+    return is_mapped(txn, BYTES_NONE);
+}
 
 /* Count a look at an account. False: there were too many. */
 static bool may_look(struct roster *roster)
@@ -66,93 +94,122 @@ static bool may_look(struct roster *roster)
     return !roster->is_cut;
 }
 
-static void add_account(struct roster *roster, struct bytes user)
+/* A group is only noted, and walked later. Returns false to end the walk. */
+static bool walk_subject(struct walk *walk, struct bytes subject)
 {
-    json_t *name = json_stringn((const char *)user.data, user.size);
-    struct names groups = {.n = 0};
+    struct bytes prefix = BYTES_LITERAL(SUBJECT_GROUP);
 
-    subject_groups(roster->txn, user, &groups);
-    for (size_t i = 0; i < groups.n; i++) {
-        char subject[SUBJECT_MAX + 1];
-
-        snprintf(subject, sizeof subject, SUBJECT_GROUP BYTES_FMT, BYTES_ARG(names_at(&groups, i)));
-        if (json_object_get(roster->members, subject) == NULL) {
-            json_object_set_new(roster->members, subject, json_array());
-        }
-        json_array_append(json_object_get(roster->members, subject), name);
+    if (!may_look(walk->roster)) {
+        return false;
     }
-    free(groups.more);
-    if (may_approve(roster->txn, user, NULL)) {
-        json_array_append(roster->approvers, name);
+    if (!bytes_starts_with(subject, prefix)) {
+        return walk->visit(walk->data, subject);
     }
-    json_array_append_new(roster->everybody, name);
+    names_add(&walk->groups, bytes_slice(subject, prefix.size, subject.size));
+    return true;
 }
 
-static void read_accounts(struct roster *roster)
+static bool walk_group(struct walk *walk, struct bytes name)
+{
+    struct group_record group;
+    struct bytes member;
+
+    if (name.size == 0 || catalog_group(walk->roster->txn, name, &group) != OK) {
+        return true;
+    }
+    NAME_FOR_EACH (member, group.members) {
+        if (!walk_subject(walk, member)) {
+            return false;
+        }
+    }
+    return !is_mapped(walk->roster->txn, name);
+}
+
+static bool walk_everyone(struct walk *walk)
 {
     struct user_record user;
 
-    roster->members = json_object();
-    roster->everybody = json_array();
-    roster->approvers = json_array();
-    USER_FOR_EACH (user, roster->txn) {
-        if (!may_look(roster)) {
-            break;
+    USER_FOR_EACH (user, walk->roster->txn) {
+        if (!walk_subject(walk, user.name)) {
+            return false;
         }
-        add_account(roster, user.name);
     }
+    return !roster_has_outside_groups(walk->roster->txn);
 }
 
-void roster_release(struct roster *roster)
+bool roster_walk(struct roster *roster, struct bytes entry, roster_visit visit, void *data)
 {
-    json_decref(roster->members);
-    json_decref(roster->everybody);
-    json_decref(roster->approvers);
+    struct walk walk = {roster, visit, data};
+    bool is_complete = entry.size == 0 ? walk_everyone(&walk) : walk_subject(&walk, entry);
+
+    for (size_t i = 0; i < walk.groups.n && is_complete; i++) {
+        is_complete = walk_group(&walk, names_at(&walk.groups, i));
+    }
+    free(walk.groups.more);
+    return is_complete;
 }
 
 /* --- the people of a rule --------------------------------------------------------------------- */
 
 struct people_search {
-    struct roster *roster;
+    struct catalog_txn *txn;
     const struct repository_pattern *repositories;
     struct bytes *people;
     size_t n, most;
 };
 
-/* subjects: a list of users and groups. */
-static void add_people(struct people_search *search, const json_t *subjects)
+static bool add_person(void *data, struct bytes account)
 {
-    struct catalog_txn *txn = search->roster->txn;
+    struct people_search *search = data;
+    struct user_record user;
 
-    for (size_t i = 0;
-         i < json_array_size(subjects) && search->n < search->most && may_look(search->roster);
-         i++) {
-        const char *name = json_string_value(json_array_get(subjects, i));
-        struct user_record user;
-
-        if (!account_name_is_valid(bytes_of_string(name))) {
-            add_people(search, json_object_get(search->roster->members, name));
-        } else if (catalog_user(txn, bytes_of_string(name), &user) == OK && !user.is_blocked &&
-                   !catalog_is_robot(txn, user.name) &&
-                   (search->repositories == NULL ||
-                    may_approve(txn, user.name, search->repositories))) {
-            search->n = people_add(txn, user.name, search->people, search->n);
-        }
+    if (account_name_is_valid(account) && catalog_user(search->txn, account, &user) == OK &&
+        !user.is_blocked && !catalog_is_robot(search->txn, user.name) &&
+        (search->repositories == NULL ||
+         may_approve(search->txn, user.name, search->repositories))) {
+        search->n = people_add(search->txn, user.name, search->people, search->n);
     }
+    return search->n < search->most;
+}
+
+static bool add_approver(void *data, struct bytes account)
+{
+    struct roster *roster = data;
+
+    if (may_approve(roster->txn, account, NULL)) {
+        json_array_append_new(roster->approvers, json_of_text(account));
+    }
+    return true;
+}
+
+void roster_release(struct roster *roster)
+{
+    json_decref(roster->approvers);
 }
 
 size_t roster_find(struct roster *roster, const struct people_rule *rule,
                    const struct repository_pattern *repositories, struct bytes *people, size_t most)
 {
-    struct people_search search = {roster, repositories, people, .most = most};
+    struct people_search search = {roster->txn, repositories, people, .most = most};
+    const json_t *entries = rule->users;
+    bool is_complete = true;
 
-    if (!people_are_named(rule) && roster->members == NULL) {
-        read_accounts(roster);
+    if (entries == NULL && repositories == NULL) {
+        is_complete = roster_walk(roster, BYTES_NONE, add_person, &search);
+    } else if (entries == NULL) {
+        /* Many rules accept everyone with the permission, so all users are read only once. */
+        if (roster->approvers == NULL) {
+            roster->approvers = json_array();
+            (void)roster_walk(roster, BYTES_NONE, add_approver, roster);
+        }
+        entries = roster->approvers;
+        is_complete = !roster_has_outside_groups(roster->txn);
     }
-    add_people(&search, rule->users != NULL    ? rule->users
-                        : repositories != NULL ? roster->approvers
-                                               : roster->everybody);
-    return search.n;
+    for (size_t i = 0; i < json_array_size(entries) && is_complete; i++) {
+        is_complete =
+            roster_walk(roster, json_bytes(json_array_get(entries, i)), add_person, &search);
+    }
+    return is_complete ? search.n : most;
 }
 
 bool roster_lacks(struct roster *roster, const struct people_rule *rule,

@@ -6,9 +6,9 @@
 
 #include <jansson.h>
 
-/* The people whom a rule (promotion/policy/people.h) can call on today. It serves warnings and no
- * decision, so in doubt a person counts. All accounts are read at most once, and only for rules
- * that do not name their people. */
+/* Finds the accounts that a rule (promotion/policy/people.h) stands for today. It serves warnings
+ * and advice, and no decision. If a list of accounts is not complete, callers must not say that
+ * people are lacking. */
 
 struct catalog_txn;
 struct people_rule;
@@ -21,15 +21,23 @@ struct roster {
     bool is_cut;      /* That was not enough, so its answers mean nothing. */
     /* Private. */
     size_t n_looks;
-    json_t *members;   /* {GROUP: [USER]}, also through other groups. */
-    json_t *everybody; /* [USER]. */
-    json_t *approvers; /* Those of them who may approve somewhere. */
+    json_t *approvers; /* The names of all users who may approve somewhere; NULL: not read yet. */
 };
 
 void roster_release(struct roster *roster);
 
+/* Returns false to end the walk. The name is borrowed from the transaction or the entry. */
+typedef bool (*roster_visit)(void *data, struct bytes account);
+/* Visit the accounts that an entry of a rule stands for. The entry is a user, "group:NAME", or
+ * empty for everyone. A member of several groups is visited for each. Returns false if there may be
+ * more accounts, because the walk was ended or an identity provider decides who belongs to it. */
+bool roster_walk(struct roster *roster, struct bytes entry, roster_visit visit, void *data);
+/* True if an identity provider can give users permissions when they log in. */
+bool roster_has_outside_groups(struct catalog_txn *txn);
+
 /* Find up to `most` different people who fit the rule, and may approve for some of the repositories
- * (NULL: they need no right). Returns their number; the names last as long as roster and rule. */
+ * (NULL: they need no right). Returns their number; the names last as long as roster and rule. It
+ * returns `most`, without that many names, if an identity provider may supply the others. */
 size_t roster_find(struct roster *roster, const struct people_rule *rule,
                    const struct repository_pattern *repositories, struct bytes *people,
                    size_t most);
