@@ -118,6 +118,14 @@ void digest_format(const struct digest *digest, char text[DIGEST_TEXT_MAX])
     digest_format_hex(digest, text + 7);
 }
 
+int digest_compare(const void *left, const void *right)
+{
+    const struct digest *a = left, *b = right;
+
+    return a->algorithm != b->algorithm ? (int)a->algorithm - (int)b->algorithm
+                                        : memcmp(a->raw, b->raw, a->size);
+}
+
 bool digest_equal(const struct digest *a, const struct digest *b)
 {
     return a->algorithm == b->algorithm && memcmp(a->raw, b->raw, a->size) == 0;

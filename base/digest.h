@@ -30,6 +30,9 @@ void digest_format(const struct digest *digest, char text[DIGEST_TEXT_MAX]);
 void digest_format_hex(const struct digest *digest, char text[DIGEST_HEX_MAX]);
 const char *digest_algorithm_name(enum digest_algorithm algorithm);
 bool digest_equal(const struct digest *a, const struct digest *b);
+/* Compares two struct digest in the order of their packed forms, as for qsort(). The algorithm 0
+ * comes first. */
+int digest_compare(const void *left, const void *right);
 void digest_of(enum digest_algorithm algorithm, struct bytes content, struct digest *out);
 
 /* Incremental hashing; any thread, one at a time. */

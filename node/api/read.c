@@ -60,18 +60,3 @@ bool stage_exists(struct catalog_txn *txn, struct bytes name)
     }
     return false;
 }
-
-const struct stage *repository_stage(struct catalog_txn *txn, struct bytes repository,
-                                     struct pipeline **pipeline)
-{
-    struct write_rule rule;
-
-    catalog_write_rule(txn, repository, &rule);
-    if (*pipeline == NULL || !bytes_equal_string(rule.pipeline, (*pipeline)->name)) {
-        pipeline_release(*pipeline);
-        if (rule.pipeline.size == 0 || policy_load(txn, rule.pipeline, pipeline, NULL) != OK) {
-            *pipeline = NULL;
-        }
-    }
-    return *pipeline != NULL ? pipeline_stage(*pipeline, rule.stage) : NULL;
-}

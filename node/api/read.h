@@ -27,9 +27,5 @@ enum error query_pipeline(struct api_call *call, struct pipeline **out) MUST_USE
 
 /* Does any pipeline have a stage of this name? */
 bool stage_exists(struct catalog_txn *txn, struct bytes name);
-/* The stage of a repository; NULL: none. *pipeline becomes its pipeline, or NULL. It is loaded only
- * if it differs from the one there, which is released: start with NULL, and release the last. */
-const struct stage *repository_stage(struct catalog_txn *txn, struct bytes repository,
-                                     struct pipeline **pipeline);
 
 #endif

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "promotion/policy/pipeline.h"
+#include "promotion/releases/release_list.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/name.h"

@@ -7,6 +7,7 @@
 #include "base/text/version.h"
 #include "node/access/decision.h"
 #include "promotion/record/attachment.h"
+#include "promotion/releases/release_list.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/manifests.h"
@@ -15,21 +16,9 @@
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/name.h"
 
-#include <ctype.h>
-
 /* Limits for one entry of a list. */
 #define TAGS_MAX  32u /* Of one image. */
 #define USERS_MAX 16u /* Repositories that have the image. */
-
-size_t tag_first_digit(struct bytes text)
-{
-    size_t i = 0;
-
-    while (i < text.size && !isdigit(text.data[i])) {
-        i++;
-    }
-    return i;
-}
 
 /* What speaks for a tag as the version; a later one outweighs all before it. */
 enum {
@@ -38,20 +27,6 @@ enum {
     NEVER_MOVED = 4,
     IS_FULL_VERSION = 8, /* Three numbers or more; shorter ones often move. */
 };
-
-/* Did the tag name another image, now or before its last move? Each further push of the same index
- * by Docker 26 adds an interval (store/catalog/content/index_parts.h), so two are not enough. */
-static bool has_moved(const struct version_choice *choice, struct bytes tag)
-{
-    struct tag_interval interval;
-
-    INTERVAL_FOR_EACH_BACK (interval, choice->in.txn, choice->in.repository, tag, 8) {
-        if (!digest_equal(&interval.digest, choice->digest)) {
-            return true;
-        }
-    }
-    return false;
-}
 
 /* 0: a channel. */
 static unsigned rank_of(const struct version_choice *choice, struct bytes tag)
@@ -62,7 +37,8 @@ static unsigned rank_of(const struct version_choice *choice, struct bytes tag)
     if (tag_first_digit(tag) == tag.size || attachment_tag_is(tag)) {
         return 0;
     }
-    rank |= has_moved(choice, tag) ? 0 : NEVER_MOVED;
+    rank |= tag_has_moved(choice->in.txn, choice->in.repository, tag, choice->digest) ? 0
+                                                                                      : NEVER_MOVED;
     if (version_parse(tag, &version)) {
         rank |= version.n >= 3 ? IS_FULL_VERSION : IS_VERSION;
     }

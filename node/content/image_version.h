@@ -37,7 +37,4 @@ json_t *version_choice_json(struct version_choice *choice);
 /* The same in one call. Also null for a digest with algorithm 0. */
 json_t *image_version_json(const struct tags_view *in, const struct digest *digest);
 
-/* The position of the first digit; the size of the text if it has none, as channels do. */
-size_t tag_first_digit(struct bytes text);
-
 #endif

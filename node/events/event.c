@@ -471,7 +471,7 @@ static bool may_concern(struct catalog_txn *txn, const struct event_filter *filt
     }
     if (record->subject.size > 0 && record->pipeline.size > 0 &&
         promotion_load(txn, record->subject, &promotion) == OK) {
-        for (size_t i = 0; i < promotion.n_items && !is_wanted; i++) {
+        for (size_t i = 0; i < promotion_size(&promotion) && !is_wanted; i++) {
             is_wanted = wants_repository(filter, promotion.items[i].source) ||
                         wants_repository(filter, promotion.items[i].target);
         }

@@ -5,6 +5,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "promotion/evaluation/merge.h"
+#include "promotion/evaluation/release_check.h"
 #include "promotion/evaluation/source_check.h"
 #include "promotion/evaluation/storage.h"
 #include "promotion/evaluation/webhook.h"
@@ -44,7 +45,7 @@ static void check_tags(struct catalog_txn *txn, const struct promotion *promotio
     char now[DIGEST_TEXT_MAX] = "absent", expected[DIGEST_TEXT_MAX] = "absent";
     size_t i, k, n = 0;
 
-    for (i = 0; i < promotion->n_items; i++) {
+    for (i = 0; i < promotion_size(promotion); i++) {
         const struct promotion_item *item = &promotion->items[i];
 
         for (k = 0; k < item->n_tags; k++, n++) {
@@ -75,6 +76,17 @@ static void check_tags(struct catalog_txn *txn, const struct promotion *promotio
     }
     snprintf(out->text, sizeof out->text, "%zu %s as the plan expects", n,
              gate_words(txn, promotion, n, "tag is", "tags are"));
+}
+
+static void check_releases(struct catalog_txn *txn, const struct promotion *promotion,
+                           struct evaluation *evaluation)
+{
+    CHECK(evaluation->n_gates < EVALUATION_GATES_MAX);
+    if (evaluation->verdict != VERDICT_MOVED &&
+        release_check_fails(txn, promotion, &evaluation->gates[evaluation->n_gates])) {
+        evaluation->n_gates++;
+        evaluation->verdict = VERDICT_MOVED;
+    }
 }
 
 /* The plan followed the rules of its time. This check finds changed rules, and version tags that
@@ -183,6 +195,7 @@ static void run_checks(struct catalog_txn *txn, const struct pipeline *pipeline,
 
     PRE(stage != NULL);
     check_tags(txn, promotion, evaluation);
+    check_releases(txn, promotion, evaluation);
     check_tag_rules(txn, stage, promotion, evaluation);
     check_attachments(txn, promotion, now_ms, evaluation);
     storage_check(txn, promotion, add_outcome(evaluation, "replicated"));

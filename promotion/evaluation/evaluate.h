@@ -19,7 +19,7 @@ enum verdict {
     VERDICT_APPROVAL, /* It waits for approvals, and perhaps also for time to pass. */
     VERDICT_BLOCKED,  /* A gate fails, so something has to change. */
     VERDICT_CHANGED,  /* The plan changed and has to be made again. */
-    VERDICT_MOVED,    /* A tag moved: this promotion can no longer commit. */
+    VERDICT_MOVED,    /* A tag or a release changed: this promotion can no longer commit. */
     VERDICT_LAPSED,   /* Its requester no longer has permission, so it is about to be cancelled. */
     VERDICT_CLOSED,   /* The promotion is not open. */
 };
@@ -28,7 +28,7 @@ enum verdict {
  * (promotion/evaluation/storage.h). */
 enum reservation_change { RESERVATION_KEEP, RESERVATION_MAKE, RESERVATION_END };
 
-#define EVALUATION_GATES_MAX (GATES_MAX + 7)
+#define EVALUATION_GATES_MAX (GATES_MAX + 8)
 
 struct evaluation {
     enum verdict verdict;

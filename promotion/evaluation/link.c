@@ -1,5 +1,6 @@
 #include "promotion/evaluation/link.h"
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
@@ -11,6 +12,7 @@
 #include "promotion/record/attachment.h"
 #include "promotion/record/closure.h"
 #include "promotion/record/promotion.h"
+#include "promotion/releases/recording.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/pins.h"
@@ -18,6 +20,8 @@
 #include "store/catalog/content/tag_expiries.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/level.h"
+
+#define DELETED_TAGS "-deleted" /* In place of a tag, which cannot begin with a dash. */
 
 static enum error check_holds(struct catalog_txn *txn, const struct stage *stage,
                               const struct promotion *promotion, uint64_t now_ms,
@@ -53,7 +57,7 @@ enum error stage_admit(struct catalog_txn *txn, const struct stage *stage,
     if (catalog_level(txn) < LEVEL_GUARANTEES) {
         return OK;
     }
-    for (size_t i = 0; i < promotion->n_items; i++) {
+    for (size_t i = 0; i < promotion_size(promotion); i++) {
         if (catalog_is_read_only(txn, promotion->items[i].target, &read_only)) {
             return read_only_refuse(promotion->items[i].target, &read_only, why);
         }
@@ -122,6 +126,45 @@ static void link_item(const struct command_context *context, const struct promot
     tag_expiries_lift(context->txn, item->source, &item->root);
 }
 
+/* The images are kept for rollbacks like the earlier images of one tag. */
+static void delete_tags(const struct command_context *context, const struct promotion_item *item,
+                        uint64_t keep)
+{
+    if (item->n_tags > 0) {
+        catalog_keep_revision(context, item->target, BYTES_LITERAL(DELETED_TAGS), &item->root,
+                              keep);
+    }
+    for (size_t i = 0; i < item->n_tags; i++) {
+        CHECK(tag_clear(context, item->target, item->tags[i].name) == OK);
+    }
+}
+
+/* first: the first item with that target. */
+static void change_repository(const struct command_context *context, const struct stage *stage,
+                              const struct promotion *promotion, size_t first)
+{
+    struct bytes repository = promotion->items[first].target;
+    struct release_recording recording;
+
+    release_recording_begin(context, stage, promotion, repository, &recording);
+    for (size_t i = first; i < promotion_size(promotion); i++) {
+        const struct promotion_item *item = &promotion->items[i];
+
+        if (!bytes_equal(item->target, repository)) {
+            continue;
+        }
+        if (i < promotion->n_items) {
+            link_item(context, item, stage->keep_revisions, promotion_is(promotion, KIND_IMPORT));
+        } else {
+            delete_tags(context, item, stage->keep_revisions);
+        }
+    }
+    release_recording_end(&recording);
+    if (promotion->rollback.is_retirement) {
+        catalog_forget_revisions(context->txn, repository);
+    }
+}
+
 enum error stage_enter(const struct command_context *context, const struct stage *stage,
                        const struct promotion *promotion, struct reason *why)
 {
@@ -129,9 +172,10 @@ enum error stage_enter(const struct command_context *context, const struct stage
     enum error error = stage_admit(context->txn, stage, promotion, context->time_ms, why);
 
     acting.promotion = promotion->id;
-    for (size_t i = 0; i < promotion->n_items && error == OK; i++) {
-        link_item(&acting, &promotion->items[i], stage->keep_revisions,
-                  promotion_is(promotion, KIND_IMPORT));
+    for (size_t i = 0; i < promotion_size(promotion) && error == OK; i++) {
+        if (promotion_begins_target(promotion, i)) {
+            change_repository(&acting, stage, promotion, i);
+        }
     }
     return error;
 }

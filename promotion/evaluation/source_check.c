@@ -5,15 +5,27 @@
 #include "base/error.h"
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gates.h"
-#include "promotion/gates/presence.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
 #include "promotion/policy/stage_sources.h"
 #include "promotion/record/promotion.h"
+#include "promotion/releases/presence.h"
+#include "promotion/releases/withdrawals.h"
 #include "store/catalog/changes.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 
 #include <stdio.h>
+
+/* The image needs no tag there, so that promotions by digest work. */
+static enum presence presence_in_only_source(struct catalog_txn *txn,
+                                             const struct promotion_item *item)
+{
+    const struct withdrawal withdrawal = withdrawal_find(txn, item->source, &item->root);
+
+    return withdrawal_is_in_force(&withdrawal) ? presence_of_withdrawal(&withdrawal)
+                                               : PRESENCE_IN_STAGE;
+}
 
 /* The text names only the item's own repository, because readers of the promotion may lack
  * permission for the repositories of the other sources. */
@@ -29,7 +41,9 @@ static void check_item(struct catalog_txn *txn, const struct stage *stage,
 
     buffer_init(&name, NAME_MAX_SIZE);
     if (repository_pattern_map(&stage->repos, &source->repos, item->target, &name, &why) == OK) {
-        presence = presence_find(txn, source, buffer_view(&name), &item->root, reads_left);
+        presence = stage->n_also_from > 0
+                       ? presence_find(txn, source, buffer_view(&name), &item->root, reads_left)
+                       : presence_in_only_source(txn, item);
         absence = presence_describe(presence);
     }
     if (presence != PRESENCE_IN_STAGE) {
@@ -38,7 +52,7 @@ static void check_item(struct catalog_txn *txn, const struct stage *stage,
         out->awaited_repository = change_head(buffer_view(&name));
         snprintf(out->text, sizeof out->text, "%.*s@%.19s %s %s", BYTES_ARG(item->source), digest,
                  absence, source->name);
-        presence_advise(presence, source, out->next, sizeof out->next);
+        presence_advise(txn, presence, source, out->next, sizeof out->next);
     }
     buffer_release(&name);
 }
@@ -49,8 +63,8 @@ bool source_check(struct catalog_txn *txn, const struct stage *stage,
     const struct stage *source;
     size_t used, reads_left = PRESENCE_READS_MAX;
 
-    if (stage->n_also_from == 0 || promotion_is(promotion, KIND_ROLLBACK) ||
-        promotion_is(promotion, KIND_SYNC)) {
+    if ((stage->n_also_from == 0 && catalog_level(txn) < LEVEL_RELEASES) ||
+        promotion_is(promotion, KIND_ROLLBACK) || promotion_is(promotion, KIND_SYNC)) {
         return false;
     }
     *out =
@@ -60,8 +74,8 @@ bool source_check(struct catalog_txn *txn, const struct stage *stage,
             check_item(txn, stage, source, &promotion->items[i], &reads_left, out);
         }
     }
-    if (out->result != GATE_PASS) {
-        return true;
+    if (out->result != GATE_PASS || stage->n_also_from == 0) {
+        return out->result != GATE_PASS;
     }
     used = (size_t)snprintf(out->text, sizeof out->text, "every image is in the stages %s",
                             stage->from->name);

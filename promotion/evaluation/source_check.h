@@ -3,16 +3,18 @@
 
 #include <stdbool.h>
 
-/* The check "sources" of a stage with several sources: a promotion waits until each image is
- * in all of them (promotion/gates/presence.h). It is not a gate, so no override applies to it. */
+/* The check "sources". A promotion waits while one of its images is withdrawn in a source of its
+ * stage. With several sources, it also waits until each image is in all of them
+ * (promotion/releases/presence.h). It is not a gate, so no override applies to it. */
 
 struct catalog_txn;
 struct gate_outcome;
 struct promotion;
 struct stage;
 
-/* Returns false, and leaves *out unchanged, if the check does not apply: the stage has only one
- * source, or the promotion is a rollback or a sync, whose images have entered the stage before. */
+/* Returns false if there is no outcome to show: the stage has only one source and nothing is
+ * withdrawn there, or the promotion is a rollback or a sync, whose images were in the stage before.
+ */
 bool source_check(struct catalog_txn *txn, const struct stage *stage,
                   const struct promotion *promotion, struct gate_outcome *out);
 

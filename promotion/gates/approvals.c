@@ -153,14 +153,14 @@ bool gates_may_approve(struct catalog_txn *txn, const struct promotion *promotio
     if (!catalog_account_stands(txn, actor, decided_ms)) {
         return false;
     }
-    for (i = 0; i < promotion->n_items; i++) {
+    for (i = 0; i < promotion_size(promotion); i++) {
         struct rights rights = subject_rights(txn, actor, promotion->items[i].target);
 
         if (!rights.is_known || (rights_settle(&rights) & ACTION_APPROVE) == 0) {
             return false;
         }
     }
-    return promotion->n_items > 0;
+    return promotion_size(promotion) > 0;
 }
 
 /* The actor's part in the promotion so far, under any of their accounts. */
@@ -444,6 +444,7 @@ static const char *const members[] = {
 const struct gate_kind gate_kind_approvals = {.name = "approvals",
                                               .members = members,
                                               .is_for_people = true,
+                                              .judges_withdrawals = true,
                                               .parse = parse,
                                               .decide = decide,
                                               .sum_up = sum_up,
@@ -556,7 +557,7 @@ enum error gates_check_approver(struct catalog_txn *txn, const struct stage *sta
                     "%.*s may not approve for stage %s: it takes a user with the action approve on "
                     "every target repository (%.*s%s)",
                     BYTES_ARG(actor), stage->name, BYTES_ARG(promotion->items[0].target),
-                    promotion->n_items > 1 ? ", ..." : "");
+                    promotion_size(promotion) > 1 ? ", ..." : "");
     }
     for (i = 0; i < stage->n_gates; i++) {
         const struct gate *gate = &stage->gates[i];

@@ -96,6 +96,7 @@ static const struct {
     {"STATUS_MISSING", "has not reported"},
     {"STATUS_OUTDATED", "reported too long ago"},
     {"STATUS_PENDING", "is running"},
+    {"RELEASE_CHANGED", "a release has changed"},
     {"TAG_MOVED", "a tag was moved"},
     {"TAG_NOT_ALLOWED", "the stage does not accept the tag"},
     {"TEST_RESULT_MISSING", "test results are missing"},

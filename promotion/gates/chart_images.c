@@ -8,7 +8,6 @@
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gates.h"
-#include "promotion/gates/presence.h"
 #include "promotion/gates/scope.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
@@ -17,6 +16,7 @@
 #include "promotion/record/hold_records.h"
 #include "promotion/record/image_walk.h"
 #include "promotion/record/promotion.h"
+#include "promotion/releases/presence.h"
 #include "store/catalog/changes.h"
 #include "store/catalog/content/artifact_kind.h"
 #include "store/catalog/content/manifests.h"
@@ -320,7 +320,7 @@ static void check_image(struct chart_walk *walk, const struct chart_image *image
         }
     } else if (presence != PRESENCE_NO_TAG) {
         if (await_image(walk, image, repository, presence_describe(presence), "")) {
-            presence_advise(presence, stage, out->next, sizeof out->next);
+            presence_advise(walk->input->txn, presence, stage, out->next, sizeof out->next);
         }
     } else if (await_image(walk, image, repository, "is neither in stage",
                            " nor in this promotion")) {

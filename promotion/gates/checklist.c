@@ -133,5 +133,6 @@ static const char *const members[] = {"questions", NULL};
 const struct gate_kind gate_kind_checklist = {.name = "checklist",
                                               .members = members,
                                               .is_about_newness = true,
+                                              .judges_withdrawals = true,
                                               .parse = parse,
                                               .decide = decide};

@@ -285,5 +285,8 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
 
 static const char *const members[] = {"kinds", "maxAge", "maxWriteGap", NULL};
 
-const struct gate_kind gate_kind_drill = {
-    .name = "drill", .members = members, .parse = parse, .decide = decide};
+const struct gate_kind gate_kind_drill = {.name = "drill",
+                                          .members = members,
+                                          .judges_withdrawals = true,
+                                          .parse = parse,
+                                          .decide = decide};

@@ -70,6 +70,7 @@ struct gate_kind {
     const char *const *members; /* Besides those of every gate; ends with NULL. */
     bool is_for_people;         /* Pending means that people have to decide. */
     bool is_about_newness;      /* By default left out of rollbacks. */
+    bool judges_withdrawals;    /* It is not about content, so it applies to what leaves, too. */
     bool is_about_evidence;     /* Reads findings: attached evidence has to be verified first. */
     bool sees_all_kinds;        /* decide() gets the artifacts outside of "appliesTo" as well. */
     /* Fill gate->settings (one allocation, freed with free()), or leave it NULL. Set gate->level if

@@ -104,6 +104,17 @@ const char *gate_type_name(const struct gate *gate)
     return gate->kind->name;
 }
 
+/* A gate "any" with a part about content would pass by that part. */
+static bool gate_judges_withdrawals(const struct gate *gate)
+{
+    for (size_t i = 0; i < gate->n_parts; i++) {
+        if (!gate_judges_withdrawals(&gate->parts[i])) {
+            return false;
+        }
+    }
+    return gate->n_parts > 0 || gate->kind->judges_withdrawals;
+}
+
 bool gate_applies(const struct stage *stage, const struct gate *gate,
                   const struct promotion *promotion)
 {
@@ -113,6 +124,9 @@ bool gate_applies(const struct stage *stage, const struct gate *gate,
 
     if (!is_sync && !promotion_is(promotion, KIND_ROLLBACK)) {
         return true;
+    }
+    if (promotion->n_items == 0 && !gate_judges_withdrawals(gate)) {
+        return false;
     }
     if (gates == NULL) {
         return !gate->kind->is_about_newness;
@@ -219,6 +233,8 @@ static void decide_narrowed(const struct gate_input *input, struct gate_outcome 
 void gate_answer(const struct gate_input *input, struct gate_outcome *out)
 {
     const struct gate *gate = input->gate;
+    /* "appliesTo" excuses no withdrawal. */
+    bool sees_all = input->promotion->n_leaving > 0 && gate_judges_withdrawals(gate);
 
     *out = (struct gate_outcome){.type = gate->kind->name,
                                  .result = GATE_PASS,
@@ -226,9 +242,9 @@ void gate_answer(const struct gate_input *input, struct gate_outcome *out)
                                  .is_for_people = gate->kind->is_for_people,
                                  .is_abridged = gate_abridges(input->txn)};
     snprintf(out->id, sizeof out->id, "%s", gate->id);
-    if (!scope_has_any(input->txn, gate, input->promotion)) {
+    if (!sees_all && !scope_has_any(input->txn, gate, input->promotion)) {
         pass_over(gate, out);
-    } else if (sees_only_its_kinds(gate)) {
+    } else if (!sees_all && sees_only_its_kinds(gate)) {
         decide_narrowed(input, out);
     } else {
         gate->kind->decide(input, out);

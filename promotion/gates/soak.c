@@ -8,16 +8,18 @@
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gates.h"
-#include "promotion/gates/presence.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
 #include "promotion/record/attachment.h"
 #include "promotion/record/promotion.h"
+#include "promotion/releases/presence.h"
+#include "promotion/releases/withdrawals.h"
 #include "store/catalog/changes.h"
 #include "store/catalog/content/index_parts.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/repository_record.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 
 #include <stdio.h>
@@ -96,13 +98,46 @@ static uint64_t residence_since(struct catalog_txn *txn, struct bytes repository
     return manifest.since_ms;
 }
 
-/* The number of sources after the first. Rollbacks and syncs do not come from them. */
+/* Rollbacks and syncs do not come from a source. */
+static bool comes_from_source(const struct promotion *promotion)
+{
+    return !promotion_is(promotion, KIND_ROLLBACK) && !promotion_is(promotion, KIND_SYNC);
+}
+
+/* A withdrawal breaks the image's time in the repository, which *since_ms begins. Returns false
+ * after setting a refusal, if the image is still withdrawn. */
+static bool count_from_readmission(const struct gate_input *input, const struct stage *source,
+                                   const struct promotion_item *item, struct bytes repository,
+                                   uint64_t *since_ms, struct gate_outcome *out)
+{
+    struct withdrawal withdrawal;
+    char digest[DIGEST_TEXT_MAX];
+
+    if (catalog_level(input->txn) < LEVEL_RELEASES || !comes_from_source(input->promotion)) {
+        return true;
+    }
+    withdrawal = withdrawal_find(input->txn, repository, &item->root);
+    if (withdrawal.state == WITHDRAWAL_LIFTED && withdrawal.time_ms > *since_ms) {
+        *since_ms = withdrawal.time_ms;
+    }
+    if (!withdrawal_is_in_force(&withdrawal)) {
+        return true;
+    }
+    digest_format(&item->root, digest);
+    gate_refuse(out, GATE_FAIL, "SOAK_NOT_CURRENT");
+    out->awaited_repository = change_head(repository);
+    snprintf(out->text, sizeof out->text,
+             BYTES_FMT "@%.19s %s %s, so its time there does not count", BYTES_ARG(item->source),
+             digest, presence_describe(presence_of_withdrawal(&withdrawal)), source->name);
+    presence_advise(input->txn, presence_of_withdrawal(&withdrawal), source, out->next,
+                    sizeof out->next);
+    return false;
+}
+
+/* The number of sources after the first. */
 static size_t count_further_sources(const struct gate_input *input)
 {
-    return promotion_is(input->promotion, KIND_ROLLBACK) ||
-                   promotion_is(input->promotion, KIND_SYNC)
-               ? 0
-               : input->stage->n_also_from;
+    return comes_from_source(input->promotion) ? input->stage->n_also_from : 0;
 }
 
 /* The start of the item's time in a further source. If it has not arrived there, the gate waits,
@@ -122,13 +157,16 @@ static uint64_t further_source_since(const struct gate_input *input, const struc
     }
     if (since != UINT64_MAX) {
         since = catalog_in_stage_since(input->txn, buffer_view(&name), since);
+        if (!count_from_readmission(input, source, item, buffer_view(&name), &since, out)) {
+            since = UINT64_MAX;
+        }
     } else {
         gate_refuse(out, GATE_PENDING, "SOAK_TOO_SHORT");
         out->awaited_repository = change_head(buffer_view(&name));
         snprintf(out->text, sizeof out->text,
                  "the image of %.*s has no tag in stage %s, so its time there has not started",
                  BYTES_ARG(item->source), source->name);
-        presence_advise(PRESENCE_NO_TAG, source, out->next, sizeof out->next);
+        presence_advise(input->txn, PRESENCE_NO_TAG, source, out->next, sizeof out->next);
     }
     buffer_release(&name);
     return since;
@@ -167,6 +205,9 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
             return;
         }
         since = catalog_in_stage_since(input->txn, item->source, since);
+        if (!count_from_readmission(input, input->stage->from, item, item->source, &since, out)) {
+            return;
+        }
         if (youngest == NULL || since > newest) {
             newest = since;
             youngest = item;

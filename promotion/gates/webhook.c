@@ -168,5 +168,8 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
 static const char *const members[] = {"url",    "secret",   "timeout",  "retries", "backoff",
                                       "answer", "deadline", "cacheFor", NULL};
 
-const struct gate_kind gate_kind_webhook = {
-    .name = "webhook", .members = members, .parse = parse, .decide = decide};
+const struct gate_kind gate_kind_webhook = {.name = "webhook",
+                                            .members = members,
+                                            .judges_withdrawals = true,
+                                            .parse = parse,
+                                            .decide = decide};

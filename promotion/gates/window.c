@@ -355,5 +355,8 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
 
 static const char *const members[] = {"allow", "deny", "offset", "tz", "tzRule", NULL};
 
-const struct gate_kind gate_kind_window = {
-    .name = "window", .members = members, .parse = parse, .decide = decide};
+const struct gate_kind gate_kind_window = {.name = "window",
+                                           .members = members,
+                                           .judges_withdrawals = true,
+                                           .parse = parse,
+                                           .decide = decide};

@@ -116,11 +116,21 @@ static void save_hold(const struct command_context *context, struct hold *hold)
 
 void hold_automatic(const struct command_context *context, const struct promotion *rollback)
 {
+    struct bytes repository = BYTES_NONE;
     struct hold hold;
 
+    if (rollback->rollback.hold == ROLLBACK_HOLDS_NONE) {
+        return;
+    }
+    /* Holds of single repositories must leave room for freezes and quarantines. */
+    if (rollback->rollback.hold == ROLLBACK_HOLDS_REPOSITORY &&
+        table_count(context->txn, TABLE_HOLDS) < HOLDS_MAX / 2) {
+        repository = rollback->items[0].target;
+    }
     HOLD_FOR_EACH (hold, context->txn, context->time_ms) {
         if (hold.kind == HOLD_AUTOMATIC && bytes_equal(hold.pipeline, rollback->pipeline) &&
-            bytes_equal(hold.stage, rollback->to)) {
+            bytes_equal(hold.stage, rollback->to) &&
+            (hold.repositories.size == 0 || bytes_equal(hold.repositories, repository))) {
             return;
         }
     }
@@ -128,7 +138,10 @@ void hold_automatic(const struct command_context *context, const struct promotio
                          .kind = HOLD_AUTOMATIC,
                          .pipeline = rollback->pipeline,
                          .stage = rollback->to,
-                         .reason = BYTES_LITERAL("the stage was rolled back")};
+                         .repositories = repository,
+                         .reason = repository.size > 0
+                                       ? BYTES_LITERAL("the repository was rolled back")
+                                       : BYTES_LITERAL("the stage was rolled back")};
     save_hold(context, &hold);
 }
 

@@ -9,8 +9,8 @@
 struct command_context;
 struct command_id;
 
-/* In apply, after a rollback of an automatic stage: hold its automatic promotions, or the images
- * that were just rolled back would return by themselves. */
+/* In apply, after a rollback of an automatic stage: hold the automatic promotions that its terms
+ * name, because the next build usually has the same defect. */
 void hold_automatic(const struct command_context *context, const struct promotion *rollback);
 
 /* ERROR_EXISTS: the id is taken. ERROR_TOO_LARGE: HOLDS_MAX are in force. */

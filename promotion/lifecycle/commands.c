@@ -37,9 +37,21 @@ void command_pipeline_put(struct buffer *out, const struct command_id *id, struc
     pack_digest(out, expected);
 }
 
+static void pack_item(struct buffer *out, const struct promotion_request_item *item)
+{
+    pack_array(out, 4);
+    pack_string(out, item->source);
+    pack_digest(out, &item->root);
+    pack_string(out, item->tag);
+    pack_array(out, item->n_tags);
+    for (size_t i = 0; i < item->n_tags; i++) {
+        pack_string(out, item->tags[i]);
+    }
+}
+
 static void pack_request(struct buffer *out, const struct promotion_request *request)
 {
-    size_t i, k;
+    size_t i;
 
     pack_uint(out, request->kind);
     pack_string(out, request->pipeline);
@@ -48,16 +60,7 @@ static void pack_request(struct buffer *out, const struct promotion_request *req
     pack_string(out, request->answers);
     pack_array(out, request->n_items);
     for (i = 0; i < request->n_items; i++) {
-        const struct promotion_request_item *item = &request->items[i];
-
-        pack_array(out, 4);
-        pack_string(out, item->source);
-        pack_digest(out, &item->root);
-        pack_string(out, item->tag);
-        pack_array(out, item->n_tags);
-        for (k = 0; k < item->n_tags; k++) {
-            pack_string(out, item->tags[k]);
-        }
+        pack_item(out, &request->items[i]);
     }
     pack_array(out, request->n_expects);
     for (i = 0; i < request->n_expects; i++) {
@@ -72,12 +75,25 @@ void command_promotion_create(struct buffer *out, const struct command_id *id, s
                               struct bytes promotion, const struct promotion_request *request,
                               struct bytes key, const struct digest *request_hash)
 {
-    command_begin(out, COMMAND_PROMOTION_CREATE, id, actor);
-    pack_array(out, 10);
+    bool has_terms = request->n_leaving > 0 || rollback_has_terms(&request->rollback);
+
+    command_begin(out, has_terms ? COMMAND_PROMOTION_CREATE_ROLLBACK : COMMAND_PROMOTION_CREATE, id,
+                  actor);
+    pack_array(out, has_terms ? 12 : 10);
     pack_string(out, promotion);
     pack_string(out, key);
     pack_digest(out, request_hash);
     pack_request(out, request);
+    if (!has_terms) {
+        return;
+    }
+    rollback_terms_pack(out, &request->rollback);
+    pack_array(out, request->n_leaving);
+    for (size_t i = request->n_items; i < request->n_items + request->n_leaving; i++) {
+        pack_array(out, 2);
+        pack_item(out, &request->items[i]);
+        pack_bool(out, request->items[i].keeps_release);
+    }
 }
 
 void command_promotion_create_linked(struct buffer *out, const struct command_id *id,

@@ -25,7 +25,8 @@ void promotion_id_make(uint64_t wall_ms, char id[PROMOTION_ID_SIZE + 1]);
  * (promotion/policy/policy_change.h). ERROR_CONFLICT if another revision is in force. */
 void command_pipeline_put(struct buffer *out, const struct command_id *id, struct bytes actor,
                           struct bytes name, struct bytes document, const struct digest *expected);
-/* key: the idempotency key, may be empty; request_hash: the hash of the request sent with it. */
+/* key: the idempotency key, may be empty; request_hash: the hash of the request sent with it. A
+ * rollback with terms, or with images that leave, needs LEVEL_RELEASES. */
 void command_promotion_create(struct buffer *out, const struct command_id *id, struct bytes actor,
                               struct bytes promotion, const struct promotion_request *request,
                               struct bytes key, const struct digest *request_hash);

@@ -155,7 +155,7 @@ static bool is_writable(const struct command_context *context, const struct prom
 {
     struct read_only read_only;
 
-    for (size_t i = 0; i < promotion->n_items; i++) {
+    for (size_t i = 0; i < promotion_size(promotion); i++) {
         struct bytes target = promotion->items[i].target;
 
         if (catalog_is_read_only(context->txn, target, &read_only)) {

@@ -17,6 +17,7 @@
 #include "promotion/record/attachment.h"
 #include "promotion/record/idempotency.h"
 #include "promotion/record/promotion.h"
+#include "promotion/views/view.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
 #include "store/catalog/level.h"
@@ -27,6 +28,7 @@
 /* promotion.create: [id, key, request hash, kind, pipeline, to, reason, answers,
  *   [[source, root or nil, tag, [tag, ...]], ...], [[target, tag, digest or nil], ...]].
  * promotion.create-linked has one id for each stage in its first field, and appends [stage, ...].
+ * promotion.create-rollback appends its terms and [[item, keeps its release], ...].
  *
  *   check the request --> plan --> supersede others --> save it as open
  *
@@ -79,10 +81,42 @@ static enum error check_item(const struct promotion_request_item *item, struct r
     return OK;
 }
 
+static enum error check_rollback(const struct promotion_request *request, struct reason *why)
+{
+    const struct rollback_terms *terms = &request->rollback;
+    bool only_withdraws = request->n_items == 0 && terms->revision == 0;
+
+    if (request->kind != KIND_ROLLBACK && (request->n_leaving > 0 || rollback_has_terms(terms))) {
+        return fail(why, ERROR_INVALID,
+                    "withdraw, revision, preview_index, hold and retire require the kind rollback");
+    }
+    if (terms->hold > ROLLBACK_HOLDS_NONE ||
+        (terms->hold == ROLLBACK_HOLDS_NONE) != only_withdraws) {
+        return fail(why, ERROR_INVALID, "hold applies only to a rollback with items or a revision");
+    }
+    if (terms->is_retirement && !only_withdraws) {
+        return fail(why, ERROR_INVALID, "retire cannot be combined with items or a revision");
+    }
+    for (size_t i = 0; i < request->n_items + request->n_leaving; i++) {
+        const struct promotion_request_item *item = &request->items[i];
+
+        if (terms->hold == ROLLBACK_HOLDS_REPOSITORY &&
+            !bytes_equal(item->source, request->items[0].source)) {
+            return fail(why, ERROR_INVALID,
+                        "hold is \"repository\", but the rollback names several repositories");
+        }
+        if (item->keeps_release && item->n_tags == 0) {
+            return fail(why, ERROR_INVALID, BYTES_FMT ": keep_release requires delete_tags",
+                        BYTES_ARG(item->source));
+        }
+    }
+    return OK;
+}
+
 enum error promotion_request_check(const struct promotion_request *request, struct reason *why)
 {
+    size_t size = request->n_items + request->n_leaving, i;
     enum error error = OK;
-    size_t i;
 
     if (!pipeline_name_is_valid(request->pipeline) || !pipeline_name_is_valid(request->to)) {
         return fail(why, ERROR_INVALID,
@@ -92,15 +126,16 @@ enum error promotion_request_check(const struct promotion_request *request, stru
     if (request->kind > KIND_SYNC) {
         return fail(why, ERROR_INVALID, "kind must be promote, rollback or sync");
     }
-    if (request->n_items == 0 || request->n_items > PROMOTION_ITEMS_MAX) {
+    if (size == 0 || size > PROMOTION_ITEMS_MAX) {
         return fail(why, ERROR_INVALID, "a promotion must have 1 to %d items", PROMOTION_ITEMS_MAX);
     }
     if (request->reason.size > PROMOTION_TEXT_MAX) {
         return fail(why, ERROR_INVALID, "the reason is longer than %d bytes", PROMOTION_TEXT_MAX);
     }
-    for (i = 0; i < request->n_items && error == OK; i++) {
+    for (i = 0; i < size && error == OK; i++) {
         error = check_item(&request->items[i], why);
     }
+    error = error != OK ? error : check_rollback(request, why);
     for (i = 0; i < request->n_expects && error == OK; i++) {
         if (!repository_name_is_valid(request->expects[i].target) ||
             !tag_is_valid(request->expects[i].tag)) {
@@ -152,6 +187,23 @@ static void read_request(struct unpacker *in, struct promotion_request *out)
     }
 }
 
+static void read_rollback(struct unpacker *in, struct promotion_request *out)
+{
+    size_t n;
+
+    rollback_terms_unpack(in, &out->rollback);
+    n = unpack_array(in);
+    out->n_leaving = n > PROMOTION_ITEMS_MAX ? 0 : n;
+    out->items =
+        memory_resize(out->items, (out->n_items + out->n_leaving + 1) * sizeof *out->items);
+    for (size_t i = out->n_items; i < out->n_items + out->n_leaving; i++) {
+        out->items[i] = (struct promotion_request_item){.n_tags = 0};
+        unpack_array_of(in, 2);
+        read_item(in, &out->items[i]);
+        out->items[i].keeps_release = unpack_bool(in);
+    }
+}
+
 static json_t *tag_details(const struct promotion_item *item)
 {
     json_t *tags = json_object();
@@ -171,7 +223,7 @@ static json_t *tag_details(const struct promotion_item *item)
 
 json_t *apply_plan_details(const struct promotion *promotion)
 {
-    json_t *items = json_array();
+    json_t *items = json_array(), *details;
     char plan[DIGEST_TEXT_MAX], policy[DIGEST_TEXT_MAX];
     size_t i;
 
@@ -189,8 +241,10 @@ json_t *apply_plan_details(const struct promotion *promotion)
     }
     digest_format(&promotion->plan_hash, plan);
     digest_format(&promotion->policy_revision, policy);
-    return json_pack("{s:s, s:s, s:s%, s:o}", "plan_hash", plan, "policy_revision", policy, "stage",
-                     promotion->to.data, promotion->to.size, "items", items);
+    details = json_pack("{s:s, s:s, s:s%, s:o}", "plan_hash", plan, "policy_revision", policy,
+                        "stage", promotion->to.data, promotion->to.size, "items", items);
+    view_add_leaving(promotion, details);
+    return details;
 }
 
 enum error apply_open(const struct command_context *context, const struct pipeline *pipeline,
@@ -208,10 +262,12 @@ enum error apply_open(const struct command_context *context, const struct pipeli
     }
     promotion->created_ms = promotion->updated_ms = context->time_ms;
     promotion->plans = 1;
-    candidate_of(pipeline, promotion, &candidate);
-    promotion->candidate = candidate.id;
-    candidate_keep(context, promotion->pipeline, &candidate);
-    candidate_release(&candidate);
+    if (promotion->n_items > 0) {
+        candidate_of(pipeline, promotion, &candidate);
+        promotion->candidate = candidate.id;
+        candidate_keep(context, promotion->pipeline, &candidate);
+        candidate_release(&candidate);
+    }
     FAILPOINT("promotion.before_create");
     promotion_save(context->txn, promotion);
     audit_append(context, "promotion.requested", promotion->pipeline, promotion->id,
@@ -235,7 +291,7 @@ static enum error create_one(const struct command_context *context, const struct
     enum error error;
 
     linked_request_part(pipeline, &creation->request, &creation->stages, index, &part);
-    promotion_init(&promotion, part.n_items);
+    promotion_init(&promotion, part.n_items + part.n_leaving);
     promotion.id = linked_id(creation->ids, index);
     promotion.key = creation->key;
     promotion.linked = creation->stages.n > 1 ? creation->ids : BYTES_NONE;
@@ -358,15 +414,20 @@ static bool are_unused(struct catalog_txn *txn, struct bytes ids)
 }
 
 /* False: the command is malformed. The caller frees the request's lists in any case. */
-static bool read_creation(struct unpacker *in, bool is_linked, struct creation *out)
+static bool read_creation(struct unpacker *in, enum command_kind kind, struct creation *out)
 {
+    bool is_linked = kind == COMMAND_PROMOTION_CREATE_LINKED;
+    bool has_terms = kind == COMMAND_PROMOTION_CREATE_ROLLBACK;
     size_t n = 1;
 
-    unpack_array_of(in, is_linked ? 11 : 10);
+    unpack_array_of(in, has_terms ? 12 : is_linked ? 11 : 10);
     out->ids = unpack_string(in, (size_t)PROMOTION_ID_SIZE * LINKED_MAX);
     out->key = unpack_string(in, PROMOTION_KEY_MAX);
     unpack_digest(in, &out->request_hash);
     read_request(in, &out->request);
+    if (has_terms) {
+        read_rollback(in, &out->request);
+    }
     if (is_linked) {
         n = unpack_array(in);
     }
@@ -379,12 +440,12 @@ static bool read_creation(struct unpacker *in, bool is_linked, struct creation *
 }
 
 static void apply_creation(const struct command_context *context, struct unpacker *body,
-                           bool is_linked, struct outcome *outcome)
+                           enum command_kind kind, struct outcome *outcome)
 {
     struct creation creation = {0};
     struct reason why = {""};
 
-    if (!read_creation(body, is_linked, &creation)) {
+    if (!read_creation(body, kind, &creation)) {
         (void)outcome_fail(outcome, ERROR_INVALID, "promotion.create: malformed command");
     } else if (answer_repeat(context, creation.key, &creation.request_hash, outcome)) {
         /* A repeated request or an error: the outcome is set. */
@@ -403,11 +464,17 @@ static void apply_creation(const struct command_context *context, struct unpacke
 void apply_promotion_create(const struct command_context *context, struct unpacker *body,
                             struct outcome *outcome)
 {
-    apply_creation(context, body, false, outcome);
+    apply_creation(context, body, COMMAND_PROMOTION_CREATE, outcome);
 }
 
 void apply_promotion_create_linked(const struct command_context *context, struct unpacker *body,
                                    struct outcome *outcome)
 {
-    apply_creation(context, body, true, outcome);
+    apply_creation(context, body, COMMAND_PROMOTION_CREATE_LINKED, outcome);
+}
+
+void apply_promotion_create_rollback(const struct command_context *context, struct unpacker *body,
+                                     struct outcome *outcome)
+{
+    apply_creation(context, body, COMMAND_PROMOTION_CREATE_ROLLBACK, outcome);
 }

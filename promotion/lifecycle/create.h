@@ -28,6 +28,9 @@ enum error apply_open(const struct command_context *context, const struct pipeli
 void apply_promotion_create_linked(const struct command_context *context, struct unpacker *body,
                                    struct outcome *outcome);
 
+/* Applies promotion.create-rollback, which command_promotion_create() writes if it is needed. */
+void apply_promotion_create_rollback(const struct command_context *context, struct unpacker *body,
+                                     struct outcome *outcome);
 /* Details of a plan for the audit trail. */
 json_t *apply_plan_details(const struct promotion *promotion);
 

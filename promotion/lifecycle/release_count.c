@@ -45,11 +45,13 @@ void release_count(const struct command_context *context, const struct pipeline 
     uint64_t lead_ms = UINT64_MAX;
 
     if (!stage_is_final(pipeline, stage) || promotion_is(promotion, KIND_SYNC) ||
-        promotion->n_items == 0) {
+        promotion_size(promotion) == 0) {
         return;
     }
     if (promotion_is(promotion, KIND_ROLLBACK)) {
-        statistics_add(context, &(struct figure){STATISTIC_ROLLBACKS, name, 1});
+        if (promotion->rollback.hold != ROLLBACK_HOLDS_NONE) { /* Not `image withdraw`. */
+            statistics_add(context, &(struct figure){STATISTIC_ROLLBACKS, name, 1});
+        }
         return;
     }
     for (size_t i = 0; i < promotion->n_items; i++) {

@@ -33,9 +33,9 @@
  *     users, holds, drills, members) and safe for unknown ones. */
 
 static const enum table of_repositories[] = {
-    TABLE_REPOSITORIES,         TABLE_LINKS,         TABLE_TAGS,
-    TABLE_REPOSITORY_MANIFESTS, TABLE_TAG_INTERVALS, TABLE_REFERRERS,
-    TABLE_TAG_PUSHES,           TABLE_TAG_ENDS,      TABLE_RETIRED};
+    TABLE_REPOSITORIES,  TABLE_LINKS,         TABLE_TAGS,        TABLE_REPOSITORY_MANIFESTS,
+    TABLE_TAG_INTERVALS, TABLE_REFERRERS,     TABLE_TAG_PUSHES,  TABLE_TAG_ENDS,
+    TABLE_RETIRED,       TABLE_RELEASE_LISTS, TABLE_WITHDRAWALS, TABLE_DELETED_VERSIONS};
 static const enum table of_copies[] = {TABLE_BLOBS, TABLE_HOLDER_SETS, TABLE_BLOBS_BY_HOLDERS};
 static const enum table idle[] = {
     TABLE_AUDIT,         TABLE_USAGE,          TABLE_REFERENCE_COUNTS, TABLE_TAGS_BY_DIGEST,
@@ -287,11 +287,11 @@ static void note_topics(struct watched *watched, const struct promotion *promoti
     size_t most = evaluation->n_gates, n = 0, i, k;
     uint64_t *topics;
 
-    for (i = 0; i < promotion->n_items; i++) {
+    for (i = 0; i < promotion_size(promotion); i++) {
         most += 4 + promotion->items[i].closure.n;
     }
     topics = memory_resize(watched->topics, most * sizeof *topics);
-    for (i = 0; i < promotion->n_items; i++) {
+    for (i = 0; i < promotion_size(promotion); i++) {
         const struct promotion_item *item = &promotion->items[i];
 
         topics[n++] = topic_of(TABLE_REPOSITORIES, change_head(item->source));

@@ -5,6 +5,7 @@
 #include "promotion/gates/gate_kinds.h"
 #include "promotion/lifecycle/create.h"
 #include "promotion/lifecycle/linked_decide.h"
+#include "promotion/lifecycle/release_migration.h"
 #include "promotion/record/apply.h"
 #include "promotion/scans/scan_record.h"
 #include "store/catalog/command.h"
@@ -19,6 +20,9 @@ const struct command_row promotion_commands[] = {
      LEVEL_VERIFIED},
     {COMMAND_PROMOTION_DECIDE_LINKED, "promotion.decide-linked", apply_promotion_decide_linked,
      LEVEL_VERIFIED},
+    {COMMAND_PROMOTION_CREATE_ROLLBACK, "promotion.create-rollback",
+     apply_promotion_create_rollback, LEVEL_RELEASES},
+    {COMMAND_RELEASES_MIGRATE, "releases.migrate", apply_releases_migrate, LEVEL_RELEASES},
     {COMMAND_PROMOTION_COMMIT, "promotion.commit", apply_promotion_commit,
      .body_level = level_of_verified},
     {COMMAND_PROMOTION_CANCEL, "promotion.cancel", apply_promotion_cancel},

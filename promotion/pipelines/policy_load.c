@@ -10,6 +10,7 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
 #include "promotion/policy/repository_map.h"
+#include "store/catalog/content/rules.h"
 #include "store/catalog/level.h"
 #include "store/catalog/matching.h"
 #include "store/catalog/stage_rules.h"
@@ -183,4 +184,19 @@ enum error policy_check(struct catalog_txn *txn, const struct pipeline *pipeline
         }
     }
     return error;
+}
+
+const struct stage *repository_stage(struct catalog_txn *txn, struct bytes repository,
+                                     struct pipeline **pipeline)
+{
+    struct write_rule rule;
+
+    catalog_write_rule(txn, repository, &rule);
+    if (*pipeline == NULL || !bytes_equal_string(rule.pipeline, (*pipeline)->name)) {
+        pipeline_release(*pipeline);
+        if (rule.pipeline.size == 0 || policy_load(txn, rule.pipeline, pipeline, NULL) != OK) {
+            *pipeline = NULL;
+        }
+    }
+    return *pipeline != NULL ? pipeline_stage(*pipeline, rule.stage) : NULL;
 }

@@ -12,6 +12,10 @@ struct pipeline;
 /* The document in force, parsed; pipeline_release() it. ERROR_NOT_FOUND with a sentence. */
 enum error policy_load(struct catalog_txn *txn, struct bytes name, struct pipeline **out,
                        struct reason *why) MUST_USE;
+/* The stage of a repository; NULL: none. *pipeline becomes its pipeline, or NULL. It is loaded only
+ * if it differs from the one there, which is released: start with NULL, and release the last. */
+const struct stage *repository_stage(struct catalog_txn *txn, struct bytes repository,
+                                     struct pipeline **pipeline);
 /* Check that the pipeline may come into force. ERROR_INVALID: its repositories overlap another's,
  * a member does not know one of its gate types yet, or a gate excludes a scanner that it names. */
 enum error policy_check(struct catalog_txn *txn, const struct pipeline *pipeline,

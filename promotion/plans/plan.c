@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/pack.h"
+#include "promotion/plans/plan_leaving.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
 #include "promotion/policy/stage_tags.h"
@@ -71,15 +72,14 @@ static enum error map_items(const struct stage *stage, struct promotion *promoti
     const char *from = promotion_is(promotion, KIND_ROLLBACK) ? stage->name : stage->from->name;
     enum error error = OK;
     struct buffer name;
-    size_t i;
+    size_t size = promotion_size(promotion), i;
 
     free(promotion->targets);
-    promotion->targets = memory_alloc((promotion->n_items + 1) * NAME_MAX_SIZE);
-    memcpy(promotion->targets + promotion->n_items * NAME_MAX_SIZE, from, strlen(from));
-    promotion->from =
-        bytes_of(promotion->targets + promotion->n_items * NAME_MAX_SIZE, strlen(from));
+    promotion->targets = memory_alloc((size + 1) * NAME_MAX_SIZE);
+    memcpy(promotion->targets + size * NAME_MAX_SIZE, from, strlen(from));
+    promotion->from = bytes_of(promotion->targets + size * NAME_MAX_SIZE, strlen(from));
     buffer_init(&name, NAME_MAX_SIZE);
-    for (i = 0; i < promotion->n_items && error == OK; i++) {
+    for (i = 0; i < size && error == OK; i++) {
         struct promotion_item *item = &promotion->items[i];
         uint8_t *memory = promotion->targets + i * NAME_MAX_SIZE;
 
@@ -117,12 +117,14 @@ static void sort_items(struct promotion *promotion)
 {
     size_t i;
 
-    for (i = 0; i < promotion->n_items; i++) {
+    for (i = 0; i < promotion_size(promotion); i++) {
         struct promotion_item *item = &promotion->items[i];
 
         qsort(item->tags, item->n_tags, sizeof *item->tags, compare_tags);
     }
     qsort(promotion->items, promotion->n_items, sizeof *promotion->items, compare_items);
+    qsort(promotion->items + promotion->n_items, promotion->n_leaving, sizeof *promotion->items,
+          compare_items);
 }
 
 static bool has_tag(const struct promotion_item *item, struct bytes tag)
@@ -211,6 +213,7 @@ static void hash_plan(const struct stage *stage, struct promotion *promotion)
             pack_digest(&packed, &item->tags[k].expect);
         }
     }
+    plan_leaving_pack(promotion, &packed);
     CHECK(buffer_status(&packed) == OK);
     digest_of(DIGEST_SHA256, buffer_view(&packed), &promotion->plan_hash);
     buffer_release(&packed);
@@ -523,7 +526,9 @@ enum error plan_make(struct catalog_txn *txn, const struct pipeline *pipeline,
     enum error error = find_stages(pipeline, request->to, &stage, why);
     size_t i;
 
-    PRE(out->n_items == request->n_items);
+    PRE(out->n_items == request->n_items + request->n_leaving);
+    out->n_items = request->n_items;
+    out->n_leaving = request->n_leaving;
     out->pipeline = request->pipeline;
     out->to = request->to;
     out->kind = bytes_of_string(promotion_kind_name(request->kind));
@@ -532,6 +537,7 @@ enum error plan_make(struct catalog_txn *txn, const struct pipeline *pipeline,
     for (i = 0; i < out->n_items && error == OK; i++) {
         error = resolve_item(txn, stage->from, request, &request->items[i], &out->items[i], why);
     }
+    error = error != OK ? error : plan_leaving_resolve(txn, pipeline, stage, request, out, why);
     if (error == OK) {
         sort_items(out);
         error = check_duplicates(txn, out, why);
@@ -550,6 +556,7 @@ enum error plan_make(struct catalog_txn *txn, const struct pipeline *pipeline,
     }
     error = check_expects(request, out, why);
     error = error != OK ? error : check_tag_rules(txn, stage, out, why);
+    error = error != OK ? error : plan_leaving_check(txn, stage, out, why);
     return error != OK ? error : plan_again(txn, pipeline, out, why);
 }
 

@@ -21,6 +21,7 @@ struct promotion_request_item {
     /* The tags to set in the target; none: the source's tag, if any. */
     struct bytes tags[PROMOTION_TAGS_MAX];
     size_t n_tags;
+    bool keeps_release; /* As in struct promotion_item. */
 };
 
 /* The digest that the requester expects under a tag of the target (algorithm 0: no such tag).
@@ -34,15 +35,17 @@ struct promotion_request {
     struct bytes pipeline, to, reason;
     struct bytes answers; /* As in struct promotion. */
     enum promotion_kind kind;
+    /* As in struct promotion. The tags of an item that leaves are the ones to delete. */
     struct promotion_request_item *items;
-    size_t n_items;
+    size_t n_items, n_leaving;
+    struct rollback_terms rollback;
     struct promotion_expect *expects;
     size_t n_expects;
 };
 
 /* Fill in the promotion's stages, items and hashes. It must be initialised with as many items as
- * the request has, and borrows from the request. ERROR_INVALID and the errors of closure_find() and
- * stage_tags_check(), with a sentence. */
+ * the request has, including those that leave, and borrows from the request. ERROR_INVALID and the
+ * errors of closure_find() and stage_tags_check(), with a sentence. */
 enum error plan_make(struct catalog_txn *txn, const struct pipeline *pipeline,
                      const struct promotion_request *request, struct promotion *out,
                      struct reason *why) MUST_USE;

@@ -8,6 +8,7 @@
 #include "base/text/name.h"
 #include "base/text/wildcard.h"
 #include "promotion/policy/pipeline.h"
+#include "promotion/record/deleted_versions.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/content/index_parts.h"
 #include "store/catalog/content/tags.h"
@@ -199,7 +200,17 @@ enum error stage_tag_check(struct catalog_txn *txn, const struct stage *stage,
 {
     struct tag_interval interval;
     char other[DIGEST_TEXT_MAX];
+    struct digest deleted;
 
+    if (!is_channel(stage, tag) && deleted_version_find(txn, item->target, tag, &deleted) &&
+        !digest_equal(&deleted, &item->root)) {
+        digest_format(&deleted, other);
+        *code = "VERSION_TAKEN";
+        return fail(why, ERROR_CONFLICT,
+                    BYTES_FMT ":" BYTES_FMT " was the version of %.19s until that was withdrawn, "
+                              "and cannot be used for another image: choose another version",
+                    BYTES_ARG(item->target), BYTES_ARG(tag), other);
+    }
     if ((stage->version == NULL && stage->channels == NULL) || is_channel(stage, tag)) {
         return OK;
     }

@@ -311,7 +311,7 @@ static bool is_in_repositories(const struct promotion *promotion, struct bytes g
 {
     size_t i;
 
-    for (i = 0; i < promotion->n_items; i++) {
+    for (i = 0; i < promotion_size(promotion); i++) {
         if (repository_glob_match(glob, promotion->items[i].target) ||
             repository_glob_match(glob, promotion->items[i].source)) {
             return true;

@@ -24,7 +24,7 @@
  * kept_scans.c. */
 
 #define RECORD_VERSION 3
-#define RECORD_FIELDS  26 /* Then needs_right and linked, as far as they are set. */
+#define RECORD_FIELDS  26 /* Then needs_right, linked and the rollback, as far as they are set. */
 #define ITEM_FIELDS    7
 
 const char *promotion_state_name(enum promotion_state state)
@@ -56,6 +56,47 @@ bool promotion_is(const struct promotion *promotion, enum promotion_kind kind)
     return bytes_equal_string(promotion->kind, promotion_kind_name(kind));
 }
 
+size_t promotion_size(const struct promotion *promotion)
+{
+    return promotion->n_items + promotion->n_leaving;
+}
+
+bool promotion_begins_target(const struct promotion *promotion, size_t index)
+{
+    size_t first = 0;
+
+    while (!bytes_equal(promotion->items[first].target, promotion->items[index].target)) {
+        first++;
+    }
+    return first == index;
+}
+
+bool rollback_has_terms(const struct rollback_terms *terms)
+{
+    return terms->preview_index != 0 || terms->revision != 0 ||
+           terms->hold != ROLLBACK_HOLDS_STAGE || terms->is_retirement;
+}
+
+void rollback_terms_pack(struct buffer *out, const struct rollback_terms *terms)
+{
+    pack_array(out, 5);
+    pack_uint(out, terms->preview_index);
+    pack_uint(out, terms->revision);
+    pack_uint(out, terms->restores_ms);
+    pack_uint(out, terms->hold);
+    pack_bool(out, terms->is_retirement);
+}
+
+void rollback_terms_unpack(struct unpacker *in, struct rollback_terms *out)
+{
+    unpack_array_of(in, 5);
+    out->preview_index = unpack_uint(in);
+    out->revision = unpack_uint(in);
+    out->restores_ms = unpack_uint(in);
+    out->hold = (enum rollback_hold)unpack_uint(in);
+    out->is_retirement = unpack_bool(in);
+}
+
 /* The rights are those that a request takes, without others that its auth context happened to have.
  */
 bool promotion_has_lapsed(struct catalog_txn *txn, const struct promotion *promotion)
@@ -71,8 +112,11 @@ bool promotion_has_lapsed(struct catalog_txn *txn, const struct promotion *promo
         actions |= ACTION_APPROVE;
     }
     buffer_init(&rights, AUTH_CONTEXT_RIGHTS_MAX);
-    for (size_t i = 0; i < promotion->n_items; i++) {
+    for (size_t i = 0; i < promotion_size(promotion); i++) {
         auth_context_add_right(&rights, actions, promotion->items[i].source);
+        if (i >= promotion->n_items && promotion->items[i].n_tags > 0) {
+            auth_context_add_right(&rights, ACTION_DELETE, promotion->items[i].source);
+        }
     }
     CHECK(buffer_status(&rights) == OK);
     lasts = auth_context_rights_last(txn, promotion->requester, promotion->created_ms,
@@ -164,9 +208,23 @@ static void pack_override(struct buffer *out, const struct override *override)
     pack_uint(out, override->until_ms);
 }
 
+/* [terms, [[item, keeps its release], ...]] */
+static void pack_rollback(struct buffer *out, const struct promotion *p)
+{
+    pack_array(out, 2);
+    rollback_terms_pack(out, &p->rollback);
+    pack_array(out, p->n_leaving);
+    for (size_t i = p->n_items; i < promotion_size(p); i++) {
+        pack_array(out, 2);
+        pack_item(out, &p->items[i]);
+        pack_bool(out, p->items[i].keeps_release);
+    }
+}
+
 static void pack_record(struct buffer *out, const struct promotion *p)
 {
-    size_t n_optional = p->linked.size > 0 ? 2 : p->needs_right ? 1 : 0, i;
+    bool has_rollback = p->n_leaving > 0 || rollback_has_terms(&p->rollback);
+    size_t n_optional = has_rollback ? 3 : p->linked.size > 0 ? 2 : p->needs_right ? 1 : 0, i;
 
     pack_array(out, RECORD_FIELDS + n_optional);
     pack_uint(out, RECORD_VERSION);
@@ -209,6 +267,9 @@ static void pack_record(struct buffer *out, const struct promotion *p)
     }
     if (n_optional > 1) {
         pack_string(out, p->linked);
+    }
+    if (has_rollback) {
+        pack_rollback(out, p);
     }
 }
 
@@ -300,6 +361,21 @@ static void unpack_lists(struct unpacker *in, struct promotion *out)
     out->n_overrides = n;
 }
 
+static void unpack_rollback(struct unpacker *in, struct promotion *out)
+{
+    unpack_array_of(in, 2);
+    rollback_terms_unpack(in, &out->rollback);
+    out->n_leaving = unpack_array(in);
+    CHECK(promotion_size(out) <= PROMOTION_ITEMS_MAX);
+    out->items = memory_resize(out->items, (promotion_size(out) + 1) * sizeof *out->items);
+    for (size_t i = out->n_items; i < promotion_size(out); i++) {
+        out->items[i] = (struct promotion_item){.n_tags = 0};
+        unpack_array_of(in, 2);
+        unpack_item(in, &out->items[i]);
+        out->items[i].keeps_release = unpack_bool(in);
+    }
+}
+
 static enum error find_record(struct catalog_txn *txn, struct bytes id, struct bytes *value)
 {
     struct table_key key;
@@ -328,6 +404,24 @@ bool promotion_leads_to(struct catalog_txn *txn, struct bytes id, struct bytes p
     }
     (void)unpack_string(&in, NAME_MAX_SIZE); /* The stage that it comes from. */
     return bytes_equal(unpack_string(&in, NAME_MAX_SIZE), stage);
+}
+
+enum error promotion_read_kind(struct catalog_txn *txn, struct bytes id, enum promotion_kind *out)
+{
+    struct promotion head;
+    struct unpacker in;
+    struct bytes value;
+
+    if (find_record(txn, id, &value) != OK) {
+        return ERROR_NOT_FOUND;
+    }
+    unpack_start(&in, value);
+    (void)unpack_array(&in);
+    unpack_head(&in, &head);
+    for (*out = KIND_PROMOTE; !promotion_is(&head, *out);) {
+        ++*out;
+    }
+    return OK;
 }
 
 enum error promotion_load(struct catalog_txn *txn, struct bytes id, struct promotion *out)
@@ -360,9 +454,13 @@ enum error promotion_load(struct catalog_txn *txn, struct bytes id, struct promo
     unpack_digest(&in, &out->candidate);
     out->needs_right = n > RECORD_FIELDS && unpack_bool(&in);
     out->linked = n > RECORD_FIELDS + 1 ? unpack_string(&in, PROMOTION_RECORD_MAX) : BYTES_NONE;
+    if (n > RECORD_FIELDS + 2) {
+        unpack_rollback(&in, out);
+    }
     CHECK(unpack_end(&in) == OK);
     return OK;
 }
+
 /* Keep the images of an open promotion in its source repositories, even if they lose their tags. */
 static void pin_items(struct catalog_txn *txn, const struct promotion *promotion)
 {
@@ -370,7 +468,7 @@ static void pin_items(struct catalog_txn *txn, const struct promotion *promotion
     size_t i;
 
     snprintf(holder, sizeof holder, PIN_PROMOTION BYTES_FMT, BYTES_ARG(promotion->id));
-    for (i = 0; i < promotion->n_items; i++) {
+    for (i = 0; i < promotion_size(promotion); i++) {
         const struct pin pin = {.repository = promotion->items[i].source,
                                 .holder = bytes_of_string(holder),
                                 .digest = promotion->items[i].root,

@@ -12,6 +12,7 @@
  * the time, and is evaluated from the record each time (promotion/evaluation/evaluate.h). */
 
 struct catalog_txn;
+struct unpacker;
 
 #define PROMOTION_ID_SIZE     26 /* A ULID: sorts by its time of creation. */
 #define PROMOTION_ITEMS_MAX   200
@@ -80,6 +81,27 @@ struct promotion_item {
     struct promotion_tag tags[PROMOTION_TAGS_MAX];
     size_t n_tags;
     struct closure closure; /* Set by planning; empty in a record that was only loaded. */
+    bool keeps_release;     /* Of an item that leaves: only its tags are deleted. */
+};
+
+/* The automatic promotions that a rollback holds. Records store these numbers. */
+enum rollback_hold {
+    ROLLBACK_HOLDS_STAGE = 0,
+    ROLLBACK_HOLDS_REPOSITORY = 1,
+    ROLLBACK_HOLDS_NONE = 2
+};
+
+/* What a rollback does besides moving tags (promotion/releases/rollback.h). It is all zero for
+ * other promotions, and for a rollback that names only tags. */
+struct rollback_terms {
+    /* The log's index when its user saw the stage. The rollback is superseded if the releases of
+     * one of its repositories change after that. */
+    uint64_t preview_index;
+    /* The revision whose releases it restores, and the time of that revision; 0: it names none. A
+     * request has only the number. */
+    uint64_t revision, restores_ms;
+    enum rollback_hold hold;
+    bool is_retirement; /* It may withdraw the last release, and keeps no image for rollbacks. */
 };
 
 struct approval {
@@ -111,8 +133,12 @@ struct promotion {
     struct digest policy_revision;
     struct digest plan_hash;
     uint64_t plans; /* Number of times it was planned. */
+    /* First the n_items images that enter the stage, and then the n_leaving that a rollback takes
+     * out of it. Those have no closure, and their tags are the ones to delete. Checks of content
+     * read only the first, and checks of permissions and freezes read all: promotion_size(). */
     struct promotion_item *items;
-    size_t n_items;
+    size_t n_items, n_leaving;
+    struct rollback_terms rollback;
     struct approval *approvals;
     size_t n_approvals;
     struct override *overrides;
@@ -134,8 +160,17 @@ struct promotion {
 const char *promotion_state_name(enum promotion_state state);
 const char *promotion_kind_name(enum promotion_kind kind);
 bool promotion_is(const struct promotion *promotion, enum promotion_kind kind);
+/* The number of all items, including those that leave. It is at least 1. */
+size_t promotion_size(const struct promotion *promotion);
+/* Is this the first of the items with its target? For loops over the promotion's repositories. */
+bool promotion_begins_target(const struct promotion *promotion, size_t index);
 /* Was the requester removed or disabled since the request, or has lost the right to make it? */
 bool promotion_has_lapsed(struct catalog_txn *txn, const struct promotion *promotion);
+
+/* Does the rollback or its request have terms, which need LEVEL_RELEASES? */
+bool rollback_has_terms(const struct rollback_terms *terms);
+void rollback_terms_pack(struct buffer *out, const struct rollback_terms *terms);
+void rollback_terms_unpack(struct unpacker *in, struct rollback_terms *out);
 
 /* Start with n_items empty items; promotion_release() frees them. */
 void promotion_init(struct promotion *promotion, size_t n_items);
@@ -147,6 +182,9 @@ enum error promotion_load(struct catalog_txn *txn, struct bytes id, struct promo
  * the record and copies nothing, so a walk over many promotions can skip the others cheaply. */
 bool promotion_leads_to(struct catalog_txn *txn, struct bytes id, struct bytes pipeline,
                         struct bytes stage);
+/* Reads only the kind of a promotion, and copies nothing. May return ERROR_NOT_FOUND. */
+enum error promotion_read_kind(struct catalog_txn *txn, struct bytes id,
+                               enum promotion_kind *out) MUST_USE;
 /* Store the record and update the list of open promotions. In apply. */
 void promotion_save(struct catalog_txn *txn, const struct promotion *promotion);
 /* Delete a promotion that has ended, and its revision. In apply. */

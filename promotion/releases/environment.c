@@ -14,6 +14,13 @@
 #include "store/catalog/remotes/remotes.h"
 #include "store/catalog/table.h"
 
+bool environment_has_reached(const struct environment_instant *instant, uint64_t time_ms,
+                             uint64_t index)
+{
+    return instant->is_now ||
+           (instant->time_ms > 0 ? time_ms <= instant->time_ms : index <= instant->index);
+}
+
 enum error environment_of_revision(struct catalog_txn *txn, const struct pipeline *pipeline,
                                    const struct stage *stage, uint64_t revision,
                                    struct environment_instant *out, struct reason *why)
@@ -54,8 +61,7 @@ static bool is_reached(struct catalog_txn *txn, struct bytes id,
     if (promotion_load(txn, id, &promotion) != OK) {
         return true;
     }
-    is_reached = instant->time_ms > 0 ? promotion.committed_ms <= instant->time_ms
-                                      : promotion.commit_index <= instant->index;
+    is_reached = environment_has_reached(instant, promotion.committed_ms, promotion.commit_index);
     promotion_release(&promotion);
     return is_reached;
 }
@@ -63,8 +69,7 @@ static bool is_reached(struct catalog_txn *txn, struct bytes id,
 /* May something that was cut have ended after the instant? */
 static bool is_before_cut(const struct environment_instant *instant, const struct cut_mark *mark)
 {
-    return !instant->is_now &&
-           (instant->time_ms > 0 ? instant->time_ms < mark->time_ms : instant->index < mark->index);
+    return !environment_has_reached(instant, mark->time_ms, mark->index);
 }
 
 uint64_t environment_revision(struct catalog_txn *txn, const struct pipeline *pipeline,
@@ -124,28 +129,42 @@ enum error environment_check_kept(struct catalog_txn *txn, const struct environm
 bool environment_is_at(const struct tag_interval *interval,
                        const struct environment_instant *instant)
 {
-    if (instant->is_now) {
-        return interval->to_index == 0;
+    return environment_has_reached(instant, interval->from_ms, interval->from_index) &&
+           (interval->to_index == 0 ||
+            !environment_has_reached(instant, interval->to_ms, interval->to_index));
+}
+
+/* What a remote left under a stage's names, before that was refused, is not served. */
+static bool is_in_stage(struct catalog_txn *txn, const struct stage *stage, struct bytes name)
+{
+    struct bytes capture;
+
+    return repository_pattern_match(&stage->repos, name, &capture) &&
+           !(stage->is_promotion_only && remote_of_repository(txn, name, NULL));
+}
+
+/* Not the repositories of today: one that was emptied since has disappeared. */
+struct bytes environment_next_repository(struct catalog_txn *txn,
+                                         const struct environment_part *part, struct bytes last)
+{
+    if (part->only.size > 0) {
+        return last.size == 0 && is_in_stage(txn, part->stage, part->only) ? part->only
+                                                                           : BYTES_NONE;
     }
-    if (instant->time_ms > 0) {
-        return interval->from_ms <= instant->time_ms &&
-               (interval->to_index == 0 || interval->to_ms > instant->time_ms);
-    }
-    return interval->from_index <= instant->index &&
-           (interval->to_index == 0 || interval->to_index > instant->index);
+    do {
+        last = catalog_next_with_history(txn, last);
+    } while (last.size > 0 && !is_in_stage(txn, part->stage, last));
+    return last;
 }
 
 /* The history of the current repository, if that is in the part. */
 static struct table_cursor intervals_of(const struct environment_walk *walk)
 {
     const struct environment_part *part = &walk->part;
-    struct bytes name = walk->repository, capture;
+    struct bytes name = walk->repository;
     int order = bytes_compare(name, part->after_repository);
 
-    /* What a remote left under a stage's names, before that was refused, is not served. */
-    if (name.size == 0 || order < 0 ||
-        !repository_pattern_match(&part->stage->repos, name, &capture) ||
-        (part->stage->is_promotion_only && remote_of_repository(walk->txn, name, NULL))) {
+    if (name.size == 0 || order < 0 || !is_in_stage(walk->txn, part->stage, name)) {
         return table_cursor_none();
     }
     return tag_interval_cursor_after(walk->txn, name, order == 0 ? part->after_tag : BYTES_NONE);
@@ -156,11 +175,9 @@ struct environment_walk environment_walk(struct catalog_txn *txn,
 {
     struct environment_walk walk = {.txn = txn, .part = *part};
 
-    /* Not the repositories of today: one that was emptied since has disappeared. */
-    walk.repository = part->only.size > 0 ? part->only
-                      : part->after_repository.size > 0
+    walk.repository = part->only.size == 0 && part->after_repository.size > 0
                           ? part->after_repository
-                          : catalog_next_with_history(txn, BYTES_NONE);
+                          : environment_next_repository(txn, part, BYTES_NONE);
     walk.intervals = intervals_of(&walk);
     return walk;
 }
@@ -176,9 +193,7 @@ bool environment_walk_next(struct environment_walk *walk, struct environment_tag
             }
         }
         table_cursor_close(&walk->intervals);
-        walk->repository = walk->part.only.size > 0
-                               ? BYTES_NONE
-                               : catalog_next_with_history(walk->txn, walk->repository);
+        walk->repository = environment_next_repository(walk->txn, &walk->part, walk->repository);
         walk->intervals = intervals_of(walk);
     }
     return false;
@@ -210,8 +225,19 @@ bool environment_lost_tag(struct catalog_txn *txn, struct bytes repository, stru
 
     if (is_before_cut(instant, &mark)) {
         INTERVAL_FOR_EACH (first, txn, repository, tag) {
-            return instant->time_ms > 0 ? first.from_ms <= instant->time_ms
-                                        : first.from_index <= instant->index;
+            return environment_has_reached(instant, first.from_ms, first.from_index);
+        }
+    }
+    return false;
+}
+
+bool image_has_tag(struct catalog_txn *txn, struct bytes repository, const struct digest *digest)
+{
+    struct bytes tag;
+
+    TAG_OF_FOR_EACH (tag, txn, repository, digest) {
+        if (!attachment_tag_is(tag)) {
+            return true;
         }
     }
     return false;

@@ -21,6 +21,12 @@ struct environment_instant {
     uint64_t index;
 };
 
+#define ENVIRONMENT_NOW ((const struct environment_instant){.is_now = true})
+
+/* Had the command with this time and log index been applied at the instant? */
+bool environment_has_reached(const struct environment_instant *instant, uint64_t time_ms,
+                             uint64_t index);
+
 /* The moment when the stage reached this revision: the commit of its revision-th promotion.
  * ERROR_NOT_FOUND with a sentence. */
 enum error environment_of_revision(struct catalog_txn *txn, const struct pipeline *pipeline,
@@ -43,6 +49,11 @@ struct environment_part {
  * the history. Those whose images are still there never are. */
 enum error environment_check_kept(struct catalog_txn *txn, const struct environment_part *part,
                                   struct reason *why) MUST_USE;
+
+/* The part's first repository after last (empty: of all) that has ever had a tag. Borrowed from the
+ * transaction or the part; empty: there is none. */
+struct bytes environment_next_repository(struct catalog_txn *txn,
+                                         const struct environment_part *part, struct bytes last);
 
 struct environment_tag {
     struct bytes repository;
@@ -75,6 +86,8 @@ bool environment_had_tag(struct catalog_txn *txn, struct bytes repository, struc
 bool environment_lost_tag(struct catalog_txn *txn, struct bytes repository, struct bytes tag,
                           const struct environment_instant *instant);
 
+/* Does a tag of today name the image, other than one of an attachment? */
+bool image_has_tag(struct catalog_txn *txn, struct bytes repository, const struct digest *digest);
 /* True if a promotion ever put the item's image under a tag of its target. */
 bool stage_ever_had(struct catalog_txn *txn, const struct promotion_item *item);
 

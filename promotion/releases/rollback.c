@@ -2,12 +2,20 @@
 
 #include "base/bytes.h"
 #include "base/digest.h"
+#include "base/digest_set.h"
 #include "base/error.h"
+#include "base/memory.h"
 #include "promotion/policy/stage_tags.h"
+#include "promotion/record/attachment.h"
 #include "promotion/record/promotion.h"
 #include "promotion/releases/environment.h"
+#include "promotion/releases/list_changes.h"
+#include "promotion/releases/releases.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
+
+#include <stdlib.h>
+#include <string.h>
 
 #define MOVES_EXAMINED_MAX 256u /* Of one tag, newest first. */
 
@@ -70,4 +78,138 @@ enum error rollback_find_undone(struct catalog_txn *txn, struct bytes repository
         return ERROR_NOT_FOUND;
     }
     return OK;
+}
+
+/* --- releases --------------------------------------------------------------------------------- */
+
+struct search {
+    struct releases then, now;
+    rollback_visit visit;
+    void *data;
+    struct digest_set retagged; /* The images that get a tag back. */
+    struct digest_set entered;  /* Those that have entered since, and were considered. */
+    size_t n_withdrawn;
+    bool has_changed; /* A promotion has changed the repository since. */
+};
+
+static void find_retagged(struct search *search)
+{
+    const struct releases *then = &search->then;
+    struct tag_interval interval;
+
+    INTERVAL_FOR_EACH (interval, then->txn, then->repository, BYTES_NONE) {
+        if (!attachment_tag_is(interval.tag) && environment_is_at(&interval, &then->instant) &&
+            rollback_effect_of(then->txn, then->stage, then->repository, interval.tag, &interval) ==
+                ROLLBACK_RESTORES) {
+            search->has_changed = true;
+            (void)digest_set_add(&search->retagged, &interval.digest);
+        }
+    }
+}
+
+static void consider_entered(struct search *search, const struct digest *digest)
+{
+    struct manifest_record manifest;
+
+    search->has_changed = true;
+    if (digest_set_add(&search->entered, digest) && !digest_set_has(&search->retagged, digest) &&
+        release_list_find(&search->then.list, digest) == NULL &&
+        catalog_manifest(search->now.txn, search->now.repository, digest, &manifest) == OK &&
+        releases_state_of(&search->now, digest) != RELEASE_WITHDRAWN) {
+        search->n_withdrawn++;
+        search->visit(search->data, digest, false);
+    }
+}
+
+/* A release that enters again may get no new tag, so only the stored lists show it. */
+static void find_withdrawn(struct search *search)
+{
+    const struct releases *then = &search->then;
+    struct tag_interval interval;
+    struct list_change change;
+    struct release_list list;
+
+    INTERVAL_FOR_EACH (interval, then->txn, then->repository, BYTES_NONE) {
+        if (interval.from_promotion.size > 0 && !attachment_tag_is(interval.tag) &&
+            !environment_has_reached(&then->instant, interval.from_ms, interval.from_index)) {
+            consider_entered(search, &interval.digest);
+        }
+    }
+    LIST_CHANGE_FOR_EACH_BACK(change, then->txn, then->repository, UINT64_MAX)
+    {
+        if (environment_has_reached(&then->instant, change.time_ms, change.index)) {
+            break;
+        }
+        search->has_changed |= change.promotion.size > 0;
+        list_change_read(&change, &list);
+        for (size_t i = 0; i < list.n; i++) {
+            if (list.releases[i].entered_ms == change.time_ms ||
+                list.releases[i].restored_ms == change.time_ms) {
+                consider_entered(search, &list.releases[i].digest);
+            }
+        }
+    }
+}
+
+static bool is_same_release(const struct release *then, const struct release *now)
+{
+    return now != NULL && now->has_successor == then->has_successor &&
+           now->entered_ms == then->entered_ms && strcmp(now->version, then->version) == 0;
+}
+
+/* Returns the number of the earlier releases that the repository has after the rollback. */
+static size_t find_restored(struct search *search)
+{
+    struct releases *now = &search->now;
+    size_t n_left = 0;
+
+    for (size_t i = 0; i < search->then.list.n; i++) {
+        const struct release *release = &search->then.list.releases[i];
+        const struct promotion_item item = {.target = now->repository, .root = release->digest};
+        bool has_changed =
+            search->has_changed
+                ? !is_same_release(release, release_list_find(&now->list, &item.root))
+                : releases_state_of(now, &item.root) == RELEASE_WITHDRAWN;
+
+        if (!digest_set_has(&search->retagged, &item.root) &&
+            !image_has_tag(now->txn, now->repository, &item.root)) {
+            continue;
+        }
+        n_left++;
+        /* An image that was pushed before the stage had gates cannot be an item of a rollback. */
+        if (has_changed && stage_ever_had(now->txn, &item)) {
+            search->visit(search->data, &item.root, true);
+        }
+    }
+    return n_left;
+}
+
+enum error rollback_find_releases(struct catalog_txn *txn, const struct stage *stage,
+                                  struct bytes repository,
+                                  const struct environment_instant *instant, rollback_visit visit,
+                                  void *data, struct reason *why)
+{
+    struct search *search = memory_zero(sizeof *search);
+    enum error error = OK;
+
+    search->visit = visit;
+    search->data = data;
+    releases_open(txn, stage, repository, instant, &search->then);
+    releases_open(txn, stage, repository, &ENVIRONMENT_NOW, &search->now);
+    find_retagged(search);
+    find_withdrawn(search);
+    if (find_restored(search) == 0 && search->then.list.n > 0 && search->n_withdrawn > 0) {
+        error = fail(why, ERROR_MANIFEST_UNKNOWN,
+                     BYTES_FMT
+                     " cannot be rolled back, because its releases of that time were "
+                     "deleted (see the stage's keep_revisions): choose a later revision, or roll "
+                     "back other images one by one (--repository)",
+                     BYTES_ARG(repository));
+    }
+    digest_set_release(&search->retagged);
+    digest_set_release(&search->entered);
+    releases_close(&search->then);
+    releases_close(&search->now);
+    free(search);
+    return error;
 }

@@ -4,10 +4,13 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
-/* Which tags a rollback sets. It undoes promotions, and not the work of retention rules: their
- * images may be gone, and the rule would remove the tags again. */
+/* Which tags a rollback sets, and which releases it restores and withdraws. It undoes promotions,
+ * and not the work of retention rules: their images may be gone, and the rule would remove the tags
+ * again. These functions make the preview, outside of apply. The request then lists each image. */
 
 struct catalog_txn;
+struct digest;
+struct environment_instant;
 struct promotion;
 struct stage;
 struct tag_interval;
@@ -31,5 +34,15 @@ enum rollback_effect rollback_effect_of(struct catalog_txn *txn, const struct st
  * ERROR_NOT_FOUND: something else moved it, or the promotion was cut from the history. */
 enum error rollback_find_undone(struct catalog_txn *txn, struct bytes repository,
                                 const struct tag_interval *then, struct promotion *out) MUST_USE;
+
+/* is_restored: it becomes current again; otherwise it is withdrawn. */
+typedef void (*rollback_visit)(void *data, const struct digest *digest, bool is_restored);
+/* Visit once each release of a repository whose state a rollback to the instant changes.
+ * ERROR_MANIFEST_UNKNOWN with a sentence: it would withdraw what the repository has now, and none
+ * of the releases of that time is left. */
+enum error rollback_find_releases(struct catalog_txn *txn, const struct stage *stage,
+                                  struct bytes repository,
+                                  const struct environment_instant *instant, rollback_visit visit,
+                                  void *data, struct reason *why) MUST_USE;
 
 #endif

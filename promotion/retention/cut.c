@@ -15,6 +15,8 @@
 #include "promotion/record/promotion.h"
 #include "promotion/record/statuses.h"
 #include "promotion/record/webhook_answer.h"
+#include "promotion/releases/list_changes.h"
+#include "promotion/releases/withdrawals.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/history_move.h"
@@ -149,8 +151,8 @@ static bool is_needed(struct cutting *cutting, const struct promotion *promotion
     bool is_needed = promotion->state == PROMOTION_OPEN ||
                      promotion->updated_ms >= cutting->before_ms[HISTORY_PROMOTIONS];
 
-    cutting->work += promotion->n_items;
-    for (size_t i = 0; i < promotion->n_items && !is_needed; i++) {
+    cutting->work += promotion_size(promotion);
+    for (size_t i = 0; i < promotion_size(promotion) && !is_needed; i++) {
         is_needed = image_exists(cutting, &promotion->items[i].root);
     }
     return is_needed;
@@ -237,6 +239,26 @@ static enum verdict status_judge(struct cutting *cutting, struct bytes key, stru
                : GOES;
 }
 
+static enum verdict release_list_judge(struct cutting *cutting, struct bytes key,
+                                       struct bytes value)
+{
+    return list_change_may_be_cut(cutting->txn, key, value, cutting->before_ms[HISTORY_PROMOTIONS])
+               ? GOES
+               : STAYS;
+}
+
+/* An earlier stage may still have the image, and must not bring it back. */
+static enum verdict withdrawal_judge(struct cutting *cutting, struct bytes key, struct bytes value)
+{
+    struct withdrawal withdrawal;
+
+    withdrawal_read(key, value, &withdrawal);
+    return withdrawal.time_ms >= cutting->before_ms[HISTORY_PROMOTIONS] ||
+                   image_exists(cutting, &withdrawal.digest)
+               ? STAYS
+               : GOES;
+}
+
 /* --- the walk --------------------------------------------------------------------------------- */
 
 /* Commands name these by their position: append only. */
@@ -252,6 +274,8 @@ static const struct kind {
     {HISTORY_PROMOTIONS, TABLE_PROMOTIONS, PROMOTION_RECORDS, promotion_judge, promotion_remove},
     {HISTORY_PROMOTIONS, TABLE_CANDIDATES, NULL, candidate_judge, NULL},
     {HISTORY_PROMOTIONS, TABLE_STATUSES, NULL, status_judge, NULL},
+    {HISTORY_PROMOTIONS, TABLE_RELEASE_LISTS, NULL, release_list_judge, NULL},
+    {HISTORY_PROMOTIONS, TABLE_WITHDRAWALS, NULL, withdrawal_judge, NULL},
 };
 #define KINDS_N (sizeof kinds / sizeof kinds[0])
 

@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/memory.h"
 #include "base/text/letters.h"
 #include "promotion/holds/holds.h"
 #include "promotion/pipelines/policy_load.h"
@@ -10,10 +11,12 @@
 #include "promotion/policy/repository_map.h"
 #include "promotion/policy/stage_sources.h"
 #include "promotion/record/attachment.h"
+#include "promotion/releases/level_8.h"
+#include "promotion/releases/list_changes.h"
+#include "promotion/releases/releases.h"
 #include "promotion/retention/explain.h"
 #include "store/catalog/content/image_cursor.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/content/newest.h"
 #include "store/catalog/content/pins.h"
 #include "store/catalog/content/read_only.h"
 #include "store/catalog/content/rules.h"
@@ -27,8 +30,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Tags of a stage to search for its last promotions. */
-#define SEARCHED_MAX 10000u
 /* Repositories with the same image to search for those of later stages. */
 #define USERS_MAX 1000u
 /* Pins of a repository to search for indexes, and manifests in these. */
@@ -40,38 +41,44 @@
 
 /* --- the repository --------------------------------------------------------------------------- */
 
-/* The time of the oldest promotion that is kept for rollbacks. They are counted in each repository,
- * since others of the stage may get hundreds while this one gets none. 0: all are kept, also while
- * the order of old tags is unknown, or if there are too many tags to search. */
-static uint64_t find_revisions(const struct protection *protection)
+/* Changes are counted in each repository, since others of the stage may get hundreds while this one
+ * gets none. Returns false if fewer are stored, because the others were before LEVEL_RELEASES. */
+static bool find_revisions(struct protection *protection)
 {
-    static const struct newest_place start = {0, {NULL, 0}};
-    uint64_t left = protection->stage->keep_revisions, last_ms = 0;
-    struct tag_interval interval;
-    struct newest_place place;
-    size_t n_seen = 0;
+    uint64_t left = protection->stage->keep_revisions;
+    bool is_counted = true; /* A follow-up stands for its predecessor. */
+    struct list_change change;
+    struct release_list list;
 
-    if (!protection->stage->is_promotion_only || left == 0) {
-        return UINT64_MAX;
-    }
-    if (catalog_order_is_due(protection->txn)) {
-        return 0;
-    }
-    NEWEST_TAG_FOR_EACH (place, protection->txn, protection->repository, &start) {
-        /* Tags with the same time came with one promotion: no two commands have the same time. Only
-         * those of an import have dates, and it precedes all promotions. */
-        if (place.since_ms != last_ms && !attachment_tag_is(place.name) &&
-            catalog_tag_interval(protection->txn, protection->repository, place.name, &interval) ==
-                OK &&
-            interval.from_promotion.size > 0 && interval.from_ms != last_ms) {
-            last_ms = interval.from_ms;
-            left--;
-        }
-        if (left == 0 || ++n_seen == SEARCHED_MAX) {
+    LIST_CHANGE_FOR_EACH_BACK(change, protection->txn, protection->repository, UINT64_MAX)
+    {
+        if (is_counted && left == 0) {
             break;
         }
+        left -= is_counted;
+        is_counted = !change.is_follow_up;
+        list_change_read(&change, &list);
+        for (size_t i = 0; i < list.n; i++) {
+            (void)digest_set_add(&protection->revisions, &list.releases[i].digest);
+        }
     }
-    return left == 0 ? last_ms : 0;
+    return left == 0;
+}
+
+static void read_stage(struct protection *protection)
+{
+    const struct stage *stage = protection->stage;
+
+    if (stage->is_promotion_only && catalog_level(protection->txn) >= LEVEL_RELEASES) {
+        protection->releases = memory_alloc(sizeof *protection->releases);
+        releases_open(protection->txn, stage, protection->repository, &ENVIRONMENT_NOW,
+                      protection->releases);
+        if (find_revisions(protection)) {
+            return;
+        }
+    }
+    protection->revisions_ms =
+        level_8_revisions_since(protection->txn, stage, protection->repository);
 }
 
 void protection_open(struct catalog_txn *txn, struct bytes repository, uint64_t now_ms,
@@ -98,12 +105,18 @@ void protection_open(struct catalog_txn *txn, struct bytes repository, uint64_t 
     }
     out->stage = pipeline_stage(out->pipeline, rule.stage);
     if (out->stage != NULL) {
-        out->revisions_ms = find_revisions(out);
+        read_stage(out);
     }
 }
 
 void protection_close(struct protection *protection)
 {
+    if (protection->releases != NULL) {
+        releases_close(protection->releases);
+        free(protection->releases);
+        protection->releases = NULL;
+    }
+    digest_set_release(&protection->revisions);
     pipeline_release(protection->pipeline);
     protection->pipeline = NULL;
     buffer_release(&protection->parts);
@@ -163,16 +176,8 @@ static enum protection_reason find_pin(const struct protection *protection,
 /* --- leases on an index that names the image -------------------------------------------------- */
 
 struct part {
-    struct digest digest, index;
+    struct digest digest, index; /* digest_compare() reads the first. */
 };
-
-static int by_digest(const void *a, const void *b)
-{
-    const struct part *x = a, *y = b;
-    int order = (int)x->digest.algorithm - (int)y->digest.algorithm;
-
-    return order != 0 ? order : memcmp(x->digest.raw, y->digest.raw, x->digest.size);
-}
 
 static void add_parts(struct protection *protection, const struct digest *index)
 {
@@ -215,7 +220,7 @@ static void gather_parts(struct protection *protection)
     }
     if (protection->parts.size > 0) {
         qsort(protection->parts.data, protection->parts.size / sizeof(struct part),
-              sizeof(struct part), by_digest);
+              sizeof(struct part), digest_compare);
     }
 }
 
@@ -234,7 +239,7 @@ static enum protection_reason find_index_pin(struct protection *protection,
     }
     if (protection->parts.size > 0) {
         found = bsearch(&wanted, protection->parts.data, protection->parts.size / sizeof wanted,
-                        sizeof wanted, by_digest);
+                        sizeof wanted, digest_compare);
     }
     if (found != NULL) {
         return first_pin(protection, &found->index, why);
@@ -281,14 +286,21 @@ static bool find_later_stage(const struct protection *protection, const struct d
     return false;
 }
 
-/* True if one of the last promotions to the repository set the tag: a rollback may need it. */
-static bool find_revision(const struct protection *protection, struct bytes tag, struct reason *why)
+static bool came_with_old_revision(const struct protection *protection, struct bytes tag)
 {
     struct tag_interval interval;
 
-    if (protection->revisions_ms == UINT64_MAX ||
-        catalog_tag_interval(protection->txn, protection->repository, tag, &interval) != OK ||
-        interval.from_promotion.size == 0 || interval.from_ms < protection->revisions_ms) {
+    return protection->revisions_ms != UINT64_MAX &&
+           catalog_tag_interval(protection->txn, protection->repository, tag, &interval) == OK &&
+           interval.from_promotion.size > 0 && interval.from_ms >= protection->revisions_ms;
+}
+
+/* True if a rollback may need the image or its tag. */
+static bool find_revision(const struct protection *protection, struct bytes tag,
+                          const struct digest *digest, struct reason *why)
+{
+    if (!digest_set_has(&protection->revisions, digest) &&
+        !came_with_old_revision(protection, tag)) {
         return false;
     }
     explain(why,
@@ -298,25 +310,43 @@ static bool find_revision(const struct protection *protection, struct bytes tag,
     return true;
 }
 
-/* True if a channel of the stage names the image: deployments follow it, however old it is. */
+/* True if a channel of the stage names the image: deployments follow it, however old it is. This
+ * tests the image's own tags, because the release list has room for only some channels. */
 static bool find_channel(const struct protection *protection, const struct digest *digest,
                          struct reason *why)
 {
-    const json_t *channels = protection->stage != NULL ? protection->stage->channels : NULL;
-    struct tag_record tag;
+    const char *declared;
+    struct bytes tag;
 
-    for (size_t i = 0; i < json_array_size(channels); i++) {
-        const char *channel = json_string_value(json_array_get(channels, i));
-
-        if (catalog_tag(protection->txn, protection->repository, bytes_of_string(channel), &tag) ==
-                OK &&
-            digest_equal(&tag.digest, digest) &&
-            catalog_level(protection->txn) >= LEVEL_GUARANTEES) {
-            explain(why, "the channel %s points to it", channel);
+    if (protection->releases == NULL) {
+        declared = protection->stage != NULL
+                       ? level_8_channel_of(protection->txn, protection->stage,
+                                            protection->repository, digest)
+                       : NULL;
+        if (declared != NULL) {
+            explain(why, "the channel %s points to it", declared);
+        }
+        return declared != NULL;
+    }
+    TAG_OF_FOR_EACH (tag, protection->txn, protection->repository, digest) {
+        if (!attachment_tag_is(tag) &&
+            releases_role_of(protection->releases, tag, digest) != TAG_PLAIN) {
+            explain(why, "the channel " BYTES_FMT " points to it", BYTES_ARG(tag));
             return true;
         }
     }
     return false;
+}
+
+static bool find_current(const struct protection *protection, const struct digest *digest,
+                         struct reason *why)
+{
+    if (protection->releases == NULL ||
+        release_list_find(&protection->releases->list, digest) == NULL) {
+        return false;
+    }
+    explain(why, "it is a current release of stage %s", protection->stage->name);
+    return true;
 }
 
 /* --- holds ------------------------------------------------------------------------------------ */
@@ -394,5 +424,8 @@ enum protection_reason protection_find(struct protection *protection, struct byt
     if (protection->has_holds && find_hold(protection, digest, why)) {
         return PROTECTION_HOLD;
     }
-    return find_revision(protection, tag, why) ? PROTECTION_REVISION : PROTECTION_NONE;
+    if (find_revision(protection, tag, digest, why)) {
+        return PROTECTION_REVISION;
+    }
+    return find_current(protection, digest, why) ? PROTECTION_STAGE : PROTECTION_NONE;
 }

@@ -2,6 +2,7 @@
 #define PROMOTION_RETENTION_PROTECTION_H
 
 #include "base/bytes.h"
+#include "base/digest_set.h"
 #include "base/error.h"
 
 #include <stdbool.h>
@@ -12,13 +13,14 @@
 struct catalog_txn;
 struct digest;
 struct pipeline;
+struct releases;
 struct stage;
 
 enum protection_reason {
     PROTECTION_NONE,      /* None: the rules decide. */
     PROTECTION_LEASE,     /* It runs somewhere, or is pinned. */
     PROTECTION_PROMOTION, /* A promotion of it is open. */
-    PROTECTION_STAGE,     /* A later stage has it, or a channel of its own stage names it. */
+    PROTECTION_STAGE,     /* A later stage has it, or it is current or has a channel in its own. */
     PROTECTION_REVISION,  /* Its stage can be rolled back to it. */
     PROTECTION_HOLD,      /* A freeze or a quarantine covers it, or its repository is read-only. */
 };
@@ -31,7 +33,9 @@ struct protection {
     uint64_t now_ms;
     struct pipeline *pipeline; /* NULL: the repository is in none. */
     const struct stage *stage;
-    /* Its stage can be rolled back to tags that promotions have set since then. */
+    struct releases *releases; /* NULL: it accepts pushes, or the level is below LEVEL_RELEASES. */
+    struct digest_set revisions; /* The releases that its stage can be rolled back to. */
+    /* The same for promotions before LEVEL_RELEASES: the tags that were set since then. */
     uint64_t revisions_ms;
     bool has_pins, has_holds, is_read_only;
     bool is_unsure; /* Its pipeline cannot be read. */

@@ -87,6 +87,35 @@ static json_t *view_item(const struct promotion_item *item)
                      tags);
 }
 
+void view_add_leaving(const struct promotion *promotion, json_t *object)
+{
+    json_t *withdrawn, *deleted;
+
+    if (promotion->n_leaving == 0) {
+        return;
+    }
+    withdrawn = json_array();
+    deleted = json_array();
+    for (size_t i = promotion->n_items; i < promotion_size(promotion); i++) {
+        const struct promotion_item *item = &promotion->items[i];
+        json_t *image = json_pack("{s:o, s:o}", "repository", json_of_text(item->target), "digest",
+                                  json_of_digest(&item->root));
+
+        for (size_t k = 0; k < item->n_tags; k++) {
+            json_t *tag = json_deep_copy(image);
+
+            json_object_set_new(tag, "tag", json_of_text(item->tags[k].name));
+            json_array_append_new(deleted, tag);
+        }
+        if (!item->keeps_release) {
+            json_array_append(withdrawn, image);
+        }
+        json_decref(image);
+    }
+    json_object_set_new(object, "withdrawn", withdrawn);
+    json_object_set_new(object, "deleted_tags", deleted);
+}
+
 static json_t *view_approval(const struct promotion *promotion, const struct approval *approval)
 {
     return json_pack("{s:o, s:s, s:o, s:o, s:o, s:b}", "actor", json_of_text(approval->actor),
@@ -384,6 +413,11 @@ json_t *view_promotion(const struct promotion *promotion, const struct evaluatio
         "overrides", overrides);
     json_object_set_new(value, "candidate", json_of_digest(&promotion->candidate));
     json_object_set_new(value, "answers", view_answers(promotion));
+    view_add_leaving(promotion, value);
+    if (promotion->rollback.revision != 0) {
+        json_object_set_new(value, "restores_revision",
+                            json_integer((json_int_t)promotion->rollback.revision));
+    }
     if (evaluation != NULL && promotion->state == PROMOTION_OPEN) {
         json_object_set_new(value, "gates", view_gates(evaluation));
     }

@@ -22,6 +22,13 @@ json_t *view_document(struct bytes document, bool is_whole);
 
 /* A promotion with its gates; without them if evaluation is NULL. */
 json_t *view_promotion(const struct promotion *promotion, const struct evaluation *evaluation);
+/* If images leave the stage by this promotion, add these members to the object:
+ *
+ *   withdrawn      [{"repository", "digest"}]
+ *   deleted_tags   [{"repository", "digest", "tag"}]
+ *
+ * The audit trail stores them. */
+void view_add_leaving(const struct promotion *promotion, json_t *object);
 /* Only the gates: [{"id","type","result","code","detail","fix","ready_at"}]. */
 json_t *view_gates(const struct evaluation *evaluation);
 /* Like view_gates() and view_add_briefs(), after evaluate_stored(). A gate that needs more than one

@@ -181,6 +181,7 @@ struct unpacker;
     X(COMMAND_PROMOTION_AWAIT, 114, "promotion.await")                                             \
     X(COMMAND_PROMOTION_CREATE_LINKED, 115, "promotion.create-linked")                             \
     X(COMMAND_PROMOTION_DECIDE_LINKED, 116, "promotion.decide-linked")                             \
+    X(COMMAND_PROMOTION_CREATE_ROLLBACK, 117, "promotion.create-rollback")                         \
     X(COMMAND_STATUS_PUT, 120, "status.put")                                                       \
     X(COMMAND_HOLD_PUT, 121, "hold.put")                                                           \
     X(COMMAND_HOLD_LIFT, 122, "hold.lift")                                                         \
@@ -199,6 +200,7 @@ struct unpacker;
     X(COMMAND_CANDIDATE_PUT, 163, "candidate.put")                                                 \
     X(COMMAND_STAGE_IMPORT, 164, "stage.import")                                                   \
     X(COMMAND_STAGE_RECEIPT, 165, "stage.receipt")                                                 \
+    X(COMMAND_RELEASES_MIGRATE, 166, "releases.migrate")                                           \
     X(COMMAND_HISTORY_CUT, 173, "history.cut")                                                     \
     X(COMMAND_TAGS_SWEEP, 170, "tags.sweep")
 

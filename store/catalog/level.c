@@ -53,6 +53,13 @@ unsigned level_of_rows(const struct command_row *const *rows, size_t n)
     return level;
 }
 
+bool catalog_releases_are_due(struct catalog_txn *txn)
+{
+    struct bytes cursor;
+
+    return table_get(txn, TABLE_META, RELEASES_MIGRATION_KEY, &cursor) == OK;
+}
+
 unsigned level_of_clients(void)
 {
     return LEVEL_CLIENTS;
@@ -281,6 +288,9 @@ static void level_raise(const struct command_context *context)
         }
         if (level == LEVEL_OPERATIONS && table_count(txn, TABLE_TAGS) > 0) {
             table_put(txn, TABLE_META, TAG_ORDER_KEY, BYTES_NONE);
+        }
+        if (level == LEVEL_RELEASES && table_count(txn, TABLE_PROMOTIONS) > 0) {
+            table_put(txn, TABLE_META, RELEASES_MIGRATION_KEY, BYTES_NONE);
         }
     }
     number_put(txn, TABLE_META, LEVEL_KEY, range.lowest);

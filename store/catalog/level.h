@@ -68,6 +68,8 @@ unsigned catalog_own_level(const struct catalog *catalog);
 unsigned catalog_level(struct catalog_txn *txn);
 /* The log's time when the cluster reached the level; known from LEVEL_CLIENTS on, 0 for others. */
 uint64_t catalog_level_since(struct catalog_txn *txn, unsigned level);
+/* Does the leader still have to propose releases.migrate? */
+bool catalog_releases_are_due(struct catalog_txn *txn);
 
 /* Returns LEVEL_CLIENTS, for body_level in command rows. */
 unsigned level_of_clients(void);
@@ -95,6 +97,9 @@ void command_member_announce(struct buffer *out, const struct command_id *id, st
 /* In TABLE_META: tags from before LEVEL_OPERATIONS have no place in the order by time yet
  * (store/catalog/content/newest.c). */
 #define TAG_ORDER_KEY BYTES_LITERAL("tag-order-cursor")
+/* In TABLE_META: the releases from before LEVEL_RELEASES are not all recorded yet
+ * (promotion/lifecycle/release_migration.h). */
+#define RELEASES_MIGRATION_KEY BYTES_LITERAL("releases-cursor")
 
 /* Fails the outcome unless the cluster's level is at least the row's. */
 bool level_allows(struct catalog_txn *txn, const struct command_row *row, struct outcome *outcome);

@@ -133,7 +133,10 @@ struct unpacker;
     X(TABLE_OBJECTS, "objects")                                                                    \
     X(TABLE_UNFILED, "unfiled")                                                                    \
     X(TABLE_EXCEPTIONS, "exceptions")                                                              \
-    X(TABLE_SITES, "sites")
+    X(TABLE_SITES, "sites")                                                                        \
+    X(TABLE_RELEASE_LISTS, "release-lists")                                                        \
+    X(TABLE_WITHDRAWALS, "withdrawals")                                                            \
+    X(TABLE_DELETED_VERSIONS, "deleted-versions")
 
 enum table {
 #define X(id, name) id,

@@ -1,7 +1,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
-#include "promotion/gates/presence.h"
+#include "promotion/releases/presence.h"
 #include "promotion/policy/pipeline.h"
 #include "store/catalog/content/artifact_kind.h"
 #include "tests/lib/promotion_fixture.h"

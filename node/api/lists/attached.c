@@ -9,6 +9,7 @@
 #include "promotion/evidence/document.h"
 #include "promotion/evidence/evidence.h"
 #include "promotion/evidence/reading.h"
+#include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/findings.h"
 #include "promotion/record/image_walk.h"

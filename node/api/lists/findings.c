@@ -21,6 +21,7 @@
 #include "node/http/remote_name.h"
 #include "promotion/evidence/evidence.h"
 #include "promotion/evidence/facts.h"
+#include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/stage_sources.h"
 #include "promotion/record/finding_records.h"

@@ -21,6 +21,7 @@
 #include "node/http/handler/pull_rule.h"
 #include "node/http/remote_name.h"
 #include "node/http/response.h"
+#include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/scans/image_scan.h"
 #include "store/catalog/access/rights.h"

@@ -15,6 +15,7 @@
 #include "node/http/anonymous.h"
 #include "node/http/exchange.h"
 #include "node/http/remote_name.h"
+#include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
 #include "store/catalog/access/rights.h"

@@ -21,6 +21,7 @@
 #include "node/http/exchange.h"
 #include "node/http/remote_name.h"
 #include "node/scans/blob_load.h"
+#include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
 #include "promotion/record/attachment.h"

@@ -46,15 +46,6 @@ struct walking {
 
 /* --- the current images of a repository ------------------------------------------------------- */
 
-/* The order of the catalog's keys. The algorithm 0 comes first. */
-static int compare_digests(const void *left, const void *right)
-{
-    const struct digest *a = left, *b = right;
-
-    return a->algorithm != b->algorithm ? (int)a->algorithm - (int)b->algorithm
-                                        : memcmp(a->raw, b->raw, a->size);
-}
-
 static void add_current(struct walking *walking, const struct digest *digest)
 {
     if (walking->n_current == walking->room) {
@@ -135,7 +126,7 @@ static bool find_current(struct walking *walking)
         }
     }
     if (walking->n_current > 0) {
-        qsort(walking->current, walking->n_current, sizeof *walking->current, compare_digests);
+        qsort(walking->current, walking->n_current, sizeof *walking->current, digest_compare);
     }
     return is_whole;
 }
@@ -150,7 +141,7 @@ static bool is_current_or_tagged(const struct walking *walking, const struct dig
         }
     }
     return walking->n_current > 0 && bsearch(digest, walking->current, walking->n_current,
-                                             sizeof *digest, compare_digests) != NULL;
+                                             sizeof *digest, digest_compare) != NULL;
 }
 
 /* Count the tagged images that are not current. The list of current ones is used up. */
@@ -163,7 +154,7 @@ static void count_others(struct walking *walking)
 
     TAG_RECORD_FOR_EACH (tag, record, walking->step->txn, walking->repository) {
         if (!attachment_tag_is(tag) && bsearch(&record.digest, walking->current, n_current,
-                                               sizeof record.digest, compare_digests) == NULL) {
+                                               sizeof record.digest, digest_compare) == NULL) {
             add_current(walking, &record.digest);
         }
         if (++n == COUNTED_MAX) {
@@ -171,7 +162,7 @@ static void count_others(struct walking *walking)
         }
     }
     qsort(walking->current + n_current, walking->n_current - n_current, sizeof record.digest,
-          compare_digests);
+          digest_compare);
     for (size_t i = n_current; i < walking->n_current; i++) {
         walking->walk->totals.not_checked +=
             !digest_equal(&walking->current[i], &walking->current[i - 1]);
@@ -302,7 +293,7 @@ static enum stage_progress visit_images(struct walking *walking, struct digest a
         return visit_tagged(walking, after);
     }
     for (size_t i = 0; i < walking->n_current && progress == STAGE_DONE; i++) {
-        if (compare_digests(&walking->current[i], &after) > 0) {
+        if (digest_compare(&walking->current[i], &after) > 0) {
             after = walking->current[i];
             progress = visit_image(walking, &after);
         }

@@ -12,6 +12,7 @@
 #include "node/api/read.h"
 #include "node/core/log_time.h"
 #include "node/http/remote_name.h"
+#include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/attachment.h"
 #include "promotion/scans/image_scan.h"

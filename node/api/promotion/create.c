@@ -107,7 +107,7 @@ static void dry_run(struct promotion_call *call)
     struct reason why = {""};
     enum error error;
 
-    promotion_init(&promotion, request->n_items);
+    promotion_init(&promotion, request->n_items + request->n_leaving);
     promotion.requester = exchange_actor(call->exchange);
     promotion.created_ms = promotion.updated_ms = agreed_time_ms(exchange_worker(call->exchange));
     catalog_read(exchange_worker(call->exchange)->catalog, &txn);

@@ -195,7 +195,7 @@ static void add_open_promotions(struct about *about)
         if (promotion_load(about->txn, id, &promotion) != OK) {
             continue;
         }
-        for (size_t i = 0; i < promotion.n_items; i++) {
+        for (size_t i = 0; i < promotion_size(&promotion); i++) {
             is_in = is_in || digest_equal(&promotion.items[i].root, &about->digest);
         }
         promotion_release(&promotion);

@@ -65,7 +65,7 @@ static json_t *find_waits(struct catalog_txn *txn, const struct promotion *promo
             json_array_append_new(waits, json_string(gate->id));
         }
     }
-    for (size_t i = 0; i < promotion->n_items; i++) {
+    for (size_t i = 0; i < promotion_size(promotion); i++) {
         if (catalog_is_read_only(txn, promotion->items[i].target, &read_only)) {
             json_array_append_new(waits, json_string("read-only"));
             break;

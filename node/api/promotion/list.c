@@ -48,7 +48,7 @@ struct listing {
 
 static bool is_about(const struct promotion *promotion, struct bytes repository)
 {
-    for (size_t i = 0; i < promotion->n_items; i++) {
+    for (size_t i = 0; i < promotion_size(promotion); i++) {
         if (bytes_equal(promotion->items[i].source, repository) ||
             bytes_equal(promotion->items[i].target, repository)) {
             return true;

@@ -48,7 +48,7 @@ static void hidden_find(struct hidden *hidden, const struct exchange *exchange,
 
     *hidden = (struct hidden){.promotion = promotion};
     exchange_view_access(exchange, txn, &access);
-    for (i = 0; i < promotion->n_items; i++) {
+    for (i = 0; i < promotion_size(promotion); i++) {
         hidden->items[i] = !promotion_item_is_visible(&access, &promotion->items[i]);
         hidden->n += hidden->items[i];
     }
@@ -62,7 +62,7 @@ bool promotion_is_visible(const struct exchange *exchange, struct catalog_txn *t
     size_t i;
 
     exchange_view_access(exchange, txn, &access);
-    for (i = 0; i < promotion->n_items && !is_visible; i++) {
+    for (i = 0; i < promotion_size(promotion) && !is_visible; i++) {
         is_visible = promotion_item_is_visible(&access, &promotion->items[i]);
     }
     return is_visible;
@@ -107,7 +107,7 @@ static bool text_is_hidden(const struct hidden *hidden, const char *text)
 {
     size_t i;
 
-    for (i = 0; i < hidden->promotion->n_items; i++) {
+    for (i = 0; i < promotion_size(hidden->promotion); i++) {
         const struct promotion_item *item = &hidden->promotion->items[i];
         char digest[DIGEST_TEXT_MAX];
 

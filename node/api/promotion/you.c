@@ -26,7 +26,7 @@
 bool login_lets_approve(const struct exchange *exchange, struct catalog_txn *txn,
                         const struct promotion *promotion)
 {
-    for (size_t i = 0; i < promotion->n_items; i++) {
+    for (size_t i = 0; i < promotion_size(promotion); i++) {
         if (!exchange_may_in(exchange, txn, ACTION_APPROVE, promotion->items[i].target)) {
             return false;
         }

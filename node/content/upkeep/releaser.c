@@ -32,6 +32,7 @@
 #include "node/core/periodic.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
+#include "promotion/lifecycle/release_migration.h"
 #include "raft/consensus.h"
 #include "store/blobs/marks.h"
 #include "store/catalog/catalog_read.h"
@@ -548,6 +549,10 @@ static void tick(struct periodic *job)
             }
             if (is_due(releaser, catalog_history_is_due) &&
                 propose_step(releaser, command_history_move)) {
+                return;
+            }
+            if (is_due(releaser, catalog_releases_are_due) &&
+                propose_step(releaser, command_releases_migrate)) {
                 return;
             }
             poll_due(releaser);

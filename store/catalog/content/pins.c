@@ -214,6 +214,25 @@ void catalog_keep_revision(const struct command_context *context, struct bytes r
     }
 }
 
+void catalog_forget_revisions(struct catalog_txn *txn, struct bytes repository)
+{
+    struct table_key prefix = key_of_names(repository, BYTES_NONE), key;
+
+    while (
+        table_first_key(table_cursor_under(txn, TABLE_REVISIONS, table_key_view(&prefix)), &key)) {
+        struct bytes rest = bytes_slice(table_key_view(&key), prefix.size, key.size);
+        struct bytes tag = key_take_name(&rest);
+        char holder[sizeof PIN_REVISION + TAG_MAX_SIZE];
+        struct pin pin = {.repository = repository};
+
+        snprintf(holder, sizeof holder, PIN_REVISION BYTES_FMT, BYTES_ARG(tag));
+        pin.holder = bytes_of_string(holder);
+        key_last_digest(rest, KEY_NUMBER_SIZE, &pin.digest);
+        (void)table_delete(txn, TABLE_REVISIONS, table_key_view(&key));
+        (void)catalog_unpin(txn, &pin);
+    }
+}
+
 /* --- for the commands on manifests ------------------------------------------------------------ */
 
 bool pin_is_reserved(struct bytes holder)

@@ -48,6 +48,8 @@ enum error catalog_unpin(struct catalog_txn *txn, const struct pin *pin);
  * rollback is possible. */
 void catalog_keep_revision(const struct command_context *context, struct bytes repository,
                            struct bytes tag, const struct digest *digest, size_t keep);
+/* Remove all those pins of a repository. */
+void catalog_forget_revisions(struct catalog_txn *txn, struct bytes repository);
 
 void command_pin_put(struct buffer *out, const struct command_id *id, struct bytes actor,
                      const struct pin *pin);

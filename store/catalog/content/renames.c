@@ -148,6 +148,9 @@ static const struct moved {
     {TABLE_PULLS, TABLE_CACHE_ORDER},
     {TABLE_TAG_PUSHES, TABLE_META},
     {TABLE_RETIRED, TABLE_META},
+    {TABLE_RELEASE_LISTS, TABLE_META},
+    {TABLE_WITHDRAWALS, TABLE_META},
+    {TABLE_DELETED_VERSIONS, TABLE_META},
     {TABLE_TAG_ENDS, TABLE_TAG_END_ORDER},
 };
 #define MOVED_N (sizeof moved / sizeof moved[0])
@@ -385,8 +388,9 @@ static bool names_are_valid(const struct command_context *context, struct bytes 
 static bool may_move(const struct command_context *context, struct bytes repository,
                      struct outcome *outcome)
 {
-    /* Either would miss records that move meanwhile. */
-    if (catalog_order_is_due(context->txn) || catalog_history_is_due(context->txn)) {
+    /* Each of these would miss records that move meanwhile. */
+    if (catalog_order_is_due(context->txn) || catalog_releases_are_due(context->txn) ||
+        catalog_history_is_due(context->txn)) {
         (void)outcome_fail(outcome, ERROR_BUSY,
                            "the cluster is reindexing its tags after an upgrade or another rename: "
                            "try again in a minute");

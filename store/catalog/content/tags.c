@@ -501,6 +501,21 @@ enum error catalog_tag_interval(struct catalog_txn *txn, struct bytes repository
     return OK;
 }
 
+/* Each further push of the same index by Docker 26 adds an interval
+ * (store/catalog/content/index_parts.h), so the last two are not enough. */
+bool tag_has_moved(struct catalog_txn *txn, struct bytes repository, struct bytes tag,
+                   const struct digest *digest)
+{
+    struct tag_interval interval;
+
+    INTERVAL_FOR_EACH_BACK (interval, txn, repository, tag, 8) {
+        if (!digest_equal(&interval.digest, digest)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The start of the keys of a tag's history (tag empty: of all). False: a name is invalid. */
 static bool history_prefix(struct bytes repository, struct bytes tag, struct table_key *out)
 {

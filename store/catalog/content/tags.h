@@ -60,6 +60,10 @@ struct bytes catalog_next_with_history(struct catalog_txn *txn, struct bytes las
 enum error catalog_tag_interval(struct catalog_txn *txn, struct bytes repository, struct bytes tag,
                                 struct tag_interval *out) MUST_USE;
 
+/* Does the tag name another image than this one, or did it before one of its last moves? */
+bool tag_has_moved(struct catalog_txn *txn, struct bytes repository, struct bytes tag,
+                   const struct digest *digest);
+
 /* The tags of a repository after a name (empty: all), in bytewise order. */
 #define TAG_FOR_EACH(tag, txn, repository, after)                                                  \
     RECORD_FOR_EACH (tag, tag_cursor(txn, repository, after), table_cursor_next_rest)

@@ -1,5 +1,5 @@
-#ifndef PROMOTION_GATES_PRESENCE_H
-#define PROMOTION_GATES_PRESENCE_H
+#ifndef PROMOTION_RELEASES_PRESENCE_H
+#define PROMOTION_RELEASES_PRESENCE_H
 
 #include "base/bytes.h"
 
@@ -7,12 +7,13 @@
 
 /* Decides whether an image is in a stage, for the check "sources" and the gate "chart-images".
  *
- * An image is in a stage if a tag there points to it, and no rollback has moved a tag away from it
- * since it last got one. A rollback keeps the image's version tag, so a tag alone is not enough. */
+ * An image is in a stage if a tag there points to it, and it is not withdrawn
+ * (promotion/releases/withdrawals.h). It may have been replaced. */
 
 struct catalog_txn;
 struct digest;
 struct stage;
+struct withdrawal;
 
 /* The records that one check may read for all its images together, because it runs in apply. */
 #define PRESENCE_READS_MAX ((size_t)100000)
@@ -21,6 +22,7 @@ enum presence {
     PRESENCE_IN_STAGE,
     PRESENCE_NO_TAG,
     PRESENCE_ROLLED_BACK,
+    PRESENCE_WITHDRAWN,
     PRESENCE_FORGOTTEN, /* The promotion that replaced it was deleted, and may be a rollback. */
     PRESENCE_UNREAD,    /* The limit on reads was reached. */
 };
@@ -29,12 +31,15 @@ enum presence {
 enum presence presence_find(struct catalog_txn *txn, const struct stage *stage,
                             struct bytes repository, const struct digest *digest,
                             size_t *reads_left);
+/* The same by the withdrawal alone, for an image that needs no tag. */
+enum presence presence_of_withdrawal(const struct withdrawal *withdrawal);
 /* Subtracts n from *reads_left. Returns false, and leaves 0, if that reaches the limit. */
 bool presence_spend(size_t *reads_left, size_t n);
 
 /* Says why an image is not in a stage, in words that the stage's name follows. */
 const char *presence_describe(enum presence presence);
 /* Writes the next step for an image that is not in the stage. */
-void presence_advise(enum presence presence, const struct stage *stage, char *out, size_t size);
+void presence_advise(struct catalog_txn *txn, enum presence presence, const struct stage *stage,
+                     char *out, size_t size);
 
 #endif

@@ -1,14 +1,14 @@
-#include "promotion/gates/presence.h"
+#include "promotion/releases/level_8.h"
 
-#include "base/bytes.h"
 #include "base/digest.h"
-#include "base/error.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/attachment.h"
 #include "promotion/record/promotion.h"
+#include "store/catalog/content/newest.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/level.h"
 
-#include <stdio.h>
+/* --- sources and chart-images ----------------------------------------------------------------- */
 
 #define PROMOTION_READS 20u /* What loading a promotion counts as. */
 
@@ -22,12 +22,6 @@ struct image_history {
     uint64_t rolled_back_ms; /* A rollback moved a tag away from it. */
     uint64_t unknown_ms;     /* A promotion did that, and its record has been deleted. */
 };
-
-bool presence_spend(size_t *reads_left, size_t n)
-{
-    *reads_left -= n < *reads_left ? n : *reads_left;
-    return *reads_left > 0;
-}
 
 static void raise_time(uint64_t *time_ms, uint64_t to_ms)
 {
@@ -83,9 +77,9 @@ static void read_tag_history(struct image_history *history, struct bytes tag)
     }
 }
 
-enum presence presence_find(struct catalog_txn *txn, const struct stage *stage,
-                            struct bytes repository, const struct digest *digest,
-                            size_t *reads_left)
+enum presence level_8_presence(struct catalog_txn *txn, const struct stage *stage,
+                               struct bytes repository, const struct digest *digest,
+                               size_t *reads_left)
 {
     struct image_history history = {txn, repository, digest, *reads_left};
 
@@ -111,28 +105,53 @@ enum presence presence_find(struct catalog_txn *txn, const struct stage *stage,
     return history.unknown_ms > history.tagged_ms ? PRESENCE_FORGOTTEN : PRESENCE_IN_STAGE;
 }
 
-const char *presence_describe(enum presence presence)
-{
-    static const char *const words[] = {
-        [PRESENCE_IN_STAGE] = "is in stage",
-        [PRESENCE_NO_TAG] = "has no tag in stage",
-        [PRESENCE_ROLLED_BACK] = "was rolled back in stage",
-        [PRESENCE_FORGOTTEN] = "was replaced too long ago to rule out a rollback in stage",
-        [PRESENCE_UNREAD] = "was not checked, because there are too many records to read in stage"};
+/* --- retention -------------------------------------------------------------------------------- */
 
-    return words[presence];
+#define SEARCHED_MAX 10000u /* Tags to search for the last promotions. */
+
+uint64_t level_8_revisions_since(struct catalog_txn *txn, const struct stage *stage,
+                                 struct bytes repository)
+{
+    static const struct newest_place start = {0, {NULL, 0}};
+    uint64_t left = stage->keep_revisions, last_ms = 0;
+    struct tag_interval interval;
+    struct newest_place place;
+    size_t n_seen = 0;
+
+    if (!stage->is_promotion_only || left == 0) {
+        return UINT64_MAX;
+    }
+    if (catalog_order_is_due(txn)) {
+        return 0;
+    }
+    NEWEST_TAG_FOR_EACH (place, txn, repository, &start) {
+        /* Tags with the same time came with one promotion: no two commands have the same time. Only
+         * those of an import have dates, and it precedes all promotions. */
+        if (place.since_ms != last_ms && !attachment_tag_is(place.name) &&
+            catalog_tag_interval(txn, repository, place.name, &interval) == OK &&
+            interval.from_promotion.size > 0 && interval.from_ms != last_ms) {
+            last_ms = interval.from_ms;
+            left--;
+        }
+        if (left == 0 || ++n_seen == SEARCHED_MAX) {
+            break;
+        }
+    }
+    return left == 0 ? last_ms : 0;
 }
 
-void presence_advise(enum presence presence, const struct stage *stage, char *out, size_t size)
+const char *level_8_channel_of(struct catalog_txn *txn, const struct stage *stage,
+                               struct bytes repository, const struct digest *digest)
 {
-    if (presence == PRESENCE_UNREAD) {
-        snprintf(out, size,
-                 "promote fewer images at once, or list the channels of stage %s in its tags "
-                 "setting, so that only their history is read",
-                 stage->name);
-        return;
+    struct tag_record tag;
+
+    for (size_t i = 0; i < json_array_size(stage->channels); i++) {
+        const char *channel = json_string_value(json_array_get(stage->channels, i));
+
+        if (catalog_tag(txn, repository, bytes_of_string(channel), &tag) == OK &&
+            digest_equal(&tag.digest, digest) && catalog_level(txn) >= LEVEL_GUARANTEES) {
+            return channel;
+        }
     }
-    snprintf(out, size, "%s the image to stage %s%s; this promotion then continues automatically",
-             stage->is_promotion_only ? "promote" : "push", stage->name,
-             presence != PRESENCE_NO_TAG ? " again, with the tag that was moved away from it" : "");
+    return NULL;
 }

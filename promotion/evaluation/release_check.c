@@ -1,0 +1,74 @@
+#include "promotion/evaluation/release_check.h"
+
+#include "promotion/gates/gate.h"
+#include "promotion/gates/gates.h"
+#include "promotion/record/promotion.h"
+#include "promotion/releases/environment.h"
+#include "promotion/releases/list_changes.h"
+#include "promotion/releases/withdrawals.h"
+#include "store/catalog/level.h"
+
+#include <stdio.h>
+
+static void refuse(struct gate_outcome *out, const char *next)
+{
+    *out = (struct gate_outcome){
+        .id = "releases", .type = "releases", .result = GATE_FAIL, .code = "RELEASE_CHANGED"};
+    snprintf(out->next, sizeof out->next, "%s", next);
+}
+
+/* The parts of a large rollback have the same preview, and do not supersede each other. */
+static bool changed_since_preview(struct catalog_txn *txn, const struct promotion *rollback,
+                                  struct bytes repository, struct gate_outcome *out)
+{
+    uint64_t preview_index = rollback->rollback.preview_index;
+    struct list_change last;
+
+    if (preview_index == 0 || !list_change_find(txn, repository, &ENVIRONMENT_NOW, &last) ||
+        last.index <= preview_index || last.preview_index == preview_index ||
+        last.promotion.size == 0) {
+        return false;
+    }
+    refuse(out, "run the command again to see what it would change now");
+    snprintf(out->text, sizeof out->text,
+             "promotion " BYTES_FMT " changed the releases of " BYTES_FMT " after this was planned",
+             BYTES_ARG(last.promotion), BYTES_ARG(repository));
+    return true;
+}
+
+static bool would_lift_withdrawal(struct catalog_txn *txn, const struct promotion *promotion,
+                                  const struct promotion_item *item, struct gate_outcome *out)
+{
+    const struct withdrawal withdrawal = withdrawal_find(txn, item->target, &item->root);
+    char digest[DIGEST_TEXT_MAX];
+
+    /* A dry run has no id, and stands for a request that comes after everything in the log. */
+    if (!withdrawal_is_in_force(&withdrawal) ||
+        (promotion_is(promotion, KIND_PROMOTE) &&
+         (promotion->id.size == 0 || promotion->created_ms > withdrawal.time_ms))) {
+        return false;
+    }
+    digest_format(&item->root, digest);
+    refuse(out, "to bring the image back, request a new promotion with caisson promote");
+    snprintf(out->text, sizeof out->text, BYTES_FMT "@%.19s was withdrawn by promotion %s",
+             BYTES_ARG(item->target), digest, withdrawal.promotion);
+    return true;
+}
+
+bool release_check_fails(struct catalog_txn *txn, const struct promotion *promotion,
+                         struct gate_outcome *out)
+{
+    if (catalog_level(txn) < LEVEL_RELEASES || promotion_is(promotion, KIND_SYNC)) {
+        return false;
+    }
+    for (size_t i = 0; i < promotion_size(promotion); i++) {
+        const struct promotion_item *item = &promotion->items[i];
+
+        if (promotion_is(promotion, KIND_ROLLBACK)
+                ? changed_since_preview(txn, promotion, item->target, out)
+                : would_lift_withdrawal(txn, promotion, item, out)) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -1,0 +1,157 @@
+#include "promotion/plans/plan_leaving.h"
+
+#include "base/digest.h"
+#include "base/pack.h"
+#include "promotion/plans/plan.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/record/promotion.h"
+#include "promotion/releases/releases.h"
+#include "store/catalog/content/manifests.h"
+#include "store/catalog/content/tags.h"
+
+static enum error resolve_item(struct catalog_txn *txn,
+                               const struct promotion_request_item *requested,
+                               struct promotion_item *item, struct reason *why)
+{
+    struct manifest_record manifest;
+    char digest[DIGEST_TEXT_MAX];
+    struct tag_record tag;
+
+    item->source = requested->source;
+    item->root = requested->root;
+    item->keeps_release = requested->keeps_release;
+    if (item->root.algorithm == 0) {
+        if (catalog_tag(txn, item->source, requested->tag, &tag) != OK) {
+            return fail(why, ERROR_MANIFEST_UNKNOWN,
+                        "there is no tag " BYTES_FMT " in " BYTES_FMT ": see caisson tag list",
+                        BYTES_ARG(requested->tag), BYTES_ARG(item->source));
+        }
+        item->root = tag.digest;
+    } else if (catalog_manifest(txn, item->source, &item->root, &manifest) != OK) {
+        digest_format(&item->root, digest);
+        return fail(why, ERROR_MANIFEST_UNKNOWN, "there is no image %s in " BYTES_FMT, digest,
+                    BYTES_ARG(item->source));
+    }
+    /* A tag that names another image at the commit supersedes the rollback. */
+    for (item->n_tags = 0; item->n_tags < requested->n_tags; item->n_tags++) {
+        item->tags[item->n_tags] =
+            (struct promotion_tag){requested->tags[item->n_tags], item->root};
+    }
+    return OK;
+}
+
+enum error plan_leaving_resolve(struct catalog_txn *txn, const struct pipeline *pipeline,
+                                const struct stage *stage, const struct promotion_request *request,
+                                struct promotion *out, struct reason *why)
+{
+    struct environment_instant instant = {.time_ms = 0};
+    enum error error = OK;
+
+    out->rollback = request->rollback;
+    if (out->rollback.revision != 0) {
+        error =
+            environment_of_revision(txn, pipeline, stage, out->rollback.revision, &instant, why);
+    }
+    out->rollback.restores_ms = instant.time_ms;
+    for (size_t i = out->n_items; i < promotion_size(out) && error == OK; i++) {
+        error = resolve_item(txn, &request->items[i], &out->items[i], why);
+    }
+    return error;
+}
+
+/* Compare an item that leaves with an earlier one, or with itself. */
+static enum error check_pair(const struct promotion *promotion, size_t earlier, size_t index,
+                             struct reason *why)
+{
+    const struct promotion_item *item = &promotion->items[index],
+                                *other = &promotion->items[earlier];
+    char digest[DIGEST_TEXT_MAX];
+
+    if (!bytes_equal(item->target, other->target)) {
+        return OK;
+    }
+    if (earlier < index && !item->keeps_release && !other->keeps_release &&
+        digest_equal(&item->root, &other->root)) {
+        digest_format(&item->root, digest);
+        return fail(why, ERROR_INVALID, BYTES_FMT "@%s is %s", BYTES_ARG(item->target), digest,
+                    earlier < promotion->n_items ? "both restored and withdrawn"
+                                                 : "withdrawn twice");
+    }
+    for (size_t i = 0; i < item->n_tags; i++) {
+        for (size_t k = 0; k < (earlier < index ? other->n_tags : i); k++) {
+            if (bytes_equal(item->tags[i].name, other->tags[k].name)) {
+                return fail(why, ERROR_INVALID,
+                            "the rollback names " BYTES_FMT ":" BYTES_FMT " twice",
+                            BYTES_ARG(item->target), BYTES_ARG(item->tags[i].name));
+            }
+        }
+    }
+    return OK;
+}
+
+/* Without a current release, the lockfile and the diff would have no image for the service. */
+static enum error check_release_stays(struct catalog_txn *txn, const struct stage *stage,
+                                      const struct promotion *promotion, struct bytes repository,
+                                      struct reason *why)
+{
+    struct releases releases;
+    bool had_one, has_one;
+
+    releases_open(txn, stage, repository, &ENVIRONMENT_NOW, &releases);
+    had_one = releases.list.n > 0;
+    (void)releases_advance(&releases, promotion, 0);
+    has_one = releases.list.n > 0;
+    releases_close(&releases);
+    if (has_one || !had_one) {
+        return OK;
+    }
+    return fail(why, ERROR_CONFLICT,
+                BYTES_FMT " would have no current release left: to return to the one before, run "
+                          "caisson rollback " BYTES_FMT
+                          "; to retire the service, run caisson image withdraw " BYTES_FMT
+                          " --delete-tags",
+                BYTES_ARG(repository), BYTES_ARG(repository), BYTES_ARG(repository));
+}
+
+enum error plan_leaving_check(struct catalog_txn *txn, const struct stage *stage,
+                              const struct promotion *promotion, struct reason *why)
+{
+    /* Where images are pushed, the release before becomes current by itself. */
+    bool must_keep_one = promotion->rollback.hold == ROLLBACK_HOLDS_NONE &&
+                         !promotion->rollback.is_retirement && stage->is_promotion_only;
+    enum error error = OK;
+
+    for (size_t i = promotion->n_items; i < promotion_size(promotion) && error == OK; i++) {
+        for (size_t k = 0; k <= i && error == OK; k++) {
+            error = check_pair(promotion, k, i, why);
+        }
+        if (error == OK && must_keep_one && promotion_begins_target(promotion, i)) {
+            error = check_release_stays(txn, stage, promotion, promotion->items[i].target, why);
+        }
+    }
+    return error;
+}
+
+/* Other plans keep the hashes that they had before LEVEL_RELEASES. */
+void plan_leaving_pack(const struct promotion *promotion, struct buffer *out)
+{
+    struct rollback_terms terms = promotion->rollback;
+
+    terms.preview_index = 0; /* It does not change the effect. */
+    if (promotion->n_leaving == 0 && !rollback_has_terms(&terms)) {
+        return;
+    }
+    rollback_terms_pack(out, &terms);
+    pack_array(out, promotion->n_leaving);
+    for (size_t i = promotion->n_items; i < promotion_size(promotion); i++) {
+        const struct promotion_item *item = &promotion->items[i];
+
+        pack_string(out, item->target);
+        pack_digest(out, &item->root);
+        pack_bool(out, item->keeps_release);
+        pack_array(out, item->n_tags);
+        for (size_t k = 0; k < item->n_tags; k++) {
+            pack_string(out, item->tags[k].name);
+        }
+    }
+}

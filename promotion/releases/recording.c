@@ -1,0 +1,207 @@
+#include "promotion/releases/recording.h"
+
+#include "promotion/policy/pipeline.h"
+#include "promotion/policy/stage_tags.h"
+#include "promotion/record/deleted_versions.h"
+#include "promotion/releases/list_changes.h"
+#include "store/catalog/command.h"
+#include "store/catalog/level.h"
+
+#include <stdio.h>
+
+#define IMPLIED_MOVES_MAX 256u /* Of each tag that a rollback moves. */
+
+/* --- withdrawals ------------------------------------------------------------------------------ */
+
+static void store_state(const struct release_recording *recording, const struct digest *digest,
+                        enum withdrawal_state state)
+{
+    const struct command_context *context = recording->context;
+    struct withdrawal withdrawal = {*digest, state, context->time_ms, context->index, ""};
+
+    snprintf(withdrawal.promotion, sizeof withdrawal.promotion, BYTES_FMT,
+             BYTES_ARG(context->promotion));
+    withdrawal_store(context->txn, recording->releases.repository, &withdrawal);
+}
+
+/* The evaluation has made sure that this promotion may lift a withdrawal. A rollback gives the
+ * image the state that it had at the revision: it may have had a channel while it was withdrawn. */
+static void record_entering(struct release_recording *recording, const struct digest *digest)
+{
+    const struct environment_instant then = {.time_ms = recording->promotion->rollback.restores_ms};
+    struct withdrawals *withdrawals = &recording->releases.withdrawals;
+    const struct withdrawal now = withdrawals_find(withdrawals, digest, &ENVIRONMENT_NOW);
+    struct withdrawal wanted = {.state = WITHDRAWAL_NONE};
+
+    if (then.time_ms != 0) {
+        wanted = withdrawals_find(withdrawals, digest, &then);
+    }
+    if (withdrawal_is_in_force(&wanted)) {
+        if (!withdrawal_is_in_force(&now)) {
+            store_state(recording, digest, wanted.state);
+        }
+    } else if (now.state != WITHDRAWAL_NONE && now.state != WITHDRAWAL_LIFTED) {
+        store_state(recording, digest, WITHDRAWAL_LIFTED);
+    }
+}
+
+/* Shorter tags of a release, such as 1.2 on 1.2.4, must be free for the next one. */
+static bool is_own_version(const struct releases *releases, const struct promotion_item *item,
+                           struct bytes tag)
+{
+    struct bytes version = releases_version_of(releases, &item->root);
+
+    return stage_tag_is_version(releases->txn, releases->stage, tag) ||
+           (releases_role_of(releases, tag, &item->root) == TAG_PLAIN &&
+            bytes_equal(release_version_renew(version, tag), tag));
+}
+
+static void record_leaving(struct release_recording *recording, const struct promotion_item *item)
+{
+    const struct promotion *rollback = recording->promotion;
+    struct releases *releases = &recording->releases;
+
+    for (size_t i = 0; i < item->n_tags; i++) {
+        if (is_own_version(releases, item, item->tags[i].name)) {
+            deleted_version_store(releases->txn, item->target, item->tags[i].name, &item->root);
+        }
+    }
+    if (!item->keeps_release) {
+        store_state(recording, &item->root,
+                    rollback->rollback.hold == ROLLBACK_HOLDS_NONE ? WITHDRAWAL_BY_NAME
+                                                                   : WITHDRAWAL_BY_ROLLBACK);
+    }
+}
+
+static void record_items(struct release_recording *recording)
+{
+    const struct promotion *promotion = recording->promotion;
+
+    for (size_t i = 0; i < promotion_size(promotion); i++) {
+        const struct promotion_item *item = &promotion->items[i];
+
+        if (!bytes_equal(item->target, recording->releases.repository)) {
+            continue;
+        }
+        if (i < promotion->n_items) {
+            record_entering(recording, &item->root);
+        } else {
+            record_leaving(recording, item);
+        }
+    }
+}
+
+/* For a rollback without a revision, as earlier clients request it, after its tags have moved. */
+static void record_implied(const struct release_recording *recording)
+{
+    const struct promotion *rollback = recording->promotion;
+    uint64_t now_ms = recording->context->time_ms;
+
+    for (size_t i = 0; i < rollback->n_items; i++) {
+        const struct promotion_item *item = &rollback->items[i];
+
+        for (size_t k = 0;
+             k < item->n_tags && bytes_equal(item->target, recording->releases.repository); k++) {
+            (void)withdrawals_store_implied(recording->context->txn, item->target,
+                                            item->tags[k].name, now_ms, now_ms + 1,
+                                            IMPLIED_MOVES_MAX);
+        }
+    }
+}
+
+/* --- the list --------------------------------------------------------------------------------- */
+
+/* The only release that entered at this time; NULL if there are none or several. */
+static const struct release *only_entered_at(const struct release_list *list, uint64_t time_ms)
+{
+    const struct release *found = NULL;
+
+    for (size_t i = 0; i < list->n; i++) {
+        if (list->releases[i].entered_ms == time_ms) {
+            if (found != NULL) {
+                return NULL;
+            }
+            found = &list->releases[i];
+        }
+    }
+    return found;
+}
+
+/* before: the release that the last change brought. A more precise version is no second one. */
+static bool follows_up(const struct release *before, const struct release *now)
+{
+    struct bytes old = bytes_of_string(before->version), new;
+
+    if (now == NULL || !digest_equal(&before->digest, &now->digest)) {
+        return false;
+    }
+    new = bytes_of_string(now->version);
+    return bytes_equal(release_version_renew(new, old), new);
+}
+
+static void advance(struct release_recording *recording)
+{
+    const struct command_context *context = recording->context;
+    struct releases *releases = &recording->releases;
+    const struct release *last = NULL;
+    struct release before = {.entered_ms = 0};
+    struct list_change change;
+
+    if (promotion_is(recording->promotion, KIND_AUTOMATIC) &&
+        list_change_find(context->txn, releases->repository, &ENVIRONMENT_NOW, &change)) {
+        last = only_entered_at(&releases->list, change.time_ms);
+        before = last != NULL ? *last : before;
+    }
+    recording->has_changed = releases_advance(releases, recording->promotion, context->time_ms);
+    recording->is_follow_up =
+        last != NULL && follows_up(&before, only_entered_at(&releases->list, context->time_ms));
+}
+
+void release_recording_begin(const struct command_context *context, const struct stage *stage,
+                             const struct promotion *promotion, struct bytes repository,
+                             struct release_recording *out)
+{
+    out->is_active = catalog_level(context->txn) >= LEVEL_RELEASES &&
+                     !promotion_is(promotion, KIND_SYNC);
+    if (!out->is_active) {
+        return;
+    }
+    out->context = context;
+    out->promotion = promotion;
+    out->has_changed = out->is_follow_up = false;
+    if (stage->is_promotion_only) {
+        releases_open(context->txn, stage, repository, &ENVIRONMENT_NOW, &out->releases);
+    } else {
+        releases_open_empty(context->txn, stage, repository, &ENVIRONMENT_NOW, &out->releases);
+    }
+    record_items(out);
+    if (stage->is_promotion_only && !promotion_is(promotion, KIND_IMPORT)) {
+        advance(out);
+    }
+}
+
+void release_recording_end(struct release_recording *recording)
+{
+    const struct promotion *promotion = recording->promotion;
+    struct releases *releases = &recording->releases;
+
+    if (!recording->is_active) {
+        return;
+    }
+    if (promotion_is(promotion, KIND_ROLLBACK) && promotion->rollback.restores_ms == 0) {
+        record_implied(recording);
+    }
+    releases_close(releases); /* It must read the new withdrawals. */
+    if (promotion_is(promotion, KIND_IMPORT)) {
+        /* Imported tags have dates, and enter in that order. */
+        releases_open(releases->txn, releases->stage, releases->repository, &ENVIRONMENT_NOW,
+                      releases);
+        recording->has_changed = true;
+    }
+    if (recording->has_changed) {
+        releases_verify(releases);
+        list_change_store(recording->context, releases->repository, &releases->list,
+                          promotion->rollback.preview_index, recording->is_follow_up);
+    }
+    releases_close(releases);
+}

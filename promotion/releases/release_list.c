@@ -1,0 +1,505 @@
+#include "promotion/releases/release_list.h"
+
+#include "base/assert.h"
+#include "base/json.h"
+#include "base/text/version.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define COMMIT_DIGITS_MIN 7u
+#define YEAR_MIN          1970u
+
+/* --- tags and versions ------------------------------------------------------------------------ */
+
+enum scheme { SCHEME_DOTTED, SCHEME_CALENDAR, SCHEME_BUILD_NUMBER };
+
+static enum scheme scheme_of(const struct version *version)
+{
+    return version->n == 1                 ? SCHEME_BUILD_NUMBER
+           : version->parts[0] >= YEAR_MIN ? SCHEME_CALENDAR
+                                           : SCHEME_DOTTED;
+}
+
+static bool are_comparable(const struct version *a, const struct version *b)
+{
+    return scheme_of(a) == scheme_of(b) && bytes_equal(a->variant, b->variant);
+}
+
+static bool read_version(struct bytes tag, struct version *out)
+{
+    return tag.size > 0 && version_parse(tag, out);
+}
+
+static bool version_of(const struct release *release, struct version *out)
+{
+    return read_version(bytes_of_string(release->version), out);
+}
+
+size_t tag_first_digit(struct bytes text)
+{
+    size_t i = 0;
+
+    while (i < text.size && !isdigit(text.data[i])) {
+        i++;
+    }
+    return i;
+}
+
+void tag_copy(char out[TAG_MAX_SIZE + 1], struct bytes tag)
+{
+    PRE(tag.size <= TAG_MAX_SIZE);
+    if (tag.size > 0) {
+        memcpy(out, tag.data, tag.size);
+    }
+    out[tag.size] = '\0';
+}
+
+static bool has_commit_id(struct bytes tag)
+{
+    size_t run = 0;
+
+    for (size_t i = 0; i < tag.size && run < COMMIT_DIGITS_MIN; i++) {
+        run = isxdigit(tag.data[i]) ? run + 1 : 0;
+    }
+    return run == COMMIT_DIGITS_MIN;
+}
+
+bool tag_is_channel(const json_t *declared, struct bytes tag, bool has_moved)
+{
+    struct version version;
+
+    if (declared != NULL) {
+        return json_list_has(declared, tag);
+    }
+    return (has_moved || tag_first_digit(tag) == tag.size) && !has_commit_id(tag) &&
+           !read_version(tag, &version);
+}
+
+bool tag_is_major(struct bytes tag, struct bytes version)
+{
+    struct version major, whole;
+
+    return read_version(tag, &major) && major.n == 1 && read_version(version, &whole) &&
+           whole.n > 1 && whole.parts[0] == major.parts[0];
+}
+
+bool tag_is_exact(struct bytes tag)
+{
+    struct version version;
+
+    return read_version(tag, &version) ? version.n >= 3 : has_commit_id(tag);
+}
+
+struct bytes release_version_choose(struct bytes best, struct bytes tag)
+{
+    struct version old, new;
+    int order;
+
+    if (!read_version(tag, &new)) {
+        return best;
+    }
+    if (!read_version(best, &old) || new.n > old.n) {
+        return tag;
+    }
+    if (new.n < old.n) {
+        return best;
+    }
+    order = version_compare(&new, &old);
+    return order > 0 || (order == 0 && new.variant.size < old.variant.size) ? tag : best;
+}
+
+struct bytes release_version_renew(struct bytes old, struct bytes named)
+{
+    struct version before, now;
+
+    return read_version(named, &now) && (!read_version(old, &before) || now.n >= before.n) ? named
+                                                                                           : old;
+}
+
+bool release_version_compare(struct bytes a, struct bytes b, int *order)
+{
+    struct version left, right;
+
+    if (!read_version(a, &left) || !read_version(b, &right) || !are_comparable(&left, &right)) {
+        return false;
+    }
+    *order = version_compare(&left, &right);
+    return true;
+}
+
+bool release_version_is_higher(struct bytes a, struct bytes b)
+{
+    int order;
+
+    return release_version_compare(a, b, &order) && order > 0;
+}
+
+/* --- questions -------------------------------------------------------------------------------- */
+
+/* Returns list->n if the list does not have it. */
+static size_t place_of(const struct release_list *list, const struct digest *digest)
+{
+    size_t i = 0;
+
+    while (i < list->n && !digest_equal(&list->releases[i].digest, digest)) {
+        i++;
+    }
+    return i;
+}
+
+const struct release *release_list_find(const struct release_list *list,
+                                        const struct digest *digest)
+{
+    size_t i = place_of(list, digest);
+
+    return i < list->n ? &list->releases[i] : NULL;
+}
+
+const struct release_channel *release_list_channel(const struct release_list *list,
+                                                   struct bytes tag)
+{
+    for (size_t i = 0; i < list->n_channels; i++) {
+        if (bytes_equal_string(tag, list->channels[i].tag)) {
+            return &list->channels[i];
+        }
+    }
+    return NULL;
+}
+
+const struct release_channel *release_list_channel_of(const struct release_list *list,
+                                                      const struct digest *digest)
+{
+    for (size_t i = 0; i < list->n_channels; i++) {
+        if (digest_equal(&list->channels[i].digest, digest)) {
+            return &list->channels[i];
+        }
+    }
+    return NULL;
+}
+
+static size_t count_lines(const struct release_list *list)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < list->n; i++) {
+        n += !list->releases[i].has_successor;
+    }
+    return n;
+}
+
+/* Of releases that entered together, the one that users would name: a final version without a
+ * variant, if there is one. */
+static unsigned prominence(const struct release *release)
+{
+    struct version version;
+
+    return version_of(release, &version)
+               ? 1u + (version.variant.size == 0) + 2u * version_is_release(&version)
+               : 0;
+}
+
+/* The list is in the order of entering, so the later one wins a tie. */
+static const struct release *find_last(const struct release_list *list, bool skips_succeeded)
+{
+    const struct release *last = NULL;
+
+    for (size_t i = 0; i < list->n; i++) {
+        const struct release *release = &list->releases[i];
+
+        if (!(skips_succeeded && release->has_successor) &&
+            (last == NULL || release->entered_ms > last->entered_ms ||
+             (release->entered_ms == last->entered_ms &&
+              prominence(release) >= prominence(last)))) {
+            last = release;
+        }
+    }
+    return last;
+}
+
+const struct release *release_list_leader(const struct release_list *list)
+{
+    bool skips_succeeded = count_lines(list) > 0;
+    const struct release *leader = find_last(list, skips_succeeded);
+    struct version last, best, version;
+
+    if (leader == NULL || !version_of(leader, &last)) {
+        return leader;
+    }
+    best = last;
+    for (size_t i = 0; i < list->n; i++) {
+        const struct release *release = &list->releases[i];
+        int order;
+
+        if ((skips_succeeded && release->has_successor) || !version_of(release, &version) ||
+            scheme_of(&version) != scheme_of(&last) ||
+            (version.variant.size > 0 && !bytes_equal(version.variant, last.variant)) ||
+            (!version_is_release(&version) && version_is_release(&last))) {
+            continue;
+        }
+        order = version_compare(&version, &best);
+        if (order > 0 || (order == 0 && version.variant.size < best.variant.size)) {
+            leader = release;
+            best = version;
+        }
+    }
+    return leader;
+}
+
+static uint64_t arrival_ms(const struct release *release)
+{
+    return release->restored_ms > release->entered_ms ? release->restored_ms : release->entered_ms;
+}
+
+const struct release *release_list_latest(const struct release_list *list)
+{
+    const struct release *leader = release_list_leader(list), *latest = leader;
+
+    for (size_t i = 0; i < list->n; i++) {
+        const struct release *release = &list->releases[i];
+
+        if (arrival_ms(release) > arrival_ms(latest) ||
+            (arrival_ms(release) == arrival_ms(latest) && latest != leader)) {
+            latest = release;
+        }
+    }
+    return latest;
+}
+
+/* --- changes ---------------------------------------------------------------------------------- */
+
+static void remove_at(struct release_list *list, size_t i)
+{
+    memmove(&list->releases[i], &list->releases[i + 1], (--list->n - i) * sizeof *list->releases);
+}
+
+static void remove_channel_at(struct release_list *list, size_t i)
+{
+    memmove(&list->channels[i], &list->channels[i + 1],
+            (--list->n_channels - i) * sizeof *list->channels);
+}
+
+void release_list_remove(struct release_list *list, const struct digest *digest)
+{
+    size_t i = place_of(list, digest);
+
+    if (i < list->n) {
+        remove_at(list, i);
+    }
+}
+
+void release_list_settle(struct release_list *list)
+{
+    for (size_t i = list->n; i-- > 0;) {
+        if (list->releases[i].has_successor &&
+            release_list_channel_of(list, &list->releases[i].digest) == NULL) {
+            remove_at(list, i);
+        }
+    }
+    while (count_lines(list) > RELEASE_LINES_MAX) {
+        const struct release *leader = release_list_leader(list);
+        struct release *oldest = list->releases;
+
+        while (oldest->has_successor || oldest == leader) {
+            oldest++;
+        }
+        oldest->has_successor = true;
+        if (release_list_channel_of(list, &oldest->digest) == NULL) {
+            remove_at(list, (size_t)(oldest - list->releases));
+            list->is_incomplete = true;
+        }
+    }
+    POST(list->n <= RELEASES_MAX);
+}
+
+void release_list_put(struct release_list *list, const struct release *release)
+{
+    size_t i;
+
+    release_list_remove(list, &release->digest);
+    PRE(list->n <= RELEASES_MAX);
+    for (i = list->n++; i > 0 && list->releases[i - 1].entered_ms > release->entered_ms; i--) {
+        list->releases[i] = list->releases[i - 1];
+    }
+    list->releases[i] = *release;
+    release_list_settle(list);
+}
+
+void release_list_set_channel(struct release_list *list, struct bytes tag,
+                              const struct digest *digest, enum tag_role role)
+{
+    const struct release_channel *old = release_list_channel(list, tag);
+    struct release_channel channel = {.digest = *digest, .is_major = role == TAG_MAJOR};
+
+    tag_copy(channel.tag, tag);
+    if (old != NULL) {
+        remove_channel_at(list, (size_t)(old - list->channels));
+    }
+    if (role != TAG_PLAIN) {
+        list->channels[list->n_channels++] = channel;
+    }
+    if (list->n_channels > RELEASE_CHANNELS_MAX) {
+        remove_channel_at(list, 0);
+        list->is_incomplete = true;
+    }
+}
+
+/* --- succession ------------------------------------------------------------------------------- */
+
+/* How close a release is to a new version. Only the closest ones are compared with it. */
+enum kinship { OTHER_KIND, SAME_KIND, SAME_MAJOR, SAME_MINOR };
+
+/* *order: as the release compares with the new version. */
+static enum kinship kinship_of(const struct release *release, const struct version *new, int *order)
+{
+    struct version old;
+
+    if (release->has_successor || !version_of(release, &old) || !are_comparable(&old, new) ||
+        version_is_release(&old) != version_is_release(new)) {
+        return OTHER_KIND;
+    }
+    *order = version_compare(&old, new);
+    if (old.parts[0] != new->parts[0]) {
+        return SAME_KIND;
+    }
+    return old.n == 1 || old.parts[1] == new->parts[1] ? SAME_MINOR : SAME_MAJOR;
+}
+
+/* The release's own former version takes part, so that a retag stays in its line. */
+static void succeed_in_line(struct release_list *list, const struct version *new)
+{
+    enum kinship kinships[RELEASES_MAX + 1], closest = SAME_KIND;
+    bool has_higher = false;
+
+    for (size_t i = 0; i < list->n; i++) {
+        int order = 0;
+
+        kinships[i] = kinship_of(&list->releases[i], new, &order);
+        if (kinships[i] > closest) {
+            closest = kinships[i];
+            has_higher = false;
+        }
+        has_higher |= kinships[i] == closest && order > 0;
+    }
+    for (size_t i = 0; i < list->n && !has_higher; i++) {
+        list->releases[i].has_successor |= kinships[i] == closest;
+    }
+}
+
+/* Call it after the entry has taken its channels. */
+static bool took_last_channel(const struct release_list *list, const struct release_entry *entry,
+                              const struct digest *image)
+{
+    bool took_one = false;
+
+    for (size_t i = 0; i < entry->n_tags; i++) {
+        took_one |= entry->tags[i].role == TAG_CHANNEL &&
+                    digest_equal(&entry->tags[i].before, image);
+    }
+    for (size_t i = 0; i < list->n_channels && took_one; i++) {
+        if (!list->channels[i].is_major && digest_equal(&list->channels[i].digest, image)) {
+            return false;
+        }
+    }
+    return took_one;
+}
+
+static void succeed_as_final(struct release_list *list, const struct release_entry *entry,
+                             const struct version *new)
+{
+    for (size_t i = 0; i < list->n; i++) {
+        struct release *release = &list->releases[i];
+        struct version old;
+
+        release->has_successor |= !version_of(release, &old) ||
+                                  (!version_is_release(&old) && are_comparable(&old, new) &&
+                                   version_compare(&old, new) < 0) ||
+                                  took_last_channel(list, entry, &release->digest);
+    }
+}
+
+/* Returns false if a later request has come first, so that the entry is replaced at once. */
+static bool succeed_without_version(struct release_list *list, const struct release_entry *entry,
+                                    bool moves_tag)
+{
+    for (size_t i = 0; i < list->n; i++) {
+        struct release *release = &list->releases[i];
+
+        if (release->has_successor || release->version[0] != '\0') {
+            continue;
+        }
+        if (release->requested_ms > entry->requested_ms && !moves_tag &&
+            !digest_equal(&release->digest, &entry->digest)) {
+            return false;
+        }
+        release->has_successor = true;
+    }
+    return true;
+}
+
+static bool enter_one(struct release_list *list, const struct release_entry *entry)
+{
+    const struct release *own = release_list_find(list, &entry->digest);
+    struct release release = {
+        .digest = entry->digest, .requested_ms = entry->requested_ms, .entered_ms = entry->time_ms};
+    bool sets_tag = false, moves_tag = false;
+    struct version version;
+
+    for (size_t i = 0; i < entry->n_tags; i++) {
+        bool is_new = !digest_equal(&entry->tags[i].before, &entry->digest);
+
+        sets_tag |= is_new;
+        moves_tag |= is_new && entry->tags[i].before.algorithm != 0;
+    }
+    if (own != NULL && !own->has_successor && !sets_tag) {
+        return false;
+    }
+    for (size_t i = 0; i < entry->n_tags; i++) {
+        release_list_set_channel(list, entry->tags[i].name, &entry->digest, entry->tags[i].role);
+    }
+    if (entry->is_withdrawn) {
+        release_list_settle(list);
+        return true;
+    }
+    memcpy(release.version, entry->version, sizeof release.version);
+    if (!version_of(&release, &version)) {
+        release.has_successor = !succeed_without_version(list, entry, moves_tag);
+    } else {
+        succeed_in_line(list, &version);
+        if (version_is_release(&version)) {
+            succeed_as_final(list, entry, &version);
+        }
+    }
+    release_list_put(list, &release);
+    return true;
+}
+
+/* A total order, so that every node sorts alike. */
+static int compare_entries(const void *left, const void *right)
+{
+    const struct release_entry *a = left, *b = right;
+    struct version first, second;
+    bool has_first = read_version(bytes_of_string(a->version), &first);
+    int order = (int)has_first - (int)read_version(bytes_of_string(b->version), &second);
+
+    if (order == 0 && has_first) {
+        order = version_compare(&first, &second);
+    }
+    order = order != 0 ? order : digest_compare(&a->digest, &b->digest);
+    return order != 0 ? order : bytes_compare(a->tags[0].name, b->tags[0].name);
+}
+
+bool release_list_enter(struct release_list *list, struct release_entry *entries, size_t n)
+{
+    bool has_changed = false;
+
+    if (n > 1) {
+        qsort(entries, n, sizeof *entries, compare_entries);
+    }
+    for (size_t i = 0; i < n; i++) {
+        PRE(entries[i].n_tags > 0);
+        has_changed |= enter_one(list, &entries[i]);
+    }
+    return has_changed;
+}

@@ -1,0 +1,118 @@
+#ifndef PROMOTION_RELEASES_RELEASE_LIST_H
+#define PROMOTION_RELEASES_RELEASE_LIST_H
+
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "store/catalog/name.h"
+
+#include <jansson.h>
+
+/* The current releases of one repository, and the rules that decide them
+ * (docs/decisions/0077-releases.md). These functions read nothing but their arguments.
+ *
+ * A release is an image with its tags. It is current until its successor enters, and for as long as
+ * a channel points to it. One of the current releases leads. The rules run in apply, so a change to
+ * them needs a feature level. */
+
+#define RELEASE_LINES_MAX    32u /* Releases without a successor. */
+#define RELEASE_CHANNELS_MAX 64u
+#define RELEASES_MAX         (RELEASE_LINES_MAX + RELEASE_CHANNELS_MAX)
+#define RELEASE_TAGS_MAX     32u /* The tags of one image that the rules consider. */
+
+struct release {
+    struct digest digest;
+    char version[TAG_MAX_SIZE + 1]; /* The tag that gave it its version; empty: it has none. */
+    bool has_successor;             /* It is current only because of a channel. */
+    uint64_t requested_ms, entered_ms;
+    uint64_t restored_ms; /* When a rollback brought it back; 0: none did. */
+};
+
+struct release_channel {
+    char tag[TAG_MAX_SIZE + 1];
+    struct digest digest; /* It may be a withdrawn release, which is not in the list. */
+    bool is_major;        /* A tag such as 1 on 1.9.1. */
+};
+
+/* Both arrays are in the order of entering, and have room for one more during a step. All zeros
+ * are an empty list. */
+struct release_list {
+    struct release releases[RELEASES_MAX + 1];
+    struct release_channel channels[RELEASE_CHANNELS_MAX + 1];
+    size_t n, n_channels;
+    bool is_incomplete; /* A current release or a channel was dropped at a limit. */
+};
+
+/* --- tags and versions ------------------------------------------------------------------------ */
+
+enum tag_role { TAG_PLAIN, TAG_CHANNEL, TAG_MAJOR };
+
+/* The position of the first digit; the size of the text if it has none. */
+size_t tag_first_digit(struct bytes text);
+/* Copies a tag, or an empty text, and adds a NUL. */
+void tag_copy(char out[TAG_MAX_SIZE + 1], struct bytes tag);
+
+/* declared: the stage's list of channels, or NULL. has_moved: the tag has named another image. */
+bool tag_is_channel(const json_t *declared, struct bytes tag, bool has_moved);
+/* True for a tag such as 1 or v1-alpine on an image with this version. */
+bool tag_is_major(struct bytes tag, struct bytes version);
+/* True for a version with three numbers or more, and for a commit ID. Such tags rarely move. */
+bool tag_is_exact(struct bytes tag);
+
+/* Returns the tag if it is a more precise version than best, or an equally precise and higher one.
+ * Otherwise it returns best, which is a version or empty. */
+struct bytes release_version_choose(struct bytes best, struct bytes tag);
+/* The version of a release that has `old` and enters with `named`. Either may be empty. */
+struct bytes release_version_renew(struct bytes old, struct bytes named);
+/* The only comparison of releases. Returns false unless both are versions of the same variant and
+ * scheme. Otherwise *order is negative, 0 or positive if a is lower than b, the same, or higher. */
+bool release_version_compare(struct bytes a, struct bytes b, int *order);
+/* True if they can be compared, and a is higher. */
+bool release_version_is_higher(struct bytes a, struct bytes b);
+
+/* --- the step --------------------------------------------------------------------------------- */
+
+struct release_tag {
+    struct bytes name;
+    struct digest before; /* The image that it named until now; algorithm 0: none. */
+    enum tag_role role;
+};
+
+/* An image that a promotion, an import or a push names with tags. Their names are borrowed. */
+struct release_entry {
+    struct digest digest;
+    char version[TAG_MAX_SIZE + 1];
+    struct release_tag tags[RELEASE_TAGS_MAX];
+    size_t n_tags;
+    uint64_t requested_ms, time_ms;
+    bool is_withdrawn; /* It only takes its channels. */
+};
+
+/* Let images enter together, which is the same as one after the other from the lowest version up.
+ * Sorts the entries. Returns false if they only repeat what the list has, so nothing changed. */
+bool release_list_enter(struct release_list *list, struct release_entry *entries, size_t n);
+
+/* Add the release, or replace the one with its digest. It succeeds no other. */
+void release_list_put(struct release_list *list, const struct release *release);
+/* Its channels stay in the list. Nothing happens if the list does not have it. */
+void release_list_remove(struct release_list *list, const struct digest *digest);
+/* Point a channel at an image; with TAG_PLAIN, remove it. Call release_list_settle() afterwards. */
+void release_list_set_channel(struct release_list *list, struct bytes tag,
+                              const struct digest *digest, enum tag_role role);
+/* Drop the releases that have a successor and no channel, and what exceeds the limits. */
+void release_list_settle(struct release_list *list);
+
+/* --- questions; the results are borrowed from the list, and NULL if there is none ------------- */
+
+const struct release *release_list_find(const struct release_list *list,
+                                        const struct digest *digest);
+/* The release for commands that need only one. */
+const struct release *release_list_leader(const struct release_list *list);
+/* The release that entered or was restored last. In a tie, the leader wins. */
+const struct release *release_list_latest(const struct release_list *list);
+const struct release_channel *release_list_channel(const struct release_list *list,
+                                                   struct bytes tag);
+/* The first channel that points to the image. */
+const struct release_channel *release_list_channel_of(const struct release_list *list,
+                                                      const struct digest *digest);
+
+#endif

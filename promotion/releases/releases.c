@@ -1,0 +1,329 @@
+#include "promotion/releases/releases.h"
+
+#include "base/assert.h"
+#include "base/json.h"
+#include "base/memory.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/record/attachment.h"
+#include "promotion/releases/list_changes.h"
+#include "promotion/releases/replay.h"
+#include "store/catalog/content/tags.h"
+
+#include <stdlib.h>
+
+/* --- the tags of an image --------------------------------------------------------------------- */
+
+struct own_tags {
+    struct bytes names[RELEASE_TAGS_MAX];
+    size_t n;
+};
+
+static const json_t *declared_channels(const struct releases *releases)
+{
+    return releases->stage != NULL ? releases->stage->channels : NULL;
+}
+
+/* For an earlier instant, these are only the tags that the image has kept since. */
+static void read_own_tags(const struct releases *releases, const struct digest *digest,
+                          struct own_tags *out)
+{
+    struct tag_record record;
+    struct bytes tag;
+
+    out->n = 0;
+    TAG_OF_FOR_EACH (tag, releases->txn, releases->repository, digest) {
+        if (!attachment_tag_is(tag) &&
+            (releases->instant.is_now ||
+             (catalog_tag(releases->txn, releases->repository, tag, &record) == OK &&
+              environment_has_reached(&releases->instant, record.time_ms, record.index)))) {
+            out->names[out->n++] = tag;
+        }
+        if (out->n == RELEASE_TAGS_MAX) {
+            break;
+        }
+    }
+}
+
+/* A declared channel is no version, whatever it looks like. */
+static struct bytes better_version(const struct releases *releases, struct bytes best,
+                                   struct bytes tag)
+{
+    return json_list_has(declared_channels(releases), tag) ? best
+                                                           : release_version_choose(best, tag);
+}
+
+static struct bytes version_among(const struct releases *releases, const struct digest *digest,
+                                  const struct own_tags *own)
+{
+    const struct release *release = release_list_find(&releases->list, digest);
+    struct bytes best = BYTES_NONE;
+
+    if (release != NULL && release->version[0] != '\0') {
+        return bytes_of_string(release->version);
+    }
+    for (size_t i = 0; i < own->n; i++) {
+        best = better_version(releases, best, own->names[i]);
+    }
+    return best;
+}
+
+struct bytes releases_version_of(const struct releases *releases, const struct digest *digest)
+{
+    struct own_tags own;
+
+    read_own_tags(releases, digest, &own);
+    return version_among(releases, digest, &own);
+}
+
+static enum tag_role role_of(const struct releases *releases, struct bytes tag,
+                             const struct digest *digest, struct bytes version)
+{
+    const json_t *declared = declared_channels(releases);
+
+    /* The history is read only if it can change the answer. */
+    if (tag_is_channel(declared, tag, false) ||
+        (tag_is_channel(declared, tag, true) &&
+         tag_has_moved(releases->txn, releases->repository, tag, digest))) {
+        return TAG_CHANNEL;
+    }
+    return tag_is_major(tag, version) ? TAG_MAJOR : TAG_PLAIN;
+}
+
+enum tag_role releases_role_of(const struct releases *releases, struct bytes tag,
+                               const struct digest *digest)
+{
+    return role_of(releases, tag, digest,
+                   tag_is_exact(tag) ? BYTES_NONE : releases_version_of(releases, digest));
+}
+
+static bool entry_has_tag(const struct release_entry *entry, struct bytes tag)
+{
+    for (size_t i = 0; i < entry->n_tags; i++) {
+        if (bytes_equal(entry->tags[i].name, tag)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool releases_complete_entry(const struct releases *releases, struct release_entry *entry)
+{
+    struct bytes named = BYTES_NONE, version;
+    struct own_tags own;
+
+    read_own_tags(releases, &entry->digest, &own);
+    for (size_t i = 0; i < entry->n_tags; i++) {
+        named = better_version(releases, named, entry->tags[i].name);
+    }
+    version = release_version_renew(version_among(releases, &entry->digest, &own), named);
+    tag_copy(entry->version, version);
+    for (size_t i = 0; i < entry->n_tags; i++) {
+        entry->tags[i].role = role_of(releases, entry->tags[i].name, &entry->digest, version);
+    }
+    /* A tag such as 1 may have come before the version that makes it a major tag. */
+    for (size_t i = 0; i < own.n && entry->n_tags < RELEASE_TAGS_MAX; i++) {
+        if (!entry_has_tag(entry, own.names[i]) && tag_is_major(own.names[i], version)) {
+            entry->tags[entry->n_tags++] =
+                (struct release_tag){own.names[i], entry->digest,
+                                     role_of(releases, own.names[i], &entry->digest, version)};
+        }
+    }
+    return own.n > 0;
+}
+
+/* --- reading the list ------------------------------------------------------------------------- */
+
+enum release_state releases_state_of(struct releases *releases, const struct digest *digest)
+{
+    struct withdrawal withdrawal;
+
+    if (release_list_find(&releases->list, digest) != NULL) {
+        return RELEASE_CURRENT;
+    }
+    withdrawal = withdrawals_find(&releases->withdrawals, digest, &releases->instant);
+    return withdrawal_is_in_force(&withdrawal) ? RELEASE_WITHDRAWN : RELEASE_REPLACED;
+}
+
+const char *release_state_name(enum release_state state)
+{
+    static const char *const names[] = {[RELEASE_CURRENT] = "current",
+                                        [RELEASE_REPLACED] = "replaced",
+                                        [RELEASE_WITHDRAWN] = "withdrawn"};
+
+    return names[state];
+}
+
+/* The stage's declaration may have changed since the list was stored. */
+static bool is_still_channel(const struct releases *releases, const struct release_channel *channel)
+{
+    struct bytes tag = bytes_of_string(channel->tag);
+    struct tag_record record;
+
+    return (channel->is_major || tag_is_channel(declared_channels(releases), tag, true)) &&
+           catalog_tag(releases->txn, releases->repository, tag, &record) == OK &&
+           digest_equal(&record.digest, &channel->digest);
+}
+
+void releases_verify(struct releases *releases)
+{
+    struct release_list *list = &releases->list;
+    const json_t *declared = declared_channels(releases);
+
+    PRE(releases->instant.is_now);
+    for (size_t i = list->n_channels; i-- > 0;) {
+        const struct release_channel channel = list->channels[i];
+
+        if (!is_still_channel(releases, &channel)) {
+            release_list_set_channel(list, bytes_of_string(channel.tag), &channel.digest,
+                                     TAG_PLAIN);
+        }
+    }
+    for (size_t i = list->n; i-- > 0;) {
+        const struct digest digest = list->releases[i].digest;
+        const struct withdrawal withdrawal =
+            withdrawals_find(&releases->withdrawals, &digest, &releases->instant);
+
+        if (!image_has_tag(releases->txn, releases->repository, &digest) ||
+            withdrawal_is_in_force(&withdrawal)) {
+            release_list_remove(list, &digest);
+        }
+    }
+    release_list_settle(list);
+    for (size_t i = 0; i < json_array_size(declared); i++) {
+        replay_channel(releases, json_bytes(json_array_get(declared, i)));
+    }
+}
+
+void releases_open_empty(struct catalog_txn *txn, const struct stage *stage,
+                         struct bytes repository, const struct environment_instant *instant,
+                         struct releases *out)
+{
+    /* Not an initializer, which would clear the large arrays. */
+    out->txn = txn;
+    out->stage = stage;
+    out->repository = repository;
+    out->instant = *instant;
+    out->withdrawals = (struct withdrawals){.txn = txn, .repository = repository};
+    out->list.n = out->list.n_channels = 0;
+    out->list.is_incomplete = false;
+}
+
+void releases_open(struct catalog_txn *txn, const struct stage *stage, struct bytes repository,
+                   const struct environment_instant *instant, struct releases *out)
+{
+    struct list_change change;
+    bool is_stored = stage != NULL && stage->is_promotion_only &&
+                     list_change_find(txn, repository, instant, &change);
+
+    releases_open_empty(txn, stage, repository, instant, out);
+    if (is_stored) {
+        list_change_read(&change, &out->list);
+    }
+    /* A stage may have accepted pushes for a while since its last list was stored. */
+    if (!is_stored || instant->is_now) {
+        replay_tags(out, is_stored ? change.time_ms : 0);
+    }
+    if (instant->is_now) {
+        releases_verify(out);
+    }
+}
+
+void releases_close(struct releases *releases)
+{
+    withdrawals_close(&releases->withdrawals);
+}
+
+/* --- what a promotion does to the list -------------------------------------------------------- */
+
+static void read_entry(const struct releases *releases, const struct promotion_item *item,
+                       struct release_entry *out)
+{
+    out->digest = item->root;
+    for (out->n_tags = 0; out->n_tags < item->n_tags; out->n_tags++) {
+        const struct promotion_tag *tag = &item->tags[out->n_tags];
+
+        out->tags[out->n_tags] = (struct release_tag){tag->name, tag->expect, TAG_PLAIN};
+    }
+    (void)releases_complete_entry(releases, out);
+}
+
+static bool enter_items(struct releases *releases, const struct promotion *promotion,
+                        uint64_t time_ms)
+{
+    struct release_entry *entries = NULL;
+    bool has_changed;
+    size_t n = 0;
+
+    for (size_t i = 0; i < promotion->n_items; i++) {
+        const struct promotion_item *item = &promotion->items[i];
+
+        if (item->n_tags > 0 && bytes_equal(item->target, releases->repository)) {
+            entries = memory_resize(entries, (n + 1) * sizeof *entries);
+            entries[n] =
+                (struct release_entry){.requested_ms = promotion->created_ms, .time_ms = time_ms};
+            read_entry(releases, item, &entries[n++]);
+        }
+    }
+    has_changed = release_list_enter(&releases->list, entries, n);
+    free(entries);
+    return has_changed;
+}
+
+/* The release gets back the place that it had, so that the same one leads as then. */
+static void restore_item(struct releases *releases, const struct release_list *then,
+                         const struct promotion_item *item, uint64_t time_ms)
+{
+    const struct release *old = release_list_find(then, &item->root);
+    struct release_list *list = &releases->list;
+    struct release release;
+
+    for (size_t i = 0; i < item->n_tags; i++) {
+        struct bytes tag = item->tags[i].name;
+
+        release_list_set_channel(list, tag, &item->root,
+                                 releases_role_of(releases, tag, &item->root));
+    }
+    if (old == NULL) {
+        release_list_remove(list, &item->root);
+        release_list_settle(list);
+        return;
+    }
+    release = *old;
+    release.restored_ms = time_ms;
+    release_list_put(list, &release);
+}
+
+static void restore_items(struct releases *releases, const struct promotion *rollback,
+                          uint64_t time_ms)
+{
+    const struct environment_instant instant = {.time_ms = rollback->rollback.restores_ms};
+    struct releases then;
+
+    releases_open(releases->txn, releases->stage, releases->repository, &instant, &then);
+    for (size_t i = 0; i < rollback->n_items; i++) {
+        if (bytes_equal(rollback->items[i].target, releases->repository)) {
+            restore_item(releases, &then.list, &rollback->items[i], time_ms);
+        }
+    }
+    releases_close(&then);
+}
+
+bool releases_advance(struct releases *releases, const struct promotion *promotion,
+                      uint64_t time_ms)
+{
+    if (!promotion_is(promotion, KIND_ROLLBACK)) {
+        return enter_items(releases, promotion, time_ms);
+    }
+    for (size_t i = promotion->n_items; i < promotion_size(promotion); i++) {
+        const struct promotion_item *item = &promotion->items[i];
+
+        if (!item->keeps_release && bytes_equal(item->target, releases->repository)) {
+            release_list_remove(&releases->list, &item->root);
+        }
+    }
+    if (promotion->rollback.restores_ms != 0) {
+        restore_items(releases, promotion, time_ms);
+        return true;
+    }
+    return enter_items(releases, promotion, time_ms) || promotion->n_leaving > 0;
+}

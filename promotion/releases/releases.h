@@ -1,0 +1,66 @@
+#ifndef PROMOTION_RELEASES_RELEASES_H
+#define PROMOTION_RELEASES_RELEASES_H
+
+#include "base/bytes.h"
+#include "promotion/releases/environment.h"
+#include "promotion/releases/release_list.h"
+#include "promotion/releases/withdrawals.h"
+
+/* The one answer to "which releases does this repository have?". Views, gates, retention and
+ * rollbacks all ask here, and none of them derives an answer of its own from tags.
+ *
+ * A promotion-only stage stores the list at each change (promotion/releases/list_changes.h). Tags
+ * that no stored list covers are replayed through the same rules (promotion/releases/replay.h).
+ * Those are all tags of a stage that accepts pushes, and tags from before LEVEL_RELEASES. */
+
+struct stage;
+
+/* It takes about 40 KB. */
+struct releases {
+    struct catalog_txn *txn;
+    const struct stage *stage; /* NULL: the repository is in none. */
+    struct bytes repository;
+    struct environment_instant instant;
+    struct release_list list; /* The current releases. */
+    struct withdrawals withdrawals;
+};
+
+/* Read the releases at an instant, such as ENVIRONMENT_NOW. The stage and the name are borrowed
+ * until releases_close(). It reads at most a few thousand records, except for an earlier instant
+ * without a stored list, for which it reads the history of all the repository's tags. */
+void releases_open(struct catalog_txn *txn, const struct stage *stage, struct bytes repository,
+                   const struct environment_instant *instant, struct releases *out);
+void releases_close(struct releases *releases);
+
+enum release_state { RELEASE_CURRENT, RELEASE_REPLACED, RELEASE_WITHDRAWN };
+
+/* The state of an image that has or had a tag in the repository. */
+enum release_state releases_state_of(struct releases *releases, const struct digest *digest);
+/* "current", "replaced" or "withdrawn". */
+const char *release_state_name(enum release_state state);
+
+/* The version of any image of the repository, borrowed from the list or the transaction. Empty: it
+ * has none. */
+struct bytes releases_version_of(const struct releases *releases, const struct digest *digest);
+/* Is the tag, which names this image, a channel of the stage, or a major tag such as 1? */
+enum tag_role releases_role_of(const struct releases *releases, struct bytes tag,
+                               const struct digest *digest);
+
+/* Change releases->list as the commit of this planned promotion at time_ms would, by its items for
+ * this repository. Nothing is stored. Returns false if it would change nothing. */
+bool releases_advance(struct releases *releases, const struct promotion *promotion,
+                      uint64_t time_ms);
+
+/* --- for the files of promotion/releases/ ----------------------------------------------------- */
+
+/* Like releases_open(), but the list stays empty. */
+void releases_open_empty(struct catalog_txn *txn, const struct stage *stage,
+                         struct bytes repository, const struct environment_instant *instant,
+                         struct releases *out);
+/* Complete an entry that has its digest and its tags with their earlier images. Returns false if
+ * the image had no tag at the instant. */
+bool releases_complete_entry(const struct releases *releases, struct release_entry *entry);
+/* Drop from the list what the tags and withdrawals of today contradict. */
+void releases_verify(struct releases *releases);
+
+#endif
