@@ -227,10 +227,14 @@ static void report_repeat(const json_t *promotion, const char *key)
 
 static bool is_twin(const json_t *promotion, const json_t *other)
 {
-    static const char *const keys[] = {"pipeline", "to", "kind", "items"};
+    static const char *const keys[] = {"pipeline", "to",        "kind",
+                                       "items",    "withdrawn", "deleted_tags"};
 
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
-        if (!json_equal(json_object_get(promotion, keys[i]), json_object_get(other, keys[i]))) {
+        const json_t *ours = json_object_get(promotion, keys[i]),
+                     *theirs = json_object_get(other, keys[i]);
+
+        if (ours != theirs && !json_equal(ours, theirs)) { /* Both may lack the member. */
             return false;
         }
     }
@@ -242,9 +246,11 @@ static bool is_twin(const json_t *promotion, const json_t *other)
 static void report_twin(const struct cli_client *client, const json_t *promotion)
 {
     const json_t *item = json_array_get(json_object_get(promotion, "items"), 0), *list;
+    const json_t *withdrawn = json_array_get(json_object_get(promotion, "withdrawn"), 0);
     const struct cli_call call = {
         .method = "GET",
-        .path = CLI_PATH("/api/v1/promotions?state=open&repository=%s", cli_text(item, "target")),
+        .path = CLI_PATH("/api/v1/promotions?state=open&repository=%s",
+                         cli_text_or(item, "target", cli_text(withdrawn, "repository"))),
         .is_quiet = true,
         .timeout_ms = TWIN_MS,
         .most = TWINS_MAX};

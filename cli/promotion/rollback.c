@@ -3,32 +3,31 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "base/text/duration.h"
 #include "cli/answers.h"
 #include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/output.h"
 #include "cli/promotion/promotion.h"
+#include "cli/promotion/rollback_request.h"
 #include "cli/promotion/stage_argument.h"
 #include "cli/promotion/tag_move.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
-#include "promotion/record/promotion.h"
 #include "store/catalog/name.h"
 
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
-/* `caisson stage rollback`. The server says which tags would go back; a promotion of the kind
- * "rollback" then moves them, through the stage's gates and rules. */
-
-/* For the items and expectations of one request. The API accepts 256 KiB with the other members. */
-#define PART_BYTES_MAX ((size_t)240 * 1024)
+/* `caisson stage rollback`. The server says which tags would go back, and which releases would be
+ * restored and withdrawn. A promotion of the kind "rollback" then does that, through the stage's
+ * gates and rules. */
 
 static struct {
     const char *pipeline, *revision, *repository, *reason, *wait, *key;
+    bool deletes_tags;
 } given;
 
 struct rollback_request {
@@ -36,10 +35,7 @@ struct rollback_request {
     const char *stage, *revision; /* The number to go back to. */
     char pipeline[CLI_NAME_MAX], instant[CLI_INSTANT_MAX], found_stage[CLI_NAME_MAX],
         found_revision[24];
-    json_t *expect; /* The digest that each "repository:tag" had in the plan, or null. */
-    uint64_t wait_ms;
-    enum cli_spelling spelling;
-    bool is_dry_run;
+    struct cli_rollback rollback;
 };
 
 /* --- the revision before ---------------------------------------------------------------------- */
@@ -47,6 +43,8 @@ struct rollback_request {
 struct revision_search {
     char real_name[NAME_MAX_SIZE + 1]; /* What a virtual or old name stands for; may be empty. */
     int64_t last;
+    json_t *followed; /* Its keys are the repositories whose last change began in an earlier
+                         revision. */
 };
 
 /* If this fails, the history is searched only for the name that the user gave. */
@@ -90,24 +88,52 @@ static bool moved_tag(const struct revision_search *search, const json_t *revisi
     return false;
 }
 
+static bool is_wanted(const struct revision_search *search, const char *repository)
+{
+    return given.repository == NULL || strcmp(repository, given.repository) == 0 ||
+           strcmp(repository, search->real_name) == 0;
+}
+
+/* A follow-up brought further tags of the release before it, and counts as one change with that. */
+static void read_revision(struct revision_search *search, const json_t *revision)
+{
+    bool is_first = search->last == 0, is_part = is_first && moved_tag(search, revision);
+    const char *repository;
+    json_t *change;
+
+    json_object_foreach(json_object_get(revision, "changed_releases"), repository, change)
+    {
+        if (is_first ? is_wanted(search, repository)
+                     : json_object_del(search->followed, repository) == 0) {
+            is_part = true;
+            if (bytes_equal_string(json_bytes(change), "follow_up")) {
+                json_object_set_new(search->followed, repository, json_true());
+            }
+        }
+    }
+    search->last = is_part ? json_member_int(revision, "revision", 0) : search->last;
+}
+
+static bool is_searching(const struct revision_search *search)
+{
+    return search->last == 0 || json_object_size(search->followed) > 0;
+}
+
 static bool history_page_cb(void *data, const json_t *page)
 {
     const json_t *revisions = json_object_get(page, "revisions");
-    struct revision_search *search = data;
 
-    for (size_t i = 0; i < json_array_size(revisions) && search->last == 0; i++) {
-        if (moved_tag(search, json_array_get(revisions, i))) {
-            search->last = json_member_int(json_array_get(revisions, i), "revision", 0);
-        }
+    for (size_t i = 0; i < json_array_size(revisions) && is_searching(data); i++) {
+        read_revision(data, json_array_get(revisions, i));
     }
-    return search->last == 0;
+    return is_searching(data);
 }
 
-/* The revision before the last one that moved a tag of the stage, or of the repository. */
+/* The revision before the last change of the stage, or of the repository. */
 static int find_revision(struct rollback_request *request)
 {
     const char *what = given.repository != NULL ? given.repository : request->stage;
-    struct revision_search search = {.last = 0};
+    struct revision_search search = {.followed = json_object()};
     const struct cli_call call = {.method = "GET",
                                   .path = CLI_PATH("/api/v1/environments/%s/history?pipeline=%s",
                                                    request->stage, request->pipeline),
@@ -120,6 +146,7 @@ static int find_revision(struct rollback_request *request)
         what = search.real_name[0] != '\0' ? search.real_name : what;
     }
     code = cli_fetch(request->client, &call, NULL);
+    json_decref(search.followed);
     if (code != CLI_OK) {
         return code;
     }
@@ -143,8 +170,9 @@ static int get_tags(const struct rollback_request *request, json_t **out)
 {
     const struct cli_call call = {
         .method = "GET",
-        .path = CLI_PATH("/api/v1/environments/%s?pipeline=%s%s&changed=true&rollback=true%s%s",
+        .path = CLI_PATH("/api/v1/environments/%s?pipeline=%s%s&changed=true&rollback=true%s%s%s",
                          request->stage, request->pipeline, request->instant,
+                         given.deletes_tags ? "&delete_tags=true" : "",
                          given.repository != NULL ? "&repository=" : "",
                          given.repository != NULL ? given.repository : "")};
     int code = cli_fetch(request->client, &call, out);
@@ -159,48 +187,10 @@ static int get_tags(const struct rollback_request *request, json_t **out)
     return code;
 }
 
-/* The item of this image, created if need be. An item has a limited number of tags, so an image can
- * have several. open: the last item of each digest in this repository. */
-static json_t *item_for(json_t *items, json_t *open, const char *repository, const char *digest)
-{
-    json_t *item = json_object_get(open, digest);
-
-    if (json_array_size(json_object_get(item, "tags")) >= PROMOTION_TAGS_MAX || item == NULL) {
-        item = json_pack("{s:s, s:s, s:[]}", "repo", repository, "digest", digest, "tags");
-        json_array_append_new(items, item);
-        json_object_set(open, digest, item);
-    }
-    return item;
-}
-
-static json_t *items_of(const json_t *repositories)
-{
-    json_t *items = json_array();
-    const json_t *repository, *tag;
-    size_t i, k;
-
-    json_array_foreach((json_t *)(uintptr_t)repositories, i, repository)
-    {
-        const char *name = cli_text(repository, "name");
-        json_t *open = json_object();
-
-        json_array_foreach(json_object_get(repository, "tags"), k, tag)
-        {
-            json_t *item = item_for(items, open, name, cli_text(tag, "digest"));
-
-            json_array_append(json_object_get(item, "tags"), json_object_get(tag, "name"));
-        }
-        json_decref(open);
-    }
-    return items;
-}
-
 /* A tag that moves after the plan was read must stop the rollback, which would otherwise undo a
  * release that the user has not seen. Nodes of earlier versions do not report "current". */
-static json_t *expectations_of(const json_t *repositories)
+static void add_tags(struct cli_rollback *rollback, const json_t *repositories)
 {
-    json_t *expect = json_object();
-
     for (size_t i = 0; i < json_array_size(repositories); i++) {
         const json_t *repository = json_array_get(repositories, i), *tag;
         size_t k;
@@ -209,26 +199,60 @@ static json_t *expectations_of(const json_t *repositories)
         {
             json_t *current = json_object_get(tag, "current");
 
-            json_object_set(
-                expect, CLI_TEXT_OF("%s:%s", cli_text(repository, "name"), cli_text(tag, "name")),
-                json_is_null(current) ? current : json_object_get(current, "digest"));
+            cli_rollback_restore(rollback, cli_text(repository, "name"), cli_text(tag, "digest"),
+                                 cli_text(tag, "name"),
+                                 json_is_null(current) ? current
+                                                       : json_object_get(current, "digest"));
         }
     }
-    return expect;
 }
 
-/* Copy the expectations about the item's tags into the object. */
-static void add_expectations(const struct rollback_request *request, const json_t *item,
-                             json_t *expect)
+/* The member "releases" of the preview; NULL until every node runs version 0.9. */
+static const json_t *releases_of(const json_t *plan)
 {
-    const json_t *tags = json_object_get(item, "tags");
+    return json_object_get(json_object_get(plan, "rollback"), "releases");
+}
 
-    for (size_t i = 0; i < json_array_size(tags); i++) {
-        const char *name = CLI_TEXT_OF("%s:%s", cli_text(item, "repo"),
-                                       json_string_value(json_array_get(tags, i)));
+static void add_releases(struct rollback_request *request, const json_t *releases)
+{
+    struct cli_rollback *rollback = &request->rollback;
+    const json_t *image;
+    size_t i;
 
-        json_object_set(expect, name, json_object_get(request->expect, name));
+    json_array_foreach(json_object_get(releases, "restored"), i, image)
+    {
+        cli_rollback_restore(rollback, cli_text(image, "repository"), cli_text(image, "digest"),
+                             NULL, NULL);
     }
+    json_array_foreach(json_object_get(releases, "withdrawn"), i, image)
+    {
+        cli_rollback_withdraw(rollback, cli_text(image, "repository"), cli_text(image, "digest"));
+    }
+    json_array_foreach(json_object_get(releases, "newer_tags"), i, image)
+    {
+        cli_rollback_delete_tag(rollback, cli_text(image, "repository"), cli_text(image, "digest"),
+                                cli_text(image, "tag"));
+    }
+    json_object_set_new(rollback->body, "revision",
+                        json_integer(strtoll(request->revision, NULL, 10)));
+    json_object_set(rollback->body, "preview_index", json_object_get(releases, "preview_index"));
+    json_object_set_new(rollback->body, "hold",
+                        json_string(given.repository != NULL ? "repository" : "stage"));
+}
+
+static int read_plan(struct rollback_request *request, const json_t *plan)
+{
+    json_object_set_new(request->rollback.body, "pipeline", json_string(request->pipeline));
+    json_object_set_new(request->rollback.body, "to", json_string(request->stage));
+    add_tags(&request->rollback, json_object_get(plan, "repositories"));
+    if (releases_of(plan) != NULL) {
+        add_releases(request, releases_of(plan));
+    } else if (given.deletes_tags) {
+        return cli_fail(CLI_FAILED,
+                        "--delete-tags requires version 0.9 on every node: finish the upgrade, or "
+                        "roll back without it");
+    }
+    return CLI_OK;
 }
 
 /* "2 tags are newer than revision 7 and stay: ...". one, many: the verb and what follows it. */
@@ -251,120 +275,17 @@ static void print_staying(const struct rollback_request *request, FILE *out, con
     fprintf(out, "%s\n", (int64_t)json_array_size(tags) < n ? ", ..." : "");
 }
 
-static bool is_same_repository(const json_t *items, size_t i, size_t k)
-{
-    return json_equal(json_object_get(json_array_get(items, i), "repo"),
-                      json_object_get(json_array_get(items, k), "repo"));
-}
-
-/* The end of the longest run of items that fits in one request. */
-static size_t part_end(const struct rollback_request *request, const json_t *items, size_t from)
-{
-    size_t end = from, size = 0;
-
-    for (; end < json_array_size(items) && end - from < PROMOTION_ITEMS_MAX; end++) {
-        json_t *expect = json_object();
-
-        add_expectations(request, json_array_get(items, end), expect);
-        size += json_dumpb(json_array_get(items, end), NULL, 0, 0) + json_dumpb(expect, NULL, 0, 0);
-        json_decref(expect);
-        if (size > PART_BYTES_MAX && end > from) {
-            break;
-        }
-    }
-    return end;
-}
-
-/* Split the items into lists that fit in a promotion, between repositories if possible. */
-static json_t *parts_of(const struct rollback_request *request, const json_t *items)
-{
-    json_t *parts = json_array();
-
-    for (size_t from = 0, n = json_array_size(items); from < n;) {
-        size_t end = part_end(request, items, from);
-        json_t *part = json_array();
-
-        if (!is_same_repository(items, from, end)) {
-            while (is_same_repository(items, end - 1, end)) {
-                end--;
-            }
-        }
-        for (; from < end; from++) {
-            json_array_append(part, json_array_get(items, from));
-        }
-        json_array_append_new(parts, part);
-    }
-    return parts;
-}
-
-/* after: the number of parts that follow. Unlike the number of those before, it is the same when
- * the command is repeated after some were committed, so it tells their keys apart. */
-static int request_part(const struct rollback_request *request, json_t *items, size_t after,
-                        json_t *results)
-{
-    bool has_suffix = given.key != NULL && after > 0;
-    char key[2 * PROMOTION_KEY_MAX];
-    json_t *expect = json_object();
-
-    for (size_t i = 0; i < json_array_size(items); i++) {
-        add_expectations(request, json_array_get(items, i), expect);
-    }
-    snprintf(key, sizeof key, "%s/%zu", has_suffix ? given.key : "", after);
-    return cli_promotion_request(request->client,
-                                 json_pack("{s:s, s:s, s:s, s:s, s:b, s:O, s:o}", "pipeline",
-                                           request->pipeline, "kind", "rollback", "to",
-                                           request->stage, "reason",
-                                           given.reason != NULL ? given.reason : "", "dry_run",
-                                           request->is_dry_run, "items", items, "expect", expect),
-                                 has_suffix ? key : given.key, request->wait_ms, results);
-}
-
-static int request_rollback(const struct rollback_request *request, const json_t *items)
-{
-    json_t *parts = parts_of(request, items);
-    size_t n = json_array_size(parts);
-    /* The released spelling prints a document for each part. */
-    json_t *results = n > 1 && cli_wants_data() && request->spelling == CLI_NEW ? json_array()
-                                                                                : NULL;
-    int code = CLI_OK;
-
-    if (n > 1 && json_array_size(items) <= PROMOTION_ITEMS_MAX) {
-        cli_note("the rollback has too many tags for one request, so it needs %zu promotions", n);
-    } else if (n > 1) {
-        cli_note("the rollback has %zu images, and one promotion can contain at most %d, so it "
-                 "needs %zu promotions",
-                 json_array_size(items), PROMOTION_ITEMS_MAX, n);
-    }
-    for (size_t i = 0; i < n && (code == CLI_OK || code == CLI_WAITING); i++) {
-        int last = request_part(request, json_array_get(parts, i), n - 1 - i, results);
-
-        code = last != CLI_OK ? last : code;
-        if (n > 1 && last != CLI_OK && last != CLI_WAITING) {
-            cli_note("stopped at promotion %zu of %zu: run the same command again to continue",
-                     i + 1, n);
-        }
-    }
-    if (results != NULL) {
-        json_t *all = json_pack("{s:o}", "promotions", results);
-
-        cli_print_data(all);
-        json_decref(all);
-    }
-    json_decref(parts);
-    return code;
-}
-
 static int roll_back(const struct rollback_request *request, const json_t *plan)
 {
     FILE *out = cli_wants_data() || cli_is_quiet() ? stderr : stdout;
     const json_t *survey = json_object_get(plan, "rollback");
     const json_t *blocked = json_object_get(survey, "barred");
-    json_t *items = items_of(json_object_get(plan, "repositories"));
+    bool is_empty = cli_rollback_is_empty(&request->rollback);
     bool has_hidden = json_is_true(json_object_get(survey, "has_hidden"));
     int code = CLI_OK;
 
-    if (json_array_size(items) > 0) {
-        code = request_rollback(request, items);
+    if (!is_empty) {
+        code = cli_rollback_request(&request->rollback);
     } else if (has_hidden || json_member_int(blocked, "count", 0) > 0) {
         code = CLI_BLOCKED;
     } else {
@@ -373,11 +294,13 @@ static int roll_back(const struct rollback_request *request, const json_t *plan)
         /* Who names no revision wants the last change undone, and it is not. */
         code = given.revision != NULL ? CLI_OK : CLI_FAILED;
     }
-    if (json_array_size(items) == 0 && cli_wants_data()) {
+    if (is_empty && cli_wants_data()) {
         cli_print_data(plan);
     }
-    print_staying(request, out, json_object_get(survey, "newer"), "is newer than",
-                  "are newer than");
+    if (!given.deletes_tags) {
+        print_staying(request, out, json_object_get(survey, "newer"), "is newer than",
+                      "are newer than");
+    }
     print_staying(request, out, json_object_get(survey, "left"), "was removed or overwritten after",
                   "were removed or overwritten after");
     print_staying(request, out, blocked, "is blocked by the stage's tag rules from returning to",
@@ -385,7 +308,6 @@ static int roll_back(const struct rollback_request *request, const json_t *plan)
     if (has_hidden) {
         cli_note("repositories that you cannot read have also changed, and are not rolled back");
     }
-    json_decref(items);
     return code;
 }
 
@@ -446,6 +368,51 @@ static void show_moves(const json_t *repositories, bool shows_all)
         warn_of_undoing(one);
     }
     json_decref(undone);
+}
+
+static const char *release_text(const json_t *image, char text[CLI_TAG_MOVE_TEXT_MAX])
+{
+    const char *version = cli_text(image, "version");
+
+    snprintf(text, CLI_TAG_MOVE_TEXT_MAX, "%s %s%s(%.*s)", cli_text(image, "repository"), version,
+             version[0] != '\0' ? " " : "", CLI_DIGEST_SHORT, cli_text(image, "digest"));
+    return text;
+}
+
+/* Only for a question. Otherwise the promotion is printed with them. */
+static void show_releases(const json_t *releases)
+{
+    char text[CLI_TAG_MOVE_TEXT_MAX];
+    const json_t *image;
+    size_t i;
+
+    json_array_foreach(json_object_get(releases, "restored"), i, image)
+    {
+        cli_note("restores %s", release_text(image, text));
+    }
+    json_array_foreach(json_object_get(releases, "withdrawn"), i, image)
+    {
+        cli_note("withdraws %s", release_text(image, text));
+    }
+    json_array_foreach(json_object_get(releases, "newer_tags"), i, image)
+    {
+        cli_note("deletes the tag %s:%s", cli_text(image, "repository"), cli_text(image, "tag"));
+    }
+}
+
+static void note_consequences(const struct rollback_request *request, const json_t *releases)
+{
+    const json_t *withdrawn = json_object_get(releases, "withdrawn");
+
+    cli_rollback_note_stops(json_object_get(releases, "stops"));
+    if (json_is_true(json_object_get(releases, "holds_automatic"))) {
+        cli_note("automatic promotions to %s will be held until somebody lifts the hold: see "
+                 "caisson hold list",
+                 given.repository != NULL ? given.repository : request->stage);
+    }
+    if (!given.deletes_tags) {
+        cli_rollback_warn_of_tags(withdrawn);
+    }
 }
 
 /* Rollbacks skip the vulnerabilities gate by default, so nothing else would mention these. */
@@ -585,17 +552,15 @@ static int find_stage(const struct cli_args *args, struct rollback_request *requ
 
 static int read_request(const struct cli_args *args, struct rollback_request *request)
 {
-    struct reason why = {""};
-    int code;
+    int code = cli_rollback_open(args, given.reason, given.wait, given.key, &request->rollback);
 
+    if (code != CLI_OK) {
+        return code;
+    }
     if (given.repository != NULL && !repository_name_is_valid(bytes_of_string(given.repository))) {
         return cli_fail(
             CLI_USAGE,
             "--repository must be a repository of the stage, without a tag, such as prod/shop/web");
-    }
-    if (given.wait != NULL &&
-        duration_parse(bytes_of_string(given.wait), &request->wait_ms, &why) != OK) {
-        return cli_fail(CLI_USAGE, "--wait: %s", why.text);
     }
     code = find_stage(args, request);
     code = code != CLI_OK || request->revision != NULL ? code : find_revision(request);
@@ -603,8 +568,8 @@ static int read_request(const struct cli_args *args, struct rollback_request *re
                           : cli_instant_query(args, request->revision, NULL, request->instant);
 }
 
-/* Show what moves, and ask if no revision was specified. No release accepted that command line, so
- * every spelling may ask. */
+/* Show what moves, and ask if no revision was specified or tags are deleted. No release accepted
+ * those command lines, so every spelling may ask. */
 static int confirm_revision(const struct cli_args *args, const struct rollback_request *request,
                             const json_t *plan)
 {
@@ -612,10 +577,17 @@ static int confirm_revision(const struct cli_args *args, const struct rollback_r
     struct cli_args asking = *args;
     bool asks;
 
+    if (cli_rollback_is_empty(&request->rollback)) {
+        return CLI_OK;
+    }
     asking.spelling = CLI_NEW;
-    asks = given.revision == NULL && json_array_size(repositories) > 0 && cli_asks(&asking);
+    asks = (given.revision == NULL || given.deletes_tags) && cli_asks(&asking);
     /* Elsewhere, the promotion of a dry run is printed with its versions. */
-    show_moves(repositories, asks || (request->is_dry_run && cli_prints_as_released()));
+    show_moves(repositories, asks || (args->is_dry_run && cli_prints_as_released()));
+    if (asks) {
+        show_releases(releases_of(plan));
+    }
+    note_consequences(request, releases_of(plan));
     warn_of_findings(repositories);
     return asks ? cli_confirm(&asking, CLI_TEXT_OF("Roll back to revision %s?", request->revision))
                 : CLI_OK;
@@ -623,19 +595,16 @@ static int confirm_revision(const struct cli_args *args, const struct rollback_r
 
 static int run_rollback(const struct cli_args *args)
 {
-    struct rollback_request request = {.client = args->client,
-                                       .stage = args->items[0],
-                                       .revision = given.revision,
-                                       .spelling = args->spelling,
-                                       .is_dry_run = args->is_dry_run};
+    struct rollback_request request = {
+        .client = args->client, .stage = args->items[0], .revision = given.revision};
     json_t *plan = NULL;
     int code = read_request(args, &request);
 
     code = code != CLI_OK ? code : get_tags(&request, &plan);
-    request.expect = expectations_of(json_object_get(plan, "repositories"));
+    code = code != CLI_OK ? code : read_plan(&request, plan);
     code = code != CLI_OK ? code : confirm_revision(args, &request, plan);
     code = code != CLI_OK ? code : roll_back(&request, plan);
-    json_decref(request.expect);
+    cli_rollback_close(&request.rollback);
     json_decref(plan);
     return code;
 }
@@ -647,7 +616,8 @@ static int run_rollback(const struct cli_args *args)
 #define OPTIONS                                                                                    \
     CLI_OPTION("--pipeline", given.pipeline), CLI_OPTION("--to-revision", given.revision),         \
         CLI_OPTION("--repository", given.repository), CLI_OPTION("--reason", given.reason),        \
-        CLI_DURATION_OPTION("--wait", given.wait), CLI_OPTION("--idempotency-key", given.key)
+        CLI_DURATION_OPTION("--wait", given.wait), CLI_OPTION("--idempotency-key", given.key),     \
+        CLI_OPTION("--delete-tags", given.deletes_tags)
 
 static const struct cli_option options[] = {OPTIONS, {0}};
 static const struct cli_option released_options[] = {
@@ -660,14 +630,17 @@ static const struct cli_option released_options[] = {
     "  --to-revision N        a revision from `caisson stage history`; default: the\n"             \
     "                         revision before the last change, even if that change\n"              \
     "                         was a rollback\n"                                                    \
+    "  --delete-tags          also delete the tags that are newer than the revision,\n"            \
+    "                         so that Flux selects the earlier version\n"                          \
     "  --reason TEXT          a reason to show to the approvers\n"                                 \
     "  --wait DURATION        how long to wait for the result, such as 90s\n"                      \
     "  --pipeline NAME        required if several pipelines have this stage\n"                     \
     "  --idempotency-key KEY  a retry with the same key returns the same rollback\n"               \
     "\n"                                                                                           \
     "Creates a promotion that undoes the promotions after the revision. Every tag\n"               \
-    "that they moved points to its earlier image again. Newer tags are kept, and tags\n"           \
-    "that retention removed are not restored. The rollback must pass the gates in the\n"           \
+    "that they moved points to its earlier image again, the releases of that time are\n"           \
+    "current again, and those that came since are withdrawn. Tags that retention\n"                \
+    "removed are not restored. The rollback must pass the gates in the\n"                          \
     "stage's \"rollback\" setting. Without that setting, it must pass all gates except\n"          \
     "soak, age, version, base-image, checklist and vulnerabilities. The command warns\n"           \
     "if scans found critical or high vulnerabilities in an image that it restores.\n"              \

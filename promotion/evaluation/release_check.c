@@ -2,6 +2,8 @@
 
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gates.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/policy/stage_sources.h"
 #include "promotion/record/promotion.h"
 #include "promotion/releases/environment.h"
 #include "promotion/releases/list_changes.h"
@@ -71,4 +73,22 @@ bool release_check_fails(struct catalog_txn *txn, const struct promotion *promot
         }
     }
     return false;
+}
+
+bool release_check_depends_on(const struct pipeline *pipeline, const struct stage *stage,
+                              const struct promotion *promotion, const struct promotion_item *item,
+                              struct buffer *out)
+{
+    const struct stage *target = pipeline_stage(pipeline, promotion->to), *source;
+    bool depends = target == stage;
+
+    if (target == NULL || promotion_is(promotion, KIND_ROLLBACK) ||
+        promotion_is(promotion, KIND_SYNC)) {
+        return false;
+    }
+    for (size_t i = 0; (source = stage_source_at(target, i)) != NULL; i++) {
+        depends |= source == stage;
+    }
+    return depends &&
+           repository_pattern_map(&target->repos, &stage->repos, item->target, out, NULL) == OK;
 }

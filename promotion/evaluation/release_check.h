@@ -7,12 +7,23 @@
  * user decided: it would bring back an image that was withdrawn since the request, or it is a
  * rollback that would undo a promotion which its preview did not show. */
 
+struct buffer;
 struct catalog_txn;
 struct gate_outcome;
+struct pipeline;
 struct promotion;
+struct promotion_item;
+struct stage;
 
 /* Returns true, with a failed outcome, if the planned promotion can no longer commit. */
 bool release_check_fails(struct catalog_txn *txn, const struct promotion *promotion,
                          struct gate_outcome *out);
+
+/* Would this item of an open promotion of the pipeline stop if its image were withdrawn in the
+ * stage? That is so in its target and in the target's sources. Then this appends the item's
+ * repository in the stage to out. */
+bool release_check_depends_on(const struct pipeline *pipeline, const struct stage *stage,
+                              const struct promotion *promotion, const struct promotion_item *item,
+                              struct buffer *out);
 
 #endif

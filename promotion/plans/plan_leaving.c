@@ -8,6 +8,7 @@
 #include "promotion/releases/releases.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/level.h"
 
 static enum error resolve_item(struct catalog_txn *txn,
                                const struct promotion_request_item *requested,
@@ -47,6 +48,12 @@ enum error plan_leaving_resolve(struct catalog_txn *txn, const struct pipeline *
     struct environment_instant instant = {.time_ms = 0};
     enum error error = OK;
 
+    /* Only a dry run gets here below that level. */
+    if ((request->n_leaving > 0 || rollback_has_terms(&request->rollback)) &&
+        catalog_level(txn) < LEVEL_RELEASES) {
+        return fail(why, ERROR_UNSUPPORTED,
+                    "withdrawing releases requires version 0.9 on every node: finish the upgrade");
+    }
     out->rollback = request->rollback;
     if (out->rollback.revision != 0) {
         error =

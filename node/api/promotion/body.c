@@ -34,48 +34,95 @@ static enum error add_tags(const json_t *item, const char *key, const char *plac
     return OK;
 }
 
+static enum error parse_image(const json_t *item, const char *place, const char *const *allowed,
+                              struct promotion_request_item *out, struct reason *why)
+{
+    const json_t *digest = json_object_get(item, "digest");
+    enum error error = document_check_members(item, place, allowed, NULL, why);
+
+    error = error != OK ? error : document_text(item, place, "repo", &out->source, why);
+    error = error != OK ? error : document_text(item, place, "tag", &out->tag, why);
+    if (error == OK && digest != NULL && digest_parse(json_bytes(digest), &out->root) != OK) {
+        return fail(why, ERROR_INVALID, "%s: digest must be \"sha256:\" and 64 hex digits", place);
+    }
+    return error;
+}
+
 static enum error parse_item(const json_t *item, size_t number, struct promotion_request_item *out,
                              struct reason *why)
 {
     static const char *const allowed[] = {"repo", "digest", "tag", "tags", "channels", NULL};
-    const json_t *digest = json_object_get(item, "digest");
     char place[32];
     enum error error;
 
     snprintf(place, sizeof place, "item %zu", number + 1);
-    error = document_check_members(item, place, allowed, NULL, why);
-    if (error == OK) {
-        error = document_text(item, place, "repo", &out->source, why);
-    }
-    if (error == OK) {
-        error = document_text(item, place, "tag", &out->tag, why);
-    }
-    if (error != OK) {
-        return error;
-    }
-    if (digest != NULL && digest_parse(json_bytes(digest), &out->root) != OK) {
-        return fail(why, ERROR_INVALID, "%s: digest must be \"sha256:\" and 64 hex digits", place);
-    }
-    error = add_tags(item, "tags", place, out, why);
+    error = parse_image(item, place, allowed, out, why);
+    error = error != OK ? error : add_tags(item, "tags", place, out, why);
     return error != OK ? error : add_tags(item, "channels", place, out, why);
 }
 
-static enum error parse_items(const json_t *items, struct promotion_request *out,
+static enum error parse_withdrawal(const json_t *item, size_t number,
+                                   struct promotion_request_item *out, struct reason *why)
+{
+    static const char *const allowed[] = {"repo",        "digest",       "tag",
+                                          "delete_tags", "keep_release", NULL};
+    char place[48];
+    enum error error;
+
+    snprintf(place, sizeof place, "withdraw, entry %zu", number + 1);
+    error = parse_image(item, place, allowed, out, why);
+    error = error != OK ? error : add_tags(item, "delete_tags", place, out, why);
+    return error != OK ? error
+                       : document_bool(item, place, "keep_release", &out->keeps_release, why);
+}
+
+static enum error parse_items(const json_t *document, struct promotion_request *out,
                               struct reason *why)
 {
+    const json_t *items = json_object_get(document, "items");
+    const json_t *withdraw = json_object_get(document, "withdraw");
+    size_t size = json_array_size(items) + json_array_size(withdraw);
     enum error error = OK;
 
-    if (!json_is_array(items) || json_array_size(items) == 0 ||
-        json_array_size(items) > PROMOTION_ITEMS_MAX) {
-        return fail(why, ERROR_INVALID, "items must be a list of 1 to %d images",
-                    PROMOTION_ITEMS_MAX);
+    if (withdraw != NULL && !json_is_array(withdraw)) {
+        return fail(why, ERROR_INVALID, "withdraw must be a list of images");
     }
-    out->items = memory_zero(json_array_size(items) * sizeof *out->items);
+    if ((items != NULL && !json_is_array(items)) || size == 0 || size > PROMOTION_ITEMS_MAX) {
+        return fail(why, ERROR_INVALID, "items%s must be a list of 1 to %d images",
+                    withdraw != NULL ? " together with withdraw" : "", PROMOTION_ITEMS_MAX);
+    }
+    out->items = memory_zero(size * sizeof *out->items);
     for (; out->n_items < json_array_size(items) && error == OK; out->n_items++) {
         error = parse_item(json_array_get(items, out->n_items), out->n_items,
                            &out->items[out->n_items], why);
     }
+    for (; out->n_leaving < json_array_size(withdraw) && error == OK; out->n_leaving++) {
+        error = parse_withdrawal(json_array_get(withdraw, out->n_leaving), out->n_leaving,
+                                 &out->items[out->n_items + out->n_leaving], why);
+    }
     return error;
+}
+
+/* Call it after parse_items(). */
+static enum error parse_terms(const json_t *document, struct promotion_request *out,
+                              struct reason *why)
+{
+    static const char *const holds[] = {"stage", "repository",
+                                        NULL}; /* As in enum rollback_hold. */
+    static const char place[] = "promotion";
+    struct rollback_terms *terms = &out->rollback;
+    enum error error =
+        document_number(document, place, "revision", 1, INT64_MAX, &terms->revision, why);
+    size_t hold = out->n_items == 0 && terms->revision == 0 ? ROLLBACK_HOLDS_NONE
+                                                            : ROLLBACK_HOLDS_STAGE;
+
+    error = error != OK ? error
+                        : document_number(document, place, "preview_index", 1, INT64_MAX,
+                                          &terms->preview_index, why);
+    error = error != OK ? error : document_choice(document, place, "hold", holds, &hold, why);
+    terms->hold = (enum rollback_hold)hold;
+    return error != OK ? error
+                       : document_bool(document, place, "retire", &terms->is_retirement, why);
 }
 
 static enum error parse_expect(json_t *expect, struct promotion_request *out, struct reason *why)
@@ -191,6 +238,7 @@ static void hash_body(struct promotion_body *out)
 
     json_object_del(out->document, "dry_run");
     json_object_del(out->document, "wait");
+    json_object_del(out->document, "preview_index");
     buffer_init(&text, (size_t)API_BODY_MAX * 6);
     json_write(&text, out->document);
     digest_of(DIGEST_SHA256, buffer_view(&text), &out->hash);
@@ -199,8 +247,10 @@ static void hash_body(struct promotion_body *out)
 
 enum error promotion_body_parse(struct bytes json, struct promotion_body *out, struct reason *why)
 {
-    static const char *const allowed[] = {"pipeline", "kind",    "to",      "items", "expect",
-                                          "reason",   "answers", "dry_run", "wait",  NULL};
+    static const char *const allowed[] = {"pipeline", "kind",     "to",       "items",
+                                          "expect",   "reason",   "answers",  "dry_run",
+                                          "wait",     "withdraw", "revision", "preview_index",
+                                          "hold",     "retire",   NULL};
     /* In the order of enum promotion_kind; automatic ones cannot be requested. */
     static const char *const kinds[] = {"promote", "rollback", "sync", NULL};
     size_t kind = 0;
@@ -219,7 +269,10 @@ enum error promotion_body_parse(struct bytes json, struct promotion_body *out, s
         error = parse_texts(out, "promotion", why);
     }
     if (error == OK) {
-        error = parse_items(json_object_get(out->document, "items"), &out->request, why);
+        error = parse_items(out->document, &out->request, why);
+    }
+    if (error == OK) {
+        error = parse_terms(out->document, &out->request, why);
     }
     if (error == OK) {
         error = parse_expect(json_object_get(out->document, "expect"), &out->request, why);
@@ -242,9 +295,10 @@ enum error promotion_body_parse(struct bytes json, struct promotion_body *out, s
 void promotion_body_rename(struct promotion_body *body, size_t item, struct bytes source)
 {
     json_t *text = json_stringn((const char *)source.data, source.size);
+    size_t n_items = body->request.n_items;
+    json_t *list = json_object_get(body->document, item < n_items ? "items" : "withdraw");
 
-    json_object_set_new(json_array_get(json_object_get(body->document, "items"), item), "repo",
-                        text);
+    json_object_set_new(json_array_get(list, item < n_items ? item : item - n_items), "repo", text);
     body->request.items[item].source = json_bytes(text);
 }
 

@@ -16,7 +16,11 @@
  *    "expect": {"prod/shop/web:stable": "sha256:.." or null}, "reason": "CHG-1042",
  *    "answers": {"ticket": "CHG-1042"}, "dry_run": false, "wait": 30}
  * An item has "digest" or "tag"; without "tags" and "channels" the source's tag is set. The items
- * of a rollback name the stage that it restores. "to" may also be a list of stages. */
+ * of a rollback name the stage that it restores. "to" may also be a list of stages. A rollback may
+ * also have these members, and then needs no items:
+ *    "withdraw": [{"repo": "prod/shop/web", "digest" or "tag", "delete_tags": ["1.4.3"],
+ *                  "keep_release": false}],
+ *    "revision": 7, "preview_index": 1042, "hold": "stage" or "repository", "retire": false */
 
 struct promotion_body {
     struct promotion_request request; /* Borrows from the document. */
@@ -24,7 +28,8 @@ struct promotion_body {
     bool has_stage_list;              /* "to" is a list, so the response lists promotions. */
     bool is_dry_run;
     uint64_t wait_ms;
-    /* Identifies the request for its idempotency key: all members except dry_run and wait. */
+    /* Identifies the request for its idempotency key: all members except dry_run, wait and
+     * preview_index. */
     struct digest hash;
     /* Private. */
     json_t *document;

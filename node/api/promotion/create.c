@@ -131,13 +131,13 @@ static void dry_run(struct promotion_call *call)
 }
 
 /* A request requires the right to push to the source, or for a rollback the right to approve there.
- * False: an error was answered. */
+ * Deleting tags also requires the right to delete. False: an error was answered. */
 static bool may_request(struct promotion_call *call)
 {
     const struct promotion_request *request = &call->body.request;
     size_t i;
 
-    for (i = 0; i < request->n_items; i++) {
+    for (i = 0; i < request->n_items + request->n_leaving; i++) {
         struct bytes source = request->items[i].source;
 
         if (!exchange_may(call->exchange, ACTION_PROMOTE, source) &&
@@ -150,6 +150,16 @@ static bool may_request(struct promotion_call *call)
                 request->kind == KIND_ROLLBACK ? " or approve" : "", BYTES_ARG(source));
             return false;
         }
+        if (i >= request->n_items && request->items[i].n_tags > 0 &&
+            !exchange_may(call->exchange, ACTION_DELETE, source)) {
+            exchange_fail_as(call->exchange, 403, "NOT_ELIGIBLE", NULL,
+                             BYTES_FMT
+                             " may not delete tags of " BYTES_FMT
+                             ": it requires the permission delete there; without --delete-tags, "
+                             "the tags stay",
+                             BYTES_ARG(exchange_actor(call->exchange)), BYTES_ARG(source));
+            return false;
+        }
     }
     return true;
 }
@@ -159,7 +169,7 @@ static void expand_names(struct promotion_call *call)
 {
     const struct promotion_request *request = &call->body.request;
 
-    for (size_t i = 0; i < request->n_items; i++) {
+    for (size_t i = 0; i < request->n_items + request->n_leaving; i++) {
         struct bytes whole = exchange_repository(call->exchange, request->items[i].source);
 
         if (!bytes_equal(whole, request->items[i].source)) {
@@ -175,7 +185,7 @@ static enum error check_digests(const struct promotion_call *call, struct reason
     enum error error = OK;
 
     catalog_read(exchange_worker(call->exchange)->catalog, &txn);
-    for (size_t i = 0; i < request->n_items && error == OK; i++) {
+    for (size_t i = 0; i < request->n_items + request->n_leaving && error == OK; i++) {
         const struct promotion_request_item *item = &request->items[i];
 
         if (item->root.algorithm != 0) {

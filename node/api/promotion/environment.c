@@ -243,7 +243,7 @@ enum error environment_get(struct api_call *call)
         error = environment_check_kept(call->txn, &part, call->why);
     }
     if (error == OK && selection == RESTORED_TAGS && page.after.repository.size == 0) {
-        error = rollback_survey(call, &part, &survey);
+        error = rollback_survey(call, pipeline, &part, &survey);
     }
     if (error == OK) {
         /* The current revision, even for an earlier instant. */

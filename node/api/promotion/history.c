@@ -3,16 +3,22 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "node/access/decision.h"
 #include "node/api/list_page.h"
 #include "node/api/operation.h"
 #include "node/api/promotion/visible.h"
+#include "node/http/exchange.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
+#include "promotion/releases/environment.h"
+#include "promotion/releases/list_changes.h"
 #include "store/catalog/cut_marks.h"
 #include "store/catalog/history_lifetimes.h"
+#include "store/catalog/name.h"
 #include "store/catalog/table.h"
 
 #include <jansson.h>
+#include <stdio.h>
 #include <string.h>
 
 /* GET /environments/{stage}/history: the revisions of a stage, newest first. */
@@ -38,6 +44,33 @@ static json_t *of_the_plan(const json_t *list)
     return kept;
 }
 
+/* {REPOSITORY: "change" or "follow_up"} for those whose releases the revision changed. */
+static json_t *changes_json(const struct exchange *exchange, struct catalog_txn *txn,
+                            const struct promotion *promotion)
+{
+    const struct environment_instant instant = {.time_ms = promotion->committed_ms};
+    json_t *changes = json_object();
+    char name[NAME_MAX_SIZE + 1];
+    struct access_view access;
+
+    exchange_view_access(exchange, txn, &access);
+    for (size_t i = 0; i < promotion_size(promotion); i++) {
+        const struct promotion_item *item = &promotion->items[i];
+        struct list_change change;
+        bool is_stored = list_change_find(txn, item->target, &instant, &change) &&
+                         change.time_ms == instant.time_ms;
+
+        /* A stage that accepts pushes stores no lists. */
+        if ((is_stored || promotion->n_leaving > 0) && promotion_item_is_visible(&access, item)) {
+            snprintf(name, sizeof name, BYTES_FMT, BYTES_ARG(item->target));
+            json_object_set_new(
+                changes, name,
+                json_string(is_stored && change.is_follow_up ? "follow_up" : "change"));
+        }
+    }
+    return changes;
+}
+
 static json_t *revision_json(struct exchange *exchange, struct catalog_txn *txn,
                              const struct promotion *promotion)
 {
@@ -52,6 +85,9 @@ static json_t *revision_json(struct exchange *exchange, struct catalog_txn *txn,
         (json_int_t)promotion->commit_index, "moved", json_object_get(document, "moved"));
     json_object_set_new(value, "approvals", of_the_plan(json_object_get(document, "approvals")));
     json_object_set_new(value, "overrides", of_the_plan(json_object_get(document, "overrides")));
+    json_object_set_new(value, "changed_releases", changes_json(exchange, txn, promotion));
+    json_object_set(value, "withdrawn", json_object_get(document, "withdrawn"));
+    json_object_set(value, "deleted_tags", json_object_get(document, "deleted_tags"));
     json_decref(document);
     return value;
 }

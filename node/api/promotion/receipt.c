@@ -29,20 +29,28 @@
 /* Bytes of scan evidence. Clusters that follow this one take receipts up to RECEIPT_SIZE_MAX. */
 #define SCANS_MAX ((size_t)96 * 1024)
 
+static json_t *subject_of(struct bytes name, const struct digest *digest)
+{
+    char text[DIGEST_TEXT_MAX];
+
+    digest_format(digest, text);
+    return json_pack("{s:o, s:{s:s}}", "name", json_of_text(name), "digest",
+                     digest_algorithm_name((enum digest_algorithm)digest->algorithm),
+                     strchr(text, ':') + 1);
+}
+
+/* A statement needs a subject. A withdrawn image must not be one, because verifiers would take the
+ * receipt as proof that it was promoted. */
 static json_t *subjects_of(const struct promotion *promotion)
 {
     json_t *subjects = json_array();
-    char text[DIGEST_TEXT_MAX];
-    size_t i;
 
-    for (i = 0; i < promotion->n_items; i++) {
-        const struct promotion_item *item = &promotion->items[i];
-
-        digest_format(&item->root, text);
-        json_array_append_new(
-            subjects, json_pack("{s:o, s:{s:s}}", "name", json_of_text(item->target), "digest",
-                                digest_algorithm_name((enum digest_algorithm)item->root.algorithm),
-                                strchr(text, ':') + 1));
+    for (size_t i = 0; i < promotion->n_items; i++) {
+        json_array_append_new(subjects,
+                              subject_of(promotion->items[i].target, &promotion->items[i].root));
+    }
+    if (promotion->n_items == 0) {
+        json_array_append_new(subjects, subject_of(BYTES_LITERAL("plan"), &promotion->plan_hash));
     }
     return subjects;
 }

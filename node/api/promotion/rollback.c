@@ -4,14 +4,20 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "node/access/decision.h"
 #include "node/api/operation.h"
+#include "node/api/promotion/withdrawn.h"
+#include "node/api/read.h"
 #include "node/api/version_tags.h"
 #include "node/http/exchange.h"
+#include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
 #include "promotion/releases/environment.h"
 #include "promotion/releases/rollback.h"
 #include "store/catalog/access/rights.h"
+#include "store/catalog/catalog_read.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/level.h"
 
 /* What a rollback would change and what it would not, for the user who requests it. */
 
@@ -66,6 +72,8 @@ struct survey {
     struct bytes repository; /* The last one seen. */
     bool is_visible, has_hidden;
     struct sample newer, left, blocked;
+    json_t *restored, *withdrawn;
+    json_t *newer_tags; /* NULL: the caller has not asked for all of them. */
 };
 
 static void sample_add(struct sample *sample, struct bytes repository, struct bytes tag)
@@ -127,6 +135,17 @@ static enum error survey_then(struct survey *survey, const struct stage *stage,
     return OK;
 }
 
+static void add_newer_tag(struct survey *survey, const struct environment_tag *tag)
+{
+    if (survey->newer_tags != NULL) {
+        json_array_append_new(survey->newer_tags,
+                              json_pack("{s:o, s:o, s:o}", "repository",
+                                        json_of_text(tag->repository), "digest",
+                                        json_of_digest(&tag->interval.digest), "tag",
+                                        json_of_text(tag->interval.tag)));
+    }
+}
+
 /* Tags of today that did not exist at that instant. */
 static enum error survey_newer(struct survey *survey, const struct environment_part *part)
 {
@@ -148,6 +167,7 @@ static enum error survey_newer(struct survey *survey, const struct environment_p
             survey->has_hidden |= is_lost;
         } else if (!is_lost) {
             sample_add(&survey->newer, repository, name);
+            add_newer_tag(survey, &tag);
         } else {
             return fail(survey->call->why, ERROR_MANIFEST_UNKNOWN,
                         BYTES_FMT ":" BYTES_FMT
@@ -160,12 +180,70 @@ static enum error survey_newer(struct survey *survey, const struct environment_p
     return OK;
 }
 
-enum error rollback_survey(struct api_call *call, const struct environment_part *part, json_t **out)
+/* --- releases --------------------------------------------------------------------------------- */
+
+static void add_release(void *data, const struct digest *digest, bool is_restored)
 {
-    struct survey survey = {.call = call,
-                            .newer.tags = json_array(),
-                            .left.tags = json_array(),
-                            .blocked.tags = json_array()};
+    struct survey *survey = data;
+    struct access_view access;
+
+    if (!survey->is_visible) {
+        survey->has_hidden = true;
+        return;
+    }
+    exchange_view_access(survey->call->exchange, survey->call->txn, &access);
+    json_array_append_new(
+        is_restored ? survey->restored : survey->withdrawn,
+        json_pack(
+            "{s:o, s:o, s:o}", "repository", json_of_text(survey->repository), "digest",
+            json_of_digest(digest), "version",
+            image_version_json(&(struct tags_view){survey->call->txn, &access, survey->repository},
+                               digest)));
+}
+
+static enum error survey_releases(struct survey *survey, const struct environment_part *part)
+{
+    struct catalog_txn *txn = survey->call->txn;
+
+    for (struct bytes name = environment_next_repository(txn, part, BYTES_NONE); name.size > 0;
+         name = environment_next_repository(txn, part, name)) {
+        bool is_shown = is_visible(survey, name);
+        enum error error = rollback_find_releases(txn, part->stage, name, &part->instant,
+                                                  add_release, survey,
+                                                  is_shown ? survey->call->why : NULL);
+
+        if (error != OK && is_shown) {
+            return error;
+        }
+    }
+    return OK;
+}
+
+static json_t *releases_json(const struct survey *survey, const struct pipeline *pipeline,
+                             const struct stage *stage)
+{
+    struct api_call *call = survey->call;
+
+    return json_pack(
+        "{s:O, s:O, s:O*, s:o, s:b, s:I}", "restored", survey->restored, "withdrawn",
+        survey->withdrawn, "newer_tags", survey->newer_tags, "stops",
+        withdrawn_stops_json(call->exchange, call->txn, pipeline, stage, survey->withdrawn),
+        "holds_automatic", (int)stage->is_automatic, "preview_index",
+        (json_int_t)catalog_txn_index(call->txn));
+}
+
+enum error rollback_survey(struct api_call *call, const struct pipeline *pipeline,
+                           const struct environment_part *part, json_t **out)
+{
+    bool has_releases = catalog_level(call->txn) >= LEVEL_RELEASES;
+    struct survey survey = {
+        .call = call,
+        .newer.tags = json_array(),
+        .left.tags = json_array(),
+        .blocked.tags = json_array(),
+        .restored = json_array(),
+        .withdrawn = json_array(),
+        .newer_tags = query_is(call->exchange, "delete_tags", "true") ? json_array() : NULL};
     struct environment_tag tag;
     enum error error = OK;
 
@@ -177,13 +255,20 @@ enum error rollback_survey(struct api_call *call, const struct environment_part 
         }
     }
     error = error != OK ? error : survey_newer(&survey, part);
+    if (error == OK && has_releases) {
+        error = survey_releases(&survey, part);
+    }
     if (error == OK) {
-        *out = json_pack("{s:o, s:o, s:o, s:b}", "newer", sample_json(&survey.newer), "left",
+        *out = json_pack("{s:o, s:o, s:o, s:b, s:o*}", "newer", sample_json(&survey.newer), "left",
                          sample_json(&survey.left), "barred", sample_json(&survey.blocked),
-                         "has_hidden", (int)survey.has_hidden);
+                         "has_hidden", (int)survey.has_hidden, "releases",
+                         has_releases ? releases_json(&survey, pipeline, part->stage) : NULL);
     }
     json_decref(survey.newer.tags);
     json_decref(survey.left.tags);
     json_decref(survey.blocked.tags);
+    json_decref(survey.restored);
+    json_decref(survey.withdrawn);
+    json_decref(survey.newer_tags);
     return error;
 }

@@ -7,15 +7,20 @@
 
 struct api_call;
 struct environment_part;
+struct pipeline;
 struct tag_interval;
 struct tags_view;
 
 /* What a rollback of this part of a stage to its instant would not change: {"newer", "left",
  * "barred", "has_hidden"}, owned by the caller. The first three have the "count" and the first
  * "tags" of those that came later, were removed or pushed over, or are blocked.
- * ERROR_MANIFEST_UNKNOWN, ERROR_INVALID: it needs an image that is gone, or was never promoted. */
-enum error rollback_survey(struct api_call *call, const struct environment_part *part,
-                           json_t **out) MUST_USE;
+ * ERROR_MANIFEST_UNKNOWN, ERROR_INVALID: it needs an image that is gone, or was never promoted.
+ *
+ * From LEVEL_RELEASES on, the member "releases" has what else it would change: "restored",
+ * "withdrawn", "stops", "holds_automatic" and "preview_index". With ?delete_tags=true, it also has
+ * all "newer_tags". */
+enum error rollback_survey(struct api_call *call, const struct pipeline *pipeline,
+                           const struct environment_part *part, json_t **out) MUST_USE;
 
 /* Describe the move of a tag that a rollback restores to the interval `then`. Adds to the object:
  *

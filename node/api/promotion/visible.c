@@ -5,6 +5,7 @@
 #include "base/json.h"
 #include "node/access/decision.h"
 #include "node/api/promotion/layers.h"
+#include "node/api/promotion/withdrawn.h"
 #include "node/api/promotion/you.h"
 #include "node/api/version_tags.h"
 #include "node/core/log_time.h"
@@ -333,6 +334,7 @@ json_t *promotion_visible_view(struct exchange *exchange, struct catalog_txn *tx
             add_versions(txn, &access, &promotion->items[i], json_array_get(items, i), moved);
         }
     }
+    withdrawn_describe(exchange, txn, promotion, document);
     hide_in_summary(&hidden, document);
     hide_texts(&hidden, json_object_get(document, "you"));
     hide_texts(&hidden, json_object_get(document, "end_reason"));

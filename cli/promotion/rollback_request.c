@@ -1,0 +1,286 @@
+#include "cli/promotion/rollback_request.h"
+
+#include "base/text/duration.h"
+#include "base/text/version.h"
+#include "cli/answers.h"
+#include "cli/change.h"
+#include "cli/client.h"
+#include "cli/output.h"
+#include "cli/promotion/promotion.h"
+#include "cli/report.h"
+#include "promotion/record/promotion.h"
+
+#include <stdio.h>
+
+/* For the items and expectations of one request. The API accepts 256 KiB with the other members. */
+#define PART_BYTES_MAX ((size_t)240 * 1024)
+
+/* --- the plan --------------------------------------------------------------------------------- */
+
+int cli_rollback_open(const struct cli_args *args, const char *reason, const char *wait,
+                      const char *key, struct cli_rollback *out)
+{
+    struct reason why = {""};
+
+    *out = (struct cli_rollback){
+        .args = args,
+        .body = json_pack("{s:s, s:s}", "kind", "rollback", "reason", reason != NULL ? reason : ""),
+        .key = key,
+        .entries = json_object(),
+        .open = json_object(),
+        .expect = json_object()};
+    if (wait != NULL && duration_parse(bytes_of_string(wait), &out->wait_ms, &why) != OK) {
+        return cli_fail(CLI_USAGE, "--wait: %s", why.text);
+    }
+    return CLI_OK;
+}
+
+void cli_rollback_close(struct cli_rollback *rollback)
+{
+    json_decref(rollback->body);
+    json_decref(rollback->entries);
+    json_decref(rollback->open);
+    json_decref(rollback->expect);
+}
+
+/* The image's entry with this list of tags, created if there is none with room. An entry
+ * has a limited number of tags, so an image can have several. Adds the tag unless it is NULL. */
+static json_t *entry_of(struct cli_rollback *rollback, const char *repository, const char *digest,
+                        const char *list, const char *tag)
+{
+    const char *name = CLI_TEXT_OF("%s %s@%s", list, repository, digest);
+    json_t *entry = json_object_get(rollback->open, name);
+
+    if (entry == NULL ||
+        (tag != NULL && json_array_size(json_object_get(entry, list)) == PROMOTION_TAGS_MAX)) {
+        entry = json_pack("{s:s, s:s, s:[]}", "repo", repository, "digest", digest, list);
+        if (json_object_get(rollback->entries, repository) == NULL) {
+            json_object_set_new(rollback->entries, repository, json_array());
+        }
+        json_array_append_new(json_object_get(rollback->entries, repository), entry);
+        json_object_set(rollback->open, name, entry);
+    }
+    if (tag != NULL) {
+        json_array_append_new(json_object_get(entry, list), json_string(tag));
+    }
+    return entry;
+}
+
+void cli_rollback_restore(struct cli_rollback *rollback, const char *repository, const char *digest,
+                          const char *tag, json_t *expect)
+{
+    (void)entry_of(rollback, repository, digest, "tags", tag);
+    if (tag != NULL) {
+        json_object_set(rollback->expect, CLI_TEXT_OF("%s:%s", repository, tag), expect);
+    }
+}
+
+void cli_rollback_withdraw(struct cli_rollback *rollback, const char *repository,
+                           const char *digest)
+{
+    json_object_set_new(entry_of(rollback, repository, digest, "delete_tags", NULL), "keep_release",
+                        json_false());
+}
+
+void cli_rollback_delete_tag(struct cli_rollback *rollback, const char *repository,
+                             const char *digest, const char *tag)
+{
+    json_t *entry = entry_of(rollback, repository, digest, "delete_tags", tag);
+
+    if (json_object_get(entry, "keep_release") == NULL) {
+        json_object_set_new(entry, "keep_release", json_true());
+    }
+}
+
+bool cli_rollback_is_empty(const struct cli_rollback *rollback)
+{
+    return json_object_size(rollback->entries) == 0;
+}
+
+/* --- the promotions --------------------------------------------------------------------------- */
+
+/* Copy the expectations about the item's tags into the object. */
+static void add_expectations(const struct cli_rollback *rollback, const json_t *item,
+                             json_t *expect)
+{
+    const json_t *tags = json_object_get(item, "tags");
+
+    for (size_t i = 0; i < json_array_size(tags); i++) {
+        const char *name = CLI_TEXT_OF("%s:%s", cli_text(item, "repo"),
+                                       json_string_value(json_array_get(tags, i)));
+
+        json_object_set(expect, name, json_object_get(rollback->expect, name));
+    }
+}
+
+static bool is_same_repository(const json_t *items, size_t i, size_t k)
+{
+    return json_equal(json_object_get(json_array_get(items, i), "repo"),
+                      json_object_get(json_array_get(items, k), "repo"));
+}
+
+/* The end of the longest run of items that fits in one request. */
+static size_t part_end(const struct cli_rollback *rollback, const json_t *items, size_t from)
+{
+    size_t end = from, size = 0;
+
+    for (; end < json_array_size(items) && end - from < PROMOTION_ITEMS_MAX; end++) {
+        json_t *expect = json_object();
+
+        add_expectations(rollback, json_array_get(items, end), expect);
+        size += json_dumpb(json_array_get(items, end), NULL, 0, 0) + json_dumpb(expect, NULL, 0, 0);
+        json_decref(expect);
+        if (size > PART_BYTES_MAX && end > from) {
+            break;
+        }
+    }
+    return end;
+}
+
+/* Split the items into lists that fit in a promotion, between repositories if possible. */
+static json_t *parts_of(const struct cli_rollback *rollback, const json_t *items)
+{
+    json_t *parts = json_array();
+
+    for (size_t from = 0, n = json_array_size(items); from < n;) {
+        size_t end = part_end(rollback, items, from);
+        json_t *part = json_array();
+
+        if (!is_same_repository(items, from, end)) {
+            while (is_same_repository(items, end - 1, end)) {
+                end--;
+            }
+        }
+        for (; from < end; from++) {
+            json_array_append(part, json_array_get(items, from));
+        }
+        json_array_append_new(parts, part);
+    }
+    return parts;
+}
+
+/* All entries, by repository. The caller owns the list. */
+static json_t *all_entries(const struct cli_rollback *rollback)
+{
+    json_t *all = json_array(), *entries;
+    const char *repository;
+
+    json_object_foreach(rollback->entries, repository, entries)
+    {
+        json_array_extend(all, entries);
+    }
+    return all;
+}
+
+/* Nodes of earlier versions refuse the member "withdraw". The caller owns the result. */
+static json_t *body_of(const struct cli_rollback *rollback, const json_t *part, bool is_dry_run)
+{
+    json_t *body = json_deep_copy(rollback->body), *expect = json_object();
+    json_t *items = json_array(), *withdraw = json_array();
+
+    for (size_t i = 0; i < json_array_size(part); i++) {
+        json_t *entry = json_array_get(part, i);
+
+        json_array_append(json_object_get(entry, "tags") != NULL ? items : withdraw, entry);
+        add_expectations(rollback, entry, expect);
+    }
+    json_object_update_new(body, json_pack("{s:b, s:o, s:o, s:O*}", "dry_run", is_dry_run, "items",
+                                           items, "expect", expect, "withdraw",
+                                           json_array_size(withdraw) > 0 ? withdraw : NULL));
+    json_decref(withdraw);
+    return body;
+}
+
+/* after: the number of parts that follow. Unlike the number of those before, it is the same when
+ * the command is repeated after some were committed, so it tells their keys apart. */
+static int request_part(const struct cli_rollback *rollback, const json_t *part, size_t after,
+                        json_t *results)
+{
+    bool has_suffix = rollback->key != NULL && after > 0;
+    char key[2 * PROMOTION_KEY_MAX];
+
+    snprintf(key, sizeof key, "%s/%zu", has_suffix ? rollback->key : "", after);
+    return cli_promotion_request(rollback->args->client,
+                                 body_of(rollback, part, rollback->args->is_dry_run),
+                                 has_suffix ? key : rollback->key, rollback->wait_ms, results);
+}
+
+int cli_rollback_request(const struct cli_rollback *rollback)
+{
+    json_t *entries = all_entries(rollback), *parts = parts_of(rollback, entries);
+    size_t n = json_array_size(parts);
+    /* The released spelling prints a document for each part. */
+    json_t *results =
+        n > 1 && cli_wants_data() && rollback->args->spelling == CLI_NEW ? json_array() : NULL;
+    int code = CLI_OK;
+
+    if (n > 1 && json_array_size(entries) <= PROMOTION_ITEMS_MAX) {
+        cli_note("the rollback has too many tags for one request, so it needs %zu promotions", n);
+    } else if (n > 1) {
+        cli_note("the rollback has %zu images, and one promotion can contain at most %d, so it "
+                 "needs %zu promotions",
+                 json_array_size(entries), PROMOTION_ITEMS_MAX, n);
+    }
+    for (size_t i = 0; i < n && (code == CLI_OK || code == CLI_WAITING); i++) {
+        int last = request_part(rollback, json_array_get(parts, i), n - 1 - i, results);
+
+        code = last != CLI_OK ? last : code;
+        if (n > 1 && last != CLI_OK && last != CLI_WAITING) {
+            cli_note("stopped at promotion %zu of %zu: run the same command again to continue",
+                     i + 1, n);
+        }
+    }
+    if (results != NULL) {
+        json_t *all = json_pack("{s:o}", "promotions", results);
+
+        cli_print_data(all);
+        json_decref(all);
+    }
+    json_decref(parts);
+    json_decref(entries);
+    return code;
+}
+
+int cli_rollback_try(const struct cli_rollback *rollback, json_t *promotions)
+{
+    json_t *entries = all_entries(rollback), *parts = parts_of(rollback, entries);
+    int code = CLI_OK;
+
+    for (size_t i = 0; i < json_array_size(parts) && code == CLI_OK; i++) {
+        size_t before = json_array_size(promotions);
+
+        code = cli_promotion_request(rollback->args->client,
+                                     body_of(rollback, json_array_get(parts, i), true), NULL, 0,
+                                     promotions);
+        code = json_array_size(promotions) > before ? CLI_OK : code;
+    }
+    json_decref(parts);
+    json_decref(entries);
+    return code;
+}
+
+/* --- what users must know --------------------------------------------------------------------- */
+
+void cli_rollback_note_stops(const json_t *ids)
+{
+    for (size_t i = 0; i < json_array_size(ids); i++) {
+        cli_note("the open promotion %s has a release that is withdrawn, and will not commit",
+                 json_string_value(json_array_get(ids, i)));
+    }
+}
+
+void cli_rollback_warn_of_tags(const json_t *withdrawn)
+{
+    for (size_t i = 0; i < json_array_size(withdrawn); i++) {
+        const json_t *image = json_array_get(withdrawn, i);
+        struct version version;
+
+        if (version_parse(bytes_of_string(cli_text(image, "version")), &version)) {
+            cli_note(
+                "warning: withdrawn releases keep their tags, so Flux and Argo CD Image Updater "
+                "can still select %s %s: use --delete-tags to prevent that",
+                cli_text(image, "repository"), cli_text(image, "version"));
+            return;
+        }
+    }
+}

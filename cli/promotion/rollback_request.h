@@ -1,0 +1,52 @@
+#ifndef CLI_PROMOTION_ROLLBACK_REQUEST_H
+#define CLI_PROMOTION_ROLLBACK_REQUEST_H
+
+#include "base/error.h"
+#include "cli/cli.h"
+
+#include <jansson.h>
+
+/* What `rollback` and `image withdraw` ask of the server. They collect the images of a plan here,
+ * which is then requested as one promotion of the kind "rollback", or as several if it is large. */
+
+struct cli_rollback {
+    const struct cli_args *args;
+    json_t *body;    /* The members that all requests share: pipeline, to, and so on. */
+    const char *key; /* The idempotency key; NULL: none. */
+    uint64_t wait_ms;
+    /* Private. */
+    json_t *entries; /* {REPOSITORY: [item or entry of "withdraw", ...]} */
+    json_t *open;    /* The last entry of each image, by its list and name. */
+    json_t *expect;  /* {"repository:tag": the digest that it had in the preview, or null} */
+};
+
+/* Starts an empty plan. reason and wait may be NULL. Returns CLI_USAGE after a message if wait is
+ * no duration. Call cli_rollback_close() in any case. */
+int cli_rollback_open(const struct cli_args *args, const char *reason, const char *wait,
+                      const char *key, struct cli_rollback *out) MUST_USE;
+void cli_rollback_close(struct cli_rollback *rollback);
+
+/* Restore a release, and point the tag at it unless that is NULL. expect: the digest that the tag
+ * must have until then, JSON's null if it must not exist, or NULL if that is not known. */
+void cli_rollback_restore(struct cli_rollback *rollback, const char *repository, const char *digest,
+                          const char *tag, json_t *expect);
+void cli_rollback_withdraw(struct cli_rollback *rollback, const char *repository,
+                           const char *digest);
+/* Call it after the image was withdrawn, if it is. */
+void cli_rollback_delete_tag(struct cli_rollback *rollback, const char *repository,
+                             const char *digest, const char *tag);
+bool cli_rollback_is_empty(const struct cli_rollback *rollback);
+
+/* Request the promotions, print them, and return the exit code. */
+int cli_rollback_request(const struct cli_rollback *rollback) MUST_USE;
+/* Append the server's dry run of each promotion to the list. Returns CLI_OK, also if gates would
+ * stop one, or an exit code after a message. */
+int cli_rollback_try(const struct cli_rollback *rollback, json_t *promotions) MUST_USE;
+
+/* Print on stderr that these open promotions will stop, if there are any. */
+void cli_rollback_note_stops(const json_t *ids);
+/* Warn that deployment tools can still select a withdrawn version whose tag stays, if one of the
+ * releases has a version. withdrawn: [{"repository", "version"}]. */
+void cli_rollback_warn_of_tags(const json_t *withdrawn);
+
+#endif

@@ -1,0 +1,218 @@
+#include "base/json.h"
+#include "cli/answers.h"
+#include "cli/change.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+#include "cli/image_argument.h"
+#include "cli/output.h"
+#include "cli/promotion/promotion.h"
+#include "cli/promotion/rollback_request.h"
+#include "cli/promotion/stage_argument.h"
+#include "cli/report.h"
+#include "promotion/releases/release_list.h"
+#include "store/catalog/name.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* `caisson image withdraw`. It is a rollback that restores nothing. */
+
+#define SHOWN_MAX 20u /* Releases and tags, before the question. */
+
+static struct {
+    const char *pipeline, *reason, *wait, *key;
+    bool deletes_tags;
+} given;
+
+struct withdrawing {
+    struct cli_rollback rollback;
+    struct cli_image image; /* Only its repository is set for a retirement. */
+    char pipeline[CLI_NAME_MAX], stage[CLI_NAME_MAX];
+    bool is_retirement;
+};
+
+static int read_argument(const struct cli_args *args, struct withdrawing *withdrawing)
+{
+    const char *text = args->items[0];
+
+    withdrawing->is_retirement = repository_name_is_valid(bytes_of_string(text));
+    if (!withdrawing->is_retirement) {
+        return cli_image_locate(args->client, text, &withdrawing->image);
+    }
+    if (!given.deletes_tags) {
+        return cli_fail(CLI_USAGE,
+                        "specify one release, such as %s:1.4.2, or add --delete-tags to retire the "
+                        "whole service",
+                        text);
+    }
+    snprintf(withdrawing->image.repository, sizeof withdrawing->image.repository, "%s", text);
+    return CLI_OK;
+}
+
+/* content: the stage's tags in the repository, whose name may be another than the user gave. */
+static void add_images(struct withdrawing *withdrawing, const json_t *content)
+{
+    const json_t *repository = json_array_get(json_object_get(content, "repositories"), 0), *tag;
+    const char *name = repository != NULL ? cli_text(repository, "name")
+                                          : withdrawing->image.repository;
+    struct cli_rollback *rollback = &withdrawing->rollback;
+    json_t *seen = json_object();
+    size_t i;
+
+    if (!withdrawing->is_retirement) {
+        cli_rollback_withdraw(rollback, name, withdrawing->image.digest);
+    }
+    json_array_foreach(json_object_get(repository, "tags"), i, tag)
+    {
+        const char *digest = cli_text(tag, "digest");
+
+        if (withdrawing->is_retirement && json_object_get(seen, digest) == NULL) {
+            json_object_set_new(seen, digest, json_true());
+            cli_rollback_withdraw(rollback, name, digest);
+        }
+        if (!withdrawing->is_retirement && strcmp(digest, withdrawing->image.digest) != 0) {
+            continue;
+        }
+        if (given.deletes_tags) {
+            cli_rollback_delete_tag(rollback, name, digest, cli_text(tag, "name"));
+        } else if (tag_is_channel(NULL, bytes_of_string(cli_text(tag, "name")), false)) {
+            cli_note("warning: %s:%s still points to this image: promote another image with that "
+                     "tag, or use caisson rollback",
+                     name, cli_text(tag, "name"));
+        }
+    }
+    json_decref(seen);
+}
+
+static int make_plan(const struct cli_args *args, struct withdrawing *withdrawing)
+{
+    const char *repository = withdrawing->image.repository;
+    json_t *content = NULL;
+    int code = cli_stage_of(args->client, given.pipeline, repository, withdrawing->pipeline,
+                            withdrawing->stage);
+
+    if (code == CLI_OK) {
+        const struct cli_call call = {
+            .method = "GET",
+            .path = CLI_PATH("/api/v1/environments/%s?pipeline=%s&repository=%s",
+                             withdrawing->stage, withdrawing->pipeline, repository)};
+
+        code = cli_fetch(args->client, &call, &content);
+    }
+    if (code == CLI_OK) {
+        add_images(withdrawing, content);
+        json_object_update_new(withdrawing->rollback.body,
+                               json_pack("{s:s, s:s, s:O*, s:b}", "pipeline", withdrawing->pipeline,
+                                         "to", withdrawing->stage, "preview_index",
+                                         json_object_get(content, "raft_index"), "retire",
+                                         withdrawing->is_retirement));
+    }
+    json_decref(content);
+    return code;
+}
+
+/* The entries of this list in all promotions. The caller owns the result. */
+static json_t *collect(const json_t *promotions, const char *key)
+{
+    json_t *all = json_array();
+
+    for (size_t i = 0; i < json_array_size(promotions); i++) {
+        json_array_extend(all, json_object_get(json_array_get(promotions, i), key));
+    }
+    return all;
+}
+
+static void show_deleted(const json_t *tags)
+{
+    for (size_t i = 0; i < json_array_size(tags) && i < SHOWN_MAX; i++) {
+        const json_t *tag = json_array_get(tags, i);
+
+        cli_note("deletes the tag %s:%s", cli_text(tag, "repository"), cli_text(tag, "tag"));
+    }
+    if (json_array_size(tags) > SHOWN_MAX) {
+        cli_note("and %zu more tags", json_array_size(tags) - SHOWN_MAX);
+    }
+}
+
+/* promotions: the dry runs of the plan. */
+static int confirm_and_request(const struct cli_args *args, const struct withdrawing *withdrawing,
+                               const json_t *promotions)
+{
+    json_t *withdrawn = collect(promotions, "withdrawn"), *stops = collect(promotions, "stops");
+    json_t *deleted = collect(promotions, "deleted_tags");
+    int code = CLI_OK;
+
+    if (json_array_size(deleted) == 0 &&
+        (json_array_size(withdrawn) == 0 ||
+         json_is_true(json_object_get(json_array_get(withdrawn, 0), "is_withdrawn")))) {
+        cli_note("nothing to withdraw: %s %s", args->items[0],
+                 withdrawing->is_retirement ? "has no tags" : "is withdrawn already");
+        if (cli_wants_data() && json_array_size(promotions) > 0) {
+            cli_print_data(json_array_get(promotions, 0));
+        }
+    } else {
+        if (cli_asks(args)) {
+            show_deleted(deleted);
+        }
+        cli_rollback_note_stops(stops);
+        if (!given.deletes_tags) {
+            cli_rollback_warn_of_tags(withdrawn);
+        }
+        code = cli_confirm(args, withdrawing->is_retirement
+                                     ? CLI_TEXT_OF("Retire %s, and withdraw its %zu release%s?",
+                                                   args->items[0], json_array_size(withdrawn),
+                                                   cli_plural((int64_t)json_array_size(withdrawn)))
+                                     : CLI_TEXT_OF("Withdraw %s from stage %s?", args->items[0],
+                                                   withdrawing->stage));
+        code = code != CLI_OK ? code : cli_rollback_request(&withdrawing->rollback);
+    }
+    json_decref(withdrawn);
+    json_decref(stops);
+    json_decref(deleted);
+    return code;
+}
+
+static int run_withdraw(const struct cli_args *args)
+{
+    struct withdrawing withdrawing = {.is_retirement = false};
+    json_t *promotions = json_array();
+    int code = cli_rollback_open(args, given.reason, given.wait, given.key, &withdrawing.rollback);
+
+    code = code != CLI_OK ? code : read_argument(args, &withdrawing);
+    code = code != CLI_OK ? code : make_plan(args, &withdrawing);
+    code = code != CLI_OK ? code : cli_rollback_try(&withdrawing.rollback, promotions);
+    code = code != CLI_OK ? code : confirm_and_request(args, &withdrawing, promotions);
+    cli_rollback_close(&withdrawing.rollback);
+    json_decref(promotions);
+    return code;
+}
+
+#define ONE_RELEASE {1, 1, "specify one image of a stage, such as prod/shop/web:15.0.0"}
+
+static const struct cli_option options[] = {
+    CLI_OPTION("--delete-tags", given.deletes_tags), CLI_OPTION("--reason", given.reason),
+    CLI_DURATION_OPTION("--wait", given.wait),       CLI_OPTION("--pipeline", given.pipeline),
+    CLI_OPTION("--idempotency-key", given.key),      {0}};
+
+const struct cli_command cli_withdraw_commands[] = {
+    {"image withdraw", CLI_NEW, "take a release out of a stage, or retire a service",
+     "Usage: caisson image withdraw IMAGE [OPTIONS]\n"
+     "       caisson image withdraw REPOSITORY --delete-tags [OPTIONS]\n"
+     "\n"
+     "  --delete-tags          also delete its tags; requires the permission delete\n"
+     "  --reason TEXT          a reason to show to the approvers\n"
+     "  --wait DURATION        how long to wait for the result, such as 90s\n"
+     "  --pipeline NAME        required if several pipelines have the repository\n"
+     "  --idempotency-key KEY  a retry with the same key returns the same promotion\n"
+     "\n"
+     "A withdrawn release can still be pulled, but it is not current, and goes to no\n"
+     "later stage until somebody promotes it into this stage again. Unlike a rollback,\n"
+     "this brings no earlier release back. It needs the same permission and approvals\n"
+     "as a rollback. A deleted version cannot be used for another image. With only a\n"
+     "repository, the command retires the service: it withdraws every release and\n"
+     "deletes all their tags.\n" PROMOTION_EXIT_CODES "\nExamples:\n"
+     "  caisson image withdraw test/shop/web:15.0.0 --reason 'meant 1.5.0'\n"
+     "  caisson image withdraw prod/shop/fax --delete-tags\n",
+     CLI_ACTION(run_withdraw, ONE_RELEASE, options, .changes = true)},
+    {0},
+};

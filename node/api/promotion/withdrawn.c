@@ -1,0 +1,139 @@
+#include "node/api/promotion/withdrawn.h"
+
+#include "base/digest.h"
+#include "base/json.h"
+#include "node/access/decision.h"
+#include "node/api/promotion/visible.h"
+#include "node/http/exchange.h"
+#include "promotion/evaluation/release_check.h"
+#include "promotion/pipelines/policy_load.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/record/promotion.h"
+#include "promotion/releases/withdrawals.h"
+#include "store/catalog/name.h"
+
+#include <stdio.h>
+
+#define IMAGE_NAME_MAX (NAME_MAX_SIZE + DIGEST_TEXT_MAX + 1)
+
+/* images: an object with a key "repository@digest" for each withdrawn release. */
+static bool is_stopped(const struct pipeline *pipeline, const struct stage *stage,
+                       const struct promotion *promotion, const json_t *images)
+{
+    char digest[DIGEST_TEXT_MAX];
+    bool is_found = false;
+    struct buffer name;
+
+    buffer_init(&name, IMAGE_NAME_MAX);
+    for (size_t i = 0; i < promotion->n_items && !is_found; i++) {
+        buffer_clear(&name);
+        if (release_check_depends_on(pipeline, stage, promotion, &promotion->items[i], &name)) {
+            digest_format(&promotion->items[i].root, digest);
+            buffer_print(&name, "@%s", digest);
+            is_found = json_object_get(images, buffer_string(&name)) != NULL;
+        }
+    }
+    buffer_release(&name);
+    return is_found;
+}
+
+json_t *withdrawn_stops_json(const struct exchange *exchange, struct catalog_txn *txn,
+                             const struct pipeline *pipeline, const struct stage *stage,
+                             const json_t *withdrawn)
+{
+    json_t *ids = json_array(), *images;
+    struct promotion promotion;
+    char name[IMAGE_NAME_MAX];
+    struct bytes id;
+
+    if (json_array_size(withdrawn) == 0) {
+        return ids;
+    }
+    images = json_object();
+    for (size_t i = 0; i < json_array_size(withdrawn); i++) {
+        const json_t *image = json_array_get(withdrawn, i);
+
+        snprintf(name, sizeof name, BYTES_FMT "@" BYTES_FMT,
+                 BYTES_ARG(json_member_bytes(image, "repository")),
+                 BYTES_ARG(json_member_bytes(image, "digest")));
+        json_object_set_new(images, name, json_true());
+    }
+    OPEN_PROMOTION_FOR_EACH (id, txn) {
+        if (promotion_load(txn, id, &promotion) != OK) {
+            continue;
+        }
+        if (bytes_equal_string(promotion.pipeline, pipeline->name) &&
+            is_stopped(pipeline, stage, &promotion, images) &&
+            promotion_is_visible(exchange, txn, &promotion)) {
+            json_array_append_new(ids, json_of_text(id));
+        }
+        promotion_release(&promotion);
+    }
+    json_decref(images);
+    return ids;
+}
+
+static void remove_hidden(const struct access_view *access, json_t *images)
+{
+    for (size_t i = json_array_size(images); i-- > 0;) {
+        struct bytes repository = json_member_bytes(json_array_get(images, i), "repository");
+
+        if (!promotion_item_is_visible(
+                access, &(struct promotion_item){.source = repository, .target = repository})) {
+            json_array_remove(images, i);
+        }
+    }
+}
+
+/* The tags that the rollback deletes name the release even after they are gone. */
+static void describe_release(struct catalog_txn *txn, const struct access_view *access,
+                             const struct promotion *promotion, json_t *image)
+{
+    struct bytes repository = json_member_bytes(image, "repository");
+    struct withdrawal withdrawal;
+
+    for (size_t i = promotion->n_items; i < promotion_size(promotion); i++) {
+        const struct promotion_item *item = &promotion->items[i];
+        struct digest digest;
+
+        if (item->keeps_release || !bytes_equal(item->target, repository) ||
+            digest_parse(json_member_bytes(image, "digest"), &digest) != OK ||
+            !digest_equal(&digest, &item->root)) {
+            continue;
+        }
+        json_object_set_new(image, "version", promotion_item_version(txn, access, item));
+        if (promotion->state == PROMOTION_OPEN) {
+            withdrawal = withdrawal_find(txn, repository, &digest);
+            json_object_set_new(image, "is_withdrawn",
+                                json_boolean(withdrawal_is_in_force(&withdrawal)));
+        }
+    }
+}
+
+void withdrawn_describe(const struct exchange *exchange, struct catalog_txn *txn,
+                        const struct promotion *promotion, json_t *document)
+{
+    json_t *withdrawn = json_object_get(document, "withdrawn");
+    struct pipeline *pipeline = NULL;
+    const struct stage *stage = NULL;
+    struct access_view access;
+
+    if (withdrawn == NULL) {
+        return;
+    }
+    exchange_view_access(exchange, txn, &access);
+    remove_hidden(&access, withdrawn);
+    remove_hidden(&access, json_object_get(document, "deleted_tags"));
+    for (size_t i = 0; i < json_array_size(withdrawn); i++) {
+        describe_release(txn, &access, promotion, json_array_get(withdrawn, i));
+    }
+    if (promotion->state == PROMOTION_OPEN &&
+        policy_load(txn, promotion->pipeline, &pipeline, NULL) == OK) {
+        stage = pipeline_stage(pipeline, promotion->to);
+    }
+    if (stage != NULL) {
+        json_object_set_new(document, "stops",
+                            withdrawn_stops_json(exchange, txn, pipeline, stage, withdrawn));
+    }
+    pipeline_release(pipeline);
+}
