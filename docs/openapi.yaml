@@ -5024,6 +5024,7 @@ paths:
           description: >-
             Only the tags that a rollback to that time restores: the items for a promotion of the kind rollback. 404 if
             the stage no longer has one of their images.
+        - {name: delete_tags, in: query, schema: {type: boolean}, description: 'With rollback: also list all tags that are newer than that time'}
         - {$ref: '#/components/parameters/pageSize'}
         - {$ref: '#/components/parameters/pageAfter'}
       responses:
@@ -5043,13 +5044,24 @@ paths:
                   repositories: {type: array, items: {$ref: '#/components/schemas/RepositoryTags'}}
                   rollback:
                     type: object
-                    description: On the first page, if requested; what the rollback does not change
+                    description: On the first page, if requested; what the rollback does not change, and what it does to releases
                     required: [newer, left, has_hidden]
                     properties:
                       newer: {$ref: '#/components/schemas/SomeTags'}
                       left: {$ref: '#/components/schemas/SomeTags'}
                       barred: {$ref: '#/components/schemas/SomeTags'}
-                      has_hidden: {type: boolean, description: Tags have moved in repositories that the caller may not pull from}
+                      has_hidden: {type: boolean, description: Repositories that the caller may not pull from have changed}
+                      releases:
+                        type: object
+                        description: From feature level 9 on
+                        required: [restored, withdrawn, stops, holds_automatic, preview_index]
+                        properties:
+                          restored: {type: array, description: Send these as items, items: {$ref: '#/components/schemas/StageImage'}}
+                          withdrawn: {type: array, description: Send these in withdraw, items: {$ref: '#/components/schemas/StageImage'}}
+                          newer_tags: {type: array, description: Only with delete_tags, items: {$ref: '#/components/schemas/StageImage'}}
+                          stops: {type: array, description: The open promotions that the withdrawals would stop, items: {type: string}}
+                          holds_automatic: {type: boolean, description: The rollback would hold automatic promotions}
+                          preview_index: {type: integer, description: Send this with the request}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/environments/{stage}/changes:
     parameters:
@@ -5102,6 +5114,12 @@ paths:
                       type: object
                       required: [revision, promotion, kind, time, requester, committer, raft_index, moved, approvals, overrides]
                       properties:
+                        changed_releases:
+                          type: object
+                          description: The repositories whose releases changed. A follow-up brought further tags of the release before it
+                          additionalProperties: {type: string, enum: [change, follow_up]}
+                        withdrawn: {type: array, items: {$ref: '#/components/schemas/StageImage'}}
+                        deleted_tags: {type: array, items: {$ref: '#/components/schemas/StageImage'}}
                         approvals:
                           type: array
                           description: Those of the plan that was committed
@@ -6541,9 +6559,19 @@ components:
             required: [name, from, is_complete, images]
             properties:
               images: {type: array, items: {type: object, required: [repo, digest, tags, since]}}
+    StageImage:
+      type: object
+      required: [repository, digest]
+      properties:
+        repository: {type: string}
+        digest: {type: string}
+        version: {$ref: '#/components/schemas/Version'}
+        tag: {type: string, description: Only in lists of tags}
+        is_withdrawn: {type: boolean, description: 'Only in an open promotion: the release is withdrawn already'}
     PromotionRequest:
       type: object
-      required: [pipeline, to, items]
+      description: It needs 1 to 200 entries in items and withdraw together
+      required: [pipeline, to]
       properties:
         pipeline: {type: string}
         kind:
@@ -6555,7 +6583,6 @@ components:
           oneOf: [{type: string}, {type: array, minItems: 1, maxItems: 15, items: {type: string}}]
         items:
           type: array
-          minItems: 1
           maxItems: 200
           items:
             type: object
@@ -6566,6 +6593,23 @@ components:
               tag: {type: string}
               tags: {type: array, items: {type: string}}
               channels: {type: array, items: {type: string}}
+        withdraw:
+          type: array
+          description: For a rollback, the releases to take out of the stage, by digest or tag
+          maxItems: 200
+          items:
+            type: object
+            required: [repo]
+            properties:
+              repo: {type: string}
+              digest: {type: string}
+              tag: {type: string}
+              delete_tags: {type: array, maxItems: 16, description: Tags of the image to delete; this requires the permission delete, items: {type: string}}
+              keep_release: {type: boolean, description: Only delete the tags}
+        revision: {type: integer, description: The revision whose releases the items of a rollback restore}
+        preview_index: {type: integer, description: The rollback is superseded if the releases of its repositories change after this index of the log}
+        hold: {type: string, enum: [stage, repository], description: 'The automatic promotions that a rollback with items or a revision holds; default: stage'}
+        retire: {type: boolean, description: 'Allow withdrawing the last release of a repository, and keep none of its images for rollbacks'}
         expect: {type: object, additionalProperties: {type: string, nullable: true}}
         reason: {type: string, maxLength: 1024}
         answers:
@@ -6605,6 +6649,10 @@ components:
         gates: {type: array, items: {$ref: '#/components/schemas/Gate'}}
         revision: {type: integer}
         raft_index: {type: integer}
+        withdrawn: {type: array, description: The releases that a rollback takes out of the stage, items: {$ref: '#/components/schemas/StageImage'}}
+        deleted_tags: {type: array, description: The tags that a rollback deletes, items: {$ref: '#/components/schemas/StageImage'}}
+        stops: {type: array, description: The open promotions that its withdrawals will stop, items: {type: string}}
+        restores_revision: {type: integer, description: The revision whose releases a rollback restores}
         explanation: {type: string, description: The summary in the current wording; absent if that is the same}
         end_reason: {type: string, description: Why it ended without a commit}
         promotions:

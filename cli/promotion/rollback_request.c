@@ -278,8 +278,9 @@ void cli_rollback_warn_of_tags(const json_t *withdrawn)
         if (version_parse(bytes_of_string(cli_text(image, "version")), &version)) {
             cli_note(
                 "warning: withdrawn releases keep their tags, so Flux and Argo CD Image Updater "
-                "can still select %s %s: use --delete-tags to prevent that",
-                cli_text(image, "repository"), cli_text(image, "version"));
+                "can still select them. To delete the tags afterwards, run: caisson image "
+                "withdraw %s@%.*s --delete-tags",
+                cli_text(image, "repository"), CLI_DIGEST_SHORT, cli_text(image, "digest"));
             return;
         }
     }

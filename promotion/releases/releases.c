@@ -278,10 +278,12 @@ static void restore_item(struct releases *releases, const struct release_list *t
     struct release release;
 
     for (size_t i = 0; i < item->n_tags; i++) {
-        struct bytes tag = item->tags[i].name;
+        const struct release_channel *channel = release_list_channel(then, item->tags[i].name);
 
-        release_list_set_channel(list, tag, &item->root,
-                                 releases_role_of(releases, tag, &item->root));
+        release_list_set_channel(list, item->tags[i].name, &item->root,
+                                 channel == NULL     ? TAG_PLAIN
+                                 : channel->is_major ? TAG_MAJOR
+                                                     : TAG_CHANNEL);
     }
     if (old == NULL) {
         release_list_remove(list, &item->root);

@@ -126,9 +126,7 @@ class TestFlux:
             wait_for("1.7.0")
             flux.promote("web", "1.7.1")
             wait_for("1.7.1")
-            # The manual's advice for a rollback.
-            flux.kubectl("patch", "imagepolicy/web", "--type=merge", "-p",
-                         json.dumps({"spec": {"policy": {"semver": {"range": ">=1.0.0 <1.7.1"}}}}))
+            flux.caisson("rollback", "prod/shop/web", "--delete-tags", "--wait", "1m")
             wait_for("1.7.0")
             flux.kubectl("delete", "imagepolicy/web", "imagerepository/web")
 

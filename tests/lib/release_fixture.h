@@ -1,0 +1,59 @@
+#ifndef TESTS_LIB_RELEASE_FIXTURE_H
+#define TESTS_LIB_RELEASE_FIXTURE_H
+
+#include "promotion/releases/releases.h"
+#include "tests/lib/promotion_fixture.h"
+
+/* Releases of the service "web" over the catalog of promotion_fixture.h. Its pipeline has the
+ * stages dev, test and prod without gates. Images are known by names. Lists of tags are joined by
+ * '+', as in "1.4.2+stable". */
+
+struct release_result {
+    struct shop_result last; /* Of the creation if that failed, and otherwise of the commit. */
+    char name[16];           /* For shop_commit() and shop_load(). */
+    bool is_committed;
+};
+
+/* test, prod: more members for these stages, each with a comma before it, or "". */
+void release_fixture_open(struct catalog_fixture *fixture, unsigned level, const char *test,
+                          const char *prod);
+
+/* "test/shop/web", in static storage. */
+struct bytes release_repository(const char *stage);
+/* Push the image to dev, once for each tag. */
+struct digest release_push(struct catalog_fixture *fixture, const char *image, const char *tags);
+
+/* Only request the promotion of an image into the stage. */
+struct release_result release_request(struct catalog_fixture *fixture, const char *stage,
+                                      const struct digest *image, const char *tags);
+struct release_result release_commit(struct catalog_fixture *fixture, struct release_result open);
+/* Both. */
+struct release_result release_promote(struct catalog_fixture *fixture, const char *stage,
+                                      const struct digest *image, const char *tags);
+
+enum release_rollback {
+    ROLL_BACK,
+    ROLL_BACK_AND_DELETE_TAGS,
+    ROLL_BACK_ONLY_TAGS, /* As the command line of version 0.8 does. */
+};
+/* Request what the preview of a rollback lists. The result is all zero if that is nothing, or if
+ * the preview fails. */
+struct release_result release_request_rollback(struct catalog_fixture *fixture, const char *stage,
+                                               uint64_t revision, enum release_rollback how);
+/* Request the withdrawal of an image. tags: those to delete, or "". */
+struct release_result release_request_withdrawal(struct catalog_fixture *fixture, const char *stage,
+                                                 const struct digest *image, const char *tags);
+
+uint64_t release_revision(struct catalog_fixture *fixture, const char *stage);
+/* revision: 0 for now. */
+void release_read_list(struct catalog_fixture *fixture, const char *stage, uint64_t revision,
+                       struct release_list *out);
+enum release_state release_read_state(struct catalog_fixture *fixture, const char *stage,
+                                      const struct digest *image);
+
+/* Raise the cluster to LEVEL_RELEASES. */
+void release_upgrade(struct catalog_fixture *fixture);
+/* Migrate as the leader does, with this much work in each command. Returns their number. */
+size_t release_migrate(struct catalog_fixture *fixture, uint64_t work);
+
+#endif

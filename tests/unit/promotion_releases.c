@@ -1,0 +1,365 @@
+/* Which releases are current after a history of promotions, and what stops a withdrawn one. The
+ * same histories must get the same answers from stored lists, from the replay of a mixed cluster,
+ * and after the migration. promotion_releases_random.c has generated histories. */
+
+#include "tests/lib/release_fixture.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define COUNT(array) (sizeof(array) / sizeof(array)[0])
+#define IMAGES_MAX   64
+#define SOAK         ",\"gates\":[{\"id\":\"soak\",\"type\":\"soak\",\"min\":\"1h\"}]"
+
+/* The steps of a history in stage test are separated by ", ":
+ *
+ *   TAGS          promote the image that is named after the first of these tags
+ *   NAME/TAGS     promote the image with that name
+ *   <N            roll back to revision N; "<<N" also deletes tags, and "<-N" names only tags
+ *   -NAME         withdraw an image
+ *
+ * The answer lists the current releases by name, oldest first. The leader has a '*', the one that
+ * the lockfile pins has a '@' if it is another, and withdrawn ones follow with a '-'. */
+static const struct history {
+    const char *steps, *answer;
+    bool needs_level_9; /* It cannot happen before, or it leaves no trace in the tags. */
+} histories[] = {
+    {"1.0.0, 1.1.0, 2.0.0", "*2.0.0"},
+    {"2.0.0+stable, 1.9.1", "*2.0.0 @1.9.1"},
+    {"2.0.0, 1.9.1, 1.9.2, 2.0.1", "1.9.2 *2.0.1"},
+    {"2.0.0, 1.9.1, 2.1.0", "1.9.1 *2.1.0"},
+    {"2.0.0, 1.9.1, 3.0.0", "*3.0.0"},
+    {"1.2.1, 1.2.0", "*1.2.1 @1.2.0"},
+    {"1.0.0+stable, 1.1.0+stable, 1.0.0/stable", "*1.0.0"},
+    {"1.0.0+stable, 1.1.0", "1.0.0 *1.1.0"},
+    {"1.2.3, 1.2.3-alpine", "*1.2.3 @1.2.3-alpine"},
+    {"1.2.3, 1.2.3-alpine, 1.2.4-alpine", "1.2.3 *1.2.4-alpine"},
+    {"1.2.3-alpine, 1.2.3, 1.2.4", "1.2.3-alpine *1.2.4"},
+    {"1.8.0+1.8+1, 1.9.1+1.9+1, 2.0.0+2.0+2", "1.9.1 *2.0.0"},
+    {"1.9.1/1, 1.9.1, 2.0.0", "1.9.1 *2.0.0"},
+    {"1.9.0+stable, 2.0.0-rc.1+next, 2.0.0-rc.2+next", "1.9.0 *2.0.0-rc.2"},
+    {"1.9.0, 2.0.0-rc.1, 1.9.1", "2.0.0-rc.1 *1.9.1"},
+    {"1.9.0, 2.0.0-rc.1, 2.0.0", "*2.0.0"},
+    {"1.2.2, 1.2.3-rc.1, 1.2.3-rc.1/1.2.3", "*1.2.3-rc.1"},
+    {"24.10.0, 24.11.0, 1.0.0", "*24.11.0 @1.0.0"},
+    {"24.10.0+stable, 24.11.0+stable, 1.0.0+stable, 1.1.0+stable", "*1.1.0"},
+    {"1.4.0, 15.0.0, 15.0.0/1.5.0, 1.6.0", "*1.6.0"},
+    {"411, 412, 1.0.0", "412 *1.0.0"},
+    {"2026.11.2, 2026.12.1, 1.0.0", "2026.12.1 *1.0.0"},
+    {"9fc0a1b, 0a1b2c3, 1234567", "*1234567"},
+    {"1.0.0, 9fc0a1b", "1.0.0 *9fc0a1b"},
+    {"9fc0a1b, 1.0.0", "*1.0.0"},
+    {"a/latest, b/latest, c/latest", "*c"},
+    {"a/eu-1, b/eu-1, 9fc0a1b", "b *9fc0a1b"},
+    {"abcdefa, 9fc0a1b", "*9fc0a1b"},
+    {"1.0.0+stable, 1.1.0+stable, <-1", "*1.0.0 -1.1.0"},
+    {"1.0.0+stable, 1.1.0+stable, 1.2.0+stable, <-1", "*1.0.0 -1.1.0 -1.2.0"},
+    {"1.0.0+stable, 1.1.0+stable, <-1, <-2", "*1.1.0 -1.0.0"},
+    {"1.0.0+stable, 1.1.0+stable, <-1, 1.1.0/stable, 1.2.0+stable", "*1.2.0"},
+    {"1.2.3+1.2, 1.2.4+1.2, <-1", "*1.2.3 -1.2.4"},
+    {"9fc0a1b, 0a1b2c3, 9fc0a1b", "*9fc0a1b", true},
+    {"9fc0a1b, 0a1b2c3, <1", "*9fc0a1b -0a1b2c3", true},
+    {"9fc0a1b, 0a1b2c3, 9fc0a1b, <2", "*0a1b2c3 -9fc0a1b", true},
+    {"1.0.0, 1.1.0, 1.2.0, 1.3.0, <1", "*1.0.0 -1.1.0 -1.2.0 -1.3.0", true},
+    {"1.0.0, 1.1.0, <1, <2", "*1.1.0 -1.0.0", true},
+    {"1.0.0, 1.1.0, <<1, <2", "*1.1.0 -1.0.0", true},
+    {"1.0.0, 1.1.0, <1, 1.1.0", "*1.1.0", true},
+    {"2.0.0, 1.9.1, 2.0.1, <2", "*2.0.0 1.9.1 -2.0.1", true},
+    {"1.0.0, 9fc0a1b, 1.0.1, <2", "1.0.0 *9fc0a1b -1.0.1", true},
+    {"1.0.0, 1.0.0/1.1.0, <1, 1.0.1", "*1.0.1", true},
+    {"24.10.0, 24.11.0, 1.0.0, -24.11.0", "*1.0.0 -24.11.0", true},
+    {"2.0.0+stable, 1.9.1, -2.0.0, 1.9.2+stable, <3", "*1.9.1 -2.0.0 -1.9.2", true},
+    {"2.0.0, 1.9.1, -2.0.0, <2", "*2.0.0 1.9.1", true},
+};
+
+struct story {
+    struct catalog_fixture fixture;
+    char names[IMAGES_MAX][32];
+    struct digest digests[IMAGES_MAX];
+    size_t n;
+};
+
+static const struct digest *image_of(struct story *story, const char *name, size_t size)
+{
+    size_t i = 0;
+
+    while (i < story->n && !bytes_equal_string(bytes_of(name, size), story->names[i])) {
+        i++;
+    }
+    if (i == story->n) {
+        assert_true(story->n++ < IMAGES_MAX);
+        snprintf(story->names[i], sizeof story->names[i], "%.*s", (int)size, name);
+        story->digests[i] = release_push(&story->fixture, story->names[i], "");
+    }
+    return &story->digests[i];
+}
+
+static struct release_result request_step(struct story *story, const char *step)
+{
+    const char *slash = strchr(step, '/');
+
+    if (step[0] == '<') {
+        return release_request_rollback(&story->fixture, "test",
+                                        strtoull(step + strspn(step, "<-"), NULL, 10),
+                                        step[1] == '<'   ? ROLL_BACK_AND_DELETE_TAGS
+                                        : step[1] == '-' ? ROLL_BACK_ONLY_TAGS
+                                                         : ROLL_BACK);
+    }
+    if (step[0] == '-') {
+        return release_request_withdrawal(&story->fixture, "test",
+                                          image_of(story, step + 1, strlen(step + 1)), "");
+    }
+    return release_request(&story->fixture, "test", image_of(story, step, strcspn(step, "+/")),
+                           slash != NULL ? slash + 1 : step);
+}
+
+static void play(struct story *story, const char *steps)
+{
+    char text[256], *rest;
+
+    snprintf(text, sizeof text, "%s", steps);
+    for (char *step = strtok_r(text, ", ", &rest); step != NULL;
+         step = strtok_r(NULL, ", ", &rest)) {
+        struct release_result result = release_commit(&story->fixture, request_step(story, step));
+
+        if (!result.is_committed) {
+            fail_msg("%s: the step %s failed: %s", steps, step, result.last.text);
+        }
+    }
+}
+
+static struct story *open_story(unsigned level, const char *test, const char *prod)
+{
+    struct story *story = memory_zero(sizeof *story);
+
+    release_fixture_open(&story->fixture, level, test, prod);
+    return story;
+}
+
+static void end_story(struct story *story)
+{
+    fixture_end(&story->fixture);
+    free(story);
+}
+
+static const struct digest *named(struct story *story, const char *name)
+{
+    return image_of(story, name, strlen(name));
+}
+
+static void assert_answer(struct story *story, const char *steps, const char *answer,
+                          const char *source)
+{
+    static struct release_list list;
+    struct buffer text;
+
+    release_read_list(&story->fixture, "test", 0, &list);
+    buffer_init(&text, 1024);
+    for (const struct release *release = list.releases; release < list.releases + list.n;
+         release++) {
+        size_t i = 0;
+
+        while (!digest_equal(&story->digests[i], &release->digest)) {
+            i++;
+        }
+        buffer_print(&text, " %s%s",
+                     release == release_list_leader(&list)   ? "*"
+                     : release == release_list_latest(&list) ? "@"
+                                                             : "",
+                     story->names[i]);
+    }
+    for (size_t i = 0; i < story->n; i++) {
+        if (release_read_state(&story->fixture, "test", &story->digests[i]) == RELEASE_WITHDRAWN) {
+            buffer_print(&text, " -%s", story->names[i]);
+        }
+    }
+    if (text.size == 0 || strcmp(buffer_string(&text) + 1, answer) != 0) {
+        fail_msg("%s: %s says%s instead of %s", steps, source, buffer_string(&text), answer);
+    }
+    buffer_release(&text);
+}
+
+static void test_releases__follow_the_rules(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < COUNT(histories); i++) {
+        struct story *story = open_story(SHOP_LEVEL_OWN, "", "");
+
+        play(story, histories[i].steps);
+        assert_answer(story, histories[i].steps, histories[i].answer, "the stored list");
+        end_story(story);
+    }
+}
+
+static void test_releases__are_the_same_before_and_after_an_upgrade(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < COUNT(histories); i++) {
+        const struct history *history = &histories[i];
+        struct story *story;
+
+        if (history->needs_level_9) {
+            continue;
+        }
+        story = open_story(LEVEL_VERIFIED, "", "");
+        play(story, history->steps);
+        assert_answer(story, history->steps, history->answer, "the replay");
+        release_upgrade(&story->fixture);
+        assert_answer(story, history->steps, history->answer, "the waiting migration");
+        assert_true(release_migrate(&story->fixture, 1) > 0);
+        assert_answer(story, history->steps, history->answer, "the migration");
+        end_story(story);
+    }
+}
+
+static void test_releases__from_before_the_upgrade_can_be_restored(void **state)
+{
+    (void)state;
+    for (unsigned is_migrated = 0; is_migrated < 2; is_migrated++) {
+        struct story *story = open_story(LEVEL_VERIFIED, "", "");
+
+        play(story, "9fc0a1b, 0a1b2c3, 1b2c3d4");
+        assert_int_equal(request_step(story, "<1").last.error, ERROR_UNSUPPORTED);
+        release_upgrade(&story->fixture);
+        if (is_migrated) {
+            (void)release_migrate(&story->fixture, 1000);
+        }
+        play(story, "<1");
+        (void)release_migrate(&story->fixture, 1000);
+        assert_answer(story, "a rollback", "*9fc0a1b -0a1b2c3 -1b2c3d4", "the list");
+        end_story(story);
+    }
+}
+
+static void test_releases__beyond_the_limits_are_reported(void **state)
+{
+    struct story *story = open_story(SHOP_LEVEL_OWN, "", "");
+    static struct release_list list;
+    char tag[32];
+
+    (void)state;
+    play(story, "9.0.0");
+    for (unsigned i = 1; i <= RELEASE_LINES_MAX; i++) {
+        release_read_list(&story->fixture, "test", 0, &list);
+        assert_int_equal(list.n, i);
+        assert_false(list.is_incomplete);
+        snprintf(tag, sizeof tag, "1.0.0-os%c%c", 'a' + i / 26, 'a' + i % 26);
+        play(story, tag);
+    }
+    release_read_list(&story->fixture, "test", 0, &list);
+    assert_int_equal(list.n, RELEASE_LINES_MAX);
+    assert_true(list.is_incomplete);
+    assert_string_equal(release_list_leader(&list)->version, "9.0.0");
+    end_story(story);
+}
+
+static void test_releases__of_a_revived_request_do_not_replace_later_ones(void **state)
+{
+    struct story *story = open_story(SHOP_LEVEL_OWN, "", "");
+    struct release_result old = request_step(story, "9fc0a1b");
+
+    (void)state;
+    play(story, "0a1b2c3");
+    assert_true(release_commit(&story->fixture, old).is_committed);
+    assert_answer(story, "a revived request", "*0a1b2c3", "the list");
+    end_story(story);
+}
+
+/* --- what a withdrawal stops ------------------------------------------------------------------ */
+
+static void test_withdrawal__restarts_the_soak_time(void **state)
+{
+    struct story *story = open_story(SHOP_LEVEL_OWN, "", SOAK);
+    struct catalog_fixture *fixture = &story->fixture;
+    struct release_result open;
+
+    (void)state;
+    play(story, "1.0.0, 1.1.0");
+    open = release_request(fixture, "prod", named(story, "1.1.0"), "1.1.0");
+    play(story, "<1");
+    fixture->time_ms += 2 * HOUR_MS;
+    assert_string_equal(release_commit(fixture, open).last.code, "SOAK_NOT_CURRENT");
+    play(story, "1.1.0");
+    assert_string_equal(release_commit(fixture, open).last.code, "SOAK_TOO_SHORT");
+    fixture->time_ms += HOUR_MS;
+    assert_true(release_commit(fixture, open).is_committed);
+    end_story(story);
+}
+
+static void test_withdrawal__supersedes_what_its_user_has_not_seen(void **state)
+{
+    struct story *story = open_story(SHOP_LEVEL_OWN, "", "");
+    struct release_result open;
+
+    (void)state;
+    play(story, "1.0.0, 1.1.0");
+    open = request_step(story, "1.1.0/next");
+    play(story, "<1");
+    assert_string_equal(release_commit(&story->fixture, open).last.code, "RELEASE_CHANGED");
+    assert_int_equal(shop_state(&story->fixture, open.name), PROMOTION_SUPERSEDED);
+
+    play(story, "1.2.0");
+    open = request_step(story, "<3");
+    play(story, "1.3.0");
+    assert_string_equal(release_commit(&story->fixture, open).last.code, "RELEASE_CHANGED");
+    assert_answer(story, "a late rollback", "*1.3.0 -1.1.0", "the list");
+    end_story(story);
+}
+
+static void test_withdrawal__passes_only_the_gates_that_are_not_about_content(void **state)
+{
+    struct story *story = open_story(SHOP_LEVEL_OWN, "", "");
+    struct catalog_fixture *fixture = &story->fixture;
+    struct release_result open;
+
+    (void)state;
+    play(story, "2.0.0, 1.9.1");
+    assert_int_equal(
+        shop_pipeline(fixture, "shop",
+                      "{\"pipeline\":\"shop\",\"stages\":["
+                      "{\"name\":\"dev\",\"repos\":\"dev/shop/*\",\"write\":\"open\"},"
+                      "{\"name\":\"test\",\"repos\":\"test/shop/*\",\"write\":\"promotion-only\","
+                      "\"from\":\"dev\",\"gates\":["
+                      "{\"id\":\"e2e\",\"type\":\"status\",\"contexts\":[{\"name\":\"e2e\","
+                      "\"reporter\":\"ci\"}]},"
+                      "{\"id\":\"review\",\"type\":\"approvals\",\"appliesTo\":[\"chart\"],"
+                      "\"rules\":[{\"min\":1}]}]}]}"),
+        OK);
+    shop_user(fixture, "tina", "test/**", ACTION_PULL | ACTION_APPROVE);
+    open = request_step(story, "-1.9.1");
+    assert_string_equal(release_commit(fixture, open).last.code, "APPROVALS_MISSING");
+    assert_int_equal(shop_decide(fixture, "alice", open.name, true).status, ERROR_NOT_ELIGIBLE);
+    assert_int_equal(shop_decide(fixture, "tina", open.name, true).status, OK);
+    assert_true(release_commit(fixture, open).is_committed);
+    assert_int_equal(request_step(story, "-2.0.0").last.error, ERROR_CONFLICT); /* The only one. */
+    end_story(story);
+}
+
+static void test_withdrawal__frees_short_tags_but_not_versions(void **state)
+{
+    struct story *story = open_story(SHOP_LEVEL_OWN, "", "");
+
+    (void)state;
+    play(story, "1.0.0, 1.1.0+1.1+next, <<1");
+    assert_int_equal(request_step(story, "other/1.1.0").last.error, ERROR_CONFLICT);
+    play(story, "1.1.1+1.1+next, 1.1.0");
+    end_story(story);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_releases__follow_the_rules),
+        cmocka_unit_test(test_releases__are_the_same_before_and_after_an_upgrade),
+        cmocka_unit_test(test_releases__from_before_the_upgrade_can_be_restored),
+        cmocka_unit_test(test_releases__beyond_the_limits_are_reported),
+        cmocka_unit_test(test_releases__of_a_revived_request_do_not_replace_later_ones),
+        cmocka_unit_test(test_withdrawal__restarts_the_soak_time),
+        cmocka_unit_test(test_withdrawal__supersedes_what_its_user_has_not_seen),
+        cmocka_unit_test(test_withdrawal__passes_only_the_gates_that_are_not_about_content),
+        cmocka_unit_test(test_withdrawal__frees_short_tags_but_not_versions),
+    };
+
+    return cmocka_run_group_tests_name("promotion/releases", tests, NULL, NULL);
+}

@@ -1,0 +1,600 @@
+/* Random pushes, retags, promotions, rollbacks, withdrawals and cleanups go through the real apply.
+ * A model that knows only who entered when, and who was withdrawn, checks the invariants after each
+ * step. A failure names its seed and step. */
+
+#include "promotion/lifecycle/release_migration.h"
+#include "tests/lib/cut_fixture.h"
+#include "tests/lib/keep_fixture.h"
+#include "tests/lib/release_fixture.h"
+#include "tests/lib/sweep_fixture.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define COUNT(array) (sizeof(array) / sizeof(array)[0])
+#define SEEDS        20u
+#define STEPS        70u
+#define IMAGES_MAX   STEPS
+#define CHECK_THAT(world, condition)                                                               \
+    do {                                                                                           \
+        if (!(condition)) {                                                                        \
+            fail_msg("seed %u, step %u: %s", (world)->seed, (world)->step, #condition);            \
+        }                                                                                          \
+    } while (0)
+
+enum { TEST, PROD, STAGES };
+static const char *const stages[] = {"test", "prod"};
+static const char *const channels[] = {"stable", "next", "latest"};
+
+struct image {
+    struct digest digest;
+    char tags[64]; /* Those of its build. */
+};
+
+/* A stage at one of its revisions. */
+struct snapshot {
+    struct digest leader;
+    bool is_current[IMAGES_MAX], is_withdrawn[IMAGES_MAX];
+    uint64_t entered[IMAGES_MAX]; /* The revision in which each last entered; 0: never. */
+};
+
+struct open_promotion {
+    struct release_result result;
+    size_t image;
+    unsigned step;
+};
+
+struct world {
+    struct catalog_fixture fixture;
+    unsigned seed, step;
+    uint64_t random;
+    struct image images[IMAGES_MAX];
+    size_t n_images;
+    struct snapshot revisions[STAGES][3 * STEPS + 1];
+    uint64_t revision[STAGES];
+    unsigned withdrawn_step[IMAGES_MAX]; /* In prod. */
+    struct open_promotion open;          /* To prod. */
+    struct release_list before, after;
+};
+
+/* How often the cases that matter came up, so that the test cannot pass by avoiding them. */
+static struct {
+    uint64_t stopped, rolled_back, deleted_tags, swept, side_by_side;
+} seen;
+
+static unsigned pick(struct world *world, size_t n)
+{
+    world->random = world->random * 6364136223846793005u + 1442695040888963407u;
+    return (unsigned)((world->random >> 33) % n);
+}
+
+static struct snapshot *now_of(struct world *world, size_t stage)
+{
+    return &world->revisions[stage][world->revision[stage]];
+}
+
+static bool is_tagged(struct world *world, size_t stage, const struct digest *digest)
+{
+    struct catalog_txn txn;
+    bool has_one;
+
+    catalog_read(world->fixture.catalog, &txn);
+    has_one = image_has_tag(&txn, release_repository(stages[stage]), digest);
+    catalog_read_end(&txn);
+    return has_one;
+}
+
+static bool is_withdrawn(struct world *world, size_t stage, const struct digest *digest)
+{
+    struct withdrawal withdrawal;
+    struct catalog_txn txn;
+
+    catalog_read(world->fixture.catalog, &txn);
+    withdrawal = withdrawal_find(&txn, release_repository(stages[stage]), digest);
+    catalog_read_end(&txn);
+    return withdrawal_is_in_force(&withdrawal);
+}
+
+static size_t count_tags(struct world *world, size_t stage)
+{
+    struct catalog_txn txn;
+    struct bytes tag;
+    size_t n = 0;
+
+    catalog_read(world->fixture.catalog, &txn);
+    TAG_FOR_EACH (tag, &txn, release_repository(stages[stage]), BYTES_NONE) {
+        n++;
+    }
+    catalog_read_end(&txn);
+    return n;
+}
+
+static struct digest image_under(struct world *world, size_t stage, const char *tag)
+{
+    struct digest digest = {0};
+
+    (void)fixture_tag(&world->fixture, (const char *)release_repository(stages[stage]).data, tag,
+                      &digest);
+    return digest;
+}
+
+/* --- invariants ------------------------------------------------------------------------------- */
+
+/* Each release has one state, the current ones have tags, one of them leads, every channel is
+ * covered, and exactly those are withdrawn that the model says. */
+static void check_stage(struct world *world, size_t stage)
+{
+    const struct snapshot *model = now_of(world, stage);
+    struct release_list *list = &world->after;
+
+    release_read_list(&world->fixture, stages[stage], 0, list);
+    CHECK_THAT(world, (release_list_leader(list) != NULL) == (list->n > 0));
+    CHECK_THAT(world,
+               list->n == 0 || digest_equal(&release_list_leader(list)->digest, &model->leader));
+    for (size_t i = 0; i < world->n_images; i++) {
+        const struct digest *digest = &world->images[i].digest;
+        bool is_current = release_list_find(list, digest) != NULL;
+
+        CHECK_THAT(world, is_withdrawn(world, stage, digest) == model->is_withdrawn[i]);
+        CHECK_THAT(world, is_current == model->is_current[i]);
+        CHECK_THAT(world,
+                   !is_current || (is_tagged(world, stage, digest) && !model->is_withdrawn[i]));
+    }
+    for (size_t i = 0; i <= COUNT(channels); i++) {
+        struct digest digest = image_under(world, stage, i < COUNT(channels) ? channels[i] : "1");
+
+        CHECK_THAT(world, digest.algorithm == 0 || release_list_find(list, &digest) != NULL ||
+                              is_withdrawn(world, stage, &digest));
+    }
+}
+
+/* Begin the model's next revision. The caller sets its withdrawals, and then calls check_stage().
+ */
+static struct snapshot *add_revision(struct world *world, size_t stage)
+{
+    struct snapshot *next = now_of(world, stage) + 1;
+
+    *next = *now_of(world, stage);
+    CHECK_THAT(world, ++world->revision[stage] == release_revision(&world->fixture, stages[stage]));
+    release_read_list(&world->fixture, stages[stage], 0, &world->after);
+    next->leader = world->after.n > 0 ? release_list_leader(&world->after)->digest
+                                      : (struct digest){0};
+    for (size_t i = 0; i < world->n_images; i++) {
+        next->is_current[i] = release_list_find(&world->after, &world->images[i].digest) != NULL;
+    }
+    seen.side_by_side += world->after.n > 2;
+    return next;
+}
+
+/* Unless it takes a tag from it, no release ends a higher version or one of another variant. */
+static void check_succession(struct world *world, const struct digest *image, const char *name)
+{
+    const struct release *new = release_list_find(&world->after, image);
+    struct promotion promotion = shop_load(&world->fixture, name);
+
+    for (size_t i = 0; i < world->before.n; i++) {
+        const struct release *old = &world->before.releases[i];
+        bool took_tag = false;
+        int order;
+
+        for (size_t k = 0; k < promotion.items[0].n_tags; k++) {
+            took_tag |= digest_equal(&promotion.items[0].tags[k].expect, &old->digest);
+        }
+        if (!took_tag && old->version[0] != '\0' &&
+            release_list_find(&world->after, &old->digest) == NULL) {
+            CHECK_THAT(world, new != NULL &&release_version_compare(
+                                         text_of(old->version), text_of(new->version), &order) &&
+                                  order <= 0);
+        }
+    }
+    promotion_release(&promotion);
+}
+
+/* --- steps ------------------------------------------------------------------------------------ */
+
+/* Tags as real teams use them. Versions mostly rise, with backports, typos and repetitions. */
+static void choose_tags(struct world *world, char tags[64])
+{
+    static const char *const suffixes[] = {"", "", "", "", "-alpine", "-rc.1", "-rc.2"};
+    unsigned major = 1 + pick(world, 8) / 6, minor = world->step / 8 + pick(world, 3),
+             patch = pick(world, 4);
+    int used;
+
+    switch (pick(world, 10)) {
+    case 0:
+    case 1:
+        used = snprintf(tags, 64, "c%06x", pick(world, 1u << 24));
+        break;
+    case 2:
+        used = snprintf(tags, 64, "%u", 400 + world->step);
+        break;
+    case 3:
+        used = snprintf(tags, 64, "%u.%u.%u+%u.%u+%u", major, minor, patch, major, minor, major);
+        break;
+    case 4:
+        snprintf(tags, 64, "%s", channels[pick(world, COUNT(channels))]);
+        return;
+    default:
+        used = snprintf(tags, 64, "%u.%u.%u%s", major, minor, patch,
+                        suffixes[pick(world, COUNT(suffixes))]);
+    }
+    if (pick(world, 3) == 0) {
+        snprintf(tags + used, 64 - (size_t)used, "+%s", channels[pick(world, COUNT(channels))]);
+    }
+}
+
+static size_t build(struct world *world)
+{
+    struct image *image = &world->images[world->n_images];
+    char name[16];
+
+    snprintf(name, sizeof name, "image %zu", world->n_images);
+    choose_tags(world, image->tags);
+    image->digest = release_push(&world->fixture, name, image->tags);
+    return world->n_images++;
+}
+
+static bool commit_promotion(struct world *world, size_t stage, size_t image,
+                             struct release_result open)
+{
+    const struct digest *digest = &world->images[image].digest;
+    const struct release *old, *new;
+    struct snapshot *model;
+
+    release_read_list(&world->fixture, stages[stage], 0, &world->before);
+    if (!release_commit(&world->fixture, open).is_committed) {
+        return false;
+    }
+    model = add_revision(world, stage);
+    model->is_withdrawn[image] = false;
+    old = release_list_find(&world->before, digest);
+    new = release_list_find(&world->after, digest);
+    if (old == NULL || new == NULL || old->entered_ms != new->entered_ms) {
+        model->entered[image] = world->revision[stage];
+    }
+    check_succession(world, digest, open.name);
+    return true;
+}
+
+static bool promote(struct world *world, size_t stage, size_t image, const char *tags)
+{
+    bool is_committed = commit_promotion(
+        world, stage, image,
+        release_request(&world->fixture, stages[stage], &world->images[image].digest, tags));
+
+    CHECK_THAT(world, !(is_committed && stage == PROD && now_of(world, TEST)->is_withdrawn[image]));
+    seen.stopped += stage == PROD && now_of(world, TEST)->is_withdrawn[image];
+    return is_committed;
+}
+
+/* A promotion that has waited commits no image that was withdrawn in either stage meanwhile. */
+static void commit_and_request(struct world *world)
+{
+    struct open_promotion *open = &world->open;
+    bool is_stopped = now_of(world, TEST)->is_withdrawn[open->image] ||
+                      (now_of(world, PROD)->is_withdrawn[open->image] &&
+                       world->withdrawn_step[open->image] > open->step);
+
+    if (open->result.name[0] != '\0') {
+        CHECK_THAT(world,
+                   !(commit_promotion(world, PROD, open->image, open->result) && is_stopped));
+        seen.stopped += is_stopped;
+    }
+    open->image = world->n_images - 1;
+    open->step = world->step;
+    open->result = release_request(&world->fixture, "prod", &world->images[open->image].digest,
+                                   world->images[open->image].tags);
+}
+
+static void note_withdrawal(struct world *world, size_t stage, size_t image)
+{
+    if (stage == PROD && !now_of(world, stage)->is_withdrawn[image]) {
+        world->withdrawn_step[image] = world->step;
+    }
+    now_of(world, stage)->is_withdrawn[image] = true;
+}
+
+static bool gets_tag(const struct promotion *rollback, const struct digest *digest)
+{
+    for (size_t i = 0; i < rollback->n_items; i++) {
+        if (digest_equal(&rollback->items[i].root, digest) && rollback->items[i].n_tags > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* No other image can get a version that the rollback has deleted. */
+static void check_deleted_versions(struct world *world, size_t stage,
+                                   const struct promotion *rollback)
+{
+    for (size_t i = rollback->n_items; i < promotion_size(rollback); i++) {
+        const struct promotion_item *item = &rollback->items[i];
+        size_t other = digest_equal(&item->root, &world->images[0].digest);
+        char tag[TAG_MAX_SIZE + 1];
+
+        for (size_t k = 0; k < item->n_tags && other < world->n_images; k++) {
+            tag_copy(tag, item->tags[k].name);
+            if (tag_is_exact(text_of(tag)) && tag[0] != 'c') {
+                seen.deleted_tags++;
+                CHECK_THAT(world, release_request(&world->fixture, stages[stage],
+                                                  &world->images[other].digest, tag)
+                                          .last.error == ERROR_CONFLICT);
+            }
+        }
+    }
+}
+
+/* A rollback brings back the releases of its revision, as far as retention has left their tags. It
+ * withdraws what has entered since, and nothing else. Returns false if there was nothing to do. */
+static bool roll_back(struct world *world, size_t stage, uint64_t revision,
+                      enum release_rollback how)
+{
+    const struct snapshot *then = &world->revisions[stage][revision];
+    size_t n_tags = count_tags(world, stage);
+    struct release_result result = release_commit(
+        &world->fixture, release_request_rollback(&world->fixture, stages[stage], revision, how));
+    struct promotion rollback;
+    struct snapshot *model;
+    bool has_all = true;
+
+    CHECK_THAT(world, result.is_committed || result.name[0] == '\0');
+    if (!result.is_committed) {
+        return false;
+    }
+    seen.rolled_back++;
+    rollback = shop_load(&world->fixture, result.name);
+    model = add_revision(world, stage);
+    for (size_t i = 0; i < world->n_images; i++) {
+        const struct digest *digest = &world->images[i].digest;
+        bool is_restored = gets_tag(&rollback, digest) ||
+                           (then->is_current[i] && is_tagged(world, stage, digest));
+
+        has_all &= !then->is_current[i] || is_restored;
+        CHECK_THAT(world, model->is_current[i] == (then->is_current[i] && is_restored));
+        if (is_restored ? then->is_withdrawn[i]
+                        : model->entered[i] > revision && !then->is_current[i]) {
+            note_withdrawal(world, stage, i);
+        } else if (is_restored) {
+            model->is_withdrawn[i] = false;
+        }
+    }
+    for (size_t i = 0; i < rollback.n_items; i++) {
+        for (size_t k = 0; k < world->n_images; k++) {
+            if (digest_equal(&rollback.items[i].root, &world->images[k].digest)) {
+                model->entered[k] = world->revision[stage];
+            }
+        }
+    }
+    CHECK_THAT(world, !has_all || digest_equal(&model->leader, &then->leader));
+    CHECK_THAT(world, how == ROLL_BACK_AND_DELETE_TAGS || count_tags(world, stage) >= n_tags);
+    check_deleted_versions(world, stage, &rollback);
+    promotion_release(&rollback);
+    return true;
+}
+
+static void withdraw(struct world *world, size_t stage, size_t image)
+{
+    const struct snapshot before = *now_of(world, stage);
+    size_t n_tags = count_tags(world, stage);
+
+    if (release_commit(&world->fixture,
+                       release_request_withdrawal(&world->fixture, stages[stage],
+                                                  &world->images[image].digest, ""))
+            .is_committed) {
+        const struct snapshot *model = add_revision(world, stage);
+
+        note_withdrawal(world, stage, image);
+        for (size_t i = 0; i < world->n_images; i++) {
+            CHECK_THAT(world, model->is_current[i] == (before.is_current[i] && i != image));
+        }
+        CHECK_THAT(world, count_tags(world, stage) == n_tags);
+    }
+}
+
+/* check_stage() then finds the same current releases and withdrawals as before. */
+static void clean_up(struct world *world)
+{
+    struct digest before[STAGES][COUNT(channels)];
+
+    for (size_t i = 0; i < STAGES * COUNT(channels); i++) {
+        before[i % STAGES][i / STAGES] = image_under(world, i % STAGES, channels[i / STAGES]);
+    }
+    world->fixture.time_ms += 2 * MONTH_MS;
+    seen.swept += sweep_all(&world->fixture);
+    (void)cut_all(&world->fixture);
+    for (size_t i = 0; i < STAGES * COUNT(channels); i++) {
+        struct digest after = image_under(world, i % STAGES, channels[i / STAGES]);
+
+        CHECK_THAT(world, digest_equal(&before[i % STAGES][i / STAGES], &after));
+    }
+}
+
+static void release_and_undo(struct world *world, size_t image)
+{
+    uint64_t revision = world->revision[TEST];
+
+    if (promote(world, TEST, image, world->images[image].tags) && revision > 0) {
+        CHECK_THAT(world, roll_back(world, TEST, revision, (enum release_rollback)pick(world, 2)));
+        CHECK_THAT(world, now_of(world, TEST)->is_withdrawn[image]);
+    }
+}
+
+static void release_twice(struct world *world, size_t image)
+{
+    if (promote(world, TEST, image, world->images[image].tags)) {
+        CHECK_THAT(world, promote(world, TEST, image, world->images[image].tags));
+        CHECK_THAT(world, memcmp(now_of(world, TEST), now_of(world, TEST) - 1,
+                                 sizeof(struct snapshot)) == 0);
+    }
+}
+
+static void take_step(struct world *world)
+{
+    size_t stage = pick(world, STAGES),
+           recent = world->n_images - 1 - pick(world, world->n_images < 6 ? world->n_images : 6);
+    uint64_t revision = world->revision[stage];
+    char tags[64];
+
+    switch (pick(world, 14)) {
+    case 0:
+        release_and_undo(world, build(world));
+        break;
+    case 1:
+        release_twice(world, build(world));
+        break;
+    case 2:
+        choose_tags(world, tags);
+        (void)promote(world, stage, recent, tags);
+        break;
+    case 3:
+    case 4:
+    case 5:
+        (void)promote(world, stage, recent, world->images[recent].tags);
+        break;
+    case 6:
+        commit_and_request(world);
+        break;
+    case 7:
+    case 8:
+        if (revision > 1) {
+            (void)roll_back(world, stage,
+                            revision - 1 - pick(world, revision < 6 ? revision - 1 : 5),
+                            (enum release_rollback)pick(world, 2));
+        }
+        break;
+    case 9:
+        withdraw(world, stage, recent);
+        break;
+    case 10:
+        clean_up(world);
+        break;
+    default:
+        recent = build(world);
+        (void)promote(world, TEST, recent, world->images[recent].tags);
+    }
+}
+
+static struct world *open_world(unsigned seed, unsigned level)
+{
+    static const char keeps_few[] = ",\"tags\":{\"keepRevisions\":3}";
+    struct world *world = memory_zero(sizeof *world);
+
+    world->random = world->seed = seed;
+    release_fixture_open(&world->fixture, level, keeps_few, keeps_few);
+    (void)build(world);
+    return world;
+}
+
+static void end_world(struct world *world)
+{
+    fixture_end(&world->fixture);
+    free(world);
+}
+
+static void test_releases__keep_their_invariants(void **state)
+{
+    (void)state;
+    for (unsigned seed = 1; seed <= SEEDS; seed++) {
+        struct world *world = open_world(seed, SHOP_LEVEL_OWN);
+
+        assert_int_equal(keep_history(&world->fixture, 0, MONTH_MS, MONTH_MS), OK);
+        assert_int_equal(put_rule_of(&world->fixture, "test", "test/**", "*", "test",
+                                     &(struct retention_rule){.newest = 1}),
+                         OK);
+        assert_int_equal(put_rule_of(&world->fixture, "prod", "prod/**", "*", "prod",
+                                     &(struct retention_rule){.newest = 1}),
+                         OK);
+        CHECK_THAT(world, promote(world, TEST, 0, world->images[0].tags) &&
+                              promote(world, PROD, 0, world->images[0].tags));
+        for (world->step = 1; world->step < STEPS; world->step++) {
+            take_step(world);
+            check_stage(world, TEST);
+            check_stage(world, PROD);
+        }
+        end_world(world);
+    }
+    assert_true(seen.stopped > SEEDS && seen.rolled_back > SEEDS && seen.deleted_tags > SEEDS &&
+                seen.swept > SEEDS && seen.side_by_side > SEEDS);
+}
+
+/* --- the migration ---------------------------------------------------------------------------- */
+
+/* What version 0.8 could do: promotions, and rollbacks of tags. */
+static struct world *old_history(unsigned seed)
+{
+    struct world *world = open_world(seed, LEVEL_VERIFIED);
+
+    for (world->step = 1; world->step < STEPS / 2; world->step++) {
+        uint64_t revision = release_revision(&world->fixture, "test");
+        size_t image = pick(world, 4) == 0 ? pick(world, world->n_images) : build(world);
+
+        if (revision > 1 && pick(world, 4) == 0) {
+            (void)release_commit(&world->fixture,
+                                 release_request_rollback(&world->fixture, "test",
+                                                          1 + pick(world, revision - 1),
+                                                          ROLL_BACK_ONLY_TAGS));
+        } else {
+            (void)release_promote(&world->fixture, "test", &world->images[image].digest,
+                                  world->images[image].tags);
+        }
+    }
+    release_upgrade(&world->fixture);
+    return world;
+}
+
+/* The records of withdrawals, and the current releases. The caller releases the buffer. */
+static struct buffer migrated_state(struct world *world)
+{
+    struct catalog_txn txn;
+    struct buffer state;
+
+    buffer_init(&state, SIZE_MAX / 8);
+    release_read_list(&world->fixture, "test", 0, &world->after);
+    for (size_t i = 0; i < world->after.n; i++) {
+        pack_digest(&state, &world->after.releases[i].digest);
+        pack_uint(&state, world->after.releases[i].entered_ms);
+    }
+    catalog_read(world->fixture.catalog, &txn);
+    assert_int_equal(table_count(&txn, TABLE_RELEASE_LISTS), 1);
+    seen.rolled_back += table_count(&txn, TABLE_WITHDRAWALS);
+    TABLE_FOR_EACH (row, &txn, TABLE_WITHDRAWALS) {
+        pack_bin(&state, row.key);
+        pack_bin(&state, row.value);
+    }
+    catalog_read_end(&txn);
+    return state;
+}
+
+static void test_migration__does_not_depend_on_the_size_of_its_batches(void **state)
+{
+    (void)state;
+    seen.rolled_back = 0;
+    for (unsigned seed = 1; seed <= SEEDS / 4; seed++) {
+        struct world *one = old_history(seed), *other = old_history(seed);
+        struct buffer small, large;
+
+        /* Each command reads one tag, however many there are. */
+        assert_true(release_migrate(&one->fixture, 1) >= count_tags(one, TEST));
+        assert_int_equal(release_migrate(&other->fixture, RELEASE_MIGRATION_WORK), 1);
+        small = migrated_state(one);
+        large = migrated_state(other);
+        CHECK_THAT(one, bytes_equal(buffer_view(&small), buffer_view(&large)));
+        buffer_release(&small);
+        buffer_release(&large);
+        end_world(one);
+        end_world(other);
+    }
+    assert_true(seen.rolled_back > SEEDS);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_releases__keep_their_invariants),
+        cmocka_unit_test(test_migration__does_not_depend_on_the_size_of_its_batches),
+    };
+
+    return cmocka_run_group_tests_name("promotion/releases_random", tests, NULL, NULL);
+}
