@@ -5056,9 +5056,9 @@ paths:
                         description: From feature level 9 on
                         required: [restored, withdrawn, stops, holds_automatic, preview_index]
                         properties:
-                          restored: {type: array, description: Send these as items, items: {$ref: '#/components/schemas/StageImage'}}
-                          withdrawn: {type: array, description: Send these in withdraw, items: {$ref: '#/components/schemas/StageImage'}}
-                          newer_tags: {type: array, description: Only with delete_tags, items: {$ref: '#/components/schemas/StageImage'}}
+                          restored: {type: array, description: Send these as items, items: {$ref: '#/components/schemas/ReleaseImage'}}
+                          withdrawn: {type: array, description: Send these in withdraw, items: {$ref: '#/components/schemas/ReleaseImage'}}
+                          newer_tags: {type: array, description: Only with delete_tags, items: {$ref: '#/components/schemas/ReleaseImage'}}
                           stops: {type: array, description: The open promotions that the withdrawals would stop, items: {type: string}}
                           holds_automatic: {type: boolean, description: The rollback would hold automatic promotions}
                           preview_index: {type: integer, description: Send this with the request}
@@ -5118,8 +5118,8 @@ paths:
                           type: object
                           description: The repositories whose releases changed. A follow-up brought further tags of the release before it
                           additionalProperties: {type: string, enum: [change, follow_up]}
-                        withdrawn: {type: array, items: {$ref: '#/components/schemas/StageImage'}}
-                        deleted_tags: {type: array, items: {$ref: '#/components/schemas/StageImage'}}
+                        withdrawn: {type: array, items: {$ref: '#/components/schemas/ReleaseImage'}}
+                        deleted_tags: {type: array, items: {$ref: '#/components/schemas/ReleaseImage'}}
                         approvals:
                           type: array
                           description: Those of the plan that was committed
@@ -6559,7 +6559,7 @@ components:
             required: [name, from, is_complete, images]
             properties:
               images: {type: array, items: {type: object, required: [repo, digest, tags, since]}}
-    StageImage:
+    ReleaseImage:
       type: object
       required: [repository, digest]
       properties:
@@ -6649,8 +6649,8 @@ components:
         gates: {type: array, items: {$ref: '#/components/schemas/Gate'}}
         revision: {type: integer}
         raft_index: {type: integer}
-        withdrawn: {type: array, description: The releases that a rollback takes out of the stage, items: {$ref: '#/components/schemas/StageImage'}}
-        deleted_tags: {type: array, description: The tags that a rollback deletes, items: {$ref: '#/components/schemas/StageImage'}}
+        withdrawn: {type: array, description: The releases that a rollback takes out of the stage, items: {$ref: '#/components/schemas/ReleaseImage'}}
+        deleted_tags: {type: array, description: The tags that a rollback deletes, items: {$ref: '#/components/schemas/ReleaseImage'}}
         stops: {type: array, description: The open promotions that its withdrawals will stop, items: {type: string}}
         restores_revision: {type: integer, description: The revision whose releases a rollback restores}
         explanation: {type: string, description: The summary in the current wording; absent if that is the same}

@@ -1,8 +1,8 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
-#include "promotion/releases/presence.h"
 #include "promotion/policy/pipeline.h"
+#include "promotion/releases/presence.h"
 #include "store/catalog/content/artifact_kind.h"
 #include "tests/lib/promotion_fixture.h"
 #include "tests/lib/registry_scan_fixture.h"
@@ -135,9 +135,9 @@ static void test_chart_images__invalid_settings_are_refused(void **state)
     fixture_release(&older);
 }
 
-static void test_chart_images__a_long_history_is_not_read_to_its_end(void **state)
+/* beyond: the answer with too few reads. */
+static void read_long_history(struct catalog_fixture *fixture, enum presence beyond)
 {
-    struct catalog_fixture *fixture = *state;
     struct digest one = runnable_image(fixture, "dev/shop/web", "one", "1.0");
     static const struct stage without_rules = {.name = "dev"};
     size_t enough = 100, too_few = 10;
@@ -152,8 +152,18 @@ static void test_chart_images__a_long_history_is_not_read_to_its_end(void **stat
     assert_int_equal(presence_find(&txn, &without_rules, text_of("dev/shop/web"), &one, &enough),
                      PRESENCE_IN_STAGE);
     assert_int_equal(presence_find(&txn, &without_rules, text_of("dev/shop/web"), &one, &too_few),
-                     PRESENCE_UNREAD);
+                     beyond);
     catalog_read_end(&txn);
+}
+
+static void test_chart_images__a_long_history_is_not_read_to_its_end(void **state)
+{
+    struct catalog_fixture older;
+
+    read_long_history(*state, PRESENCE_IN_STAGE); /* Withdrawals have records of their own. */
+    shop_open_at(&older, LEVEL_VERIFIED);
+    read_long_history(&older, PRESENCE_UNREAD);
+    fixture_release(&older);
 }
 
 int main(void)
