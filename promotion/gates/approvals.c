@@ -213,6 +213,25 @@ static bool role_may_approve(const struct approvals_settings *settings, struct r
            (settings->builder_may_approve || !role.is_builder);
 }
 
+bool approvals_rule_out(struct catalog_txn *txn, const struct gate *gate,
+                        const struct promotion *promotion, struct bytes actor)
+{
+    const struct gate *gates = gate->n_parts > 0 ? gate->parts : gate;
+    size_t n = gate->n_parts > 0 ? gate->n_parts : 1;
+    bool has_approvals = false;
+
+    for (size_t i = 0; i < n; i++) {
+        if (gates[i].kind != &gate_kind_approvals) {
+            continue;
+        }
+        if (role_may_approve(gates[i].settings, role_of(txn, promotion, actor))) {
+            return false;
+        }
+        has_approvals = true;
+    }
+    return has_approvals;
+}
+
 /* True if the approval counts for the gate: it is for this plan, recent enough, and by another
  * person with the right to approve. */
 static bool approval_counts(struct catalog_txn *txn, const struct approvals_settings *settings,

@@ -25,6 +25,11 @@ enum error gates_check_approver(struct catalog_txn *txn, const struct stage *sta
                                 const struct promotion *promotion, struct bytes actor,
                                 bool is_approval, struct reason *why) MUST_USE;
 
+/* Does the gate, or every approvals gate among its parts, rule the actor out as the requester or a
+ * builder of the promotion? False if there is no approvals gate in it. */
+bool approvals_rule_out(struct catalog_txn *txn, const struct gate *gate,
+                        const struct promotion *promotion, struct bytes actor);
+
 /* If the actor is in a cluster group that has the same name as a group of the pipeline, and is
  * therefore not counted by one of the stage's gates, append a hint to the refusal in `why`. Never
  * call it from apply, which stores refusals. */
