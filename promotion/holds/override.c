@@ -69,6 +69,7 @@ void override_decide(struct catalog_txn *txn, const struct stage *stage, const s
     char by[GATE_NEXT_SIZE] = "", said[sizeof out->text];
     struct bytes people[OVERRIDES_MAX];
     size_t room = gate_room(out, 160, sizeof by), used = 0, n = 0, i;
+    bool has_outsider = catalog_level(txn) < LEVEL_RELEASES; /* Earlier levels need none. */
 
     if (gate_result_passes(out->result) || gate->is_mandatory || stage->override.min == 0) {
         return;
@@ -80,6 +81,8 @@ void override_decide(struct catalog_txn *txn, const struct stage *stage, const s
             override_counts(txn, stage, promotion, override, now_ms)) {
             size_t before = n;
 
+            has_outsider = has_outsider ||
+                           !approvals_rule_out(txn, gate, promotion, override->actor);
             n = people_add(txn, override->actor, people, n);
             if (n > before && used < room) {
                 used += (size_t)snprintf(by + used, room - used, "%s%.*s", before > 0 ? ", " : "",
@@ -88,7 +91,12 @@ void override_decide(struct catalog_txn *txn, const struct stage *stage, const s
         }
     }
     memcpy(said, out->text, sizeof said);
-    if (n >= stage->override.min) {
+    if (n >= stage->override.min && !has_outsider) {
+        snprintf(out->text, sizeof out->text,
+                 "%.*s; the override by %s also needs a user who is neither the requester nor a "
+                 "builder",
+                 gate_width(out, 160), said, by);
+    } else if (n >= stage->override.min) {
         out->result = GATE_OVERRIDDEN;
         snprintf(out->text, sizeof out->text, "overridden by %s: %.*s", by, gate_width(out, 160),
                  said);
@@ -259,16 +267,41 @@ static bool is_exemption(const struct override *override)
     return bytes_starts_with(override->gates, BYTES_LITERAL(FREEZE_PREFIX));
 }
 
-/* Each account has one override and one exemption per plan: a later one replaces the earlier.
- * False if there is no more room. */
-static bool put_override(struct promotion *promotion, const struct override *override)
+static bool names_all_gates(struct bytes gates, struct bytes wanted)
+{
+    char name[PIPELINE_NAME_MAX + 1];
+    struct bytes id;
+
+    while (next_gate(&wanted, &id)) {
+        snprintf(name, sizeof name, BYTES_FMT, BYTES_ARG(id));
+        if (!names_gate(gates, name)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* An override replaces one of the same account and plan if it names all of its gates. Otherwise
+ * both count, each with its own reason and expiry time. An exemption always names all freezes, and
+ * below LEVEL_RELEASES an account has only one override. */
+static bool replaces(struct catalog_txn *txn, const struct override *later,
+                     const struct override *earlier)
+{
+    return bytes_equal(earlier->actor, later->actor) &&
+           digest_equal(&earlier->plan_hash, &later->plan_hash) &&
+           is_exemption(earlier) == is_exemption(later) &&
+           (is_exemption(later) || catalog_level(txn) < LEVEL_RELEASES ||
+            names_all_gates(later->gates, earlier->gates));
+}
+
+/* False if there is no more room. */
+static bool put_override(struct catalog_txn *txn, struct promotion *promotion,
+                         const struct override *override)
 {
     size_t i;
 
     for (i = 0; i < promotion->n_overrides; i++) {
-        if (bytes_equal(promotion->overrides[i].actor, override->actor) &&
-            digest_equal(&promotion->overrides[i].plan_hash, &override->plan_hash) &&
-            is_exemption(&promotion->overrides[i]) == is_exemption(override)) {
+        if (replaces(txn, override, &promotion->overrides[i])) {
             promotion->overrides[i] = *override;
             return true;
         }
@@ -295,7 +328,7 @@ static void save_request(const struct command_context *context, struct promotion
     }
     given[1].gates = bytes_of(names, used);
     for (size_t i = first; i < end; i++) {
-        if (!put_override(promotion, &given[i])) {
+        if (!put_override(context->txn, promotion, &given[i])) {
             (void)outcome_fail(
                 outcome, ERROR_TOO_LARGE,
                 "this promotion has reached the limit of %d overrides: request a new promotion",

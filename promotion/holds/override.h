@@ -10,6 +10,9 @@
  * the people who overrode it. Gates marked "mandatory" cannot be overridden, nor can checks that
  * are not gates: moved tags, missing copies, quarantines and the hold after a rollback.
  *
+ * From LEVEL_RELEASES on, the override of an approvals gate needs at least one person whom that
+ * gate does not rule out as the requester or a builder.
+ *
  * If the stage has "freezes": true, the same people can exempt a promotion from the freezes that
  * cover it at that moment. An exemption is stored as an override of its own, whose list of gates
  * has "freeze:ID" for each freeze. No gate can have such an id. */

@@ -8,6 +8,7 @@
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
+#include "store/catalog/level.h"
 #include "store/catalog/table.h"
 #include "tests/lib/promotion_fixture.h"
 
@@ -190,6 +191,88 @@ static void test_override__a_document_that_lets_one_person_is_refused(void **sta
     }
 }
 
+static void test_override__a_second_one_adds_to_the_first(void **state)
+{
+    static const struct {
+        unsigned level;
+        const char *first, *second;
+        uint64_t first_ms, second_ms;
+        const char *code; /* Of the commit, an hour later. */
+    } cases[] = {
+        {SHOP_LEVEL_OWN, "size", "soak", 0, 0, ""},
+        {LEVEL_VERIFIED, "size", "soak", 0, 0, "IMAGE_TOO_LARGE"},
+        {SHOP_LEVEL_OWN, "size,soak", "soak", 0, 0, ""},
+        {SHOP_LEVEL_OWN, "size", "soak", HOUR_MS, 0, "IMAGE_TOO_LARGE"},
+        {SHOP_LEVEL_OWN, "size", "soak", 0, HOUR_MS, "SOAK_TOO_SHORT"},
+        {SHOP_LEVEL_OWN, "size,soak", "soak,size", 0, HOUR_MS, "IMAGE_TOO_LARGE"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct catalog_fixture fixture;
+
+        shop_open_at(&fixture, cases[i].level);
+        open_one(&fixture, "A", BY_TWO);
+        assert_int_equal(give(&fixture, "bob", "A", "soak,size", 0).status, OK);
+        assert_int_equal(give(&fixture, "alice", "A", cases[i].first, cases[i].first_ms).status,
+                         OK);
+        assert_int_equal(give(&fixture, "alice", "A", cases[i].second, cases[i].second_ms).status,
+                         OK);
+        fixture.time_ms += HOUR_MS;
+        assert_string_equal(shop_commit(&fixture, "A").code, cases[i].code);
+        fixture_release(&fixture);
+    }
+}
+
+#define REVIEW "\"type\":\"approvals\",\"rules\":[{\"users\":[\"dave\"]}]"
+#define SOAK   "\"type\":\"soak\",\"min\":\"10h\""
+
+/* The fixture pushes as ci, and bob's account belongs to ci. alice is the requester. */
+static void test_override__of_approvals_needs_somebody_who_took_no_part(void **state)
+{
+    static const struct {
+        unsigned level;
+        const char *gate, *people[3];
+        bool passes;
+    } cases[] = {
+        {SHOP_LEVEL_OWN, REVIEW, {"alice", "bob"}, false},
+        {LEVEL_VERIFIED, REVIEW, {"alice", "bob"}, true},
+        {SHOP_LEVEL_OWN, REVIEW, {"alice", "carol"}, true},
+        {SHOP_LEVEL_OWN, REVIEW, {"alice", "bob", "carol"}, true},
+        {SHOP_LEVEL_OWN, REVIEW, {"carol"}, false},
+        {SHOP_LEVEL_OWN, REVIEW ",\"builderMayApprove\":true", {"alice", "bob"}, true},
+        {SHOP_LEVEL_OWN, SOAK, {"alice", "bob"}, true},
+        {SHOP_LEVEL_OWN,
+         "\"type\":\"any\",\"gates\":[{\"id\":\"a\"," SOAK "},{\"id\":\"b\"," REVIEW "}]",
+         {"alice", "bob"},
+         false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct catalog_fixture fixture;
+        char document[1024];
+
+        shop_open_at(&fixture, cases[i].level);
+        shop_account(&fixture, "bob", "prod/**", ACTION_PULL | ACTION_APPROVE, "ci");
+        snprintf(document, sizeof document,
+                 "{\"groups\":{\"sre\":[\"alice\",\"bob\",\"carol\"]},\"stages\":["
+                 "{\"name\":\"dev\",\"repos\":\"dev/shop/*\",\"write\":\"open\"},"
+                 "{\"name\":\"prod\",\"repos\":\"prod/shop/*\",\"write\":\"promotion-only\","
+                 "\"from\":\"dev\",\"gates\":[{\"id\":\"g\",%s}]" BY_TWO "}]}",
+                 cases[i].gate);
+        assert_int_equal(shop_pipeline(&fixture, "shop", document), OK);
+        (void)fixture_image(&fixture, "dev/shop/web", "web-1", "1.0");
+        assert_int_equal(
+            shop_create_as(&fixture, "alice", "A", "prod", "dev/shop/web", "1.0", "").status, OK);
+        for (size_t k = 0; k < 3 && cases[i].people[k] != NULL; k++) {
+            assert_int_equal(give(&fixture, cases[i].people[k], "A", "g", 0).status, OK);
+        }
+        assert_int_equal(shop_commit(&fixture, "A").status == OK, cases[i].passes);
+        fixture_release(&fixture);
+    }
+}
+
 #define SHOP_TEST(name) cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)
 
 int main(void)
@@ -202,6 +285,8 @@ int main(void)
         SHOP_TEST(test_override__ends_with_its_time_and_with_the_plan),
         SHOP_TEST(test_override__passes_no_freeze),
         SHOP_TEST(test_override__a_document_that_lets_one_person_is_refused),
+        cmocka_unit_test(test_override__a_second_one_adds_to_the_first),
+        cmocka_unit_test(test_override__of_approvals_needs_somebody_who_took_no_part),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
