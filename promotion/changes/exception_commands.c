@@ -9,6 +9,7 @@
 #include "store/catalog/audit/changes/exception_records.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/scans/exceptions.h"
 #include "store/catalog/table.h"
@@ -195,6 +196,14 @@ static bool have_same_settings(const struct exception_record *a, const struct ex
     return accepts_no_more(a, b) && accepts_no_more(b, a) && bytes_equal(a->reason, b->reason);
 }
 
+/* The voters approved the reason too, and reports quote it. */
+static bool needs_no_vote(struct catalog_txn *txn, const struct exception_record *after,
+                          const struct exception_record *before)
+{
+    return accepts_no_more(after, before) &&
+           (catalog_level(txn) < LEVEL_RELEASES || bytes_equal(after->reason, before->reason));
+}
+
 static bool concerns_pipeline(const void *data, const struct pipeline *pipeline)
 {
     const struct exception_record *exception = data;
@@ -229,7 +238,8 @@ void exception_put_apply(const struct command_context *context, struct bytes bod
         after.notices = EXCEPTION_EXPIRED;
     }
     name_subject(after.name, pending.subject);
-    if (approved == NULL && (is_expired || (exists && accepts_no_more(&after, &before)))) {
+    if (approved == NULL &&
+        (is_expired || (exists && needs_no_vote(context->txn, &after, &before)))) {
         /* Whoever repeats the stored settings does not become the author. */
         if (!exists || !have_same_settings(&before, &after)) {
             after.author = context->actor;

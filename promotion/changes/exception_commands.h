@@ -9,8 +9,8 @@
 
 /* The commands that change exceptions (store/catalog/scans/exceptions.h). A change that makes an
  * exception cover more, or last longer, is a pending change (promotion/changes/vote.h) for every
- * pipeline with a stage that its pattern can match. All other changes take effect immediately, and
- * withdraw a pending change of the same exception. */
+ * pipeline with a stage that its pattern can match. From LEVEL_RELEASES on, so is a new reason. All
+ * other changes take effect immediately, and withdraw a pending change of the same exception. */
 
 struct catalog_txn;
 struct command_context;

@@ -3,13 +3,18 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "promotion/changes/earlier_proposals.h"
+#include "promotion/changes/exception_commands.h"
 #include "promotion/changes/import.h"
 #include "promotion/changes/vote.h"
 #include "promotion/holds/holds.h"
+#include "promotion/pipelines/policy_load.h"
+#include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy_change.h"
 #include "store/catalog/content/untagged.h"
 #include "store/catalog/level.h"
 #include "store/catalog/retention/retention_rules.h"
+#include "store/catalog/scans/exceptions.h"
 #include "tests/lib/cut_fixture.h"
 
 #include <stdio.h>
@@ -355,6 +360,133 @@ static void test_vote__not_below_its_level(void **state)
     fixture_release(&fixture);
 }
 
+static enum error put_exception(struct catalog_fixture *fixture, const char *name, const char *glob,
+                                const char *reason)
+{
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(fixture);
+
+    command_exception_put(&command, &id, text_of("admin"),
+                          &(struct exception_record){.name = text_of(name),
+                                                     .vulnerability = text_of("CVE-1"),
+                                                     .repositories = text_of(glob),
+                                                     .package = text_of(""),
+                                                     .reason = text_of(reason),
+                                                     .until_ms = 4000000000000});
+    return fixture_apply(fixture, &command);
+}
+
+static void test_vote__a_new_reason_for_an_exception(void **state)
+{
+    static const struct {
+        unsigned level;
+        const char *glob, *reason;
+        bool waits;
+    } cases[] = {
+        {SHOP_LEVEL_OWN, "prod/**", "new", true},
+        {SHOP_LEVEL_OWN, PROD, "new", true},
+        {SHOP_LEVEL_OWN, PROD, "old", false},
+        {SHOP_LEVEL_OWN, "prod/unguarded/web", "new", false},
+        {LEVEL_VERIFIED, "prod/**", "new", false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct catalog_fixture fixture;
+        struct exception_record stored;
+        struct catalog_txn txn;
+
+        shop_open_at(&fixture, cases[i].level);
+        put_pipeline(&fixture, "shop", TWO);
+        both_agree(&fixture, waiting(&fixture, put_exception(&fixture, "x", "prod/**", "old")));
+        assert_int_equal(put_exception(&fixture, "x", cases[i].glob, cases[i].reason), OK);
+        assert_int_equal(waits(&fixture), cases[i].waits);
+        if (cases[i].waits) {
+            both_agree(&fixture, waiting(&fixture, OK));
+        }
+        catalog_read(fixture.catalog, &txn);
+        assert_int_equal(catalog_exception(&txn, text_of("x"), &stored), OK);
+        assert_true(bytes_equal_string(stored.reason, cases[i].reason));
+        catalog_read_end(&txn);
+        fixture_release(&fixture);
+    }
+}
+
+/* A step is a proposal of a subject (x and y are exceptions, d is the document) in a variant, or
+ * for the last proposal: "+" approve it, "-" reject it, "~" let it expire. */
+static void take_step(struct catalog_fixture *fixture, const char *step, struct digest *last)
+{
+    char text[200];
+
+    if (step[0] == '+') {
+        both_agree(fixture, *last);
+    } else if (step[0] == '-') {
+        assert_int_equal(decide(fixture, "alice", "shop", last, false), OK);
+    } else if (step[0] == '~') {
+        fixture->time_ms += 72 * HOUR_MS;
+    } else if (step[0] == 'd') {
+        snprintf(text, sizeof text, TWO "\"groups\":{\"g%c\":[\"alice\"]},", step[1]);
+        put_pipeline(fixture, "shop", text);
+        *last = waiting(fixture, OK);
+    } else {
+        snprintf(text, sizeof text, "prod/shop/web%c", step[1]);
+        *last = waiting(fixture, put_exception(fixture, step[0] == 'x' ? "x" : "y", text, "r"));
+    }
+}
+
+static void test_vote__tells_whether_a_change_replaced_another(void **state)
+{
+    static const struct {
+        const char *steps[6];
+        bool replaces;
+    } cases[] = {
+        {{"x1"}, false},
+        {{"x1", "x1"}, false},
+        {{"x1", "x2"}, true},
+        {{"x1", "x2", "x1"}, true},
+        {{"d1"}, false},
+        {{"d1", "d2"}, true},
+        {{"x1", "y1"}, false},
+        {{"d1", "x1"}, false},
+        {{"x1", "x2", "d1"}, false},
+        {{"x1", "-", "x2"}, true},
+        {{"x1", "-", "d1"}, true},
+        {{"x1", "-", "x1"}, false},
+        {{"x1", "~", "x2"}, false},
+        {{"x1", "x2", "+", "x3"}, false},
+        {{"d1", "d2", "+", "d3"}, false},
+        {{"x1", "y1", "+", "x2"}, true},
+        {{"x1", "-", "y1", "+", "d1"}, false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct catalog_fixture fixture;
+        struct waiting_change pending;
+        struct pipeline *pipeline;
+        struct catalog_txn txn;
+        struct digest last;
+
+        shop_open(&fixture);
+        put_pipeline(&fixture, "shop", TWO);
+        for (const char *const *step = cases[i].steps; *step != NULL; step++) {
+            take_step(&fixture, *step, &last);
+        }
+        catalog_read(fixture.catalog, &txn);
+        assert_int_equal(policy_load(&txn, text_of("shop"), &pipeline, NULL), OK);
+        assert_true(pending_change_find(&txn, text_of("shop"), &last, fixture.time_ms, &pending) ||
+                    policy_change_find(&txn, text_of("shop"), fixture.time_ms, &pending.change) ==
+                        OK);
+        if (change_find_replacement(&txn, pipeline, &pending.change, fixture.time_ms) !=
+            (cases[i].replaces ? REPLACES_EARLIER : REPLACES_NOTHING)) {
+            fail_msg("case %zu", i);
+        }
+        pipeline_release(pipeline);
+        catalog_read_end(&txn);
+        fixture_release(&fixture);
+    }
+}
+
 #define VOTE_TEST(name) cmocka_unit_test_setup_teardown(name, vote_setup, shop_teardown)
 
 int main(void)
@@ -372,6 +504,8 @@ int main(void)
         VOTE_TEST(test_vote__shorter_times_for_the_history),
         VOTE_TEST(test_vote__only_so_many_wait),
         cmocka_unit_test(test_vote__not_below_its_level),
+        cmocka_unit_test(test_vote__a_new_reason_for_an_exception),
+        cmocka_unit_test(test_vote__tells_whether_a_change_replaced_another),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
