@@ -17,6 +17,7 @@
 #include "node/core/log_time.h"
 #include "node/http/dry_run.h"
 #include "node/http/exchange.h"
+#include "promotion/changes/earlier_proposals.h"
 #include "promotion/changes/import.h"
 #include "promotion/changes/retention_vote.h"
 #include "promotion/changes/scanner_vote.h"
@@ -77,15 +78,23 @@ static json_t *change_json(const struct showing *showing, const struct policy_ch
 {
     const struct people_rule *rule = &showing->in_force->changes;
     struct catalog_txn *txn = showing->txn;
+    json_t *object = json_pack(
+        "{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:I, s:I, s:o, s:o}", "name",
+        json_of_text(showing->name), "revision", json_of_digest(&change->revision), "base",
+        json_of_digest(&showing->in_force->revision), "author", json_of_text(change->author),
+        "time", json_of_time(change->time_ms), "until", json_of_time(change->until_ms), "people",
+        policy_change_people(change), "agreed", (json_int_t)policy_change_count(txn, change, rule),
+        "wanted", (json_int_t)rule->min, "may", may_json(txn, change, rule, showing->actor),
+        "document", view_document(document, showing->is_whole));
+    enum replacement replacement =
+        showing->is_whole ? change_find_replacement(txn, showing->in_force, change, showing->now_ms)
+                          : REPLACES_UNKNOWN;
 
-    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:I, s:I, s:o, s:o}", "name",
-                     json_of_text(showing->name), "revision", json_of_digest(&change->revision),
-                     "base", json_of_digest(&showing->in_force->revision), "author",
-                     json_of_text(change->author), "time", json_of_time(change->time_ms), "until",
-                     json_of_time(change->until_ms), "people", policy_change_people(change),
-                     "agreed", (json_int_t)policy_change_count(txn, change, rule), "wanted",
-                     (json_int_t)rule->min, "may", may_json(txn, change, rule, showing->actor),
-                     "document", view_document(document, showing->is_whole));
+    if (replacement != REPLACES_UNKNOWN) {
+        json_object_set_new(object, "replaces_earlier",
+                            json_boolean(replacement == REPLACES_EARLIER));
+    }
+    return object;
 }
 
 /* Without the time and the author, which are no settings. */

@@ -314,6 +314,7 @@ json_t *promotion_visible_view(struct exchange *exchange, struct catalog_txn *tx
     if (evaluation != NULL && promotion->state == PROMOTION_OPEN) {
         add_for_caller(exchange, txn, promotion, evaluation, document);
         layers_explain(exchange_worker(exchange), evaluation, document);
+        json_object_set_new(document, "plan_number", json_integer((json_int_t)promotion->plans));
     }
     if (promotion->state != PROMOTION_OPEN && promotion->state != PROMOTION_COMMITTED) {
         json_object_set_new(document, "end_reason", json_of_text(promotion->text));
