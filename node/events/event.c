@@ -26,6 +26,8 @@
 #include <stdio.h>
 #include <string.h>
 
+const char *const event_image_lists[] = {"images", "withdrawn", "deleted_tags", NULL};
+
 void event_release(struct event *event)
 {
     json_decref(event->data);
@@ -191,18 +193,26 @@ static bool wants_exception(const struct event_filter *filter, const struct even
     return false;
 }
 
-static bool wants_any_repository(const struct event_filter *filter, const struct event *event)
+static bool wants_any_image(const struct event_filter *filter, const json_t *images)
 {
-    const json_t *images = json_object_get(event->data, "images");
-
-    if (type_matches(BYTES_LITERAL("exception.*"), event->type) && wants_exception(filter, event)) {
-        return true;
-    }
     for (size_t i = 0; i < json_array_size(images); i++) {
         const json_t *image = json_array_get(images, i);
 
         if (wants_repository(filter, json_member_bytes(image, "repository")) ||
             wants_repository(filter, json_member_bytes(image, "from"))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool wants_any_repository(const struct event_filter *filter, const struct event *event)
+{
+    if (type_matches(BYTES_LITERAL("exception.*"), event->type) && wants_exception(filter, event)) {
+        return true;
+    }
+    for (size_t i = 0; event_image_lists[i] != NULL; i++) {
+        if (wants_any_image(filter, json_object_get(event->data, event_image_lists[i]))) {
             return true;
         }
     }
@@ -320,12 +330,13 @@ static struct bytes repository_of(const struct audit_record *record, const json_
     return json_member_bytes(details, "repository");
 }
 
-/* The version of an item's image, by the tags that it has or will get in the target. */
-static json_t *version_of(struct catalog_txn *txn, const json_t *item, const json_t *tags)
+/* The version of an item's image, by its tags in the repository and by these, which it gets or
+ * loses there. */
+static json_t *version_of(struct catalog_txn *txn, struct bytes repository, const json_t *item,
+                          const json_t *tags)
 {
     struct digest digest;
-    struct version_choice choice = {.in = {txn, NULL, json_member_bytes(item, "to")},
-                                    .digest = &digest};
+    struct version_choice choice = {.in = {txn, NULL, repository}, .digest = &digest};
 
     if (digest_parse(json_member_bytes(item, "digest"), &digest) != OK) {
         return json_null();
@@ -349,13 +360,46 @@ static json_t *images_of(struct catalog_txn *txn, const json_t *items)
         {
             json_array_append_new(tags, json_string(tag));
         }
-        json_array_append_new(images, json_pack("{s:O?, s:O?, s:O?, s:o, s:o}", "repository",
-                                                json_object_get(item, "to"), "from",
-                                                json_object_get(item, "from"), "digest",
-                                                json_object_get(item, "digest"), "tags", tags,
-                                                "version", version_of(txn, item, tags)));
+        json_array_append_new(
+            images, json_pack("{s:O?, s:O?, s:O?, s:o, s:o}", "repository",
+                              json_object_get(item, "to"), "from", json_object_get(item, "from"),
+                              "digest", json_object_get(item, "digest"), "tags", tags, "version",
+                              version_of(txn, json_member_bytes(item, "to"), item, tags)));
     }
     return images;
+}
+
+static bool is_same_image(const json_t *a, const json_t *b)
+{
+    return bytes_equal(json_member_bytes(a, "digest"), json_member_bytes(b, "digest")) &&
+           bytes_equal(json_member_bytes(a, "repository"), json_member_bytes(b, "repository"));
+}
+
+/* Add what a rollback takes out of the stage. plan: as apply_plan_details() has it. */
+static void describe_leaving(struct catalog_txn *txn, const json_t *plan, json_t *data)
+{
+    json_t *withdrawn = json_object_get(plan, "withdrawn"), *image, *tag;
+    json_t *deleted = json_object_get(plan, "deleted_tags");
+    size_t i, k;
+
+    json_array_foreach(withdrawn, i, image)
+    {
+        json_t *tags = json_array();
+
+        json_array_foreach(deleted, k, tag)
+        {
+            if (is_same_image(image, tag)) {
+                json_array_append(tags, json_object_get(tag, "tag"));
+            }
+        }
+        json_object_set_new(image, "version",
+                            version_of(txn, json_member_bytes(image, "repository"), image, tags));
+        json_decref(tags);
+    }
+    if (withdrawn != NULL) {
+        json_object_set(data, "withdrawn", withdrawn);
+        json_object_set(data, "deleted_tags", deleted);
+    }
 }
 
 /* The images are those of the audit record if it has a plan, for a later plan may differ. Of a
@@ -379,7 +423,10 @@ static void describe_promotion(struct catalog_txn *txn, struct bytes id, json_t 
     json_object_set_new(data, "requester", json_of_text_or_null(promotion.requester));
     json_object_set_new(data, "reason", json_of_text_or_null(promotion.reason));
     json_object_set_new(data, "images", images_of(txn, json_object_get(plan, "items")));
+    describe_leaving(txn, plan, data);
     json_object_del(details, "items");
+    json_object_del(details, "withdrawn");
+    json_object_del(details, "deleted_tags");
     json_decref(plan);
     if (is_known) {
         promotion_release(&promotion);
@@ -548,7 +595,9 @@ static bool describe_audit(struct catalog_txn *txn, struct event_walk *walk, uin
             return false;
         }
         describe_record(txn, &record, out);
-        spend(walk, json_array_size(json_object_get(out->data, "images")));
+        for (size_t i = 0; event_image_lists[i] != NULL; i++) {
+            spend(walk, json_array_size(json_object_get(out->data, event_image_lists[i])));
+        }
         break;
     }
     return true;

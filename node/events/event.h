@@ -19,9 +19,12 @@
  *   an action of the audit trail   actor, audit (the record's number), object, repository,
  *                                  pipeline, stage, promotion, details, before, after.
  *   an action on a promotion       the fields of an action, plus kind, from (a stage), requester,
- *                                  reason, and images:
- *                                  [{repository (the target), from, digest, tags: [name],
- * version}]. Its details omit the plan's items. */
+ *                                  reason, and the images that enter the stage:
+ *                                  [{repository (the target), from, digest, tags, version}].
+ *                                  If a rollback takes something out of the stage, it also has
+ *                                  withdrawn: [{repository, digest, version}], and
+ *                                  deleted_tags: [{repository, digest, tag}].
+ *                                  Its details omit these lists. */
 
 struct audit_record;
 struct catalog_txn;
@@ -53,6 +56,9 @@ struct event {
 
 void event_release(struct event *event);
 
+/* The lists in the data of a promotion's event whose entries have a repository. NULL ends it. */
+extern const char *const event_image_lists[];
+
 /* Returns the data of the event for this audit record. The caller must release it. */
 json_t *event_data_of_audit(struct catalog_txn *txn, const struct audit_record *record);
 
@@ -77,7 +83,7 @@ bool event_keep_places(struct event *event,
                        const void *data);
 
 /* Returns true if the event passes the filter. A repository pattern is compared with the event's
- * repository, and with the source and target of each of its images. An event that has neither
+ * repository, and with those in each of its event_image_lists. An event that has neither
  * matches no pattern. events.dropped matches every filter. */
 bool event_matches(const struct event *event, const struct event_filter *filter);
 /* Returns OK if the pattern matches an existing event type. Otherwise returns ERROR_INVALID, and

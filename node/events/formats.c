@@ -39,12 +39,19 @@ static struct bytes cluster_of(const struct event *event)
 
 /* --- CloudEvents ------------------------------------------------------------------------------ */
 
+static bool is_about_waiting_change(const struct event *event)
+{
+    return strcmp(event->type, "policy.change-proposed") == 0 ||
+           strcmp(event->type, "policy.change-approved") == 0;
+}
+
 /* The view of the web page that says more (node/serve/page/views.js). */
 static json_t *link_of(const struct event *event, const struct event_origin *origin)
 {
     struct bytes promotion = json_member_bytes(event->data, "promotion");
     struct bytes pipeline = json_member_bytes(event->data, "pipeline");
     struct bytes repository = json_member_bytes(event->data, "repository");
+    struct bytes revision = json_member_bytes(json_object_get(event->data, "details"), "revision");
     struct buffer link;
     json_t *text;
 
@@ -57,6 +64,10 @@ static json_t *link_of(const struct event *event, const struct event_origin *ori
         buffer_append_string(&link, strncmp(event->type, "policy.", 7) == 0 ? "/#/pipeline/"
                                                                             : "/#/board/");
         escape_append(&link, pipeline);
+        if (revision.size > 0 && is_about_waiting_change(event)) {
+            buffer_append_string(&link, "?revision=");
+            escape_append(&link, revision);
+        }
     } else if (repository.size > 0) {
         buffer_append_string(&link, "/#/repository/");
         escape_append(&link, repository);

@@ -20,7 +20,10 @@
 /* {word} stands for a row of words[], or else for that member of the event's data or details. */
 struct form {
     const char *type, *text;
-    const char *quote; /* The member whose text follows a colon, if it has one. */
+    const char *quote;   /* The member whose text follows a colon, if it has one. */
+    const char *removal; /* The text for a rollback in which no image enters. */
+    /* The event's reader may want to decide about this member, so the sentence ends with it. */
+    const char *named;
 };
 
 /* Other types get a sentence from their names, in add_general(). */
@@ -29,25 +32,39 @@ static const struct form forms[] = {
     {"image.untagged", "{actor} removed the tag {repository}:{tag}, which was {digest}", NULL},
     {"events.dropped", "events were dropped before they were read", "count"},
     {"webhook.test", "{actor} tested the webhook {object}", NULL},
-    {"promotion.requested", "{actor} requested that {images} {enter} {stage}", "reason"},
-    {"promotion.awaiting-approval", "{images} {wait} for {approvers} to {enter} {stage}", NULL},
-    {"promotion.approved", "{actor} approved {images} for {stage}", "comment"},
-    {"promotion.rejected", "{actor} rejected {images} for {stage}", "comment"},
-    {"promotion.decision-refused", "{actor} may not approve or reject {images} for {stage}",
-     "text"},
-    {"promotion.refused", "{images} could not {enter} {stage}", "text"},
-    {"promotion.replanned", "the promotion of {images} to {stage} has a new plan", NULL},
-    {"promotion.committed", "{images} {entered} {stage}", NULL},
-    {"promotion.cancelled", "{actor} cancelled the promotion of {images} to {stage}", "reason"},
-    {"promotion.superseded", "the promotion of {images} to {stage} was superseded", "text"},
+    {"promotion.requested", "{actor} requested that {images} {enter} {stage}", "reason",
+     "{actor} requested {removal}", "promotion"},
+    {"promotion.awaiting-approval", "{images} {wait} for {approvers} to {enter} {stage}", NULL,
+     "{removal} waits for {approvers}", "promotion"},
+    {"promotion.approved", "{actor} approved {images} for {stage}", "comment",
+     "{actor} approved {removal}", "promotion"},
+    {"promotion.rejected", "{actor} rejected {images} for {stage}", "comment",
+     "{actor} rejected {removal}"},
+    {"promotion.decision-refused", "{actor} may not approve or reject {images} for {stage}", "text",
+     "{actor} may not approve or reject {removal}"},
+    {"promotion.refused", "{images} could not {enter} {stage}", "text", "{removal} was refused"},
+    {"promotion.replanned", "the promotion of {images} to {stage} has a new plan", NULL,
+     "{removal} has a new plan", "promotion"},
+    {"promotion.committed", "{images} {entered} {stage}", NULL, "{removal} took effect"},
+    {"promotion.cancelled", "{actor} cancelled the promotion of {images} to {stage}", "reason",
+     "{actor} cancelled {removal}"},
+    {"promotion.superseded", "the promotion of {images} to {stage} was superseded", "text",
+     "{removal} was superseded"},
     {"promotion.left-out", "{repository}:{tag} is not promoted to {stage}", "text"},
-    {"override.given", "{actor} agreed to override {gates} for {images} in {stage}", "reason"},
-    {"override.refused", "{actor} may not override {gates} for {images} in {stage}", "text"},
-    {"override.used", "{images} {entered} {stage} with gate {id} overridden", "detail"},
-    {"webhook.asked", "gate {gate} will respond later about {images} for {stage}", "text"},
-    {"webhook.failed", "gate {gate} got no response about {images} for {stage}", "text"},
-    {"webhook.approved", "gate {gate} approved {images} for {stage}", "text"},
-    {"webhook.rejected", "gate {gate} rejected {images} for {stage}", "text"},
+    {"override.given", "{actor} agreed to override {gates} for {images} in {stage}", "reason",
+     "{actor} agreed to override {gates} for {removal}", "promotion"},
+    {"override.refused", "{actor} may not override {gates} for {images} in {stage}", "text",
+     "{actor} may not override {gates} for {removal}"},
+    {"override.used", "{images} {entered} {stage} with gate {id} overridden", "detail",
+     "{removal} took effect with gate {id} overridden"},
+    {"webhook.asked", "gate {gate} will respond later about {images} for {stage}", "text",
+     "gate {gate} will respond later about {removal}"},
+    {"webhook.failed", "gate {gate} got no response about {images} for {stage}", "text",
+     "gate {gate} got no response about {removal}"},
+    {"webhook.approved", "gate {gate} approved {images} for {stage}", "text",
+     "gate {gate} approved {removal}"},
+    {"webhook.rejected", "gate {gate} rejected {images} for {stage}", "text",
+     "gate {gate} rejected {removal}"},
     {"status.reported", "{actor} reported {state} for check {context} of {digest}", NULL},
     {"stage.imported", "{actor} imported images into {repository}, in stage {stage}", NULL},
     {"vulnerability.found",
@@ -72,10 +89,13 @@ static const struct form forms[] = {
     {"policy.changed", "{actor} changed pipeline {pipeline}", NULL},
     {"policy.deleted", "{actor} deleted pipeline {pipeline}", NULL},
     {"policy.change-proposed", "a change by {actor} is waiting for approval in pipeline {pipeline}",
-     NULL},
-    {"policy.change-approved", "{actor} approved a change in pipeline {pipeline}", NULL},
-    {"policy.change-rejected", "{actor} rejected a change in pipeline {pipeline}", NULL},
-    {"policy.change-made", "a change in pipeline {pipeline} was approved and applied", NULL},
+     .named = "revision"},
+    {"policy.change-approved", "{actor} approved a change in pipeline {pipeline}",
+     .named = "revision"},
+    {"policy.change-rejected", "{actor} rejected a change in pipeline {pipeline}",
+     .named = "revision"},
+    {"policy.change-made", "a change in pipeline {pipeline} was approved and applied",
+     .named = "revision"},
     {"member.added", "node {object} joined the cluster", NULL},
     {"member.changed", "node {object} has new addresses or a new zone, weight or vote", NULL},
     {"member.removed", "node {object} left the cluster", NULL},
@@ -165,18 +185,24 @@ static bool has_tag(const json_t *image, struct bytes name)
     return false;
 }
 
-/* "shop/web 1.4.2", or "shop/web 1.4.2 (stable)" if only a channel moves. The sentence names the
- * stage, so prod/shop/web is "shop/web". */
-static void add_image(struct buffer *out, const json_t *data, const json_t *image)
+/* The sentence names the stage, so prod/shop/web is "shop/web". */
+static void add_service(struct buffer *out, const json_t *data, const json_t *image)
 {
     struct bytes name = json_member_bytes(image, "repository"), stage = text_of(data, "stage");
-    struct bytes tag = json_bytes(json_array_get(json_object_get(image, "tags"), 0));
-    struct bytes version = json_member_bytes(image, "version");
 
     if (bytes_starts_with(name, stage) && bytes_find(name, '/') == (ptrdiff_t)stage.size) {
         name = bytes_slice(name, stage.size + 1, name.size);
     }
     add_name(out, name);
+}
+
+/* "shop/web 1.4.2", or "shop/web 1.4.2 (stable)" if only a channel moves. */
+static void add_image(struct buffer *out, const json_t *data, const json_t *image)
+{
+    struct bytes tag = json_bytes(json_array_get(json_object_get(image, "tags"), 0));
+    struct bytes version = json_member_bytes(image, "version");
+
+    add_service(out, data, image);
     buffer_append_byte(out, ' ');
     if (version.size > 0) {
         add_name(out, version);
@@ -205,6 +231,43 @@ static void add_images(struct buffer *out, const json_t *data)
         buffer_append_string(out, "the attachments of ");
     }
     add_list(out, data, images, add_image);
+}
+
+static void add_deleted_tag(struct buffer *out, const json_t *data, const json_t *tag)
+{
+    add_service(out, data, tag);
+    buffer_append_byte(out, ':');
+    add_name(out, json_member_bytes(tag, "tag"));
+}
+
+static bool has_entries(const json_t *data, const char *list)
+{
+    return json_array_size(json_object_get(data, list)) > 0;
+}
+
+/* "the withdrawal of shop/web 1.4.2 (deleting 2 tags)". Tags are named only if no release is. */
+static void add_leaving(struct buffer *out, const json_t *data)
+{
+    const json_t *deleted = json_object_get(data, "deleted_tags");
+    size_t n = json_array_size(deleted);
+
+    if (!has_entries(data, "withdrawn")) {
+        buffer_append_string(out, "the deletion of ");
+        add_list(out, data, deleted, add_deleted_tag);
+        return;
+    }
+    buffer_append_string(out, "the withdrawal of ");
+    add_list(out, data, json_object_get(data, "withdrawn"), add_image);
+    if (n > 0) {
+        buffer_print(out, " (deleting %zu tag%s)", n, n == 1 ? "" : "s");
+    }
+}
+
+static void add_removal(struct buffer *out, const json_t *data)
+{
+    add_leaving(out, data);
+    buffer_append_string(out, " from ");
+    add_name(out, text_of(data, "stage"));
 }
 
 static void add_approver(struct buffer *out, const json_t *data, const json_t *name)
@@ -330,6 +393,7 @@ static const struct {
     {"approvers", add_approvers}, {"wait", add_wait},         {"enter", add_enter},
     {"entered", add_entered},     {"scope", add_scope},       {"changed", add_changed},
     {"others", add_others},       {"accepted", add_accepted}, {"site_change", add_site_change},
+    {"removal", add_removal},
 };
 
 static void add_word(struct buffer *out, const json_t *data, const char *name)
@@ -345,11 +409,9 @@ static void add_word(struct buffer *out, const json_t *data, const char *name)
 
 /* --- sentences -------------------------------------------------------------------------------- */
 
-static void add_form(struct buffer *out, const json_t *data, const struct form *form)
+static void add_text(struct buffer *out, const json_t *data, const char *text)
 {
-    const json_t *quote = form->quote != NULL ? member(data, form->quote) : NULL;
-
-    for (const char *at = form->text; *at != '\0'; at++) {
+    for (const char *at = text; *at != '\0'; at++) {
         if (*at == '{') {
             size_t n = strcspn(at + 1, "}");
             char name[32];
@@ -360,6 +422,24 @@ static void add_form(struct buffer *out, const json_t *data, const struct form *
         } else {
             buffer_append_byte(out, (uint8_t)*at);
         }
+    }
+}
+
+static void add_form(struct buffer *out, const json_t *data, const struct form *form)
+{
+    const json_t *quote = form->quote != NULL ? member(data, form->quote) : NULL;
+    bool removes = form->removal != NULL &&
+                   (has_entries(data, "withdrawn") || has_entries(data, "deleted_tags"));
+
+    add_text(out, data, removes && !has_entries(data, "images") ? form->removal : form->text);
+    if (removes && has_entries(data, "images")) {
+        buffer_append_string(out, ", with ");
+        add_leaving(out, data);
+    }
+    if (form->named != NULL && text_of(data, form->named).size > 0) {
+        buffer_print(out, " (%s ", form->named);
+        add_name(out, text_of(data, form->named));
+        buffer_append_byte(out, ')');
     }
     if (json_is_integer(quote)) {
         buffer_print(out, ": %" JSON_INTEGER_FORMAT, json_integer_value(quote));

@@ -100,7 +100,7 @@ def test_approvers_hear_once_and_what_people_wrote_stays_text(hooked, listen):
     finally:
         hooked.restart(old)
     for waits, second, rejected in messages:
-        assert waits.text == f"{name}/web 1.4.2 waits for release-managers to enter prod"
+        assert waits.text == f"{name}/web 1.4.2 waits for release-managers to enter prod (promotion {promotion})"
         assert waits.links in [[f"{url}/#/promotion/{promotion}"] for url in hooked.urls]
         assert "1.4.3 waits" in second.text
         assert rejected.text == f"ann rejected {name}/web 1.4.2 for prod: {LOUD}"

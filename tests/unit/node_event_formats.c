@@ -11,10 +11,13 @@
 /* Sentences and their escapes. tests/cluster/test_event_formats.py has what receivers make of whole
  * bodies. */
 
-#define GAP    "\xe2\x80\x8b"
-#define DIGEST "'digest':'sha256:0123456789abcdef'"
-#define WEB    "{'repository':'prod/shop/web'," DIGEST ",'tags':['1.4.2','stable']}"
-#define OF_WEB "'actor':'ann','stage':'prod','reason':'asked','images':[" WEB "]"
+#define GAP       "\xe2\x80\x8b"
+#define DIGEST    "'digest':'sha256:0123456789abcdef'"
+#define WEB       "{'repository':'prod/shop/web'," DIGEST ",'tags':['1.4.2','stable']}"
+#define OF_WEB    "'actor':'ann','stage':'prod','reason':'asked','images':[" WEB "]"
+#define OF_P1     "'actor':'ann','stage':'prod','kind':'rollback','promotion':'P1',"
+#define WITHDRAWN "'withdrawn':[{'repository':'prod/shop/web'," DIGEST ",'version':'1.5.0'}]"
+#define DELETED   "'deleted_tags':[{'repository':'prod/shop/web'," DIGEST ",'tag':'1.5.0'}]"
 
 /* data: JSON with single quotes. */
 static struct event event_of(const char *type, const char *data)
@@ -83,6 +86,19 @@ static void test_sentence__says_what_happened(void **state)
          "shop/web 1.4.2, shop/web 1.4.2, shop/web 1.4.2 and 2 more entered prod"},
         {"promotion.committed", "'stage':'prod','promotion':'P1','images':[]",
          "the images of P1 entered prod"},
+        {"promotion.awaiting-approval", OF_WEB ",'promotion':'P1'",
+         "shop/web 1.4.2 waits for approval to enter prod (promotion P1)"},
+        {"promotion.awaiting-approval", OF_P1 "'images':[]," WITHDRAWN,
+         "the withdrawal of shop/web 1.5.0 from prod waits for approval (promotion P1)"},
+        {"promotion.requested", OF_P1 "'reason':'typo','images':[]," WITHDRAWN "," DELETED,
+         "ann requested the withdrawal of shop/web 1.5.0 (deleting 1 tag) from prod (promotion "
+         "P1): typo"},
+        {"promotion.committed", OF_P1 "'images':[],'withdrawn':[]," DELETED,
+         "the deletion of shop/web:1.5.0 from prod took effect"},
+        {"promotion.committed", OF_P1 "'images':[" WEB "]," WITHDRAWN,
+         "shop/web 1.4.2 returned to prod, with the withdrawal of shop/web 1.5.0"},
+        {"policy.change-proposed", "'actor':'ann','pipeline':'shop','details':{'revision':'R1'}",
+         "a change by ann is waiting for approval in pipeline shop (revision R1)"},
         {"promotion.rejected", OF_WEB ",'details':{'comment':'too\\nlate\\u001b'}",
          "ann rejected shop/web 1.4.2 for prod: too late?"},
         {"promotion.cancelled", OF_WEB ",'details':{'reason':''}",
@@ -103,6 +119,27 @@ static void test_sentence__says_what_happened(void **state)
         struct event event = event_of(cases[i][0], cases[i][1]);
 
         assert_string_equal(sentence_of(&event), cases[i][2]);
+        event_release(&event);
+    }
+}
+
+static void test_link__names_what_waits(void **state)
+{
+    static const char *const cases[][3] = {
+        {"promotion.awaiting-approval", "'pipeline':'shop','promotion':'P1'", "u/#/promotion/P1"},
+        {"policy.change-proposed", "'pipeline':'shop','details':{'revision':'R1'}",
+         "u/#/pipeline/shop?revision=R1"},
+        {"policy.changed", "'pipeline':'shop','details':{'revision':'R1'}", "u/#/pipeline/shop"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct event event = event_of(cases[i][0], cases[i][1]);
+        json_t *cloudevent = event_cloudevent(&event, &(struct event_origin){.url = text_of("u")});
+
+        assert_string_equal(json_member_string(json_object_get(cloudevent, "data"), "link"),
+                            cases[i][2]);
+        json_decref(cloudevent);
         event_release(&event);
     }
 }
@@ -184,6 +221,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_sentence__says_what_happened),
+        cmocka_unit_test(test_link__names_what_waits),
         cmocka_unit_test(test_chat_text__takes_the_life_out_of_markup),
         cmocka_unit_test(test_bodies__of_every_type_are_bounded_whatever_people_wrote),
     };
