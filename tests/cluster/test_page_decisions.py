@@ -117,9 +117,16 @@ def test_a_change_of_a_pipeline_is_read_and_approved(shop, open_browser):
     shop.do("PUT", "/retention/trial", {"repositories": ["prod/trial/*"], "stages": ["prod"], "keep": {"newest": 7}})
     page.until("h2", "retention trial")
     page.until("ins", "newest: 7")
+    seen = shop.do("GET", "/pipelines/trial/change")["revision"]
+    page.go(f"#/pipeline/trial?revision={seen}", "ins", "newest: 7")
+    shop.do("PUT", "/retention/trial", {"repositories": ["prod/trial/*"], "stages": ["prod"], "keep": {"newest": 1}})
+    page.until("main p", "no longer waiting")
+    page.until_gone("ins")
+    page.press("main a", "Show the changes")
+    page.until("ins", "newest: 1")
     page.press("button", "Approve the change")
     page.until_gone("ins")
-    assert shop.do("GET", "/retention/trial")["keep"] == {"newest": 7}
+    assert shop.do("GET", "/retention/trial")["keep"] == {"newest": 1}
 
 
 @pytest.mark.slow

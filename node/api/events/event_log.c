@@ -60,24 +60,36 @@ struct reader {
 
 /* --- rights ----------------------------------------------------------------------------------- */
 
-/* Leave only the images that the caller may see. False: none is left. */
-static bool hide_images(const struct access_view *access, json_t *data)
+/* Leave in a list of the data only the images that the caller may see. False: none is left. */
+static bool hide_in_list(const struct access_view *access, json_t *data, json_t *images)
 {
-    json_t *images = json_object_get(data, "images");
-
     for (size_t i = json_array_size(images); i-- > 0;) {
         json_t *image = json_array_get(images, i);
-        const struct promotion_item item = {.source = json_member_bytes(image, "from"),
+        /* What leaves a stage has no source but its own repository. */
+        const char *source = json_object_get(image, "from") != NULL ? "from" : "repository";
+        const struct promotion_item item = {.source = json_member_bytes(image, source),
                                             .target = json_member_bytes(image, "repository")};
 
         if (!promotion_item_is_visible(access, &item)) {
             json_array_remove(images, i);
             json_object_set_new(data, "details", json_null()); /* They may name that image. */
-        } else if (!access_view_may(access, ACTION_PULL, item.target)) {
+        } else if (!access_view_may(access, ACTION_PULL, item.target) &&
+                   json_object_get(image, "version") != NULL) {
             json_object_set_new(image, "version", json_null()); /* It is a tag of the target. */
         }
     }
     return json_array_size(images) > 0;
+}
+
+/* False: the caller may see no image of the event. */
+static bool hide_images(const struct access_view *access, json_t *data)
+{
+    bool has_image = false;
+
+    for (size_t i = 0; event_image_lists[i] != NULL; i++) {
+        has_image |= hide_in_list(access, data, json_object_get(data, event_image_lists[i]));
+    }
+    return has_image;
 }
 
 static bool may_pull(const void *access, struct bytes repository)

@@ -1,4 +1,5 @@
-/* The rules of a pipeline as text, and the changes that wait for approval: #/pipeline/NAME */
+/* The rules of a pipeline as text, and the changes that wait for approval: #/pipeline/NAME
+ * With ?revision=DIGEST it shows only that change, so that no other one can take its place. */
 
 import {address, link} from './addresses.js';
 import {get, optional, part, Refusal, Silence} from './calls.js';
@@ -14,24 +15,26 @@ const SHOWN_CHANGES = 20;
 export const pipeline = {
     menu: 'board',
     follows: ['pipelines', 'access'],
-    async load({rest}) {
+    async load({rest, query: {revision}}) {
         const {pipelines} = await get('pipelines', {yaml: rest});
         const found = pipelines.find((one) => one.name === rest);
 
         if (!found) {
             throw new Refusal(404, {message: `there is no pipeline ${rest}`});
         }
-        const {changes, more} = await loadWaiting(found);
+        const {changes, more} = await (revision ? loadRevision(found, revision) : loadWaiting(found));
 
         if (!found.yaml || changes.some((one) => !one.subject && !one.yaml)) {
             throw new Silence('a node that runs an earlier version sent no YAML'); /* Another one may respond next. */
         }
-        return {found, changes, more};
+        return {found, changes, more, isGone: Boolean(revision) && changes.length === 0};
     },
-    draw({found: {name, number, by, changed, document: rules, yaml: text}, changes, more}) {
+    draw({found: {name, number, by, changed, document: rules, yaml: text}, changes, more, isGone}) {
         return [
             path(link(address('board', name), name)),
             heading(`Rules of ${name}`, link(address('board', name, {tab: 'graph'}), 'Graph')),
+            isGone && h('p', {class: 'after'}, 'The change in this link is no longer waiting for approval. ',
+                link(address('pipeline', name), 'Show the changes that are waiting')),
             changes.map((change) => drawWaiting(name, change, rules, text)),
             more > 0 && h('p', {class: 'soft'},
                 `${count(more, 'more change')} will be shown after these are approved or rejected.`),
@@ -50,6 +53,12 @@ export async function loadWaiting({name, change_waits: waits}) {
         .map((revision) => optional(get(`${where}?revision=${part(revision)}`))));
 
     return {changes: [first, ...shown].filter(Boolean), more: others.length - shown.length};
+}
+
+async function loadRevision({name}, revision) {
+    const change = await optional(get(`pipelines/${part(name)}/change?revision=${part(revision)}`));
+
+    return {changes: change ? [change] : [], more: 0};
 }
 
 /* A change with a subject is an import or a setting; one without is a new document. The deletion of

@@ -120,8 +120,9 @@ export const settings = {
         return [
             heading('Settings', kind && me.administrator && button([icon('plus'), `New ${kind.one}`], begin, 'main')),
             tabs(place, settingTabs()),
-            proposed.map(({name, subject}) => h('p', {class: 'after'},
-                link(address('pipeline', name), `The ${subject} is waiting for approval in the pipeline ${name}`))),
+            proposed.map(({name, subject, revision}) => h('p', {class: 'after'},
+                link(address('pipeline', name, {revision}),
+                    `The ${subject} is waiting for approval in the pipeline ${name}`))),
             h('div', {class: 'settings'}, kind ? settingList(noun, entries) : backupFacts(backup))
         ];
     }
@@ -188,7 +189,7 @@ async function loadProposedExceptions() {
     const waiting = await Promise.all(pipelines.map(loadWaiting));
 
     return waiting.flatMap(({changes}, i) => changes.filter(({subject}) => subject?.startsWith('exception '))
-        .map(({subject}) => ({name: pipelines[i].name, subject})));
+        .map(({subject, revision}) => ({name: pipelines[i].name, subject, revision})));
 }
 
 function exceptionRow({name, vulnerability, package: only, repositories, until, state, reason, author}) {
