@@ -129,6 +129,10 @@ enum error config_lint_pipeline(const json_t *document, json_t *warnings, struct
     error = error != OK ? error : pipeline_check_keys(pipeline, why);
     if (error == OK) {
         warn_times(document, "", warnings);
+        if (pipeline->changes.min == 1) {
+            WARN(warnings, "changes: the author's own vote counts, so one listed administrator can "
+                           "change the pipeline alone; set min to 2 or more");
+        }
         for (size_t i = 0; i < pipeline->n_stages; i++) {
             warn_stage(pipeline, &pipeline->stages[i], warnings);
         }

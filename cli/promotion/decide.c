@@ -9,6 +9,7 @@
 #include "cli/promotion/promotion.h"
 #include "cli/promotion/rollback.h"
 #include "cli/promotion/stage_diff.h"
+#include "cli/promotion/unseen.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
 
@@ -246,6 +247,10 @@ static int decide(const struct cli_args *args, const struct decision *decision, 
     if (code == CLI_OK && !is_alone) {
         code = bind_linked(args->client, decision, promotions, body);
     }
+    if (code == CLI_OK && decision->is_about_plan && given.plan == NULL &&
+        !cli_is_id(args->items[0])) {
+        code = cli_unseen_confirm_promotion(args, promotion, decision->verb);
+    }
     if (code == CLI_OK) {
         const struct cli_call call = {
             "POST", CLI_PATH("/api/v1/promotions/%s/%s", id, decision->route), body};
@@ -336,9 +341,10 @@ static const struct cli_option released_override_options[] = {
     "Usage: caisson " name                                                                         \
     " PROMOTION [OPTIONS]\n\n" REASON_HELP PLAN_HELP ALONE_HELP WHICH_HELP LINKED_HELP             \
     "--plan implies --no-linked.\n\n"                                                              \
-    "Shows what the promotion would change. Your decision applies only to that plan.\n" EXIT_CODES \
-    "\nExample:\n"                                                                                 \
-    "  caisson " name " test/shop/web:1.4.2 --reason '" reason "'\n"
+    "Shows what the promotion would change. Your decision applies only to that plan.\n"            \
+    "If you specify an image whose promotion has replaced an earlier one, you are\n"               \
+    "asked to confirm at a terminal.\n" EXIT_CODES "\nExample:\n"                                  \
+    "  caisson " name " 01KAEXAMP1E000 --reason '" reason "'\n"
 
 const struct cli_command cli_decision_commands[] = {
     {"promotion approve", CLI_NEW, "approve a promotion",

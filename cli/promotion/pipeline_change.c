@@ -11,6 +11,7 @@
 #include "cli/id_argument.h"
 #include "cli/output.h"
 #include "cli/promotion/promotion.h"
+#include "cli/promotion/unseen.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
 
@@ -89,22 +90,39 @@ static int judge_decided(const json_t *body)
     return strcmp(cli_text(body, "state"), "waiting") == 0 ? CLI_WAITING : CLI_OK;
 }
 
+static void print_how_to_approve(const char *name, const json_t *change)
+{
+    cli_line("to approve this change: caisson pipeline approve %s --revision %s", name,
+             cli_text(change, "revision"));
+    printf("\n");
+}
+
 /* Show the change. A decision applies to exactly the revision shown. */
 static int show_and_decide(struct deciding *deciding, const struct cli_reply *change)
 {
     const char *revision = cli_text(change->body, "revision");
     struct cli_call call = {.method = "POST",
                             .path = CLI_PATH("/api/v1/pipelines/%s/change", deciding->name)};
+    int code;
 
     if (cli_is_quiet()) {
         cli_line("%s", revision);
     } else if (!cli_wants_data()) {
         print_change(deciding->name, deciding->document, change->body);
+        if (deciding->decision == NULL) {
+            print_how_to_approve(deciding->name, change->body);
+        }
     } else if (deciding->decision == NULL) {
         cli_reply_print(change);
     }
     if (deciding->decision == NULL) {
         return CLI_OK;
+    }
+    code = given.revision == NULL
+               ? cli_unseen_confirm_change(deciding->args, change->body, deciding->decision)
+               : CLI_OK;
+    if (code != CLI_OK) {
+        return code;
     }
     call.body = json_pack("{s:s, s:s}", "decision", deciding->decision, "revision", revision);
     if (deciding->args->is_dry_run) {
@@ -240,10 +258,13 @@ const struct cli_command cli_pipeline_change_commands[] = {
      "into its promotion-only stages, retention settings for those stages, and changes\n"
      "to the scanners among its keys.\n"
      "\n"
+     "Without --revision, you are asked to confirm at a terminal if the change has\n"
+     "replaced an earlier proposal.\n"
+     "\n"
      "Exit codes: 0 applied, 2 not allowed, 3 waiting for more approvals, 4 changed by\n"
      "someone else in the meantime.\n"
      "\n"
-     "Example:\n  caisson pipeline approve shop\n",
+     "Example:\n  caisson pipeline approve shop --revision sha256:4f1c...\n",
      CLI_ACTION(run_approve, ONE_PIPELINE, decide_options, .changes = true)},
     {"pipeline reject", CLI_KEPT, "reject a pending change to a pipeline",
      "Usage: caisson pipeline reject NAME [--revision DIGEST | --all]\n"
@@ -251,7 +272,7 @@ const struct cli_command cli_pipeline_change_commands[] = {
      "  --revision DIGEST  only this change, from caisson pipeline show --pending\n"
      "  --all              all pending changes\n"
      "\n"
-     "Example:\n  caisson pipeline reject shop\n",
+     "Example:\n  caisson pipeline reject shop --revision sha256:4f1c...\n",
      CLI_ACTION(run_reject, ONE_PIPELINE, decide_options, .changes = true)},
     CLI_OLD_SPELLING("pipeline change", "pipeline show", "",
                      CLI_ACTION(run_change, ONE_PIPELINE, show_options)),

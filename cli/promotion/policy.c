@@ -155,9 +155,9 @@ static void print_applied(const char *name, const json_t *body, long long number
     long long number = json_member_int(body, "number", 0);
     if (strcmp(cli_text(body, "state"), "waiting") == 0) {
         printf("the change of pipeline %s is pending: %lld of %lld approvals\n"
-               "ask the approvers to run: caisson pipeline approve %s\n",
+               "ask the approvers to run: caisson pipeline approve %s --revision %s\n",
                name, (long long)json_member_int(body, "agreed", 0),
-               (long long)json_member_int(body, "wanted", 0), name);
+               (long long)json_member_int(body, "wanted", 0), name, cli_text(body, "revision"));
     } else {
         printf("pipeline %s%s: number %lld, revision %s\n", name,
                number == number_before ? " already has this document" : "", number,
