@@ -1,6 +1,5 @@
 /* `caisson cache`: repositories for content that builds can make again. */
 
-#include "base/bytes.h"
 #include "base/json.h"
 #include "cli/answers.h"
 #include "cli/change.h"
@@ -12,9 +11,6 @@
 #include "cli/quantity.h"
 #include "cli/report.h"
 #include "cli/table.h"
-#include "store/catalog/name.h"
-
-#include <stdio.h>
 
 #define PATH "/api/v1/caches"
 
@@ -50,51 +46,22 @@ static int run_list(const struct cli_args *args)
 
 /* --- changing --------------------------------------------------------------------------------- */
 
-/* The repositories that a new cache would take in. */
-struct present {
-    const char *glob;
-    char first[NAME_MAX_SIZE + 1];
-    size_t n;
-    uint64_t bytes;
-};
-
-static bool count_page(void *data, const json_t *page)
+/* The server refuses existing repositories unless forced. A person's yes to its warnings counts as
+ * that. */
+static void ask_instead_of_force(struct setting_call *call)
 {
-    struct present *present = data;
-    json_t *one;
-    size_t i;
+    struct cli_call forced = call->change.call;
+    json_t *warnings;
 
-    json_array_foreach(json_object_get(page, "repositories"), i, one)
-    {
-        if (!repository_glob_match(bytes_of_string(present->glob),
-                                   json_member_bytes(one, "name"))) {
-            continue;
-        }
-        if (present->n++ == 0) {
-            snprintf(present->first, sizeof present->first, "%s", cli_text(one, "name"));
-        }
-        present->bytes += (uint64_t)json_member_int(one, "bytes", 0);
+    forced.body = json_copy(forced.body);
+    cli_add_force(forced.body, true);
+    warnings = cli_foresee_warnings(call->args->client, &forced);
+    if (json_array_size(warnings) > 0) {
+        cli_add_force(call->change.call.body, true);
+        call->change.asks_if_removing = false;
     }
-    return true;
-}
-
-/* The server refuses existing repositories unless forced. A person's yes counts as that. */
-static int warn_of_content(struct setting_call *call)
-{
-    struct present present = {.glob = call->name};
-    const struct cli_call usage = {
-        .method = "GET", .path = "/api/v1/usage", .page_cb = count_page, .data = &present};
-    int code = cli_fetch(call->args->client, &usage, NULL);
-
-    if (code == CLI_OK && present.n > 0) {
-        edit_warn(call, "%s has %zu repositor%s with %s, such as %s", call->name, present.n,
-                  present.n == 1 ? "y" : "ies", CLI_SIZE(present.bytes), present.first);
-        edit_warn(
-            call,
-            "their images will have only one copy, and will be deleted when the cache is full");
-        cli_add_force(call->change.call.body, cli_asks(call->args));
-    }
-    return code;
+    json_decref(warnings);
+    json_decref(forced.body);
 }
 
 static int prepare(struct setting_call *call)
@@ -112,12 +79,15 @@ static int prepare(struct setting_call *call)
     }
     code = edit_apply(call, members);
     cli_add_force(body, given.is_forced);
-    edit_done(call, "%s: one copy, and at most %s in total.", call->name,
+    edit_done(call, "The cache %s holds at most %s.", call->name,
               CLI_SIZE((uint64_t)json_member_int(body, "max_bytes", 0)));
     edit_warn_of_size(call, json_object_get(call->current, "max_bytes"),
                       json_object_get(body, "max_bytes"),
                       json_member_int(call->current, "bytes", 0));
-    return code == CLI_OK && call->verb == SETTING_CREATE ? warn_of_content(call) : code;
+    if (code == CLI_OK && call->verb == SETTING_CREATE && cli_asks(call->args)) {
+        ask_instead_of_force(call);
+    }
+    return code;
 }
 
 static const struct cli_setting cache = {

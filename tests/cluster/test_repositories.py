@@ -11,6 +11,7 @@ from accounts import new_user
 from api import get_json, pages, put_json
 from artifacts import CHART, CHART_DESCRIPTION, push_chart
 from command import run
+from pipelines import new_pipeline
 
 API = "/api/v1"
 TAG = "org.opencontainers.distribution.tag."
@@ -263,8 +264,16 @@ def test_a_cache_needs_a_word_where_images_are(cluster, name):
     digest = cluster.push_image(1, f"{name}/web", "1", name)
     refused = run(cluster, "cache", "create", f"{name}/**", "--bytes", "1GiB", code=64)
     assert f"{name}/web" in refused and "--force" in refused
-    run(cluster, "cache", "create", f"{name}/**", "--bytes", "1GiB", "--force")
+    assert "evicted" in run(cluster, "cache", "create", f"{name}/**", "--bytes", "1GiB", "--force")
     quota = cluster.call(2, f"{API}/quotas?repositories={name}/**", "DELETE")
     assert quota.status == 409 and "cache" in quota.error()[1], quota
     run(cluster, "cache", "delete", f"{name}/**")
     assert cluster.call(3, f"/v2/{name}/web/manifests/{digest}").status == 200
+
+
+def test_a_cache_announces_no_deletion_in_a_pipeline(cluster):
+    glob = f"dev/{new_pipeline(cluster)}/**"
+    cluster.push_image(1, glob.replace("**", "web"), "1", glob)
+    said = run(cluster, "cache", "create", glob, "--bytes", "1GiB", "--force")
+    assert "do not become a cache" in said and not any(words in said for words in ("one copy", "evicted", "deleted"))
+    run(cluster, "cache", "delete", glob)

@@ -7,6 +7,7 @@
 #include "node/api/json_body.h"
 #include "node/api/operation.h"
 #include "node/api/pattern.h"
+#include "node/http/dry_run.h"
 #include "store/catalog/cached/cache_commands.h"
 #include "store/catalog/content/caches.h"
 #include "store/catalog/content/quota.h"
@@ -57,32 +58,57 @@ json_t *caches_export(struct catalog_txn *txn)
 
 /* --- changing --------------------------------------------------------------------------------- */
 
-/* Warn of existing repositories that would become a cache. */
-static void find_warning(struct catalog_txn *txn, struct bytes glob, struct reason *warning)
-{
-    struct bytes repository, first = BYTES_NONE;
-    struct write_rules rules;
-    struct write_rule rule;
-    size_t n = 0;
+/* Existing repositories that match the pattern of a new cache. */
+struct matches {
+    size_t n;
+    struct bytes first; /* Borrowed from the transaction. */
+};
 
-    if (catalog_has_cache(txn, glob)) {
-        return;
-    }
-    rules = write_rules_of(txn, glob);
+/* taken: those that would become a cache. exempt: those that cannot be one. */
+static void find_matches(struct catalog_txn *txn, struct bytes glob, struct matches *taken,
+                         struct matches *exempt)
+{
+    struct write_rules rules = write_rules_of(txn, glob);
+    struct bytes repository;
+    struct write_rule rule;
+
     REPOSITORY_FOR_EACH_MATCH (repository, txn, glob) {
+        struct matches *matches;
+
         write_rules_find(&rules, repository, &rule);
-        if (write_rule_allows_cache(&rule) && !cache_pattern_matches(txn, repository) && n++ == 0) {
-            first = repository;
+        matches = write_rule_allows_cache(&rule) ? taken : exempt;
+        if ((matches == exempt || !cache_pattern_matches(txn, repository)) && matches->n++ == 0) {
+            matches->first = repository;
         }
     }
     write_rules_release(&rules);
-    if (n > 0) {
+}
+
+/* Set the warning that requires "force", if there is one, and add all warnings to a dry run. */
+static void warn_of_matches(struct api_call *call, struct bytes glob, struct reason *warning)
+{
+    struct matches taken = {.n = 0}, exempt = {.n = 0};
+    json_t *warnings = json_array(), *fields = json_pack("{s:o}", "warnings", warnings);
+
+    find_matches(call->txn, glob, &taken, &exempt);
+    if (taken.n > 0) {
         (void)fail(
             warning, ERROR_INVALID,
             "%zu repositor%s there, such as " BYTES_FMT
             ": their images would have only one copy, and would be evicted when the cache is full",
-            n, n == 1 ? "y is" : "ies are", BYTES_ARG(first));
+            taken.n, taken.n == 1 ? "y is" : "ies are", BYTES_ARG(taken.first));
+        json_array_append_new(warnings, json_string(warning->text));
     }
+    if (exempt.n > 0) {
+        json_array_append_new(
+            warnings, json_sprintf("repositories of pipelines and remotes, such as " BYTES_FMT
+                                   ", do not become a cache, but the size limit applies to them",
+                                   BYTES_ARG(exempt.first)));
+    }
+    if (call->exchange != NULL && json_array_size(warnings) > 0) {
+        dry_run_add(call->exchange, fields);
+    }
+    json_decref(fields);
 }
 
 enum error cache_put(struct api_call *call)
@@ -103,7 +129,9 @@ enum error cache_put(struct api_call *call)
         return fail(call->why, ERROR_INVALID,
                     "a cache needs repositories (a pattern such as cache/**) and max_bytes");
     }
-    find_warning(call->txn, glob, &warning);
+    if (!catalog_has_cache(call->txn, glob)) {
+        warn_of_matches(call, glob, &warning);
+    }
     error = json_body_check_force(call, PLACE, &warning, "cache create");
     if (error == OK) {
         command_cache_put(call->command, call->id, call->actor, glob, (uint64_t)max_bytes);
