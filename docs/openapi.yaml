@@ -3869,6 +3869,7 @@ paths:
                   people: {type: array, items: {type: string}}
                   agreed: {type: integer}
                   wanted: {type: integer}
+                  replaces_earlier: {type: boolean, description: 'The change has taken the place of a proposal that ended without effect; missing if that is unknown'}
                   may: {type: array, items: {type: string, enum: [approve, reject]}, description: The decisions that the caller can make}
                   waiting: {type: array, items: {type: string}, description: "The revisions of all pending changes, unless a specific one was requested"}
                   document: {type: object, description: The pipeline's document after the change}
@@ -6624,6 +6625,7 @@ components:
       properties:
         id: {type: string}
         kind: {type: string, enum: [promote, rollback, sync, automatic, import]}
+        plan_number: {type: integer, description: 'While it is open: 1 for its first plan, and one more for each new plan'}
         state:
           type: string
           enum: [evaluating, awaiting_approval, blocked, ready, committed, rejected, cancelled, superseded]
