@@ -134,7 +134,7 @@ def test_approvers_and_events_are_told_what_is_withdrawn(node, ann):
     body = {"pipeline": name, "to": "test", "kind": "rollback", "withdraw": [
         {"repo": web, "tag": "15.0.0", "delete_tags": ["15.0.0"]}, {"repo": api, "tag": "2.0.0"}]}
     promotion = put_json(node, 1, PROMOTIONS, body, "POST").json()["id"]
-    cli(node, "approve", promotion, auth=ann)
+    shown = cli(node, "approve", promotion, auth=ann)
 
     def committed(*options, auth=None):
         lines = cli(node, "event", "list", "--events", "promotion.committed", *options, "-o", "json", auth=auth)
@@ -153,6 +153,7 @@ def test_approvers_and_events_are_told_what_is_withdrawn(node, ann):
     assert names(part) == [[], [(api, "2.0.0")], []] and web not in json.dumps(part)
     assert committed("--repositories", web, auth=reader) == []
     assert f"{name}/web 15.0.0" in cli(node, "event", "list", "--events", "*.committed", "--repositories", api)
+    assert all(words in shown for words in ("withdraw", web, "15.0.0", api, "2.0.0")), shown
 
 
 @pytest.mark.parametrize("changes, warns", [({}, True), ({"min": 1}, True), ({"min": 2}, False)])
