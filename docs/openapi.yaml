@@ -6568,6 +6568,7 @@ components:
         digest: {type: string}
         version: {$ref: '#/components/schemas/Version'}
         tag: {type: string, description: Only in lists of tags}
+        undoes: {type: object, nullable: true, description: 'Only for a restored release: the rollback that withdrew it'}
         is_withdrawn: {type: boolean, description: 'Only in an open promotion: the release is withdrawn already'}
     PromotionRequest:
       type: object
@@ -6654,6 +6655,7 @@ components:
         withdrawn: {type: array, description: The releases that a rollback takes out of the stage, items: {$ref: '#/components/schemas/ReleaseImage'}}
         deleted_tags: {type: array, description: The tags that a rollback deletes, items: {$ref: '#/components/schemas/ReleaseImage'}}
         stops: {type: array, description: The open promotions that its withdrawals will stop, items: {type: string}}
+        undoes: {type: array, description: The earlier rollbacks whose withdrawals an open rollback ends, items: {type: object, required: [promotion, revision, requester, reason, time]}}
         restores_revision: {type: integer, description: The revision whose releases a rollback restores}
         explanation: {type: string, description: The summary in the current wording; absent if that is the same}
         end_reason: {type: string, description: Why it ended without a commit}
@@ -7207,7 +7209,7 @@ components:
               undoes:
                 type: object
                 nullable: true
-                description: 'With rollback: the earlier rollback that last moved the tag away from this image, if the history has one'
+                description: 'With rollback: the earlier rollback that withdrew this image, if the history has one'
                 required: [promotion, revision, requester, reason, time]
               vulnerability_counts:
                 type: object

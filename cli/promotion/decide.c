@@ -187,7 +187,7 @@ static int bind_plan(const struct cli_client *client, json_t *promotion, json_t 
         }
         cli_promotion_add_services(client, promotion);
         cli_promotion_print_services(promotion);
-        cli_rollback_warn_if_undoing(client, promotion);
+        cli_rollback_warn_if_undoing(promotion);
         if (strcmp(cli_text(body, "decision"), "approve") == 0) {
             print_earlier_approval(client, promotion);
         }

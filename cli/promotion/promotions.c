@@ -57,7 +57,7 @@ static int run_show(const struct cli_args *args)
     if (code == CLI_OK) {
         cli_promotion_add_services(args->client, promotion);
         cli_promotion_print(promotion);
-        cli_rollback_warn_if_undoing(args->client, promotion);
+        cli_rollback_warn_if_undoing(promotion);
     }
     json_decref(promotion);
     return code;

@@ -340,7 +340,7 @@ static void warn_of_undoing(const json_t *undone)
 
 /* On stderr, since scripts read stdout. Moves that undo a rollback are shown in any case, followed
  * by one warning for each such rollback. */
-static void show_moves(const json_t *repositories, bool shows_all)
+static void show_moves(const json_t *repositories, const json_t *restored, bool shows_all)
 {
     json_t *undone = json_object(), *one;
     char text[CLI_TAG_MOVE_TEXT_MAX];
@@ -361,6 +361,12 @@ static void show_moves(const json_t *repositories, bool shows_all)
             } else if (shows_all) {
                 cli_note("%s", move_text(repository, tag, text));
             }
+        }
+    }
+    for (size_t i = 0; i < json_array_size(restored); i++) {
+        one = json_object_get(json_array_get(restored, i), "undoes");
+        if (json_is_object(one)) {
+            json_object_set(undone, cli_text(one, "promotion"), one);
         }
     }
     json_object_foreach(undone, id, one)
@@ -454,73 +460,22 @@ static void warn_of_findings(const json_t *repositories)
 
 /* --- for approvers ---------------------------------------------------------------------------- */
 
-/* data: the digest that each "repository:tag" returns to. A tag is removed at the revision that
- * last moved it away from that digest. */
-static bool undone_page_cb(void *data, const json_t *page)
+void cli_rollback_warn_if_undoing(const json_t *promotion)
 {
-    json_t *restored = data, *revision, *move;
-    const char *name;
-    size_t i;
-
-    json_array_foreach(json_object_get(page, "revisions"), i, revision)
-    {
-        size_t before = json_object_size(restored);
-
-        json_object_foreach(json_object_get(revision, "moved"), name, move)
-        {
-            if (json_equal(json_object_get(restored, name), json_object_get(move, "from"))) {
-                json_object_del(restored, name);
-            }
-        }
-        if (json_object_size(restored) < before &&
-            strcmp(cli_text(revision, "kind"), "rollback") == 0) {
-            warn_of_undoing(revision);
-        }
-    }
-    return json_object_size(restored) > 0;
-}
-
-void cli_rollback_warn_if_undoing(const struct cli_client *client, const json_t *promotion)
-{
-    const json_t *item, *tag;
-    json_t *restored;
-    size_t i, k;
+    const json_t *undone = json_object_get(promotion, "undoes");
 
     if (strcmp(cli_text(promotion, "kind"), "rollback") != 0 ||
         cli_promotion_is_closed(promotion)) {
         return;
     }
-    restored = json_object();
-    json_array_foreach(json_object_get(promotion, "items"), i, item)
-    {
-        json_array_foreach(json_object_get(item, "tags"), k, tag)
-        {
-            const char *now = cli_text(tag, "expect");
-
-            if (now[0] != '\0' && strcmp(now, cli_text(item, "digest")) != 0) {
-                json_object_set(
-                    restored, CLI_TEXT_OF("%s:%s", cli_text(item, "target"), cli_text(tag, "name")),
-                    json_object_get(item, "digest"));
-            }
-        }
+    (void)fflush(stdout);
+    if (undone == NULL) {
+        cli_note("this node runs an older version, and cannot tell whether this undoes an earlier "
+                 "rollback");
     }
-    if (json_object_size(restored) > 0) {
-        const struct cli_call call = {
-            .method = "GET",
-            .path = CLI_PATH("/api/v1/environments/%s/history?pipeline=%s",
-                             cli_text(promotion, "to"), cli_text(promotion, "pipeline")),
-            .page_cb = undone_page_cb,
-            .data = restored,
-            .is_quiet = true};
-        struct cli_reply reply;
-
-        (void)fflush(stdout);
-        if (cli_request(client, &call, &reply) != CLI_OK || reply.status != 200) {
-            cli_note("the stage's history could not be read, so this may undo an earlier rollback");
-        }
-        cli_reply_release(&reply);
+    for (size_t i = 0; i < json_array_size(undone); i++) {
+        warn_of_undoing(json_array_get(undone, i));
     }
-    json_decref(restored);
 }
 
 /* --- the commands ----------------------------------------------------------------------------- */
@@ -583,7 +538,8 @@ static int confirm_revision(const struct cli_args *args, const struct rollback_r
     asking.spelling = CLI_NEW;
     asks = (given.revision == NULL || given.deletes_tags) && cli_asks(&asking);
     /* Elsewhere, the promotion of a dry run is printed with its versions. */
-    show_moves(repositories, asks || (args->is_dry_run && cli_prints_as_released()));
+    show_moves(repositories, json_object_get(releases_of(plan), "restored"),
+               asks || (args->is_dry_run && cli_prints_as_released()));
     if (asks) {
         show_releases(releases_of(plan));
     }

@@ -44,10 +44,12 @@ static bool would_lift_withdrawal(struct catalog_txn *txn, const struct promotio
     const struct withdrawal withdrawal = withdrawal_find(txn, item->target, &item->root);
     char digest[DIGEST_TEXT_MAX];
 
-    /* A dry run has no id, and stands for a request that comes after everything in the log. */
+    /* A dry run has no id, and stands for a request that comes after everything in the log. An
+     * upgrade must not end a request that was still valid after an earlier rollback. */
     if (!withdrawal_is_in_force(&withdrawal) ||
         (promotion_is(promotion, KIND_PROMOTE) &&
-         (promotion->id.size == 0 || promotion->created_ms > withdrawal.time_ms))) {
+         (promotion->id.size == 0 || promotion->created_ms > withdrawal.time_ms ||
+          withdrawal.time_ms < catalog_level_since(txn, LEVEL_RELEASES)))) {
         return false;
     }
     digest_format(&item->root, digest);

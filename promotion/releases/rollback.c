@@ -17,8 +17,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define MOVES_EXAMINED_MAX 256u /* Of one tag, newest first. */
-
 /* The retainer acts as "retention/RULE", or as "retention" for tags that expire. */
 static bool was_swept(const struct tag_interval *interval)
 {
@@ -55,29 +53,6 @@ enum rollback_effect rollback_effect_of(struct catalog_txn *txn, const struct st
     }
     return then->from_promotion.size > 0 || stage_ever_had(txn, &item) ? ROLLBACK_RESTORES
                                                                        : ROLLBACK_UNGATED;
-}
-
-enum error rollback_find_undone(struct catalog_txn *txn, struct bytes repository,
-                                const struct tag_interval *then, struct promotion *out)
-{
-    struct bytes id = then->to_promotion;
-    struct tag_interval interval;
-
-    /* The tag may have had the same image again later. */
-    INTERVAL_FOR_EACH_BACK (interval, txn, repository, then->tag, MOVES_EXAMINED_MAX) {
-        if (digest_equal(&interval.digest, &then->digest)) {
-            id = interval.to_promotion;
-            break;
-        }
-    }
-    if (id.size == 0 || promotion_load(txn, id, out) != OK) {
-        return ERROR_NOT_FOUND;
-    }
-    if (!promotion_is(out, KIND_ROLLBACK)) {
-        promotion_release(out);
-        return ERROR_NOT_FOUND;
-    }
-    return OK;
 }
 
 /* --- releases --------------------------------------------------------------------------------- */

@@ -11,7 +11,6 @@
 struct catalog_txn;
 struct digest;
 struct environment_instant;
-struct promotion;
 struct stage;
 struct tag_interval;
 
@@ -28,12 +27,6 @@ enum rollback_effect {
 enum rollback_effect rollback_effect_of(struct catalog_txn *txn, const struct stage *stage,
                                         struct bytes repository, struct bytes tag,
                                         const struct tag_interval *then);
-
-/* The earlier rollback that would be undone if the tag got the image of `then` back: the one that
- * last moved the tag away from that image. Release *out with promotion_release().
- * ERROR_NOT_FOUND: something else moved it, or the promotion was cut from the history. */
-enum error rollback_find_undone(struct catalog_txn *txn, struct bytes repository,
-                                const struct tag_interval *then, struct promotion *out) MUST_USE;
 
 /* is_restored: it becomes current again; otherwise it is withdrawn. */
 typedef void (*rollback_visit)(void *data, const struct digest *digest, bool is_restored);

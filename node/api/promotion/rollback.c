@@ -34,28 +34,11 @@ static json_t *current_json(const struct tags_view *in, struct bytes tag)
                      image_version_json(in, &now.digest));
 }
 
-/* A user who may pull from the repository may also see the promotions into it. */
-static json_t *undone_json(const struct tags_view *in, const struct tag_interval *then)
-{
-    struct promotion undone;
-    json_t *value;
-
-    if (rollback_find_undone(in->txn, in->repository, then, &undone) != OK) {
-        return json_null();
-    }
-    value = json_pack("{s:o, s:I, s:o, s:o, s:o}", "promotion", json_of_text(undone.id), "revision",
-                      (json_int_t)undone.stage_revision, "requester",
-                      json_of_text(undone.requester), "reason", json_of_text(undone.reason), "time",
-                      json_of_time(undone.committed_ms));
-    promotion_release(&undone);
-    return value;
-}
-
 void rollback_describe_move(const struct tags_view *in, const struct tag_interval *then,
                             json_t *tag)
 {
     json_object_set_new(tag, "current", current_json(in, then->tag));
-    json_object_set_new(tag, "undoes", undone_json(in, then));
+    json_object_set_new(tag, "undoes", withdrawn_by_json(in->txn, in->repository, &then->digest));
 }
 
 /* --- tags that remain ------------------------------------------------------------------------- */
@@ -185,20 +168,21 @@ static enum error survey_newer(struct survey *survey, const struct environment_p
 static void add_release(void *data, const struct digest *digest, bool is_restored)
 {
     struct survey *survey = data;
+    struct catalog_txn *txn = survey->call->txn;
     struct access_view access;
 
     if (!survey->is_visible) {
         survey->has_hidden = true;
         return;
     }
-    exchange_view_access(survey->call->exchange, survey->call->txn, &access);
+    exchange_view_access(survey->call->exchange, txn, &access);
     json_array_append_new(
         is_restored ? survey->restored : survey->withdrawn,
-        json_pack(
-            "{s:o, s:o, s:o}", "repository", json_of_text(survey->repository), "digest",
-            json_of_digest(digest), "version",
-            image_version_json(&(struct tags_view){survey->call->txn, &access, survey->repository},
-                               digest)));
+        json_pack("{s:o, s:o, s:o, s:o*}", "repository", json_of_text(survey->repository), "digest",
+                  json_of_digest(digest), "version",
+                  image_version_json(&(struct tags_view){txn, &access, survey->repository}, digest),
+                  "undoes",
+                  is_restored ? withdrawn_by_json(txn, survey->repository, digest) : NULL));
 }
 
 static enum error survey_releases(struct survey *survey, const struct environment_part *part)

@@ -26,7 +26,7 @@ enum error rollback_survey(struct api_call *call, const struct pipeline *pipelin
  *
  *   current   {"digest", "version"} of the tag's image now; null if the tag was deleted
  *   undoes    {"promotion", "revision", "requester", "reason", "time"} of the earlier rollback that
- *             this move undoes, or null */
+ *             withdrew the image, or null */
 void rollback_describe_move(const struct tags_view *in, const struct tag_interval *then,
                             json_t *tag);
 

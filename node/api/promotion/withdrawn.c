@@ -16,6 +16,25 @@
 
 #define IMAGE_NAME_MAX (NAME_MAX_SIZE + DIGEST_TEXT_MAX + 1)
 
+json_t *withdrawn_by_json(struct catalog_txn *txn, struct bytes repository,
+                          const struct digest *digest)
+{
+    const struct withdrawal withdrawal = withdrawal_find(txn, repository, digest);
+    struct promotion rollback;
+    json_t *value;
+
+    if (!withdrawal_is_in_force(&withdrawal) ||
+        promotion_load(txn, bytes_of_string(withdrawal.promotion), &rollback) != OK) {
+        return json_null();
+    }
+    value = json_pack("{s:o, s:I, s:o, s:o, s:o}", "promotion", json_of_text(rollback.id),
+                      "revision", (json_int_t)rollback.stage_revision, "requester",
+                      json_of_text(rollback.requester), "reason", json_of_text(rollback.reason),
+                      "time", json_of_time(rollback.committed_ms));
+    promotion_release(&rollback);
+    return value;
+}
+
 /* images: an object with a key "repository@digest" for each withdrawn release. */
 static bool is_stopped(const struct pipeline *pipeline, const struct stage *stage,
                        const struct promotion *promotion, const json_t *images)
@@ -110,6 +129,27 @@ static void describe_release(struct catalog_txn *txn, const struct access_view *
     }
 }
 
+static json_t *undoes_json(struct catalog_txn *txn, const struct access_view *access,
+                           const struct promotion *rollback)
+{
+    json_t *list = json_array(), *ids = json_array();
+
+    for (size_t i = 0; i < rollback->n_items; i++) {
+        const struct promotion_item *item = &rollback->items[i];
+        json_t *undone = promotion_item_is_visible(access, item)
+                             ? withdrawn_by_json(txn, item->target, &item->root)
+                             : NULL;
+
+        if (json_is_object(undone) && !json_list_has(ids, json_member_bytes(undone, "promotion"))) {
+            json_array_append(ids, json_object_get(undone, "promotion"));
+            json_array_append(list, undone);
+        }
+        json_decref(undone);
+    }
+    json_decref(ids);
+    return list;
+}
+
 void withdrawn_describe(const struct exchange *exchange, struct catalog_txn *txn,
                         const struct promotion *promotion, json_t *document)
 {
@@ -118,7 +158,7 @@ void withdrawn_describe(const struct exchange *exchange, struct catalog_txn *txn
     const struct stage *stage = NULL;
     struct access_view access;
 
-    if (withdrawn == NULL) {
+    if (!promotion_is(promotion, KIND_ROLLBACK)) {
         return;
     }
     exchange_view_access(exchange, txn, &access);
@@ -127,8 +167,11 @@ void withdrawn_describe(const struct exchange *exchange, struct catalog_txn *txn
     for (size_t i = 0; i < json_array_size(withdrawn); i++) {
         describe_release(txn, &access, promotion, json_array_get(withdrawn, i));
     }
-    if (promotion->state == PROMOTION_OPEN &&
-        policy_load(txn, promotion->pipeline, &pipeline, NULL) == OK) {
+    if (promotion->state != PROMOTION_OPEN) {
+        return;
+    }
+    json_object_set_new(document, "undoes", undoes_json(txn, &access, promotion));
+    if (withdrawn != NULL && policy_load(txn, promotion->pipeline, &pipeline, NULL) == OK) {
         stage = pipeline_stage(pipeline, promotion->to);
     }
     if (stage != NULL) {
