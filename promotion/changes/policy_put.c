@@ -10,6 +10,7 @@
 #include "promotion/changes/policy_delete.h"
 #include "promotion/changes/retention_vote.h"
 #include "promotion/changes/scanner_vote.h"
+#include "promotion/changes/stage_rename.h"
 #include "promotion/changes/vote.h"
 #include "promotion/pipelines/pipeline_parse.h"
 #include "promotion/pipelines/policy_load.h"
@@ -66,6 +67,7 @@ static void put_in_force(const struct putting *putting, const struct policy_chan
     digest_format(&putting->pipeline->revision, now);
     automatic_begin(context, putting->pipeline);
     number = policy_save(context, putting->pipeline);
+    stage_rename_apply(context, putting->pipeline, number);
     stage_receipts_configure(context, putting->name, putting->pipeline);
     policy_change_drop(context->txn, putting->name);
     if (putting->pipeline->changes.min == 0) {
@@ -162,12 +164,13 @@ static void put(const struct putting *putting)
     pipeline_release(in_force);
 }
 
-static enum error check_document(struct catalog_txn *txn, const struct pipeline *pipeline,
-                                 struct reason *why)
+static enum error check_document(const struct command_context *context,
+                                 const struct pipeline *pipeline, struct reason *why)
 {
-    enum error error = policy_check(txn, pipeline, why);
+    enum error error = policy_check(context->txn, pipeline, why);
 
-    return error != OK ? error : stage_receipts_check(txn, pipeline, why);
+    error = error != OK ? error : stage_receipts_check(context->txn, pipeline, why);
+    return error != OK ? error : stage_rename_check(context->txn, pipeline, context->time_ms, why);
 }
 
 static void put_document(struct putting *putting, struct bytes document)
@@ -178,7 +181,7 @@ static void put_document(struct putting *putting, struct bytes document)
                                          putting->name, &pipeline, &why);
 
     if (error == OK) {
-        error = check_document(putting->context->txn, pipeline, &why);
+        error = check_document(putting->context, pipeline, &why);
     }
     putting->pipeline = pipeline;
     if (error == OK) {
@@ -312,7 +315,7 @@ static void decide(struct putting *putting, struct policy_change *change, bool i
         error = pipeline_parse(change->document, putting->name, &pipeline, &why);
     }
     if (error == OK && is_approval) {
-        error = check_document(putting->context->txn, pipeline, &why);
+        error = check_document(putting->context, pipeline, &why);
     }
     putting->pipeline = pipeline;
     if (error != OK) {

@@ -1,0 +1,90 @@
+#include "promotion/changes/policy_warnings.h"
+
+#include "base/error.h"
+#include "base/pack.h"
+#include "base/text/name.h"
+#include "promotion/changes/stage_rename.h"
+#include "promotion/pipelines/pipeline_parse.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/receipts/receipt_warnings.h"
+#include "store/catalog/command.h"
+#include "store/catalog/config/bundle.h"
+
+struct warnings {
+    json_t *list;
+    bool withdraws_receipts;
+};
+
+static void warn_of_document(struct catalog_txn *txn, struct bytes name, struct bytes document,
+                             struct warnings *warnings)
+{
+    size_t n_before = json_array_size(warnings->list);
+    struct pipeline *pipeline = NULL;
+    struct reason why;
+
+    /* A bad name or document is refused, and so changes nothing. */
+    if (!pipeline_name_is_valid(name) ||
+        (document.size > 0 && pipeline_parse(document, name, &pipeline, &why) != OK)) {
+        return;
+    }
+    receipt_warnings_add(txn, name, pipeline, warnings->list);
+    warnings->withdraws_receipts |= json_array_size(warnings->list) > n_before;
+    if (pipeline != NULL) {
+        stage_rename_warn(txn, pipeline, warnings->list);
+    }
+    pipeline_release(pipeline);
+}
+
+static void warn_of_command(struct catalog_txn *txn, struct bytes command,
+                            struct warnings *warnings)
+{
+    enum command_kind kind;
+    struct bytes body, name;
+    struct unpacker in;
+
+    if (command_body_read(command, &kind, &body) != OK) {
+        return;
+    }
+    unpack_start(&in, body);
+    if (kind == COMMAND_PIPELINE_DELETE) {
+        warn_of_document(txn, unpack_string(&in, PIPELINE_NAME_MAX), BYTES_NONE, warnings);
+    } else if (kind == COMMAND_PIPELINE_PUT) {
+        unpack_array_of(&in, 3);
+        name = unpack_string(&in, PIPELINE_NAME_MAX);
+        warn_of_document(txn, name, unpack_string(&in, PIPELINE_SIZE_MAX), warnings);
+    } else if (kind == COMMAND_SETTINGS_BUNDLE) {
+        unpack_array_of(&in, 2);
+        unpack_skip(&in);
+        for (size_t n = unpack_array(&in); n > 0; n--) {
+            warn_of_command(txn, unpack_bin(&in, body.size), warnings);
+        }
+    }
+}
+
+static json_t *unless_empty(json_t *list)
+{
+    if (json_array_size(list) > 0) {
+        return list;
+    }
+    json_decref(list);
+    return NULL;
+}
+
+json_t *policy_warnings_of_document(struct catalog_txn *txn, struct bytes name,
+                                    struct bytes document)
+{
+    struct warnings warnings = {.list = json_array()};
+
+    warn_of_document(txn, name, document, &warnings);
+    return unless_empty(warnings.list);
+}
+
+json_t *policy_warnings_of_command(struct catalog_txn *txn, struct bytes command,
+                                   bool *withdraws_receipts)
+{
+    struct warnings warnings = {.list = json_array()};
+
+    warn_of_command(txn, command, &warnings);
+    *withdraws_receipts = warnings.withdraws_receipts;
+    return unless_empty(warnings.list);
+}
