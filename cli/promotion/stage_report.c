@@ -127,11 +127,21 @@ static void print_coverage(const struct report_chain *chain, line_printer print)
               stage_report_describe_period(gap));
     }
     if (number(totals, "abridged") > 0) {
-        print("Abridged:   %lld of the releases exceeded a limit on recorded evidence",
-              number(totals, "abridged"));
+        print("Abridged:   %lld of the releases may lack evidence", number(totals, "abridged"));
+    }
+    if (number(totals, "checks_lost") > 0) {
+        print("Missing:    the reporter and link of %lld check%s", number(totals, "checks_lost"),
+              cli_plural(number(totals, "checks_lost")));
+    }
+    if (stage_report_missing_changes(report, totals) != 0) {
+        print("Missing:    changes to the pipeline");
+    }
+    if (number(totals, "pipeline_changes") > 0) {
+        print("Pipeline:   %lld change%s in this period", number(totals, "pipeline_changes"),
+              cli_plural(number(totals, "pipeline_changes")));
     }
     print("Coverage:   %s, %lld release%s",
-          report_chain_is_complete(chain) ? "complete" : "INCOMPLETE", n, cli_plural(n));
+          stage_report_is_complete(report, totals) ? "complete" : "INCOMPLETE", n, cli_plural(n));
 }
 
 static int conclude(const struct run *run)
@@ -149,8 +159,17 @@ static int conclude(const struct run *run)
     } else if (!cli_is_quiet()) {
         print_coverage(chain, cli_line);
     }
-    if (report_chain_is_complete(chain) || given.allows_incomplete) {
+    if (stage_report_is_complete(chain->report, chain->totals) || given.allows_incomplete) {
         return CLI_OK;
+    }
+    if (report_chain_has_all_releases(chain)) {
+        return cli_fail(CLI_BLOCKED,
+                        "the report lists every release, but is incomplete, because %s, or accept "
+                        "that with --allow-incomplete",
+                        number(chain->totals, "checks_lost") > 0
+                            ? "the reports of some checks were not kept. Export a later period"
+                            : "it lacks changes to the pipeline. Export it again when all nodes "
+                              "are upgraded");
     }
     if (json_array_size(chain->gaps) == 0) {
         return cli_fail(CLI_BLOCKED,
@@ -428,16 +447,17 @@ const struct cli_command cli_stage_report_commands[] = {
      "  --until TIME         list only releases before this time; default: now\n"
      "  --file FILE          write the signed JSON to this file\n"
      "  --html FILE          write a readable version to this file\n"
-     "  --allow-incomplete   exit with 0 even if releases are missing\n"
+     "  --allow-incomplete   exit with 0 even if the report is incomplete\n"
      "  --pipeline NAME      required if several pipelines have this stage\n"
      "\n"
      "Exports each promotion, rollback, import and sync, with its requester,\n"
-     "approvals, gates, checks, scans, exceptions and overrides. Without --file and\n"
-     "--html, the JSON goes to standard output. `caisson stage verify` verifies it.\n"
+     "approvals, gates, checks, scans, exceptions and overrides, and each change to\n"
+     "the pipeline. Without --file and --html, the JSON goes to standard output.\n"
+     "`caisson stage verify` verifies it.\n"
      "\n"
      "Exit codes: 0 if the report is complete; 2 if it was written, but lacks releases\n"
-     "that were removed from the history or that you may not see, or if images could\n"
-     "enter the stage without a promotion.\n"
+     "that were removed from the history or that you may not see, or the report of a\n"
+     "check, or if images could enter the stage without a promotion.\n"
      "\n"
      "Example:\n"
      "  caisson stage report prod --since 2026-11-01 --file prod.json --html prod.html\n",
@@ -447,7 +467,7 @@ const struct cli_command cli_stage_report_commands[] = {
      "\n"
      "  --public-key FILE    the output of `caisson signing-key show`\n"
      "  --html FILE          write a readable version of the verified report\n"
-     "  --allow-incomplete   exit with 0 even if releases are missing\n"
+     "  --allow-incomplete   exit with 0 even if the report is incomplete\n"
      "\n"
      "Verifies the JSON from `caisson stage report` or `caisson promotion receipt`,\n"
      "and shows what it covers. It needs no server. Get the key separately from the\n"

@@ -104,7 +104,7 @@ static enum error count_revisions(struct report_chain *chain, const json_t *page
     return OK;
 }
 
-bool report_chain_is_complete(const struct report_chain *chain)
+bool report_chain_has_all_releases(const struct report_chain *chain)
 {
     return json_array_size(chain->gaps) == 0 &&
            json_array_size(json_object_get(chain->report, "unguarded")) == 0;
@@ -115,7 +115,8 @@ static enum error take_totals(struct report_chain *chain, json_t *totals, struct
     if (chain->revision < 1 ||
         chain->revision - 1 != json_member_int(chain->report, "last_revision", -1) ||
         chain->n_releases != json_member_int(totals, "releases", -1) ||
-        json_is_true(json_object_get(totals, "is_complete")) != report_chain_is_complete(chain)) {
+        json_is_true(json_object_get(totals, "is_complete")) !=
+            report_chain_has_all_releases(chain)) {
         return fail(why, ERROR_CORRUPT, "its totals do not match the pages");
     }
     chain->totals = json_incref(totals);

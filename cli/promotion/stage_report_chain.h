@@ -35,7 +35,7 @@ enum error report_envelope_read(const json_t *envelope, const struct signed_key 
 enum error report_chain_add(struct report_chain *chain, const json_t *envelope, json_t **page,
                             struct reason *why) MUST_USE;
 /* True if no revision is missing so far, and only promotions could enter the stage. */
-bool report_chain_is_complete(const struct report_chain *chain);
+bool report_chain_has_all_releases(const struct report_chain *chain);
 void report_chain_release(struct report_chain *chain);
 
 #endif

@@ -1,3 +1,5 @@
+#include "promotion/gates/status.h"
+
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
@@ -5,9 +7,12 @@
 #include "base/text/document.h"
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gate_kind.h"
+#include "promotion/gates/gate_kinds.h"
 #include "promotion/gates/gates.h"
+#include "promotion/gates/scope.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/roster.h"
+#include "promotion/record/kept_checks.h"
 #include "promotion/record/promotion.h"
 #include "promotion/record/statuses.h"
 #include "store/catalog/access/account_name.h"
@@ -17,6 +22,7 @@
 #include "store/catalog/level.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 /* "status": checks reported about the image's digest, by the reporters that the policy trusts. Of
  * several trusted reports for one context the newest counts: a later failure revokes an earlier
@@ -260,6 +266,59 @@ static void list_steps(const struct gate_input *input, json_t *steps)
             }
         }
     }
+}
+
+struct keeping {
+    struct gate_input input;
+    struct kept_check *checks; /* NULL until a gate asks for a check. */
+    size_t n;
+    bool is_cut;
+};
+
+static void keep_item(struct keeping *keeping, const struct status_settings *settings,
+                      const struct digest *digest)
+{
+    if (keeping->checks == NULL) {
+        keeping->checks = memory_alloc(KEPT_CHECKS_MAX * sizeof *keeping->checks);
+    }
+    for (size_t i = 0; i < settings->n && !keeping->is_cut; i++) {
+        struct report report = find_report(&keeping->input, digest, &settings->contexts[i]);
+
+        keeping->is_cut = report.is_found && keeping->n == KEPT_CHECKS_MAX;
+        if (report.is_found && !keeping->is_cut) {
+            keeping->checks[keeping->n++] = (struct kept_check){*digest, report.status};
+        }
+    }
+}
+
+static void keep_gate(struct keeping *keeping, const struct gate *gate)
+{
+    const struct promotion *promotion = keeping->input.promotion;
+
+    for (size_t i = 0; i < gate->n_parts; i++) {
+        keep_gate(keeping, &gate->parts[i]);
+    }
+    for (size_t i = 0; i < promotion->n_items && gate->kind == &gate_kind_status; i++) {
+        if (scope_has_item(keeping->input.txn, gate, &promotion->items[i])) {
+            keep_item(keeping, gate->settings, &promotion->items[i].root);
+        }
+    }
+}
+
+void status_keep_checks(struct catalog_txn *txn, const struct stage *stage,
+                        const struct promotion *promotion, uint64_t now_ms)
+{
+    struct keeping keeping = {.input = {.txn = txn, .promotion = promotion, .now_ms = now_ms}};
+
+    for (size_t i = 0; i < stage->n_gates && catalog_level(txn) >= LEVEL_RELEASES; i++) {
+        if (gate_applies(stage, &stage->gates[i], promotion)) {
+            keep_gate(&keeping, &stage->gates[i]);
+        }
+    }
+    if (keeping.checks != NULL) {
+        kept_checks_save(txn, promotion->id, keeping.checks, keeping.n, !keeping.is_cut);
+    }
+    free(keeping.checks);
 }
 
 static bool can_report(struct catalog_txn *txn, const json_t *reporters)

@@ -11,8 +11,10 @@
 #include "promotion/policy/stage_tags.h"
 #include "promotion/record/apply.h"
 #include "promotion/record/attachment.h"
+#include "promotion/record/kept_checks.h"
 #include "promotion/record/kept_scans.h"
 #include "promotion/record/promotion.h"
+#include "promotion/record/revisions.h"
 #include "promotion/record/statuses.h"
 #include "promotion/record/webhook_answer.h"
 #include "promotion/releases/list_changes.h"
@@ -162,7 +164,6 @@ static bool is_needed(struct cutting *cutting, const struct promotion *promotion
 static bool precedes_needed(struct cutting *cutting, const struct promotion *promotion)
 {
     struct catalog_txn *txn = cutting->txn;
-    uint64_t revision = promotion->stage_revision;
     struct promotion next;
     struct bytes id;
     bool precedes;
@@ -170,9 +171,8 @@ static bool precedes_needed(struct cutting *cutting, const struct promotion *pro
     if (promotion->state != PROMOTION_COMMITTED) {
         return false;
     }
-    if (promotion_of_revision(txn, promotion->pipeline, promotion->to, revision + 1, &id) != OK ||
-        promotion_load(txn, id, &next) != OK) {
-        return revision == promotion_stage_revision(txn, promotion->pipeline, promotion->to);
+    if (revisions_find_next(txn, promotion, &id) != OK || promotion_load(txn, id, &next) != OK) {
+        return revisions_end_with(txn, promotion);
     }
     precedes = is_needed(cutting, &next);
     promotion_release(&next);
@@ -206,6 +206,7 @@ static void promotion_remove(struct catalog_txn *txn, struct bytes key)
                  (struct cut_mark){1, promotion.updated_ms, promotion.commit_index});
     webhook_answers_delete(txn, promotion.id);
     kept_scans_delete(txn, promotion.id);
+    kept_checks_delete(txn, promotion.id);
     promotion_delete(txn, &promotion);
     promotion_release(&promotion);
 }

@@ -116,11 +116,15 @@ def test_the_report_has_the_evidence_of_each_release(cluster, shop):
     assert first["scans"][0]["exceptions"][0]["id"] == CVE
     e2e, load = first["checks"]
     assert (e2e["report"]["reporter"], e2e["report"]["state"]) == (shop.ci[0], "success")
-    assert (load["report"], load["is_replaced"], load["trusted_reporters"]) == (None, True, [shop.ci[0]])
+    assert (load["report"]["state"], load["is_lost"], load["trusted_reporters"]) == ("success", False, [shop.ci[0]])
+    changes = [one for page in shop.pages for one in predicate_of(page)["pipeline_changes"]]
+    assert [(one["by"], len(one["gates_added"]), [gate["id"] for gate in one["gates_removed"]], one["stage_settings"])
+            for one in changes] == [(cluster.admin[0], 4, [], []),
+                                    (cluster.admin[0], 0, ["scan", "tests", "soak", "people"], ["override"])]
 
     html = (shop.folder / "report.html").read_text()
     for text in ("looks good", "incident 7", "not reachable", f"reported by <b>{shop.ci[0]}", "<mark>overridden",
-                 "&#60;script&#62;alert(&#39;x&#39;)", "\\u202e", "Coverage: complete"):
+                 "&#60;script&#62;alert(&#39;x&#39;)", "\\u202e", "Coverage: complete", "Gates removed"):
         assert text in html
     assert "unchanged since the plan was created" in html and "wanted" not in html and "(tags)" not in html
     assert "<script" not in html and "\u202e" not in html
@@ -166,6 +170,68 @@ def test_periods_without_protection_make_a_report_incomplete(cluster, shop, tmp_
     put_pipeline(cluster, two_stages(name))
     assert reasons() == ["open", "absent", "absent"]
     report(0, since=report(2)[1]["unguarded"][-1]["until"])
+
+
+def staged(name, stage="test", wildcard="*"):
+    document = two_stages(name)
+    for one in document["stages"]:
+        one["repos"] = one["repos"][:-1] + wildcard
+    document["stages"][1]["name"] = stage
+    return document
+
+
+def export(cluster, name, stage):
+    return predicate_of(cluster.call(1, f"/api/v1/environments/{stage}/report?pipeline={name}&since=1d").json()["page"])
+
+
+@pytest.mark.parametrize("stage, wildcard, is_pushed, settings, reasons", [
+    ("eu", "*", False, ["name"], []),
+    ("test", "**", False, ["repositories"], []),
+    ("eu", "**", False, ["name", "repositories"], []),
+    ("test", "**", True, ["repositories"], ["absent"]),
+])
+def test_a_report_survives_a_new_name_and_a_wider_pattern(cluster, stage, wildcard, is_pushed, settings, reasons):
+    name = put_pipeline(cluster, staged(new_name()))
+    cluster.push_image(1, f"dev/{name}/web", "1", name)
+    caisson.expect(ask(cluster, 1, name, "dev", "test", "1"), 200)
+    if is_pushed:
+        cluster.push_image(1, f"test/{name}/deep/web", "1", name)
+    put_pipeline(cluster, staged(name, stage, wildcard))
+    page = export(cluster, name, stage)
+    assert ([one["to"] for one in page["releases"]], page["totals"]["is_complete"]) == (["test"], not reasons)
+    assert [one["reason"] for one in page["report"]["unguarded"]] == reasons
+    last = page["pipeline_changes"][-1]
+    assert (last["stage_before"], last["stage"], last["stage_settings"]) == ("test", stage, settings)
+
+
+def test_a_renamed_stage_is_rolled_back(cluster, tmp_path):
+    name = put_pipeline(cluster, staged(new_name()))
+    for version in ("1.0.0", "2.0.0"):
+        cluster.push_image(1, f"dev/{name}/web", version, name + version)
+        caisson.expect(ask(cluster, 1, name, "dev", "test", version), 200)
+    (tmp_path / "pipeline.json").write_text(json.dumps(staged(name, "eu")))
+    assert "is renamed to eu" in command.run(cluster, "pipeline", "apply", "-f", tmp_path / "pipeline.json", "--yes")
+    command.run(cluster, "rollback", "eu", "--pipeline", name, "--to-revision", "1", "--delete-tags", "--reason", "bad",
+                "--yes", "--wait", "20s")
+    command.run(cluster, "stage", "report", "eu", "--pipeline", name, "--since", "1d", "--html", tmp_path / "r.html")
+    html = (tmp_path / "r.html").read_text()
+    for text in ("Revision 3: rollback", "<dt>Withdrawn", f"<dt>Deleted tags</dt><dd><b>test/{name}/web:2.0.0",
+                 "renamed from test to eu", "Coverage: complete"):
+        assert text in html
+
+
+@pytest.mark.slow
+def test_changes_to_the_pipeline_continue_on_the_next_page(cluster, shop, tmp_path):
+    name = new_name()
+    for i in range(4):
+        people = [f"user-{i}-{k:040}" for k in range(60)]
+        put_pipeline(cluster, two_stages(name) | {"groups": {f"team-{k}": people for k in range(25)}})
+    said = command.run(cluster, "stage", "report", "test", "--pipeline", name, "--since", "1d",
+                       "--file", tmp_path / "r.json")
+    pages = json.loads((tmp_path / "r.json").read_text())
+    assert len(pages) > 1 and "4 changes in this period" in said and "complete" in verify(shop, pages)
+    assert [(one["number"], one["pipeline_settings"]) for page in pages for one in predicate_of(page)[
+        "pipeline_changes"]] == [(1, []), (2, ["groups"]), (3, ["groups"]), (4, ["groups"])]
 
 
 def test_a_rollback_is_a_release(cluster):

@@ -22,6 +22,7 @@
 #include "promotion/evidence/signature.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
+#include "promotion/record/revisions.h"
 #include "promotion/record/signing_key.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/cut_marks.h"
@@ -130,14 +131,17 @@ static enum error position_begin(struct api_call *call, struct bytes pipeline,
     first = (json_int_t)first_revision_since(call, pipeline, since_ms);
     last = (json_int_t)last_revision_before(call, pipeline, until_ms);
     *out = json_pack("{s:{s:s, s:o, s:o, s:o, s:o, s:I, s:I, s:o, s:o, s:I}, s:i, s:n, s:I, "
-                     "s:{s:i, s:i, s:i, s:i}}",
+                     "s:{s:i, s:i, s:i, s:i, s:i, s:i}}",
                      "report", "cluster", call->worker->self->cluster, "pipeline",
                      json_of_text(pipeline), "stage", json_of_text(call->name), "since",
                      json_of_time(since_ms), "until", json_of_time(until_ms), "first_revision",
                      first, "last_revision", last, "created", json_of_time(now_ms), "created_by",
                      json_of_text(call->actor), "raft_index",
                      (json_int_t)catalog_txn_index(call->txn), "page", 1, "previous", "revision",
-                     first, "totals", "releases", 0, "abridged", 0, "cut", 0, "hidden", 0);
+                     first, "totals", "releases", 0, "abridged", 0, "cut", 0, "hidden", 0,
+                     "checks_lost", 0, "pipeline_changes", 0);
+    stage_report_add_changes(call->txn, pipeline, since_ms, until_ms,
+                             json_object_get(*out, "report"));
     stage_report_add_periods(call->txn, pipeline, stage, since_ms, until_ms,
                              json_object_get(*out, "report"));
     return OK;
@@ -201,14 +205,19 @@ static enum error position_read(struct api_call *call, struct bytes pipeline, st
 struct page {
     struct api_call *call;
     struct bytes pipeline;
-    json_t *releases, *gaps, *totals;
+    json_t *releases, *gaps, *changes, *totals;
     struct report_policy policy;
     size_t work;
 };
 
+static void add_to(json_t *object, const char *key, int64_t n)
+{
+    json_object_set_new(object, key, json_integer(json_member_int(object, key, 0) + n));
+}
+
 static void count(json_t *object, const char *key)
 {
-    json_object_set_new(object, key, json_integer(json_member_int(object, key, 0) + 1));
+    add_to(object, key, 1);
 }
 
 static void add_gap(struct page *page, json_int_t revision, const char *reason)
@@ -244,6 +253,7 @@ static void add_revision(struct page *page, json_int_t revision)
         json_t *release = stage_report_release(call->txn, &promotion, &page->policy);
 
         count(page->totals, "releases");
+        add_to(page->totals, "checks_lost", json_member_int(release, "checks_lost", 0));
         if (json_is_true(json_object_get(release, "is_abridged"))) {
             count(page->totals, "abridged");
         }
@@ -251,9 +261,29 @@ static void add_revision(struct page *page, json_int_t revision)
         json_array_append_new(page->releases, release);
     } else {
         add_gap(page, revision, "hidden");
-        page->work += HIDDEN_WORK * (promotion.n_items + 1);
+        page->work += HIDDEN_WORK * (promotion_size(&promotion) + 1);
     }
     promotion_release(&promotion);
+}
+
+static bool has_room(const struct page *page)
+{
+    return page->work + page->policy.parsed < PAGE_WORK && !background_is_canceled();
+}
+
+/* The totals count the changes that earlier pages have listed. */
+static void add_changes(struct page *page, const json_t *report)
+{
+    while (stage_report_missing_changes(report, page->totals) > 0 && has_room(page)) {
+        int64_t number = json_member_int(report, "first_change", 1) +
+                         json_member_int(page->totals, "pipeline_changes", 0);
+        json_t *change = stage_report_change(page->call->txn, page->pipeline, page->call->name,
+                                             (uint64_t)number, &page->work);
+
+        count(page->totals, "pipeline_changes");
+        page->work += json_dumpb(change, NULL, 0, JSON_COMPACT);
+        json_array_append_new(page->changes, change);
+    }
 }
 
 /* Returns the predicate, and advances the revision and the totals of the position. */
@@ -262,16 +292,16 @@ static json_t *page_json(struct api_call *call, struct bytes pipeline, json_t *p
     json_t *report = json_object_get(position, "report"), *totals = NULL;
     json_int_t revision = json_member_int(position, "revision", 0);
     json_int_t last = json_member_int(report, "last_revision", 0);
-    struct page page = {call, pipeline, json_array(), json_array(),
-                        json_object_get(position, "totals")};
+    struct page page = {call,         pipeline,     json_array(),
+                        json_array(), json_array(), json_object_get(position, "totals")};
 
-    while (revision <= last && page.work + page.policy.parsed < PAGE_WORK &&
-           !background_is_canceled()) {
+    while (revision <= last && has_room(&page)) {
         add_revision(&page, revision++);
     }
+    add_changes(&page, report);
     json_decref(page.policy.document);
     json_object_set_new(position, "revision", json_integer(revision));
-    if (revision > last) {
+    if (revision > last && stage_report_missing_changes(report, page.totals) == 0) {
         size_t n_unguarded = json_array_size(json_object_get(report, "unguarded"));
 
         totals = json_copy(page.totals);
@@ -281,10 +311,10 @@ static json_t *page_json(struct api_call *call, struct bytes pipeline, json_t *p
                                          json_member_int(totals, "cut", 0) == 0 &&
                                          json_member_int(totals, "hidden", 0) == 0));
     }
-    return json_pack("{s:O, s:I, s:O, s:o, s:o, s:o*}", "report", report, "page",
+    return json_pack("{s:O, s:I, s:O, s:o, s:o, s:o, s:o*}", "report", report, "page",
                      (json_int_t)json_member_int(position, "page", 0), "previous",
                      json_object_get(position, "previous"), "releases", page.releases, "gaps",
-                     page.gaps, "totals", totals);
+                     page.gaps, "pipeline_changes", page.changes, "totals", totals);
 }
 
 /* The subject stands for the report as a whole. */

@@ -110,6 +110,17 @@ static void add_item(struct buffer *out, const json_t *item)
     }
 }
 
+static void add_withdrawn(struct buffer *out, const json_t *image)
+{
+    add(out, image, "<b>{repository}</b> <code>{digest}</code>");
+    add_if(out, image, "version", ", version <b>{version}</b>");
+}
+
+static void add_deleted_tag(struct buffer *out, const json_t *tag)
+{
+    add(out, tag, "<b>{repository}:{tag}</b>, previously <code>{digest}</code>");
+}
+
 static void add_plan_note(struct buffer *out, const json_t *decision)
 {
     if (!json_is_true(json_object_get(decision, "is_for_this_plan"))) {
@@ -166,9 +177,14 @@ static void add_check(struct buffer *out, const json_t *check)
         add_if(out, report, "url", " <code>{url}</code>");
         return;
     }
-    buffer_append_string(out, json_is_true(json_object_get(check, "is_replaced"))
-                                  ? "the report is unknown, because a later one replaced it"
-                                  : "no report is stored");
+    if (json_is_true(json_object_get(check, "is_replaced"))) {
+        buffer_append_string(out,
+                             "<mark>the report is unknown, because a later one replaced it</mark>");
+    } else if (json_is_true(json_object_get(check, "is_lost"))) {
+        buffer_append_string(out, "<mark>the report was removed from the history</mark>");
+    } else {
+        buffer_append_string(out, "no report is stored");
+    }
     add(out, check, "; the gate accepted reports only from {trusted_reporters}");
 }
 
@@ -227,10 +243,13 @@ static void add_scan(struct buffer *out, const json_t *scan)
 }
 
 static const struct release_part {
-    const char *key, *title, *if_empty;
+    const char *key, *title;
+    const char *if_empty; /* NULL: an empty part is left out. */
     void (*add)(struct buffer *out, const json_t *entry);
 } release_parts[] = {
     {"items", "Images", "none", add_item},
+    {"withdrawn", "Withdrawn", NULL, add_withdrawn},
+    {"deleted_tags", "Deleted tags", NULL, add_deleted_tag},
     {"approvals", "Approvals", "none", add_approval},
     {"overrides", "Overrides", "none", add_override},
     {"gates", "Gates", "none were evaluated", add_gate},
@@ -266,6 +285,9 @@ static void add_release(struct buffer *out, const json_t *release)
         const struct release_part *part = &release_parts[i];
         const json_t *list = json_object_get(release, part->key);
 
+        if (json_array_size(list) == 0 && part->if_empty == NULL) {
+            continue;
+        }
         buffer_print(out, "<dt>%s</dt>", part->title);
         if (json_array_size(list) == 0) {
             buffer_print(out, "<dd>%s</dd>", part->if_empty);
@@ -296,6 +318,43 @@ static void add_gap(struct buffer *out, const json_t *gap)
                              ? "They were removed from the history, and may be in the period."
                              : "The user who exported the report may not see all their images.");
     buffer_append_string(out, "</p></section>\n");
+}
+
+static void add_gate_list(struct buffer *out, const json_t *gates, const char *title)
+{
+    for (size_t i = 0; i < json_array_size(gates); i++) {
+        buffer_append_string(out, i == 0 ? title : "");
+        add(out, json_array_get(gates, i), "<dd><b>{id}</b> ({type})</dd>");
+    }
+}
+
+static void add_change(struct buffer *out, const json_t *change)
+{
+    const json_t *before = json_object_get(change, "stage_before");
+    const json_t *after = json_object_get(change, "stage");
+
+    add(out, change,
+        "<section><h2>Version {number} of the pipeline at {time}</h2><dl>"
+        "<dt>Put in force by</dt><dd><b>{by}</b></dd>");
+    if (json_is_null(json_object_get(change, "agreed"))) {
+        buffer_append_string(out, "<dt>Approved by</dt><dd>The audit trail no longer shows whether "
+                                  "anybody voted for it.</dd>");
+    }
+    add_if(out, change, "agreed", "<dt>Approved by</dt><dd><b>{agreed}</b></dd>");
+    if (!json_equal(before, after)) {
+        add(out, change,
+            json_is_null(before) ? "<dt>Stage</dt><dd>added as {stage}</dd>"
+            : json_is_null(after)
+                ? "<dt>Stage</dt><dd><mark>removed</mark></dd>"
+                : "<dt>Stage</dt><dd>renamed from {stage_before} to {stage}</dd>");
+    }
+    add_gate_list(out, json_object_get(change, "gates_added"), "<dt>Gates added</dt>");
+    add_gate_list(out, json_object_get(change, "gates_removed"),
+                  "<dt><mark>Gates removed</mark></dt>");
+    add_gate_list(out, json_object_get(change, "gates_changed"), "<dt>Gates changed</dt>");
+    add_if(out, change, "stage_settings", "<dt>Stage settings</dt><dd>{stage_settings}</dd>");
+    add_if(out, change, "pipeline_settings", "<dt>Other settings</dt><dd>{pipeline_settings}</dd>");
+    buffer_append_string(out, "</dl></section>\n");
 }
 
 static void add_header(struct buffer *out, const json_t *report, struct bytes key)
@@ -330,12 +389,21 @@ static void add_coverage(struct buffer *out, const json_t *report, const json_t 
 {
     const json_t *periods = json_object_get(report, "unguarded");
 
-    add(out, totals,
-        json_is_true(json_object_get(totals, "is_complete"))
-            ? "</main><footer><h2>Coverage: complete</h2><p>Every release of the period is listed."
-            : "</main><footer><h2><mark>Coverage: incomplete</mark></h2><p>Images may have "
-              "entered the stage that this report does not list.");
+    buffer_append_string(out, stage_report_is_complete(report, totals)
+                                  ? "</main><footer><h2>Coverage: complete</h2>"
+                                  : "</main><footer><h2><mark>Coverage: incomplete</mark></h2>");
+    buffer_append_string(
+        out, json_is_true(json_object_get(totals, "is_complete"))
+                 ? "<p>Every release of the period is listed."
+                 : "<p>Images may have entered the stage that this report does not list.");
     add(out, totals, "</p><ul><li>Releases in this report: {releases}</li>");
+    add_if(out, totals, "pipeline_changes",
+           "<li>Changes to the pipeline, listed after the releases: {pipeline_changes}</li>");
+    if (stage_report_missing_changes(report, totals) != 0) {
+        buffer_append_string(out, "<li>Some changes to the pipeline are not listed.</li>");
+    }
+    add_if(out, totals, "checks_lost",
+           "<li>Checks whose reporter and link are no longer known: {checks_lost}</li>");
     add_if(out, totals, "cut", "<li>Removed from the history: {cut}</li>");
     add_if(out, totals, "hidden", "<li>Hidden from the user who exported it: {hidden}</li>");
     for (size_t i = 0; i < json_array_size(periods); i++) {
@@ -350,6 +418,7 @@ void stage_report_html(const json_t *page, struct bytes key, struct buffer *out)
 {
     const json_t *releases = json_object_get(page, "releases"),
                  *gaps = json_object_get(page, "gaps");
+    const json_t *changes = json_object_get(page, "pipeline_changes");
     size_t i = 0, k = 0;
 
     if (json_member_int(page, "page", 0) == 1) {
@@ -366,6 +435,9 @@ void stage_report_html(const json_t *page, struct bytes key, struct buffer *out)
             add_gap(out, gap);
             k++;
         }
+    }
+    for (i = 0; i < json_array_size(changes); i++) {
+        add_change(out, json_array_get(changes, i));
     }
     if (json_object_get(page, "totals") != NULL) {
         add_coverage(out, json_object_get(page, "report"), json_object_get(page, "totals"));

@@ -13,14 +13,16 @@
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/repository_record.h"
+#include "store/catalog/name.h"
 
+#include <stdio.h>
 #include <string.h>
 
 /* Every page and every cursor has the list, so it is short. */
 #define PERIODS_MAX 8u
 /* These limit the time of one request. */
 #define PARSED_MAX       ((size_t)4 << 20) /* Bytes of pipeline documents. */
-#define RECORDS_MAX      50000u            /* Revisions and audit records. */
+#define RECORDS_MAX      50000u            /* Revisions, audit records and repositories. */
 #define REPOSITORIES_MAX 20000u
 
 /* The walk goes from the newest revision of the pipeline back to the start of the report. */
@@ -34,6 +36,9 @@ struct walk {
         uint64_t since_ms, until_ms;
     } periods[PERIODS_MAX]; /* Newest first. */
     size_t n_periods, parsed, n_records;
+    /* The result of oldest_outside() for the last pattern, since patterns seldom change. */
+    char pattern[NAME_MAX_SIZE + 1];
+    uint64_t oldest_ms;
 };
 
 /* If there is no room, the oldest period grows, and its reason becomes "unknown". */
@@ -41,7 +46,7 @@ static void add_period(struct walk *walk, const char *reason, uint64_t since_ms,
 {
     struct period *last = walk->n_periods > 0 ? &walk->periods[walk->n_periods - 1] : NULL;
 
-    if (reason == NULL || until_ms <= walk->since_ms || since_ms >= walk->until_ms) {
+    if (until_ms <= walk->since_ms || since_ms >= walk->until_ms) {
         return;
     }
     since_ms = since_ms > walk->since_ms ? since_ms : walk->since_ms;
@@ -56,54 +61,79 @@ static void add_period(struct walk *walk, const char *reason, uint64_t since_ms,
     }
 }
 
-/* Returns NULL if this revision allowed only promotions into the stage's repositories. */
-static const char *reason_of_revision(struct walk *walk, const struct policy_record *record)
+/* The time when the oldest of the stage's repositories was created that an earlier pattern does not
+ * match. Returns UINT64_MAX if there is none, and 0 if there are too many to search. */
+static uint64_t oldest_outside(struct walk *walk, const struct repository_pattern *earlier)
+{
+    const struct repository_pattern *pattern = &walk->stage->repos;
+    struct repository_record record;
+    struct bytes name, capture;
+
+    if (bytes_equal(earlier->text, pattern->text)) {
+        return UINT64_MAX;
+    }
+    if (bytes_equal_string(earlier->text, walk->pattern)) {
+        return walk->oldest_ms;
+    }
+    snprintf(walk->pattern, sizeof walk->pattern, BYTES_FMT, BYTES_ARG(earlier->text));
+    walk->oldest_ms = UINT64_MAX;
+    REPOSITORY_FOR_EACH_UNDER (name, walk->txn, pattern->prefix) {
+        if (++walk->n_records > RECORDS_MAX) {
+            walk->oldest_ms = 0;
+            break;
+        }
+        if (repository_pattern_match(pattern, name, &capture) &&
+            !repository_pattern_match(earlier, name, &capture) &&
+            catalog_repository(walk->txn, name, &record) == OK &&
+            record.created_ms < walk->oldest_ms) {
+            walk->oldest_ms = record.created_ms;
+        }
+    }
+    return walk->oldest_ms;
+}
+
+/* The stage as an earlier document has it, under any name; NULL if it does not. */
+static const struct stage *find_stage(const struct walk *walk, const struct policy_record *record,
+                                      const struct pipeline *pipeline)
+{
+    for (size_t i = 0; i < pipeline->n_stages; i++) {
+        if (stage_report_is_same_stage(walk->txn, record, bytes_of_string(pipeline->stages[i].name),
+                                       bytes_of_string(walk->stage->name))) {
+            return &pipeline->stages[i];
+        }
+    }
+    return NULL;
+}
+
+/* Adds the time in which this revision allowed more than promotions into the stage's repositories.
+ * It was in force until end_ms. */
+static void judge_revision(struct walk *walk, const struct policy_record *record, uint64_t end_ms)
 {
     const struct stage *stage;
     struct pipeline *pipeline;
-    const char *reason;
     struct reason why;
 
     walk->parsed += record->document.size;
     if (walk->parsed > PARSED_MAX ||
         pipeline_parse(record->document, walk->pipeline, &pipeline, &why) != OK) {
-        return "unknown";
+        add_period(walk, "unknown", record->time_ms, end_ms);
+        return;
     }
-    stage = pipeline_stage(pipeline, bytes_of_string(walk->stage->name));
-    if (stage == NULL || !bytes_equal(stage->repos.text, walk->stage->repos.text)) {
-        reason = "absent";
+    stage = find_stage(walk, record, pipeline);
+    if (stage == NULL || !repository_pattern_overlap(&stage->repos, &walk->stage->repos)) {
+        add_period(walk, "absent", record->time_ms, end_ms);
+    } else if (!stage->is_promotion_only) {
+        add_period(walk, "open", record->time_ms, end_ms);
     } else {
-        reason = stage->is_promotion_only ? NULL : "open";
+        /* A narrower pattern only matters once a repository exists that it left out. */
+        uint64_t oldest_ms = oldest_outside(walk, &stage->repos);
+
+        if (oldest_ms < end_ms) {
+            add_period(walk, oldest_ms == 0 ? "unknown" : "absent",
+                       oldest_ms > record->time_ms ? oldest_ms : record->time_ms, end_ms);
+        }
     }
     pipeline_release(pipeline);
-    return reason;
-}
-
-static bool is_event(const struct walk *walk, const struct audit_record *event, const char *kind)
-{
-    return bytes_equal_string(event->kind, kind) && bytes_equal(event->pipeline, walk->pipeline);
-}
-
-/* Returns the number of the audit record that put the revision into force, or 0 if it is not found.
- * *has_previous becomes true if it says that the revision replaced another one. */
-static uint64_t find_change(struct walk *walk, const struct policy_record *record,
-                            bool *has_previous)
-{
-    struct audit_record event;
-    json_t *details;
-
-    AUDIT_FOR_EACH (event, walk->txn, audit_last_before(walk->txn, record->time_ms)) {
-        if (event.index > record->index || ++walk->n_records > RECORDS_MAX) {
-            break;
-        }
-        if (event.index == record->index && is_event(walk, &event, "policy.changed") &&
-            json_parse(event.details, AUDIT_DETAILS_MAX, &details, NULL) == OK) {
-            *has_previous = json_member_bytes(details, "previous").size > 0;
-            json_decref(details);
-            return event.number;
-        }
-    }
-    return 0;
 }
 
 /* The revisions do not show that the pipeline was deleted between two of them; only the audit trail
@@ -111,10 +141,12 @@ static uint64_t find_change(struct walk *walk, const struct policy_record *recor
 static uint64_t add_deletion(struct walk *walk, const struct policy_record *before,
                              const struct policy_record *after)
 {
-    bool has_previous = false;
-    uint64_t number = find_change(walk, after, &has_previous);
+    uint64_t number = 0;
+    json_t *details = stage_report_find_audit(walk->txn, after, &number);
+    bool has_previous = json_member_bytes(details, "previous").size > 0;
     struct audit_record event;
 
+    json_decref(details);
     if (has_previous) {
         return after->time_ms;
     }
@@ -122,7 +154,8 @@ static uint64_t add_deletion(struct walk *walk, const struct policy_record *befo
         if (number == 0 || event.index <= before->index || ++walk->n_records > RECORDS_MAX) {
             break;
         }
-        if (is_event(walk, &event, "policy.deleted")) {
+        if (bytes_equal_string(event.kind, "policy.deleted") &&
+            bytes_equal(event.pipeline, walk->pipeline)) {
             add_period(walk, "absent", event.time_ms, after->time_ms);
             return event.time_ms;
         }
@@ -158,7 +191,7 @@ static void walk_back(struct walk *walk, struct policy_record record)
 
     for (;;) {
         if (record.time_ms < walk->until_ms && end_ms > walk->since_ms) {
-            add_period(walk, reason_of_revision(walk, &record), record.time_ms, end_ms);
+            judge_revision(walk, &record, end_ms);
         }
         if (record.time_ms <= walk->since_ms || record.number == 1) {
             break;

@@ -6,14 +6,18 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "base/memory.h"
 #include "promotion/gates/scope.h"
 #include "promotion/policy/policy.h"
+#include "promotion/record/kept_checks.h"
 #include "promotion/record/kept_scans.h"
 #include "promotion/record/promotion.h"
 #include "promotion/record/statuses.h"
 #include "promotion/views/view.h"
 
-#define CHECKS_MAX 400u /* In one release; further ones are counted. */
+#include <stdlib.h>
+
+#define CHECKS_MAX KEPT_CHECKS_MAX /* In one release; further ones are counted. */
 
 /* --- the gates of that time ------------------------------------------------------------------- */
 
@@ -40,7 +44,7 @@ static bool find_policy(struct catalog_txn *txn, const struct promotion *promoti
            digest_equal(&out->revision, &promotion->policy_revision);
 }
 
-static const json_t *find_named(const json_t *list, const char *key, struct bytes name)
+const json_t *stage_report_find(const json_t *list, const char *key, struct bytes name)
 {
     for (size_t i = 0; i < json_array_size(list); i++) {
         if (bytes_equal(json_member_bytes(json_array_get(list, i), key), name)) {
@@ -65,7 +69,7 @@ static const json_t *stage_then(struct catalog_txn *txn, const struct promotion 
         policy->number = record.number;
         policy->parsed += record.document.size;
     }
-    return find_named(json_object_get(policy->document, "stages"), "name", promotion->to);
+    return stage_report_find(json_object_get(policy->document, "stages"), "name", promotion->to);
 }
 
 /* --- checks ----------------------------------------------------------------------------------- */
@@ -74,36 +78,63 @@ struct checks {
     struct catalog_txn *txn;
     const struct promotion *promotion;
     json_t *list;
-    json_int_t n_omitted;
+    json_int_t n_omitted, n_lost;
+    struct kept_check *kept;
+    size_t n_kept;
+    bool is_all_kept;
+    bool has_passed; /* The current gate passed, and is not one of several alternatives. */
 };
 
-/* Only the newest report of each reporter is stored. If one of them is later than the commit, it
- * may have replaced the one that the gate saw, which is then unknown. */
-static json_t *check_json(const struct checks *checks, const struct promotion_item *item,
+static void keep_newer(const struct status_record *status, const json_t *context,
+                       const json_t *trusted, struct status_record *newest)
+{
+    if (bytes_equal(status->context, json_member_bytes(context, "name")) &&
+        json_list_has(trusted, status->reporter) && status->time_ms >= newest->time_ms) {
+        *newest = *status;
+    }
+}
+
+/* Its time is 0 if there is none. Where the promotion did not keep its reports, only the newest of
+ * each reporter is known, which may be later than the commit. */
+static struct status_record find_report(const struct checks *checks, const struct digest *digest,
+                                        const json_t *context, const json_t *trusted)
+{
+    struct status_record status, newest = {.time_ms = 0};
+
+    for (size_t i = 0; i < checks->n_kept; i++) {
+        if (digest_equal(&checks->kept[i].digest, digest)) {
+            keep_newer(&checks->kept[i].status, context, trusted, &newest);
+        }
+    }
+    if (newest.time_ms == 0 && !checks->is_all_kept) {
+        STATUS_FOR_EACH (status, checks->txn, digest) {
+            keep_newer(&status, context, trusted, &newest);
+        }
+    }
+    return newest;
+}
+
+static json_t *check_json(struct checks *checks, const struct promotion_item *item,
                           const json_t *context)
 {
     json_t *one = json_object_get(context, "reporter"), *report = NULL;
     json_t *trusted = one != NULL ? json_pack("[O]", one)
                                   : json_incref(json_object_get(context, "reporters"));
-    struct status_record status, newest = {.time_ms = 0};
-    bool is_replaced;
+    struct status_record status = find_report(checks, &item->root, context, trusted);
+    bool is_replaced = status.time_ms > checks->promotion->committed_ms, is_lost;
 
-    STATUS_FOR_EACH (status, checks->txn, &item->root) {
-        if (bytes_equal(status.context, json_member_bytes(context, "name")) &&
-            json_list_has(trusted, status.reporter) && status.time_ms >= newest.time_ms) {
-            newest = status;
-        }
+    if (status.time_ms > 0 && !is_replaced) {
+        report = json_pack("{s:o, s:s, s:o, s:o}", "reporter", json_of_text(status.reporter),
+                           "state", status_state_name(status.state), "url",
+                           json_of_text(status.url), "time", json_of_time(status.time_ms));
     }
-    is_replaced = newest.time_ms > checks->promotion->committed_ms;
-    if (newest.time_ms > 0 && !is_replaced) {
-        report = json_pack("{s:o, s:s, s:o, s:o}", "reporter", json_of_text(newest.reporter),
-                           "state", status_state_name(newest.state), "url",
-                           json_of_text(newest.url), "time", json_of_time(newest.time_ms));
-    }
-    return json_pack("{s:O?, s:o, s:o, s:o?, s:o?, s:b}", "context",
+    /* A gate that passed had a report, which was then cut from the history. */
+    is_lost = is_replaced || (report == NULL && checks->has_passed && !checks->is_all_kept);
+    checks->n_lost += is_lost;
+    return json_pack("{s:O?, s:o, s:o, s:o?, s:o?, s:b, s:b}", "context",
                      json_object_get(context, "name"), "repository", json_of_text(item->target),
                      "digest", json_of_digest(&item->root), "trusted_reporters", trusted, "report",
-                     report, "is_replaced", (int)is_replaced);
+                     report, "is_replaced", (int)is_replaced, "is_lost", (int)is_lost);
 }
 
 /* gate: as the pipeline's document has it. outer: the same gate, or the gate "any" around it. An
@@ -141,13 +172,21 @@ static void set_checks(struct catalog_txn *txn, const struct promotion *promotio
                        const json_t *stage, json_t *release)
 {
     const json_t *outcomes = json_object_get(release, "gates");
-    struct checks checks = {txn, promotion, json_array(), 0};
+    struct checks checks = {.txn = txn,
+                            .promotion = promotion,
+                            .list = json_array(),
+                            .kept = memory_alloc(KEPT_CHECKS_MAX * sizeof *checks.kept)};
 
+    checks.n_kept = kept_checks_load(txn, promotion->id, checks.kept, &checks.is_all_kept);
     for (size_t i = 0; i < json_array_size(outcomes); i++) {
-        json_t *id = json_object_get(json_array_get(outcomes, i), "id");
-        const json_t *gate = find_named(json_object_get(stage, "gates"), "id", json_bytes(id));
+        const json_t *outcome = json_array_get(outcomes, i), *id = json_object_get(outcome, "id");
+        const json_t *gate =
+            stage_report_find(json_object_get(stage, "gates"), "id", json_bytes(id));
         const json_t *parts = json_object_get(gate, "gates");
 
+        checks.has_passed = parts == NULL &&
+                            bytes_equal_string(json_member_bytes(outcome, "result"), "pass") &&
+                            json_member_bytes(outcome, "code").size == 0;
         add_checks(&checks, gate, gate);
         for (size_t k = 0; k < json_array_size(parts); k++) {
             add_checks(&checks, json_array_get(parts, k), gate);
@@ -155,6 +194,8 @@ static void set_checks(struct catalog_txn *txn, const struct promotion *promotio
     }
     json_object_set_new(release, "checks", checks.list);
     json_object_set_new(release, "checks_omitted", json_integer(checks.n_omitted));
+    json_object_set_new(release, "checks_lost", json_integer(checks.n_lost));
+    free(checks.kept);
 }
 
 /* --- the release ------------------------------------------------------------------------------ */
@@ -169,7 +210,8 @@ static bool omits_evidence(const json_t *release)
         }
     }
     return json_member_int(release, "scans_omitted", 0) > 0 ||
-           json_member_int(release, "checks_omitted", 0) > 0;
+           json_member_int(release, "checks_omitted", 0) > 0 ||
+           json_member_int(release, "checks_lost", 0) > 0;
 }
 
 json_t *stage_report_release(struct catalog_txn *txn, const struct promotion *promotion,
