@@ -16,9 +16,9 @@
 #include "promotion/record/hold_records.h"
 #include "promotion/record/image_walk.h"
 #include "promotion/record/promotion.h"
+#include "promotion/record/subcharts.h"
 #include "promotion/releases/presence.h"
 #include "store/catalog/changes.h"
-#include "store/catalog/content/artifact_kind.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/level.h"
@@ -29,21 +29,17 @@
 
 /* "chart-images": each image that a Helm chart declares is in the target stage, or in the same
  * promotion. Charts declare images in annotations of Chart.yaml, which Helm copies into the
- * manifest from version 3.12 on.
+ * manifest from version 3.12 on. From LEVEL_RELEASES on, its subcharts must declare theirs, too.
  *
  * Readers of a promotion may lack permission for the repositories of those images. So a text quotes
  * only the chart, and names the chart's repository, by which it is hidden together with the chart.
  * It is the same whether a repository, a tag or a digest is missing. */
 
-#define CHARTS_MAX           PROMOTION_ITEMS_MAX
-#define IMAGES_MAX           10000u /* Of all charts in a promotion. */
-#define ANNOTATIONS_READ_MAX (1024u * 1024)
-#define FULL_NAME_MAX        512u
+#define CHARTS_MAX    PROMOTION_ITEMS_MAX
+#define IMAGES_MAX    10000u /* Of all charts in a promotion. */
+#define FULL_NAME_MAX 512u
 /* Helm sets this annotation whenever it copies those of Chart.yaml. */
 #define TITLE "org.opencontainers.image.title"
-
-/* The annotations of Artifact Hub, of Helm's proposal HIP-15, and of Bitnami. */
-static const char *const list_names[] = {"artifacthub.io/images", "helm.sh/images", "images"};
 
 struct chart_settings {
     const json_t *registries; /* The hosts by which charts refer to this registry, or NULL. */
@@ -217,7 +213,8 @@ struct chart_walk {
     const struct gate_input *input;
     const struct chart_settings *settings;
     struct gate_outcome *out;
-    struct bytes chart; /* The repository of the current chart. */
+    struct bytes chart;   /* The repository of the current chart. */
+    const char *subchart; /* The name of the subchart that is being checked, or NULL. */
     size_t n_charts, n_images, n_external, n_missing, n_empty;
     size_t reads_left;
     bool has_quarantines;
@@ -360,12 +357,28 @@ static void read_list(struct chart_walk *walk, const char *name, const json_t *l
     if (line > 0 && out->result != GATE_FAIL) {
         gate_refuse(out, GATE_FAIL, "CHART_IMAGES_UNREADABLE");
         snprintf(out->text, sizeof out->text,
-                 "the chart %.*s has an error in line %zu of its annotation %s",
-                 BYTES_ARG(walk->chart), line, name);
+                 "the chart %.*s has an error in line %zu of its annotation %s%s%s",
+                 BYTES_ARG(walk->chart), line, name, walk->subchart != NULL ? " in subchart " : "",
+                 walk->subchart != NULL ? walk->subchart : "");
         snprintf(out->next, sizeof out->next,
                  "write the annotation as a YAML block list in which each entry has one line "
                  "\"image: REFERENCE\", then push and promote the chart again");
     }
+}
+
+/* Checks the images in the annotations. Returns true if there are none, and nothing has failed. */
+static bool lacks_images(struct chart_walk *walk, const json_t *annotations)
+{
+    size_t n_before = walk->n_images;
+
+    for (size_t i = 0; i < CHART_LISTS_N; i++) {
+        const json_t *list = json_object_get(annotations, chart_list_names[i]);
+
+        if (list != NULL) {
+            read_list(walk, chart_list_names[i], list);
+        }
+    }
+    return walk->out->result != GATE_FAIL && walk->n_images == n_before;
 }
 
 /* Without the title, the manifest does not show what Chart.yaml declares. */
@@ -390,10 +403,9 @@ static void check_empty(struct chart_walk *walk, bool has_title)
 static void check_chart(struct chart_walk *walk, struct bytes text)
 {
     struct gate_outcome *out = walk->out;
-    size_t n_before = walk->n_images;
     json_t *annotations = NULL;
 
-    if (text.size > 0 && (json_parse(text, ANNOTATIONS_READ_MAX, &annotations, NULL) != OK ||
+    if (text.size > 0 && (json_parse(text, CHART_ANNOTATIONS_MAX, &annotations, NULL) != OK ||
                           !json_is_object(annotations))) {
         gate_refuse(out, GATE_FAIL, "CHART_IMAGES_UNREADABLE");
         snprintf(out->text, sizeof out->text,
@@ -402,32 +414,89 @@ static void check_chart(struct chart_walk *walk, struct bytes text)
         snprintf(out->next, sizeof out->next,
                  "shorten the annotations in Chart.yaml, then push and promote the chart again");
     }
-    for (size_t i = 0; i < sizeof list_names / sizeof list_names[0]; i++) {
-        const json_t *list = json_object_get(annotations, list_names[i]);
-
-        if (list != NULL) {
-            read_list(walk, list_names[i], list);
-        }
-    }
-    if (out->result != GATE_FAIL && walk->n_images == n_before) {
+    if (lacks_images(walk, annotations)) {
         check_empty(walk, json_object_get(annotations, TITLE) != NULL);
     }
     json_decref(annotations);
+}
+
+static void check_subchart(struct chart_walk *walk, const json_t *subchart)
+{
+    const char *name = json_member_string(subchart, "name");
+    struct gate_outcome *out = walk->out;
+    bool is_empty;
+
+    walk->subchart = name != NULL ? name : "?";
+    is_empty = lacks_images(walk, json_object_get(subchart, "annotations"));
+    if (is_empty && walk->settings->allows_empty) {
+        walk->n_empty++;
+    } else if (is_empty) {
+        gate_refuse(out, GATE_FAIL, "CHART_IMAGES_INCOMPLETE");
+        snprintf(out->text, sizeof out->text,
+                 "the list of images of the chart %.*s is incomplete, because its subchart %s "
+                 "declares none",
+                 BYTES_ARG(walk->chart), walk->subchart);
+        snprintf(
+            out->next, sizeof out->next,
+            "list the subchart's images in the annotation artifacthub.io/images of its "
+            "Chart.yaml; if it has none, or the chart lists them, set allow_empty in the gate");
+    }
+    walk->subchart = NULL;
+}
+
+static void check_subcharts(struct chart_walk *walk, const struct image_manifest *chart)
+{
+    struct gate_outcome *out = walk->out;
+    json_t *description = NULL;
+    const json_t *subcharts;
+    struct bytes text;
+
+    if (!subcharts_find(walk->input->txn, chart, walk->input->now_ms, &text)) {
+        if (out->result == GATE_PASS) {
+            gate_refuse(out, GATE_PENDING, "CHART_NOT_READ");
+            snprintf(out->text, sizeof out->text,
+                     "the chart %.*s has not been searched for subcharts yet",
+                     BYTES_ARG(walk->chart));
+            snprintf(out->next, sizeof out->next,
+                     "wait a moment; this promotion then continues automatically");
+        }
+        return;
+    }
+    subcharts = json_parse(text, SUBCHARTS_TEXT_MAX, &description, NULL) == OK
+                    ? json_object_get(description, "subcharts")
+                    : NULL;
+    if (!json_is_array(subcharts)) {
+        gate_refuse(out, GATE_FAIL, "CHART_IMAGES_INCOMPLETE");
+        snprintf(out->text, sizeof out->text,
+                 "the subcharts of the chart %.*s cannot be read, because its archive is %s",
+                 BYTES_ARG(walk->chart),
+                 bytes_equal_string(json_member_bytes(description, "error"), "too_large")
+                     ? "too large"
+                     : "damaged");
+        snprintf(
+            out->next, sizeof out->next,
+            "package the chart with helm package, or split it; then push and promote it again");
+    }
+    for (size_t i = 0; i < json_array_size(subcharts) && out->result != GATE_FAIL; i++) {
+        check_subchart(walk, json_array_get(subcharts, i));
+    }
+    json_decref(description);
 }
 
 static void visit_manifest(void *data, const struct image_manifest *manifest)
 {
     struct chart_walk *walk = data;
 
-    if (walk->out->result == GATE_FAIL || manifest->is_index ||
-        !(artifact_is_taken_as(manifest->record, BYTES_LITERAL("chart")) ||
-          (artifact_has_unknown_config(manifest->record) && !image_is_attestation(manifest)))) {
+    if (walk->out->result == GATE_FAIL || !subcharts_is_chart(manifest)) {
         return;
     }
     if (++walk->n_charts > CHARTS_MAX) {
         refuse_too_many(walk);
-    } else {
-        check_chart(walk, manifest->record->annotations);
+        return;
+    }
+    check_chart(walk, manifest->record->annotations);
+    if (walk->out->result != GATE_FAIL && catalog_level(walk->input->txn) >= LEVEL_RELEASES) {
+        check_subcharts(walk, manifest);
     }
 }
 

@@ -12,6 +12,10 @@
 
 #define ALPHANUMERIC "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 
+/* Those of Artifact Hub, of Helm's proposal HIP-15, and of Bitnami. */
+const char *const chart_list_names[CHART_LISTS_N] = {"artifacthub.io/images", "helm.sh/images",
+                                                     "images"};
+
 /* Returns the number of bytes at the start of the text that are in the set. */
 static size_t span(struct bytes text, const char *set)
 {

@@ -14,6 +14,7 @@
 #include "promotion/releases/level_8.h"
 #include "promotion/releases/list_changes.h"
 #include "promotion/releases/releases.h"
+#include "promotion/retention/declared_images.h"
 #include "promotion/retention/explain.h"
 #include "store/catalog/content/image_cursor.h"
 #include "store/catalog/content/manifests.h"
@@ -117,6 +118,7 @@ void protection_close(struct protection *protection)
         protection->releases = NULL;
     }
     digest_set_release(&protection->revisions);
+    digest_set_release(&protection->declared);
     pipeline_release(protection->pipeline);
     protection->pipeline = NULL;
     buffer_release(&protection->parts);
@@ -349,6 +351,32 @@ static bool find_current(const struct protection *protection, const struct diges
     return true;
 }
 
+/* The search reads the whole stage, so it is the last one. An image that has lost its tags was
+ * checked at that time. */
+static enum protection_reason find_chart(struct protection *protection, struct bytes tag,
+                                         const struct digest *digest, struct reason *why)
+{
+    if (protection->releases == NULL || tag.size == 0) {
+        return PROTECTION_NONE;
+    }
+    if (!protection->has_declared) {
+        protection->has_declared = true;
+        protection->has_all_declared =
+            declared_images_find(protection->txn, protection->pipeline, protection->stage,
+                                 protection->repository, &protection->declared);
+    }
+    if (digest_set_has(&protection->declared, digest)) {
+        explain(why, "a chart in stage %s declares it", protection->stage->name);
+        return PROTECTION_STAGE;
+    }
+    if (!protection->has_all_declared) {
+        explain(why, "stage %s is too large to search it for charts that declare the image",
+                protection->stage->name);
+        return PROTECTION_HOLD;
+    }
+    return PROTECTION_NONE;
+}
+
 /* --- holds ------------------------------------------------------------------------------------ */
 
 /* Does a manifest of the image refer to the digest? Also true if the walk stopped short. */
@@ -427,5 +455,6 @@ enum protection_reason protection_find(struct protection *protection, struct byt
     if (find_revision(protection, tag, digest, why)) {
         return PROTECTION_REVISION;
     }
-    return find_current(protection, digest, why) ? PROTECTION_STAGE : PROTECTION_NONE;
+    return find_current(protection, digest, why) ? PROTECTION_STAGE
+                                                 : find_chart(protection, tag, digest, why);
 }

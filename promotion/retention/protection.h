@@ -20,7 +20,7 @@ enum protection_reason {
     PROTECTION_NONE,      /* None: the rules decide. */
     PROTECTION_LEASE,     /* It runs somewhere, or is pinned. */
     PROTECTION_PROMOTION, /* A promotion of it is open. */
-    PROTECTION_STAGE,     /* A later stage has it, or it is current or has a channel in its own. */
+    PROTECTION_STAGE,     /* A later stage has it, or its own stage still uses it. */
     PROTECTION_REVISION,  /* Its stage can be rolled back to it. */
     PROTECTION_HOLD,      /* A freeze or a quarantine covers it, or its repository is read-only. */
 };
@@ -42,6 +42,9 @@ struct protection {
     /* The manifests in pinned indexes, gathered when the first tag needs them. */
     struct buffer parts;
     bool has_parts, has_all_parts;
+    /* The images that the charts of its stage declare, gathered in the same way. */
+    struct digest_set declared;
+    bool has_declared, has_all_declared;
 };
 
 void protection_open(struct catalog_txn *txn, struct bytes repository, uint64_t now_ms,

@@ -1,4 +1,5 @@
 """Promotions that wait for images elsewhere: in all stages of a list in `from`, or those that a Helm chart declares."""
+import gzip
 import json
 import sys
 
@@ -13,6 +14,21 @@ from pipelines import PROMOTIONS, new_name, put_pipeline, two_stages
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 import conda_tool  # noqa: E402
 import scanning  # noqa: E402
+
+
+def packed(files):
+    return gzip.compress(scanning.tar_of({f"shop/{path}": content for path, content in files.items()}), mtime=0)
+
+
+def push_chart_of(cluster, name, tag, image, archive):
+    """Pushes a chart that declares one image, without Helm."""
+    chart = scanning.artifact(b"{}", [archive], "application/vnd.cncf.helm.config.v1+json",
+                              "application/vnd.cncf.helm.chart.content.v1.tar+gzip")
+    manifest = json.loads(cluster.call(
+        1, f"/v2/dev/{name}/chart/manifests/{scanning.push(cluster, f'dev/{name}/chart:plain', chart)}").body)
+    manifest["annotations"] = {"images": f"- image: {image}"}
+    caisson.expect(cluster.call(1, f"/v2/dev/{name}/chart/manifests/{tag}", "PUT", json.dumps(manifest).encode(),
+                                {"Content-Type": manifest["mediaType"]}), 201)
 
 
 def regions(cluster, **more):
@@ -81,13 +97,7 @@ def test_a_chart_waits_for_images_that_are_rolled_back_or_quarantined(cluster):
     put_pipeline(cluster, two_stages(name, [{"id": "chart", "type": "chart-images"}]))
 
     def promote_chart(version):
-        chart = scanning.artifact(b"{}", [version.encode()], "application/vnd.cncf.helm.config.v1+json",
-                                  "application/vnd.cncf.helm.chart.content.v1.tar+gzip")
-        manifest = json.loads(cluster.call(
-            1, f"/v2/dev/{name}/chart/manifests/{scanning.push(cluster, f'dev/{name}/chart:plain', chart)}").body)
-        manifest["annotations"] = {"images": f"- image: dev/{name}/web:{version}"}
-        caisson.expect(cluster.call(1, f"/v2/dev/{name}/chart/manifests/{version}", "PUT",
-                                    json.dumps(manifest).encode(), {"Content-Type": manifest["mediaType"]}), 201)
+        push_chart_of(cluster, name, version, f"dev/{name}/web:{version}", packed({"values.yaml": version.encode()}))
         return command.run(cluster, "promote", f"dev/{name}/chart:{version}", code=3)
 
     for version in ("1.0.0", "2.0.0"):
@@ -102,6 +112,36 @@ def test_a_chart_waits_for_images_that_are_rolled_back_or_quarantined(cluster):
     assert "is quarantined in stage test" in promote_chart("1.0.0")
     command.run(cluster, "hold", "delete", hold["id"], "--reason", "good", "--yes")
     await_tag(cluster, f"test/{name}/chart", "1.0.0")
+
+
+def subchart(image=None):
+    return b"name: db\n" + (f"annotations:\n  images: |\n    - image: {image}\n".encode() if image else b"")
+
+
+@pytest.mark.slow
+def test_subcharts_declare_their_images_too(cluster):
+    name = new_name()
+    gate = {"id": "chart", "type": "chart-images", "external": ["docker.io/library/redis"]}
+    bare = packed({"charts/db/Chart.yaml": subchart()})
+    rows = [
+        (packed({"charts/db/Chart.yaml": subchart("redis")}), {}, 0, ""),
+        (packed({"charts/db/Chart.yaml": subchart(f"dev/{name}/db:1")}), {}, 3, "db:1, which is neither in stage"),
+        (packed({"charts/db/Chart.yaml": subchart("mariadb")}), {}, 2, "mariadb, which is not an image of"),
+        (packed({"charts/db/Chart.yaml": subchart("[")}), {}, 2, "annotation images in subchart db"),
+        (packed({"charts/common/Chart.yaml": b"type: library", "files/Chart.yaml": subchart(),
+                 "charts/_old/Chart.yaml": subchart()}), {}, 0, ""),
+        (packed({f"charts/{'a' * 120}/charts/db/Chart.yaml": subchart()}), {}, 2, "subchart db declares none"),
+        (packed({"charts/db-1.tgz": packed({"Chart.yaml": subchart()})}), {}, 2, "subchart db declares none"),
+        (packed({"charts/db/Chart.yaml": b"name: ["}), {}, 2, "its archive is damaged"),
+        (packed({"charts/db/Chart.yaml": subchart("a" * 70000)}), {}, 2, "its archive is too large"),
+        (bare, {}, 2, "subchart db declares none"),
+        (bare, {"allow_empty": True}, 0, ""),
+        (bare[:40], {"allow_empty": True}, 2, "its archive is damaged"),
+    ]
+    for i, (archive, settings, code, text) in enumerate(rows):
+        put_pipeline(cluster, two_stages(name, [gate | settings]))
+        push_chart_of(cluster, name, i, "redis", archive)
+        assert text in command.run(cluster, "promote", f"dev/{name}/chart:{i}", code=code), i
 
 
 def test_a_rollback_does_not_wait_for_the_sources(cluster):
@@ -186,3 +226,12 @@ def test_a_chart_from_helm_travels_with_its_images(cluster, tmp_path):
     for options in ((), ("--tag", "stable", "--strict")):
         values = command.run(cluster, *lockfile, "--format", "helm", *options)
         assert f"test/{name}/web" in values and "shop" not in values
+
+    # Helm copies no annotation of a subchart into the manifest, whether it is a folder or an archive.
+    (tmp_path / "db").mkdir()
+    (tmp_path / "db" / "Chart.yaml").write_bytes(b"apiVersion: v2\nversion: 1.0.0\n" + subchart())
+    must(helm, "package", tmp_path / "db", "--destination", tmp_path / "shop" / "charts", home=tmp_path)
+    assert "subchart db declares none" in command.run(cluster, "promote", *push_chart("5.0.0", "images"), code=2)
+    (tmp_path / "db" / "Chart.yaml").write_bytes(b"apiVersion: v2\nversion: 1.0.0\n" + subchart(f"dev/{name}/db:1"))
+    must(helm, "package", tmp_path / "db", "--destination", tmp_path / "shop" / "charts", home=tmp_path)
+    assert "db:1, which is neither" in command.run(cluster, "promote", *push_chart("6.0.0", "images"), code=3)
