@@ -2,6 +2,7 @@
 
 #include "base/json.h"
 #include "cli/scans/package_list.h"
+#include "cli/scans/zip_files.h"
 #include "promotion/evidence/scan_gaps.h"
 
 #include <stdio.h>
@@ -232,6 +233,7 @@ struct trivy_log {
         *unnamed;   /* How often it looked in vain for each file name. The log has no path there. */
     json_t *missed; /* The paths of the archives that are not identified. */
     bool has_skipped; /* Some of them are of kinds that it does not open. */
+    bool has_zip_files;
 };
 
 /* A line is "TIME\tLEVEL\t[PART] MESSAGE\tKEY=\"VALUE\" ...". Values have no tab or line break. */
@@ -256,6 +258,8 @@ static void read_trivy_line(struct bytes line, const struct tool_listing *listin
     } else if (contains(message, "Skipping path") && is_skipped_archive(quoted(line, "path=\""))) {
         add_archive(log->missed, quoted(line, "path=\""));
         log->has_skipped = true;
+    } else if (contains(message, "Skipping path") && zip_files_is_zip(quoted(line, "path=\""))) {
+        log->has_zip_files = true;
     } else if (contains(message, "[dpkg] Invalid version") ||
                contains(message, "[apk] Invalid version")) {
         scan_gaps_add(gaps, SCAN_GAP_UNREAD_SYSTEM,
@@ -336,6 +340,41 @@ static void compare_with_list(const json_t *list, struct trivy_log *log)
     json_decref(listed);
 }
 
+static bool is_any_archive(struct bytes path)
+{
+    return is_java_archive(path) || is_skipped_archive(path);
+}
+
+static void add_zipped_archives(const char *layout, struct trivy_log *log, json_t *gaps)
+{
+    size_t n_before = json_object_size(log->missed), i;
+    char text[SCAN_GAP_TEXT_MAX + 1];
+    const json_t *names, *name;
+    struct reason why = {""};
+    struct buffer inner;
+    const char *path;
+    json_t *found;
+
+    if (zip_files_search(layout, is_any_archive, &found, &why) != OK) {
+        snprintf(text, sizeof text, "ZIP files could not be searched for Java archives: %.140s",
+                 why.text);
+        scan_gaps_add(gaps, SCAN_GAP_UNIDENTIFIED_ARCHIVES, text);
+    }
+    buffer_init(&inner, SIZE_MAX / 8);
+    json_object_foreach(found, path, names)
+    {
+        json_array_foreach(names, i, name)
+        {
+            buffer_clear(&inner);
+            buffer_print(&inner, "%s:%s", path, json_string_value(name));
+            add_archive(log->missed, buffer_view(&inner));
+        }
+    }
+    log->has_skipped = log->has_skipped || json_object_size(log->missed) > n_before;
+    buffer_release(&inner);
+    json_decref(found);
+}
+
 void coverage_of_trivy(const struct tool_listing *listing, json_t *gaps)
 {
     struct trivy_log log = {
@@ -345,6 +384,9 @@ void coverage_of_trivy(const struct tool_listing *listing, json_t *gaps)
         read_trivy_line(take_until(&rest, '\n'), listing, &log, gaps);
     }
     compare_with_list(listing->list, &log);
+    if (log.has_zip_files) {
+        add_zipped_archives(listing->layout, &log, gaps);
+    }
     report_archives(log.missed,
                     log.has_skipped           ? "; Trivy opens only JAR, WAR, EAR and PAR files"
                     : listing->has_java_index ? ""

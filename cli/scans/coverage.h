@@ -19,16 +19,18 @@ struct tool_listing {
     json_t *list;     /* From package_list_read(). */
     struct bytes log; /* The tool's stderr. */
     bool has_java_index;
+    const char *layout; /* The directory with the image, from fetch_image(). */
 };
 
-/* Trivy cannot read the package databases of these systems, nor Java archives of these kinds, which
- * Grype opens. It would not mention them. It does log each file that it is told to skip, so this
- * argument shows whether an image has one. */
+/* Trivy cannot read the package databases of these systems, nor Java archives of these kinds or
+ * in ZIP files, which Grype opens. It would not mention them. It does log each file that it is told
+ * to skip, so this argument shows whether an image has one. */
 #define COVERAGE_TRIVY_SKIPS                                                                       \
     "--skip-files=var/lib/pacman/local/*/desc,var/db/pkg/*/*/CONTENTS,var/db/xbps/pkgdb-*,"        \
     "usr/lib/opkg/status,var/lib/opkg/status,var/lib/pkgtools/packages/*,"                         \
     "nix/store/*/lib/libc.so.6,gnu/store/*/lib/libc.so.6,"                                         \
-    "**/*.hpi,**/*.jpi,**/*.nar,**/*.sar,**/*.kar,**/*.far,**/*.rar,**/*.lpkg"
+    "**/*.hpi,**/*.jpi,**/*.nar,**/*.sar,**/*.kar,**/*.far,**/*.rar,**/*.lpkg,"                    \
+    "**/*.[zZ][iI][pP]"
 
 /* The log must be that of --debug. This also notes in the list which release of Alpine the image
  * takes its packages from. */

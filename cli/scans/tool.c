@@ -577,8 +577,8 @@ static enum error log_alpine(const struct tool *tool, struct sandbox_call call, 
 
 /* The first step: *list is the caller's in any case, and has the gaps. */
 static enum error list_packages(const struct tool *tool, struct sandbox_call call,
-                                bool has_java_index, const json_t *known_gaps, json_t **list,
-                                struct reason *why)
+                                struct tool_listing listing, const json_t *known_gaps,
+                                json_t **list, struct reason *why)
 {
     struct buffer log;
     enum error error;
@@ -591,8 +591,9 @@ static enum error list_packages(const struct tool *tool, struct sandbox_call cal
     if (error == OK) {
         json_t *gaps = json_deep_copy(known_gaps);
 
-        tool->driver->find_gaps(&(struct tool_listing){*list, buffer_view(&log), has_java_index},
-                                gaps);
+        listing.list = *list;
+        listing.log = buffer_view(&log);
+        tool->driver->find_gaps(&listing, gaps);
         package_list_set_gaps(*list, gaps);
         json_decref(gaps);
     }
@@ -605,6 +606,7 @@ enum error tool_scan_image(const struct tool *tool, struct tool_database *databa
                            const json_t *gaps, struct tool_result *result, struct reason *why)
 {
     struct sandbox_call call = call_of(tool, database, tool->driver->list);
+    const struct tool_listing listing = {.has_java_index = java_index != NULL, .layout = layout};
     char java[PATH_MAX + sizeof "/" JAVA_FOLDER];
     struct buffer text;
     json_t *list;
@@ -617,7 +619,7 @@ enum error tool_scan_image(const struct tool *tool, struct tool_database *databa
         call.mounts[2] = (struct sandbox_mount){java, DATABASE "/" JAVA_FOLDER, false};
     }
     call.start_ms = clock_monotonic_ms();
-    error = list_packages(tool, call, java_index != NULL, gaps, &list, why);
+    error = list_packages(tool, call, listing, gaps, &list, why);
     if (error != OK) {
         json_decref(list);
         return error;

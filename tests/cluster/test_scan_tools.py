@@ -1,5 +1,6 @@
 """What workers make of databases and of odd images: with the stand-in, and in the long run with Trivy and Grype."""
 import contextlib
+import gzip
 import io
 import json
 import re
@@ -130,6 +131,30 @@ def test_one_archive_does_not_vouch_for_another(site):
     else:
         assert site.gaps(plugins) == {}
     assert site.gaps(whole) == {}
+
+
+@pytest.mark.parametrize("site", REAL, indirect=True)
+def test_java_archives_in_zip_files(site):
+    def push(tag, *more):
+        config, base = scanning.image(scanning.GOOD, seed="zip").blobs
+        config, layers = json.loads(config), [scanning.tar_of(files) for files in more]
+        config["rootfs"]["diff_ids"] += [caisson.digest_of(one) for one in layers]
+        return site.push(tag, scanning.artifact(json.dumps(config).encode(), [base, *map(gzip.compress, layers)]))
+
+    java = {"opt/dist.ZIP": zip_of({"README": "", "lib/cart-1.0.jar": jar()})}
+    other = zip_of({"Europe/Berlin": "TZif"})
+    rows = [(True, java), (True, java, {"opt/.wh.dist": b""}), (False, {"/go/zoneinfo.zip": other}, {}),
+            (False, java, {"opt/.wh.dist.ZIP": b""}), (False, java, {".wh.opt": b""}),
+            (False, java, {"opt/.wh..wh..opq": b""}), (False, java, {"opt/dist.ZIP": other})]
+    digests = [push(str(i), *layers) for i, (_, *layers) in enumerate(rows)]
+    lower = push("lower", {"dist.zip": java["opt/dist.ZIP"]})
+    site.push_database(OF_JAVA)
+    site.once()
+    if site.tool == "grype":
+        assert site.gaps(lower) == {} and "cart" in site.command("scan", "show", f"{site.repository}:lower", "--sbom")
+        return
+    assert "dist.zip:lib/cart-1.0.jar" in site.gaps(lower)["unidentified_archives"]
+    assert [bool(site.gaps(digest)) for digest in digests] == [row[0] for row in rows]
 
 
 @pytest.mark.parametrize("site", REAL, indirect=True)
