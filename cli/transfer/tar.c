@@ -26,6 +26,7 @@
 
 struct reader {
     int descriptor;
+    bool is_layer;
     uint64_t at, end; /* end: size of the file. */
     uint8_t block[TAR_BLOCK];
     /* Values from extensions, for the next entry. */
@@ -174,6 +175,7 @@ static enum error read_entry(struct reader *in, struct tar_entry *entry, tar_vis
     if (!in->has_path) {
         tar_block_path(in->block, in->path);
     }
+    path += in->is_layer ? strspn(path, "/") : 0;
     while (path[0] == '.' && path[1] == '/') {
         path += 2 + strspn(path + 2, "/");
     }
@@ -232,9 +234,10 @@ enum error tar_check_start(int descriptor, struct reason *why)
                                                                                : error;
 }
 
-enum error tar_read(int descriptor, tar_visit visit, void *data, struct reason *why)
+static enum error read_all(int descriptor, bool is_layer, tar_visit visit, void *data,
+                           struct reason *why)
 {
-    struct reader in = {.descriptor = descriptor};
+    struct reader in = {.descriptor = descriptor, .is_layer = is_layer};
     struct tar_entry entry = {.path = NULL};
     struct stat status;
     enum error error = OK;
@@ -243,7 +246,7 @@ enum error tar_read(int descriptor, tar_visit visit, void *data, struct reason *
         return fail(why, ERROR_UNSUPPORTED, "it is not a seekable file");
     }
     in.end = (uint64_t)status.st_size;
-    while (error == OK) {
+    while (error == OK && !(is_layer && in.at >= in.end)) {
         size_t n = 0;
 
         error = durable_read_at(descriptor, in.block, TAR_BLOCK, in.at, &n, why);
@@ -262,6 +265,16 @@ enum error tar_read(int descriptor, tar_visit visit, void *data, struct reason *
         }
     }
     return error;
+}
+
+enum error tar_read(int descriptor, tar_visit visit, void *data, struct reason *why)
+{
+    return read_all(descriptor, false, visit, data, why);
+}
+
+enum error tar_read_layer(int descriptor, tar_visit visit, void *data, struct reason *why)
+{
+    return read_all(descriptor, true, visit, data, why);
 }
 
 /* --- writing ---------------------------------------------------------------------------------- */

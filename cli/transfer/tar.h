@@ -29,6 +29,9 @@ typedef enum error (*tar_visit)(void *data, const struct tar_entry *entry, struc
  * files; ERROR_INVALID: a path that is absolute or has ".."; ERROR_CORRUPT: damaged or truncated,
  * even between two entries. */
 enum error tar_read(int descriptor, tar_visit visit, void *data, struct reason *why) MUST_USE;
+/* The same for a layer of an image. As container engines do, it ignores a slash at the start of a
+ * path, and does not require the marker at the end. */
+enum error tar_read_layer(int descriptor, tar_visit visit, void *data, struct reason *why) MUST_USE;
 /* Does the file begin with the header of an entry? ERROR_UNSUPPORTED. */
 enum error tar_check_start(int descriptor, struct reason *why) MUST_USE;
 
