@@ -11,6 +11,7 @@
 #include "node/core/control/control.h"
 #include "node/core/log_time.h"
 #include "node/core/worker.h"
+#include "node/promoter/subcharts_read.h"
 #include "node/scans/blob_load.h"
 #include "promotion/evaluation/evidence_record.h"
 #include "promotion/evaluation/evidence_wanted.h"
@@ -23,6 +24,7 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/finding_records.h"
 #include "promotion/record/image_walk.h"
+#include "promotion/record/subcharts.h"
 #include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
@@ -48,7 +50,7 @@
  * task is over.
  *
  * A task for an excerpt loads the findings of a scan, answers the gate's question in the pool, and
- * proposes scan.record. */
+ * proposes scan.record. A task for a chart loads it like evidence, and describes its subcharts. */
 
 /* The layers to load are found in the catalog's record of the manifest, before that is parsed: at
  * most LAYERS_MAX, none larger than EVIDENCE_BLOB_MAX, and LAYERS_BYTES_MAX in total. If the
@@ -188,6 +190,20 @@ static void propose(struct verify *verify)
     propose_result(verify, &command);
 }
 
+static void propose_subcharts(struct verify *verify)
+{
+    struct buffer command;
+    struct command_id id;
+
+    command_id_make(&id);
+    buffer_init(&command, COMMAND_SIZE_MAX);
+    command_subcharts_record(&command, &id, BYTES_LITERAL("caisson"),
+                             bytes_of_string(verify->wanted.pipeline->name),
+                             &task_of(verify)->subject, buffer_view(&verify->excerpt));
+    buffer_release(&verify->excerpt);
+    propose_result(verify, &command);
+}
+
 /* --- verifying -------------------------------------------------------------------------------- */
 
 /* Runs in libuv's pool, like everything below up to verified_cb(). */
@@ -235,6 +251,11 @@ static void verify_work(struct pool_work *work)
         .manifest = bytes_of(verify->blobs[0].data, verify->blobs[0].size),
         .now_ms = verify->now_ms};
 
+    if (task->is_chart) {
+        buffer_init(&verify->excerpt, SUBCHARTS_TEXT_MAX);
+        subcharts_read(&source, &verify->excerpt);
+        return;
+    }
     evidence_facts_init(&verify->found);
     verify->is_cut = false;
     verify->status = evidence_verify(&source, verify->trust, &verify->found, &verify->why);
@@ -251,6 +272,10 @@ static void verified_cb(struct pool_work *work)
 {
     struct verify *verify = container_of(work, struct verify, work);
 
+    if (task_of(verify)->is_chart) {
+        propose_subcharts(verify);
+        return;
+    }
     /* An attachment that is not evidence is recorded, too, without findings. */
     if (verify->status == OK || verify->status == ERROR_UNSUPPORTED) {
         propose(verify);
@@ -455,7 +480,7 @@ static void open_work(struct pool_work *work)
     struct verify *verify = container_of(work, struct verify, work);
     const struct pipeline *pipeline = verify->wanted.pipeline;
 
-    if (pipeline == NULL) { /* Excerpts need no keys. */
+    if (pipeline == NULL || pipeline->trust == NULL) { /* Excerpts and charts need no keys. */
         verify->trust = NULL;
         verify->status = OK;
         return;

@@ -14,6 +14,7 @@
 #include "promotion/record/apply.h"
 #include "promotion/record/finding_records.h"
 #include "promotion/record/findings.h"
+#include "promotion/record/subcharts.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/level.h"
@@ -113,9 +114,31 @@ void command_evidence_record(struct buffer *out, const struct command_id *id, st
     free(kept.facts);
 }
 
+void command_subcharts_record(struct buffer *out, const struct command_id *id, struct bytes actor,
+                              struct bytes pipeline, const struct digest *chart,
+                              struct bytes description)
+{
+    const struct digest trust = subcharts_trust();
+    struct evidence_fact fact = {.subject = *chart,
+                                 .evidence = *chart,
+                                 .format = EVIDENCE_UNSIGNED,
+                                 .trust_revision = finding_trust_number(&trust),
+                                 .verifier_revision = EVIDENCE_VERIFIER_REVISION,
+                                 .details = description};
+    const struct evidence_facts found = {.facts = &fact, .n_facts = 1};
+
+    command_evidence_record(out, id, actor,
+                            &(struct finding_record){.pipeline = pipeline,
+                                                     .trust = trust,
+                                                     .subject = *chart,
+                                                     .evidence = *chart,
+                                                     .found = &found,
+                                                     .level = LEVEL_RELEASES});
+}
+
 unsigned evidence_record_level(void)
 {
-    return EVIDENCE_REPORTS_LEVEL;
+    return LEVEL_RELEASES; /* For the subcharts of a chart. */
 }
 
 /* --- applying --------------------------------------------------------------------------------- */
@@ -186,11 +209,15 @@ static enum error read_recording(struct unpacker *body, struct recording *out)
 static enum error check_recording(struct catalog_txn *txn, const struct recording *recording,
                                   struct reason *why)
 {
+    const struct digest of_subcharts = subcharts_trust();
+    bool needs_keys = catalog_level(txn) < LEVEL_RELEASES ||
+                      !digest_equal(&recording->place.trust, &of_subcharts);
     struct pipeline *pipeline = NULL;
     struct blob_record blob;
     enum error error = policy_load(txn, recording->pipeline, &pipeline, why);
 
-    if (error == OK && !digest_equal(&pipeline->trust_revision, &recording->place.trust)) {
+    if (error == OK && needs_keys &&
+        !digest_equal(&pipeline->trust_revision, &recording->place.trust)) {
         error = fail(why, ERROR_CONFLICT, "the keys of pipeline %.*s were changed in the meantime",
                      BYTES_ARG(recording->pipeline));
     }

@@ -21,6 +21,10 @@ struct finding_record {
 /* ERROR_CONFLICT: the pipeline's keys changed meanwhile, or a newer verifier is in use. */
 void command_evidence_record(struct buffer *out, const struct command_id *id, struct bytes actor,
                              const struct finding_record *record);
+/* The same command for the description of a chart (promotion/record/subcharts.h). */
+void command_subcharts_record(struct buffer *out, const struct command_id *id, struct bytes actor,
+                              struct bytes pipeline, const struct digest *chart,
+                              struct bytes description);
 
 /* The highest feature level that its facts may need to be understood. */
 unsigned evidence_record_level(void);

@@ -18,12 +18,15 @@
 #include "promotion/record/findings.h"
 #include "promotion/record/image_walk.h"
 #include "promotion/record/promotion.h"
+#include "promotion/record/subcharts.h"
 #include "store/catalog/content/manifests.h"
+#include "store/catalog/level.h"
 #include "store/catalog/scans/scans.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 struct search {
     struct catalog_txn *txn;
@@ -75,6 +78,35 @@ static void visit_manifest(void *data, const struct image_manifest *manifest)
         out->n += search->filter == NULL || search->filter(search->data, search->trust, task);
     }
     findings_release(&findings);
+}
+
+static void visit_chart(void *data, const struct image_manifest *manifest)
+{
+    const struct search *search = data;
+    struct evidence_wanted *out = search->out;
+    struct evidence_task *task = &out->tasks[out->n];
+    struct bytes unused;
+
+    if (out->n < search->max && subcharts_is_chart(manifest) &&
+        !is_listed(out, manifest->digest, manifest->digest) &&
+        !subcharts_find(search->txn, manifest, search->now_ms, &unused)) {
+        snprintf(task->repository, sizeof task->repository, "%.*s", BYTES_ARG(search->repository));
+        task->subject = task->evidence = *manifest->digest;
+        task->is_chart = true;
+        out->n++;
+    }
+}
+
+/* The outcome of a gate "any" does not show the types of its parts. */
+static bool may_judge_charts(struct catalog_txn *txn, const struct evaluation *evaluation)
+{
+    for (size_t i = 0; i < evaluation->n_gates; i++) {
+        if (strcmp(evaluation->gates[i].type, gate_kind_chart_images.name) == 0 ||
+            strcmp(evaluation->gates[i].type, gate_kind_any.name) == 0) {
+            return catalog_level(txn) >= LEVEL_RELEASES;
+        }
+    }
+    return false;
 }
 
 static void add_question(void *data, const struct scan_record *row, json_t *question,
@@ -129,19 +161,21 @@ void evidence_wanted_add_excerpts(struct catalog_txn *txn, const struct pipeline
 }
 
 static void find(struct catalog_txn *txn, const struct promotion *promotion,
-                 const struct evaluation *evaluation, uint64_t now_ms, bool takes_attached,
+                 const struct evaluation *evaluation, uint64_t now_ms, bool takes_all,
                  struct evidence_wanted *out)
 {
-    bool has_scans = table_count(txn, TABLE_SCANS) > 0;
+    bool has_scans = evaluation->asks_for_evidence && table_count(txn, TABLE_SCANS) > 0;
+    bool takes_attached = takes_all && evaluation->asks_for_evidence;
+    bool takes_charts = takes_all && may_judge_charts(txn, evaluation);
     size_t i;
 
     *out = (struct evidence_wanted){0};
-    if (!evaluation->asks_for_evidence || (!takes_attached && !has_scans) ||
+    if ((!takes_attached && !takes_charts && !has_scans) ||
         policy_load(txn, promotion->pipeline, &out->pipeline, NULL) != OK) {
         return;
     }
     out->tasks = memory_zero(EVIDENCE_TASKS_MAX * sizeof *out->tasks);
-    for (i = 0; takes_attached && i < promotion->n_items; i++) {
+    for (i = 0; i < promotion->n_items; i++) {
         struct search search = {.txn = txn,
                                 .repository = promotion->items[i].source,
                                 .trust = &out->pipeline->trust_revision,
@@ -150,8 +184,14 @@ static void find(struct catalog_txn *txn, const struct promotion *promotion,
                                 .max = EVIDENCE_TASKS_MAX};
 
         /* The gates report missing content. */
-        (void)image_walk(txn, search.repository, &promotion->items[i].root, visit_manifest,
-                         &search);
+        if (takes_attached) {
+            (void)image_walk(txn, search.repository, &promotion->items[i].root, visit_manifest,
+                             &search);
+        }
+        if (takes_charts) {
+            (void)image_walk(txn, search.repository, &promotion->items[i].root, visit_chart,
+                             &search);
+        }
     }
     if (has_scans) {
         evidence_wanted_add_excerpts(txn, out->pipeline, promotion, now_ms, out);

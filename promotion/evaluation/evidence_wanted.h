@@ -24,6 +24,7 @@ struct evidence_task {
     struct digest subject, evidence;
     uint64_t subject_size;
     char subject_media_type[EVIDENCE_MEDIA_TYPE_MAX + 1];
+    bool is_chart; /* The task is to read the subcharts of the subject, which is the evidence. */
     /* Not NULL: the task is an excerpt, and evidence is the blob of the scanner's findings. */
     json_t *question;
     struct digest question_digest;
