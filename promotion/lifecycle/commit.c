@@ -11,6 +11,7 @@
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gates.h"
 #include "promotion/gates/scan_evidence.h"
+#include "promotion/gates/status.h"
 #include "promotion/holds/holds.h"
 #include "promotion/lifecycle/create.h"
 #include "promotion/lifecycle/release_count.h"
@@ -22,6 +23,7 @@
 #include "promotion/record/closure.h"
 #include "promotion/record/kept_scans.h"
 #include "promotion/record/promotion.h"
+#include "promotion/record/revisions.h"
 #include "promotion/views/view.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
@@ -110,6 +112,8 @@ static enum error enter(const struct command_context *context, const struct prom
     }
     if (error == OK) {
         release_count(context, pipeline, promotion);
+        status_keep_checks(context->txn, pipeline_stage(pipeline, promotion->to), promotion,
+                           context->time_ms);
         kept_scans_save(context->txn, promotion->id, scans);
     }
     json_decref(scans);

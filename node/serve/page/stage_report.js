@@ -35,7 +35,8 @@ async function downloadReport(pipeline, name, {since, until, format}) {
         answer = await get(route, {pipeline, html, ...(answer ? {after: answer.next} : {since, until})});
         texts.push(html ? answer.html : `${texts.length === 0 ? '[' : ','}\n${JSON.stringify(answer.page)}`);
     } while (answer.next);
-    const {releases, cut, hidden, unguarded, is_complete: isComplete} = answer.totals;
+    const {releases, cut, hidden, unguarded, checks_lost: lost, is_complete: hasAllReleases} = answer.totals;
+    const isComplete = hasAllReleases && !lost;
 
     saveFile(`${pipeline}-${name}-${since}${isComplete ? '' : '-incomplete'}.${format}`,
         html ? texts : [...texts, '\n]\n']);
@@ -43,7 +44,8 @@ async function downloadReport(pipeline, name, {since, until, format}) {
         : `The report is incomplete. It has ${count(releases, 'release')}.` +
             (cut + hidden > 0
                 ? ` It lacks ${cut} that were removed from the history, and ${hidden} that you may not see.`
-                : '') + (unguarded > 0 ? ' Images may have entered the stage without a promotion.' : ''),
+                : '') + (unguarded > 0 ? ' Images may have entered the stage without a promotion.' : '') +
+            (lost > 0 ? ` It lacks the reporter and link of ${count(lost, 'check')}.` : ''),
     isComplete ? 'good' : 'gone');
     return true;
 }
