@@ -5212,6 +5212,10 @@ paths:
                     type: object
                     description: Only with the last page, whose statement has the same totals
                     required: [releases, abridged, cut, hidden, unguarded, is_complete]
+                    properties:
+                      is_complete: {type: boolean, description: Every release of the period is listed}
+                      checks_lost: {type: integer, description: 'Checks whose report is no longer known. They make the report incomplete, too.'}
+                      pipeline_changes: {type: integer}
                   html: {type: string, description: 'The texts of all pages, in order, form one document'}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/environments/{stage}/lock:
