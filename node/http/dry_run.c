@@ -6,7 +6,7 @@
 #include "node/http/exchange.h"
 #include "node/http/private.h"
 #include "node/http/response.h"
-#include "promotion/receipts/receipt_warnings.h"
+#include "promotion/changes/policy_warnings.h"
 #include "promotion/views/shortfalls.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
@@ -86,17 +86,19 @@ void dry_run_add(struct exchange *exchange, json_t *fields)
 void dry_run_foresee(struct exchange *exchange, struct bytes command)
 {
     struct catalog_txn txn;
+    bool withdraws_receipts;
     json_t *warnings;
 
     if (!exchange_is_dry_run(exchange)) {
         return;
     }
     catalog_read(exchange->worker->catalog, &txn);
-    warnings = receipt_warnings_of_command(&txn, command);
+    warnings = policy_warnings_of_command(&txn, command, &withdraws_receipts);
     catalog_read_end(&txn);
     /* Only administrators can try a command that has them. */
     if (warnings != NULL) {
-        json_t *fields = json_pack("{s:o, s:b}", "warnings", warnings, "withdraws_receipts", 1);
+        json_t *fields = json_pack("{s:o, s:o*}", "warnings", warnings, "withdraws_receipts",
+                                   withdraws_receipts ? json_true() : NULL);
 
         dry_run_add(exchange, fields);
         json_decref(fields);

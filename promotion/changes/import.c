@@ -19,6 +19,7 @@
 #include "promotion/record/attachment.h"
 #include "promotion/record/closure.h"
 #include "promotion/record/promotion.h"
+#include "promotion/record/revisions.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/rules.h"

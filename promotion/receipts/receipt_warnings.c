@@ -2,14 +2,8 @@
 
 #include "base/assert.h"
 #include "base/digest.h"
-#include "base/error.h"
-#include "base/pack.h"
-#include "base/text/name.h"
-#include "promotion/pipelines/pipeline_parse.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/receipted.h"
-#include "store/catalog/command.h"
-#include "store/catalog/config/bundle.h"
 #include "store/catalog/name.h"
 #include "store/catalog/table.h"
 
@@ -78,71 +72,12 @@ static void warn_of_stage(struct catalog_txn *txn, const struct receipted_stage 
     json_decref(consequence);
 }
 
-static void warn_of_document(struct catalog_txn *txn, struct bytes name, struct bytes document,
-                             json_t *warnings)
+void receipt_warnings_add(struct catalog_txn *txn, struct bytes name,
+                          const struct pipeline *pipeline, json_t *warnings)
 {
-    struct pipeline *pipeline = NULL;
     struct receipted_stage stage;
-    struct reason why;
 
-    /* A bad name or document is refused, and so withdraws nothing. */
-    if (table_count(txn, TABLE_STAGE_RECEIPTS) == 0 || !pipeline_name_is_valid(name) ||
-        (document.size > 0 && pipeline_parse(document, name, &pipeline, &why) != OK)) {
-        return;
-    }
     RECEIPTED_STAGE_FOR_EACH (stage, txn, name) {
         warn_of_stage(txn, &stage, pipeline, warnings);
     }
-    pipeline_release(pipeline);
-}
-
-static void warn_of_command(struct catalog_txn *txn, struct bytes command, json_t *warnings)
-{
-    enum command_kind kind;
-    struct bytes body, name;
-    struct unpacker in;
-
-    if (command_body_read(command, &kind, &body) != OK) {
-        return;
-    }
-    unpack_start(&in, body);
-    if (kind == COMMAND_PIPELINE_DELETE) {
-        warn_of_document(txn, unpack_string(&in, PIPELINE_NAME_MAX), BYTES_NONE, warnings);
-    } else if (kind == COMMAND_PIPELINE_PUT) {
-        unpack_array_of(&in, 3);
-        name = unpack_string(&in, PIPELINE_NAME_MAX);
-        warn_of_document(txn, name, unpack_string(&in, PIPELINE_SIZE_MAX), warnings);
-    } else if (kind == COMMAND_SETTINGS_BUNDLE) {
-        unpack_array_of(&in, 2);
-        unpack_skip(&in);
-        for (size_t n = unpack_array(&in); n > 0; n--) {
-            warn_of_command(txn, unpack_bin(&in, body.size), warnings);
-        }
-    }
-}
-
-static json_t *unless_empty(json_t *warnings)
-{
-    if (json_array_size(warnings) > 0) {
-        return warnings;
-    }
-    json_decref(warnings);
-    return NULL;
-}
-
-json_t *receipt_warnings_of_document(struct catalog_txn *txn, struct bytes name,
-                                     struct bytes document)
-{
-    json_t *warnings = json_array();
-
-    warn_of_document(txn, name, document, warnings);
-    return unless_empty(warnings);
-}
-
-json_t *receipt_warnings_of_command(struct catalog_txn *txn, struct bytes command)
-{
-    json_t *warnings = json_array();
-
-    warn_of_command(txn, command, warnings);
-    return unless_empty(warnings);
 }

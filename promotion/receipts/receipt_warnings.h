@@ -6,18 +6,14 @@
 #include <jansson.h>
 
 /* Warnings for changes of pipelines that withdraw receipts (promotion/receipts/stage_receipts.h),
- * after which admission control refuses the images. They are made from the state before the change,
- * so they also hold for a change that waits for a vote.
- *
- * Each function returns a list with one sentence for each stage whose images lose receipts, or NULL
- * if there is none. The caller owns it. Images are only counted if a stage's setting changes. */
+ * after which admission control refuses the images. */
 
 struct catalog_txn;
+struct pipeline;
 
-/* For a new document of the pipeline, in the words of the log; BYTES_NONE: for its deletion. */
-json_t *receipt_warnings_of_document(struct catalog_txn *txn, struct bytes name,
-                                     struct bytes document);
-/* For any encoded command, also a bundle of settings. */
-json_t *receipt_warnings_of_command(struct catalog_txn *txn, struct bytes command);
+/* Appends one sentence for each stage whose images lose receipts. pipeline is the new document, or
+ * NULL for a deletion. Images are only counted if a stage's setting changes. */
+void receipt_warnings_add(struct catalog_txn *txn, struct bytes name,
+                          const struct pipeline *pipeline, json_t *warnings);
 
 #endif

@@ -13,6 +13,7 @@
 #include "promotion/record/kept_scans.h"
 #include "promotion/record/promotion.h"
 #include "promotion/record/receipted.h"
+#include "promotion/record/revisions.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
@@ -311,7 +312,7 @@ void stage_receipts_search(const struct command_context *context)
     for (size_t n = 0; n < SEARCHED_MAX && find_unsearched(txn, &stage); n++) {
         struct promotion promotion;
         struct bytes id;
-        bool is_found;
+        bool is_found, has_name;
 
         stage.unsearched =
             promotion_revision_before(txn, stage.pipeline, stage.name, stage.unsearched);
@@ -319,9 +320,13 @@ void stage_receipts_search(const struct command_context *context)
                    promotion_of_revision(txn, stage.pipeline, stage.name, stage.unsearched, &id) ==
                        OK &&
                    promotion_load(txn, id, &promotion) == OK;
+        /* A receipt names the stage, so a promotion to an earlier name of it gets none. */
+        has_name = is_found && bytes_equal(promotion.to, stage.name);
         receipted_stage_save(txn, &stage);
-        if (is_found) {
+        if (has_name) {
             stage_receipts_enter(context, &promotion);
+        }
+        if (is_found) {
             n += promotion.n_items;
             promotion_release(&promotion);
         }

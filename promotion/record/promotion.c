@@ -6,6 +6,7 @@
 #include "base/memory.h"
 #include "base/pack.h"
 #include "promotion/record/closure.h"
+#include "promotion/record/revisions.h"
 #include "store/catalog/access/auth_context.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/command.h"
@@ -19,9 +20,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* TABLE_PROMOTIONS holds four kinds of keys, by their first part: "p" id -> record, "o" id -> ""
- * for open ones, "r" pipeline stage revision -> id, "s" pipeline stage -> revision. See also
- * kept_scans.c. */
+/* TABLE_PROMOTIONS: "p" id -> record, and "o" id -> "" for open ones. Other keys belong to
+ * revisions.c, kept_scans.c and kept_checks.c. */
 
 #define RECORD_VERSION 3
 #define RECORD_FIELDS  26 /* Then needs_right, linked and the rollback, as far as they are set. */
@@ -158,14 +158,6 @@ static struct table_key key_of(const char *kind, struct bytes a, struct bytes b)
     if (b.size > 0) {
         table_key_add(&key, b);
     }
-    return key;
-}
-
-static struct table_key revision_key(struct bytes pipeline, struct bytes stage, uint64_t revision)
-{
-    struct table_key key = key_of("r", pipeline, stage);
-
-    table_key_add_uint(&key, revision);
     return key;
 }
 
@@ -512,8 +504,7 @@ void promotion_delete(struct catalog_txn *txn, const struct promotion *promotion
     PRE(promotion->state != PROMOTION_OPEN);
     CHECK(table_delete(txn, TABLE_PROMOTIONS, table_key_view(&key)) == OK);
     if (promotion->state == PROMOTION_COMMITTED) {
-        key = revision_key(promotion->pipeline, promotion->to, promotion->stage_revision);
-        CHECK(table_delete(txn, TABLE_PROMOTIONS, table_key_view(&key)) == OK);
+        revisions_delete(txn, promotion);
     }
 }
 
@@ -540,44 +531,4 @@ bool promotion_id_next(struct table_cursor *cursor, struct bytes *out)
     }
     *out = table_cursor_rest(cursor);
     return true;
-}
-
-uint64_t promotion_stage_revision(struct catalog_txn *txn, struct bytes pipeline,
-                                  struct bytes stage)
-{
-    struct table_key key = key_of("s", pipeline, stage);
-
-    return number_get(txn, TABLE_PROMOTIONS, table_key_view(&key));
-}
-
-uint64_t promotion_stage_advance(struct catalog_txn *txn, const struct promotion *promotion)
-{
-    uint64_t revision = promotion_stage_revision(txn, promotion->pipeline, promotion->to) + 1;
-    struct table_key counter = key_of("s", promotion->pipeline, promotion->to);
-    struct table_key history = revision_key(promotion->pipeline, promotion->to, revision);
-
-    number_put(txn, TABLE_PROMOTIONS, table_key_view(&counter), revision);
-    table_put(txn, TABLE_PROMOTIONS, table_key_view(&history), promotion->id);
-    return revision;
-}
-
-enum error promotion_of_revision(struct catalog_txn *txn, struct bytes pipeline, struct bytes stage,
-                                 uint64_t revision, struct bytes *id)
-{
-    struct table_key key = revision_key(pipeline, stage, revision);
-
-    return table_get(txn, TABLE_PROMOTIONS, table_key_view(&key), id);
-}
-
-uint64_t promotion_revision_before(struct catalog_txn *txn, struct bytes pipeline,
-                                   struct bytes stage, uint64_t before)
-{
-    struct table_key key = revision_key(pipeline, stage, before);
-    size_t prefix_size = key.size - KEY_NUMBER_SIZE;
-
-    ROW_FOR_EACH (row,
-                  table_cursor_back(txn, TABLE_PROMOTIONS, table_key_view(&key), prefix_size)) {
-        return key_number(row.key, prefix_size);
-    }
-    return 0;
 }

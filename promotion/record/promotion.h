@@ -205,18 +205,4 @@ struct promotion_range {
 struct table_cursor promotion_cursor(struct catalog_txn *txn, const struct promotion_range *range);
 bool promotion_id_next(struct table_cursor *cursor, struct bytes *out);
 
-/* The revision of a stage: the number of promotions committed to it. */
-uint64_t promotion_stage_revision(struct catalog_txn *txn, struct bytes pipeline,
-                                  struct bytes stage);
-/* Give the stage's next revision to the promotion. In apply. */
-uint64_t promotion_stage_advance(struct catalog_txn *txn, const struct promotion *promotion);
-
-/* The id of the promotion that gave the stage this revision, borrowed. May return
- * ERROR_NOT_FOUND. */
-enum error promotion_of_revision(struct catalog_txn *txn, struct bytes pipeline, struct bytes stage,
-                                 uint64_t revision, struct bytes *id) MUST_USE;
-/* The highest revision below this one that was not cut; 0: there is none. */
-uint64_t promotion_revision_before(struct catalog_txn *txn, struct bytes pipeline,
-                                   struct bytes stage, uint64_t before);
-
 #endif

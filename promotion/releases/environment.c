@@ -8,6 +8,7 @@
 #include "promotion/policy/repository_map.h"
 #include "promotion/record/attachment.h"
 #include "promotion/record/promotion.h"
+#include "promotion/record/revisions.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/cut_marks.h"
 #include "store/catalog/history_lifetimes.h"

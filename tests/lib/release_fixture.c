@@ -3,6 +3,7 @@
 #include "promotion/lifecycle/release_migration.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
+#include "promotion/record/revisions.h"
 #include "promotion/releases/rollback.h"
 
 #include <stdio.h>

@@ -7,6 +7,7 @@
 #include "promotion/holds/override.h"
 #include "promotion/record/attachment.h"
 #include "promotion/record/promotion.h"
+#include "promotion/record/revisions.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/tags.h"

@@ -17,6 +17,7 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
 #include "promotion/record/promotion.h"
+#include "promotion/record/revisions.h"
 #include "promotion/releases/environment.h"
 #include "promotion/releases/rollback.h"
 #include "promotion/scans/image_scan.h"

@@ -10,6 +10,7 @@
 #include "node/http/exchange.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
+#include "promotion/record/revisions.h"
 #include "promotion/releases/environment.h"
 #include "promotion/releases/list_changes.h"
 #include "store/catalog/cut_marks.h"

@@ -16,6 +16,7 @@
 #include "node/http/exchange.h"
 #include "node/http/response.h"
 #include "promotion/changes/policy_delete.h"
+#include "promotion/changes/policy_warnings.h"
 #include "promotion/changes/vote.h"
 #include "promotion/evaluation/evaluate.h"
 #include "promotion/lifecycle/commands.h"
@@ -25,7 +26,6 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
 #include "promotion/policy/policy_change.h"
-#include "promotion/receipts/receipt_warnings.h"
 #include "promotion/record/promotion.h"
 #include "promotion/views/view.h"
 #include "store/catalog/access/rights.h"
@@ -205,7 +205,7 @@ static json_t *dry_run_json(struct api_call *call, const struct pipeline *pipeli
     }
     return json_pack("{s:b, s:o, s:o, s:o*}", "dry_run", 1, "revision",
                      json_of_digest(&pipeline->revision), "open", open, "warnings",
-                     receipt_warnings_of_document(call->txn, call->name, document));
+                     policy_warnings_of_document(call->txn, call->name, document));
 }
 
 static bool is_dry_run(const struct api_call *call)

@@ -19,6 +19,7 @@
 #include "node/http/exchange.h"
 #include "promotion/changes/earlier_proposals.h"
 #include "promotion/changes/import.h"
+#include "promotion/changes/policy_warnings.h"
 #include "promotion/changes/retention_vote.h"
 #include "promotion/changes/scanner_vote.h"
 #include "promotion/changes/vote.h"
@@ -27,7 +28,6 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
 #include "promotion/policy/policy_change.h"
-#include "promotion/receipts/receipt_warnings.h"
 #include "promotion/views/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/robots.h"
@@ -179,7 +179,7 @@ static void add_scanner(struct catalog_txn *txn, const struct waiting_change *pe
 static void add_warnings(const struct showing *showing, struct bytes document, json_t *object)
 {
     json_t *warnings = showing->is_whole
-                           ? receipt_warnings_of_document(showing->txn, showing->name, document)
+                           ? policy_warnings_of_document(showing->txn, showing->name, document)
                            : NULL;
 
     if (warnings != NULL) {
