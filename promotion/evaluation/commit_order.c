@@ -1,0 +1,264 @@
+#include "promotion/evaluation/commit_order.h"
+
+#include "base/memory.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/policy/repository_map.h"
+#include "promotion/record/item_tags.h"
+#include "promotion/releases/succession.h"
+#include "store/catalog/content/pins.h"
+#include "store/catalog/content/read_only.h"
+#include "store/catalog/level.h"
+#include "store/catalog/untagged_lifetime.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* This also runs in apply. At either limit, the promotion does not wait. */
+#define EVALUATIONS_MAX 64u /* In the search for one promotion's predecessor. */
+#define CHAIN_MAX       8u  /* Promotions that each wait for the next. */
+
+struct order {
+    struct catalog_txn *txn;
+    const struct stage *stage;
+    commit_order_is_ready is_ready;
+    void *data;
+};
+
+/* --- two promotions --------------------------------------------------------------------------- */
+
+static bool compete(const struct promotion *a, const struct promotion *b)
+{
+    for (size_t i = 0; i < a->n_items; i++) {
+        for (size_t k = 0; k < b->n_items; k++) {
+            if (items_compete(&a->items[i], &b->items[k])) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static bool may_pass(const struct promotion *later, const struct promotion *older)
+{
+    for (size_t i = 0; i < older->n_items; i++) {
+        size_t k = 0;
+
+        while (k < later->n_items && !bytes_equal(later->items[k].target, older->items[i].target)) {
+            k++;
+        }
+        if (k == later->n_items) {
+            return false;
+        }
+    }
+    return !promotion_is(older, KIND_ROLLBACK);
+}
+
+/* Where they compete, does a have a higher version than b, and nowhere a lower one? */
+static bool has_higher_version(const struct order *order, const struct promotion *a,
+                               const struct promotion *b)
+{
+    char first[TAG_MAX_SIZE + 1], second[TAG_MAX_SIZE + 1];
+    bool has_higher = false, has_lower = false;
+
+    for (size_t i = 0; i < a->n_items; i++) {
+        for (size_t k = 0; k < b->n_items; k++) {
+            int sign;
+
+            if (!items_compete(&a->items[i], &b->items[k])) {
+                continue;
+            }
+            succession_version(order->txn, order->stage, &a->items[i], first);
+            succession_version(order->txn, order->stage, &b->items[k], second);
+            if (release_version_compare(bytes_of_string(first), bytes_of_string(second), &sign)) {
+                has_higher |= sign > 0;
+                has_lower |= sign < 0;
+            }
+        }
+    }
+    return has_higher && !has_lower;
+}
+
+static bool goes_before(const struct order *order, const struct promotion *a,
+                        const struct promotion *b)
+{
+    bool is_a_later = a->created_ms != b->created_ms ? a->created_ms > b->created_ms
+                                                     : bytes_compare(a->id, b->id) > 0;
+    const struct promotion *later = is_a_later ? a : b, *older = is_a_later ? b : a;
+
+    return is_a_later == (may_pass(later, older) && !has_higher_version(order, older, later));
+}
+
+/* --- the rivals of a promotion ---------------------------------------------------------------- */
+
+/* An open promotion pins its images in their source repositories. So this finds it without reading
+ * the open promotions of all other repositories. */
+static void add_pinning(struct catalog_txn *txn, struct bytes repository, struct buffer *ids)
+{
+    const struct bytes prefix = BYTES_LITERAL(PIN_PROMOTION);
+    struct pin pin;
+
+    PIN_FOR_EACH (pin, txn, repository, NULL, 0) {
+        if (pin.holder.size == prefix.size + PROMOTION_ID_SIZE &&
+            bytes_starts_with(pin.holder, prefix)) {
+            buffer_append(ids, bytes_slice(pin.holder, prefix.size, pin.holder.size));
+        }
+    }
+}
+
+static int compare_ids(const void *a, const void *b)
+{
+    return memcmp(a, b, PROMOTION_ID_SIZE);
+}
+
+/* Append the sorted ids of the open promotions that may lead to the same repositories. An id may
+ * occur several times. The source of a rollback is its target. */
+static void find_neighbours(const struct order *order, const struct promotion *promotion,
+                            struct buffer *ids)
+{
+    const struct stage *stage = order->stage;
+    struct buffer source;
+    struct reason why;
+
+    buffer_init(&source, NAME_MAX_SIZE);
+    for (size_t i = 0; i < promotion->n_items; i++) {
+        struct bytes target = promotion->items[i].target;
+
+        if (!promotion_begins_target(promotion, i)) {
+            continue;
+        }
+        add_pinning(order->txn, target, ids);
+        buffer_clear(&source);
+        if (repository_pattern_map(&stage->repos, &stage->from->repos, target, &source, &why) ==
+            OK) {
+            add_pinning(order->txn, buffer_view(&source), ids);
+        }
+    }
+    buffer_release(&source);
+    if (ids->size > 0) {
+        qsort(ids->data, ids->size / PROMOTION_ID_SIZE, PROMOTION_ID_SIZE, compare_ids);
+    }
+}
+
+/* Load the promotions that would go before this one if they were ready, and return their number.
+ * The caller releases each of them, and frees *out. */
+static size_t load_rivals(const struct order *order, const struct promotion *promotion,
+                          struct promotion **out)
+{
+    struct bytes last = BYTES_NONE;
+    struct buffer ids;
+    size_t n = 0;
+
+    *out = NULL;
+    buffer_init(&ids, SIZE_MAX / 8);
+    find_neighbours(order, promotion, &ids);
+    for (size_t at = 0; at < ids.size; at += PROMOTION_ID_SIZE) {
+        struct bytes id = bytes_of(ids.data + at, PROMOTION_ID_SIZE);
+        bool is_new = !bytes_equal(id, last) && !bytes_equal(id, promotion->id);
+        struct promotion other;
+
+        last = id;
+        if (!is_new || !promotion_leads_to(order->txn, id, promotion->pipeline, promotion->to) ||
+            promotion_load(order->txn, id, &other) != OK) {
+            continue;
+        }
+        if (compete(&other, promotion) && goes_before(order, &other, promotion)) {
+            *out = memory_resize(*out, (n + 1) * sizeof **out);
+            (*out)[n++] = other;
+        } else {
+            promotion_release(&other);
+        }
+    }
+    buffer_release(&ids);
+    return n;
+}
+
+static bool can_commit(const struct order *order, struct promotion *promotion)
+{
+    struct read_only read_only;
+
+    for (size_t i = 0; i < promotion_size(promotion); i++) {
+        if (catalog_is_read_only(order->txn, promotion->items[i].target, &read_only)) {
+            return false;
+        }
+    }
+    return order->is_ready(order->data, promotion);
+}
+
+/* Find a ready promotion that goes before this one. The caller releases *out. The best rival is
+ * tried first, so that one evaluation is enough when a freeze releases many. */
+static bool find_predecessor(const struct order *order, const struct promotion *promotion,
+                             struct promotion *out)
+{
+    struct promotion *rivals;
+    size_t n = load_rivals(order, promotion, &rivals);
+    bool is_found = false;
+
+    for (size_t tries = 0; n > 0 && tries < EVALUATIONS_MAX && !is_found; tries++) {
+        size_t best = 0;
+
+        for (size_t i = 1; i < n; i++) {
+            best = goes_before(order, &rivals[i], &rivals[best]) ? i : best;
+        }
+        *out = rivals[best];
+        rivals[best] = rivals[--n];
+        is_found = can_commit(order, out);
+        if (!is_found) {
+            promotion_release(out);
+        }
+    }
+    while (n > 0) {
+        promotion_release(&rivals[--n]);
+    }
+    free(rivals);
+    return is_found;
+}
+
+/* --- the order -------------------------------------------------------------------------------- */
+
+/* The rule can go in a circle: 1.1.2 goes before 1.1.1, which goes before an earlier variant, which
+ * goes before the still earlier 1.1.2. Each member of a circle finds the same circle, and the one
+ * with the highest id goes first. The last id of the chain is the one that may repeat. Returns the
+ * place of that member, or n if there is no circle. */
+static size_t break_circle(char chain[][PROMOTION_ID_SIZE + 1], size_t n)
+{
+    size_t start = 0, first = n - 1;
+
+    while (strcmp(chain[start], chain[n - 1]) != 0) {
+        start++;
+    }
+    for (size_t i = start; i < n; i++) {
+        first = strcmp(chain[i], chain[first]) > 0 ? i : first;
+    }
+    return start < n - 1 ? first : n;
+}
+
+bool commit_order_find_first(struct catalog_txn *txn, const struct stage *stage,
+                             const struct promotion *promotion, commit_order_is_ready is_ready,
+                             void *data, char out[PROMOTION_ID_SIZE + 1])
+{
+    const struct order order = {txn, stage, is_ready, data};
+    char chain[CHAIN_MAX][PROMOTION_ID_SIZE + 1];
+    struct promotion last = {0}, next;
+    size_t n = 1, first = 1;
+
+    if (catalog_level(txn) < LEVEL_RELEASES || stage->from == NULL) {
+        return false;
+    }
+    snprintf(chain[0], sizeof chain[0], BYTES_FMT, BYTES_ARG(promotion->id));
+    while (first == n) {
+        if (n == CHAIN_MAX) {
+            first = 0;
+        } else if (!find_predecessor(&order, n == 1 ? promotion : &last, &next)) {
+            first = n - 1;
+        } else {
+            promotion_release(&last);
+            last = next;
+            snprintf(chain[n++], sizeof chain[0], BYTES_FMT, BYTES_ARG(last.id));
+            first = break_circle(chain, n);
+        }
+    }
+    promotion_release(&last);
+    memcpy(out, chain[first], sizeof chain[0]);
+    return !bytes_equal_string(promotion->id, out);
+}
