@@ -9,6 +9,7 @@
 #include "cli/doctor/cluster_layout.h"
 #include "cli/doctor/exceptions.h"
 #include "cli/doctor/findings.h"
+#include "cli/doctor/holds.h"
 #include "cli/doctor/issuers.h"
 #include "cli/doctor/keys.h"
 #include "cli/doctor/machine.h"
@@ -207,6 +208,7 @@ static void ask_cluster(const struct cli_client *client, struct findings *out)
     if (is_answered) {
         findings_ask(client, "/api/v1/lost", lost_images_report, out);
         findings_ask(client, "/api/v1/read-only", frozen_find, out);
+        findings_ask(client, "/api/v1/holds", rollback_holds_find, out);
         findings_ask(client, "/api/v1/quotas?used=95", quotas_find, out);
         findings_ask(client, "/api/v1/overlaps", overlaps_find, out);
         findings_ask(client, "/api/v1/access/shortfalls", shortfalls_report, out);

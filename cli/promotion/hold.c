@@ -73,6 +73,15 @@ static void stops_cell(struct cli_table *table, const json_t *hold)
                                                      : "promotions");
 }
 
+/* The hold after a rollback is no freeze, so `stage unfreeze` does not lift it. */
+static void note_automatic(const json_t *hold)
+{
+    cli_note("automatic promotions to %s are held after a rollback; to resume them, run: caisson "
+             "hold delete %s",
+             cli_text(hold, has(hold, "repositories", "") ? "stage" : "repositories"),
+             cli_text(hold, "id"));
+}
+
 static void print_list(const json_t *body)
 {
     static const struct cli_column columns[] = {
@@ -93,6 +102,12 @@ static void print_list(const json_t *body)
     cli_ids_shorten(list, "id", CLI_ID_SHORT);
     cli_ids_shorten(list, "digest", CLI_DIGEST_SHORT);
     cli_table_list(columns, list);
+    (void)fflush(stdout);
+    for (size_t i = 0; i < json_array_size(list) && !cli_is_quiet(); i++) {
+        if (has(json_array_get(list, i), "kind", "automatic")) {
+            note_automatic(json_array_get(list, i));
+        }
+    }
 }
 
 static int run_list(const struct cli_args *args)
@@ -278,11 +293,10 @@ static json_t *find_conflict(const json_t *movers, const json_t *promotion)
     return conflict;
 }
 
-/* For find_conflict(), if the promotions commit in the order of the list, which is the oldest
- * first. The caller owns the result. */
-static json_t *find_movers(const json_t *released)
+/* Add to movers the tags that the promotions move, in the order of the list. It takes either those
+ * that give way to another promotion, or those that do not. */
+static void add_movers(const json_t *released, bool gives_way, json_t *movers)
 {
-    json_t *movers = json_object();
     const json_t *entry;
     size_t i;
 
@@ -290,7 +304,8 @@ static json_t *find_movers(const json_t *released)
     {
         const json_t *promotion = json_object_get(entry, "promotion");
         json_t *conflict = find_conflict(movers, promotion), *names = tags_of(promotion, true);
-        bool commits = conflict == NULL && json_is_true(json_object_get(entry, "commits"));
+        bool commits = conflict == NULL && json_is_true(json_object_get(entry, "commits")) &&
+                       json_is_true(json_object_get(entry, "gives_way")) == gives_way;
 
         for (size_t k = 0; k < json_array_size(names) && commits; k++) {
             json_object_set(movers, json_string_value(json_array_get(names, k)),
@@ -299,7 +314,6 @@ static json_t *find_movers(const json_t *released)
         json_decref(names);
         json_decref(conflict);
     }
-    return movers;
 }
 
 /* conflict: from find_conflict(); may be NULL. */
@@ -335,11 +349,13 @@ static void say_released(const struct cli_args *args, const json_t *entry, const
 
 static void say_all_released(const struct cli_args *args, const json_t *released)
 {
-    json_t *movers = find_movers(released);
+    json_t *movers = json_object();
     bool has_conflict = false;
     size_t i, n_ready = 0;
     const json_t *entry;
 
+    add_movers(released, false, movers);
+    add_movers(released, true, movers);
     json_array_foreach(released, i, entry)
     {
         json_t *conflict = find_conflict(movers, json_object_get(entry, "promotion"));
@@ -351,7 +367,7 @@ static void say_all_released(const struct cli_args *args, const json_t *released
     }
     if (has_conflict) {
         say(args, "of promotions that set the same tag, the first to commit supersedes the others, "
-                  "and that is normally the oldest. To choose, cancel the others before you lift "
+                  "as this list shows. To choose another, cancel the rest before you lift "
                   "the hold: caisson promotion cancel ID --no-linked");
     }
     if (n_ready > 1) {
@@ -579,7 +595,9 @@ static bool report_others(const json_t *holds, const char *pipeline, const char 
 
     json_array_foreach(holds, i, hold)
     {
-        if (covers(hold, pipeline, stage) && !is_freeze_of(hold, pipeline, stage)) {
+        if (covers(hold, pipeline, stage) && has(hold, "kind", "automatic")) {
+            note_automatic(hold);
+        } else if (covers(hold, pipeline, stage) && !is_freeze_of(hold, pipeline, stage)) {
             bool is_whole = has(hold, "kind", "freeze") && has(hold, "repositories", "");
 
             cli_note("another hold %s %s: see caisson hold show %s",
@@ -693,7 +711,8 @@ const struct cli_command cli_hold_commands[] = {
      CLI_ACTION(run_freeze, ONE_STAGE, freeze_options, .changes = true)},
     {"stage unfreeze", CLI_NEW, "lift the freezes of a stage",
      "Usage: caisson stage unfreeze STAGE [OPTIONS]\n\n" LIFT_HELP PIPELINE_HELP "\n" RELEASE_HELP
-     "Holds with a different scope remain active and are listed. To lift them, use\n"
+     "Holds with a different scope remain active and are listed, and so does the hold\n"
+     "on automatic promotions after a rollback. To lift them, use\n"
      "`caisson hold delete`.\n"
      "\n"
      "Exit codes: 0 no longer frozen, 2 another hold still freezes it.\n"

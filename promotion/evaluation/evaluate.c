@@ -4,7 +4,10 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/memory.h"
+#include "promotion/evaluation/commit_order.h"
 #include "promotion/evaluation/merge.h"
+#include "promotion/evaluation/overtaken_check.h"
 #include "promotion/evaluation/release_check.h"
 #include "promotion/evaluation/source_check.h"
 #include "promotion/evaluation/storage.h"
@@ -25,6 +28,7 @@
 #include "store/catalog/table.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 static struct gate_outcome *add_outcome(struct evaluation *evaluation, const char *name)
 {
@@ -78,12 +82,16 @@ static void check_tags(struct catalog_txn *txn, const struct promotion *promotio
              gate_words(txn, promotion, n, "tag is", "tags are"));
 }
 
-static void check_releases(struct catalog_txn *txn, const struct promotion *promotion,
+static void check_releases(struct catalog_txn *txn, const struct stage *stage,
+                           const struct promotion *promotion, uint64_t now_ms,
                            struct evaluation *evaluation)
 {
+    struct gate_outcome *out = &evaluation->gates[evaluation->n_gates];
+
     CHECK(evaluation->n_gates < EVALUATION_GATES_MAX);
     if (evaluation->verdict != VERDICT_MOVED &&
-        release_check_fails(txn, promotion, &evaluation->gates[evaluation->n_gates])) {
+        (release_check_fails(txn, promotion, out) ||
+         overtaken_check_fails(txn, stage, promotion, now_ms, out))) {
         evaluation->n_gates++;
         evaluation->verdict = VERDICT_MOVED;
     }
@@ -195,7 +203,7 @@ static void run_checks(struct catalog_txn *txn, const struct pipeline *pipeline,
 
     PRE(stage != NULL);
     check_tags(txn, promotion, evaluation);
-    check_releases(txn, promotion, evaluation);
+    check_releases(txn, stage, promotion, now_ms, evaluation);
     check_tag_rules(txn, stage, promotion, evaluation);
     check_attachments(txn, promotion, now_ms, evaluation);
     storage_check(txn, promotion, add_outcome(evaluation, "replicated"));
@@ -287,8 +295,54 @@ static void lapse(struct catalog_txn *txn, const struct promotion *promotion,
     evaluation->verdict = VERDICT_LAPSED;
 }
 
-void evaluate_stored(struct catalog_txn *txn, struct promotion *promotion, uint64_t now_ms,
-                     struct evaluation *out)
+struct moment {
+    struct catalog_txn *txn;
+    uint64_t now_ms;
+};
+
+/* A promotion that only needs its new plan stored counts as ready. Otherwise the first one to get
+ * that plan would win after a change of the pipeline. */
+static bool is_ready(void *data, struct promotion *promotion)
+{
+    const struct moment *moment = data;
+    struct evaluation *evaluation = memory_alloc(sizeof *evaluation);
+    bool passes;
+
+    evaluate_alone(moment->txn, promotion, moment->now_ms, evaluation);
+    passes = evaluation->verdict == VERDICT_READY || evaluation->verdict == VERDICT_CHANGED;
+    /* The first outcome says that the plan has changed. */
+    for (size_t i = 1; i < evaluation->n_gates && evaluation->verdict == VERDICT_CHANGED; i++) {
+        passes = passes && gate_result_passes(evaluation->gates[i].result);
+    }
+    free(evaluation);
+    return passes;
+}
+
+static void check_order(struct catalog_txn *txn, const struct stage *stage,
+                        const struct promotion *promotion, uint64_t now_ms,
+                        struct evaluation *evaluation)
+{
+    struct moment moment = {txn, now_ms};
+    char first[PROMOTION_ID_SIZE + 1];
+    struct gate_outcome *out;
+
+    if (!commit_order_find_first(txn, stage, promotion, is_ready, &moment, first)) {
+        return;
+    }
+    out = add_outcome(evaluation, "order");
+    gate_refuse(out, GATE_PENDING, "NOT_FIRST");
+    snprintf(out->text, sizeof out->text,
+             "other promotions that set the same tag are ready too, and promotion %s goes first",
+             first);
+    snprintf(out->next, sizeof out->next,
+             "wait a moment; if that promotion does not commit, see caisson why %s", first);
+    evaluation->verdict = VERDICT_WAITING;
+    evaluation->code = out->code;
+    evaluation->gives_way = true;
+}
+
+static void evaluate(struct catalog_txn *txn, struct promotion *promotion, uint64_t now_ms,
+                     bool is_alone, struct evaluation *out)
 {
     struct digest plan_hash = promotion->plan_hash, policy = promotion->policy_revision;
     struct pipeline *pipeline = NULL;
@@ -318,7 +372,22 @@ void evaluate_stored(struct catalog_txn *txn, struct promotion *promotion, uint6
     }
     conclude(txn, out);
     storage_conclude(txn, promotion, out);
+    if (out->verdict == VERDICT_READY && !is_alone) {
+        check_order(txn, pipeline_stage(pipeline, promotion->to), promotion, now_ms, out);
+    }
     pipeline_release(pipeline);
+}
+
+void evaluate_stored(struct catalog_txn *txn, struct promotion *promotion, uint64_t now_ms,
+                     struct evaluation *out)
+{
+    evaluate(txn, promotion, now_ms, false, out);
+}
+
+void evaluate_alone(struct catalog_txn *txn, struct promotion *promotion, uint64_t now_ms,
+                    struct evaluation *out)
+{
+    evaluate(txn, promotion, now_ms, true, out);
 }
 
 bool evaluation_is_due(const struct evaluation *evaluation)

@@ -44,6 +44,7 @@ struct evaluation {
     bool is_fetching;    /* It waits for nothing but layers from the bucket. */
     bool awaits_bucket;  /* Its layers are reserved and being fetched, and no commit is due. */
     bool is_unconfirmed; /* It would be ready, but the last check of its files did not pass. */
+    bool gives_way;      /* It would be ready, but another promotion goes first (commit_order.h). */
 };
 
 /* Evaluate a promotion that was planned in this transaction. */
@@ -53,6 +54,9 @@ void evaluate_planned(struct catalog_txn *txn, const struct pipeline *pipeline,
  * then holds the new plan. */
 void evaluate_stored(struct catalog_txn *txn, struct promotion *promotion, uint64_t now_ms,
                      struct evaluation *out);
+/* Like evaluate_stored(), but without regard to other promotions that are ready too. */
+void evaluate_alone(struct catalog_txn *txn, struct promotion *promotion, uint64_t now_ms,
+                    struct evaluation *out);
 /* Returns true if a commit command would have an effect: commit the promotion, plan it again,
  * close it, or change its reservations. */
 bool evaluation_is_due(const struct evaluation *evaluation);

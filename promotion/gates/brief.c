@@ -60,6 +60,8 @@ static const struct {
     {"NOT_TOP_LEVEL", "one platform of a larger image"},
     {"ORIGIN_DENIED", "pushed by another job"},
     {"ORIGIN_MISSING", "not pushed by a known job"},
+    {"NOT_FIRST", "another promotion goes first"},
+    {"OVERTAKEN", "overtaken or withdrawn"},
     {"PACKAGE_DENIED", "a package is denied"},
     {"PLAN_IMPOSSIBLE", "it cannot be planned"},
     {"PLATFORM_DENIED", "an unlisted platform is included"},

@@ -23,7 +23,6 @@ def promotions(cluster, name, kind="automatic"):
 
 
 def push_index(cluster, node, repository, tag, seed):
-    """Unlike a single image, an index is taken at once."""
     manifest = cluster.image(seed)[2]
     child = {"mediaType": MANIFEST, "size": len(manifest),
              "digest": cluster.push_image(node, repository, digest_of(manifest), seed)}
@@ -84,6 +83,10 @@ def test_what_was_taken_back_does_not_come_again(cluster, run):
     held = wait_until(lambda: [one for one in promotions(cluster, name)
                                if one["state"] == "blocked"], 20, "one that is held")[0]
     assert digest_at(cluster, 1, repository, "latest") == good
+    advice = "automatic promotions to test are held after a rollback; to resume them, run"
+    for words in (("stage", "unfreeze", "test", "--pipeline", name), ("hold", "list"), ("doctor",)):
+        told = run(*words, env=admin_env(cluster, 1))
+        assert advice in " ".join((told.stdout + told.stderr).split()), (words, told)
     fix = next(gate["fix"] for gate in held["gates"] if gate.get("code") == "AUTOMATIC_HELD")
     assert ask(cluster, 1, name, "dev", "test", "latest").status == 200  # A request by a person works.
     lifted = run(*fix.split("caisson ")[1].split(), env=admin_env(cluster, 3))

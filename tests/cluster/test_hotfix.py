@@ -133,13 +133,20 @@ def test_lifting_marks_promotions_that_set_the_same_tag(node):
     unfreeze = ("stage", "unfreeze", "prod", "--pipeline", shop.name)
     shown = shop.run(*unfreeze, "--dry-run")
     assert re.findall(r"^(can commit|conflicts): (\w+)", shown, re.MULTILINE) == [
-        ("conflicts", waiting), ("can commit", older), ("conflicts", newer), ("can commit", other)]
-    assert f"{older} also sets prod/{shop.name}/web:stable" in shown and "one commit can block another" in shown
+        ("conflicts", waiting), ("conflicts", older), ("can commit", newer), ("can commit", other)]
+    assert f"{newer} also sets prod/{shop.name}/web:stable" in shown and "one commit can block another" in shown
     assert "caisson promotion cancel ID --no-linked" in shown and f"freeze {shop.freeze} would be lifted" in shown
-    for unwanted in (waiting, older):
+    for unwanted in (waiting, newer):
         shop.run("promotion", "cancel", unwanted, "--no-linked")
     assert "conflicts" not in shop.run(*unfreeze)
-    assert shop.state(newer, wait=30) == "committed"
+    assert shop.state(older, wait=30) == "committed"
+
+
+def test_the_highest_version_gets_the_tag_when_a_freeze_ends(node):
+    shop = Frozen(node)
+    ids = [shop.ask("web", version, "stable") for version in ("1.1.0", "1.1.2", "1.1.1")]
+    shop.run("stage", "unfreeze", "prod", "--pipeline", shop.name)
+    assert [shop.state(one, wait=30) for one in ids] == ["superseded", "committed", "superseded"]
 
 
 @pytest.mark.slow

@@ -107,20 +107,21 @@ static void test_idempotency__the_last_keys_are_kept(void **state)
 static void test_commit__of_two_for_one_tag_the_second_is_told(void **state)
 {
     struct catalog_fixture *fixture = *state;
-    struct digest first, tagged;
+    struct digest later, tagged;
     struct shop_result result;
 
-    first = fixture_image(fixture, "dev/shop/web", "web-1", "1.0");
+    (void)fixture_image(fixture, "dev/shop/web", "web-1", "1.0");
     assert_int_equal(shop_create(fixture, "A", "test", "dev/shop/web", "1.0").status, OK);
-    (void)fixture_image(fixture, "dev/shop/web", "web-2", "1.0");
+    later = fixture_image(fixture, "dev/shop/web", "web-2", "1.0");
     assert_int_equal(shop_create(fixture, "B", "test", "dev/shop/web", "1.0").status, OK);
-    assert_int_equal(shop_commit(fixture, "A").status, OK);
-    result = shop_commit(fixture, "B");
+    assert_string_equal(shop_commit(fixture, "A").code, "NOT_FIRST");
+    assert_int_equal(shop_commit(fixture, "B").status, OK);
+    result = shop_commit(fixture, "A");
     assert_int_equal(result.status, ERROR_CONFLICT);
     assert_string_equal(result.code, "TAG_MOVED");
-    assert_int_equal(shop_state(fixture, "B"), PROMOTION_SUPERSEDED);
+    assert_int_equal(shop_state(fixture, "A"), PROMOTION_SUPERSEDED);
     assert_int_equal(shop_tag(fixture, "test/shop/web", "1.0", &tagged), OK);
-    assert_true(digest_equal(&tagged, &first));
+    assert_true(digest_equal(&tagged, &later));
 }
 
 static void test_commit__a_late_referrer_is_planned_again_and_not_lost(void **state)

@@ -158,8 +158,8 @@ static void test_tags__a_channel_moves_and_others_are_refused(void **state)
     use(fixture, TAGGED(VERSIONS));
     assert_int_equal(promote(fixture, "A", "one", "stable", false).status, OK);
     assert_int_equal(shop_commit(fixture, "A").status, OK);
-    assert_int_equal(promote(fixture, "B", "two", "stable", false).status, OK);
     assert_int_equal(promote(fixture, "C", "one", "stable", false).status, OK);
+    assert_int_equal(promote(fixture, "B", "two", "stable", false).status, OK);
     assert_int_equal(shop_commit(fixture, "B").status, OK);
     assert_string_equal(shop_commit(fixture, "C").code, "TAG_MOVED");
     assert_int_equal(shop_tag(fixture, "prod/shop/web", "stable", &tagged), OK);

@@ -392,7 +392,8 @@ static bool wants_sleep(const struct promotion_call *call, const struct evaluati
 
     return now_ms < call->deadline_ms ||
            (call->kind != CALL_GET && now_ms < layers_deadline_ms(call) &&
-            layers_are_coming(exchange_worker(call->exchange), evaluation));
+            (evaluation->gives_way ||
+             layers_are_coming(exchange_worker(call->exchange), evaluation)));
 }
 
 void promotion_call_evaluate(struct promotion_call *call)

@@ -8,6 +8,7 @@
 #include "node/api/promotion/visible.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
+#include "promotion/evaluation/commit_order.h"
 #include "promotion/evaluation/evaluate.h"
 #include "promotion/gates/gate.h"
 #include "promotion/holds/hold_check.h"
@@ -23,22 +24,21 @@
 #define EXAMINED_MAX  100u
 #define PAGE_SIZE_MAX ((size_t)1024 * 1024)
 
-/* promotion: after evaluate_stored(). */
-static bool is_released(struct api_call *call, const struct promotion *promotion,
-                        struct bytes lifted, uint64_t now_ms)
-{
-    struct pipeline *pipeline = NULL;
-    const struct stage *stage = NULL;
-    struct hold hold;
-    bool is_free;
+/* The state after some holds are lifted. */
+struct lifting {
+    struct catalog_txn *txn;
+    struct bytes lifted;
+    uint64_t now_ms;
+    const struct stage *stage; /* The target of the promotion in question; NULL: it is gone. */
+};
 
-    if (policy_load(call->txn, promotion->pipeline, &pipeline, NULL) == OK) {
-        stage = pipeline_stage(pipeline, promotion->to);
-    }
-    is_free = stage != NULL &&
-              !hold_find_blocking(call->txn, stage, promotion, now_ms, lifted, &hold);
-    pipeline_release(pipeline);
-    return is_free;
+/* promotion: after its evaluation. */
+static bool is_released(const struct lifting *lifting, const struct promotion *promotion)
+{
+    struct hold hold;
+
+    return lifting->stage != NULL && !hold_find_blocking(lifting->txn, lifting->stage, promotion,
+                                                         lifting->now_ms, lifting->lifted, &hold);
 }
 
 static bool is_held(const struct evaluation *evaluation)
@@ -74,10 +74,26 @@ static json_t *find_waits(struct catalog_txn *txn, const struct promotion *promo
     return waits;
 }
 
+static bool will_be_ready(void *data, struct promotion *promotion)
+{
+    const struct lifting *lifting = data;
+    struct evaluation evaluation;
+    json_t *waits;
+    bool is_ready;
+
+    evaluate_alone(lifting->txn, promotion, lifting->now_ms, &evaluation);
+    waits = find_waits(lifting->txn, promotion, &evaluation);
+    is_ready = json_array_size(waits) == 0 && is_released(lifting, promotion);
+    json_decref(waits);
+    return is_ready;
+}
+
 /* NULL: lifting the holds does not release this promotion. */
 static json_t *released_json(struct api_call *call, struct bytes id, struct bytes lifted)
 {
-    uint64_t now_ms = agreed_time_ms(call->worker);
+    struct lifting lifting = {call->txn, lifted, agreed_time_ms(call->worker)};
+    char first[PROMOTION_ID_SIZE + 1];
+    struct pipeline *pipeline = NULL;
     struct evaluation evaluation;
     struct promotion promotion;
     json_t *entry = NULL;
@@ -85,8 +101,11 @@ static json_t *released_json(struct api_call *call, struct bytes id, struct byte
     if (promotion_load(call->txn, id, &promotion) != OK) {
         return NULL;
     }
-    evaluate_stored(call->txn, &promotion, now_ms, &evaluation);
-    if (is_held(&evaluation) && is_released(call, &promotion, lifted, now_ms)) {
+    evaluate_stored(call->txn, &promotion, lifting.now_ms, &evaluation);
+    if (is_held(&evaluation) && policy_load(call->txn, promotion.pipeline, &pipeline, NULL) == OK) {
+        lifting.stage = pipeline_stage(pipeline, promotion.to);
+    }
+    if (is_released(&lifting, &promotion)) {
         json_t *waits = find_waits(call->txn, &promotion, &evaluation);
 
         /* A hidden promotion is counted, or the list would say that nothing commits. */
@@ -94,11 +113,17 @@ static json_t *released_json(struct api_call *call, struct bytes id, struct byte
         if (promotion_is_visible(call->exchange, call->txn, &promotion)) {
             json_object_set(entry, "waits_for", waits);
             json_object_set_new(
+                entry, "gives_way",
+                json_boolean(json_array_size(waits) == 0 &&
+                             commit_order_find_first(call->txn, lifting.stage, &promotion,
+                                                     will_be_ready, &lifting, first)));
+            json_object_set_new(
                 entry, "promotion",
                 promotion_visible_view(call->exchange, call->txn, &promotion, &evaluation));
         }
         json_decref(waits);
     }
+    pipeline_release(pipeline);
     promotion_release(&promotion);
     return entry;
 }
