@@ -127,6 +127,17 @@ static bool was_tried(const struct remote_watch *watch, const struct digest *key
     return false;
 }
 
+static void log_request(const struct watched_tag *tag, struct bytes promotion)
+{
+    if (promotion.size == 0) {
+        LOG_INFO("%s:%s is not promoted to %s automatically: the image is withdrawn",
+                 tag->repository, tag->tag, tag->stage);
+    } else {
+        LOG_INFO("promotion " BYTES_FMT ": %s:%s to %s, requested automatically",
+                 BYTES_ARG(promotion), tag->repository, tag->tag, tag->stage);
+    }
+}
+
 static void proposed_cb(struct control_propose *request, enum error error,
                         const struct command_result *result)
 {
@@ -144,8 +155,7 @@ static void proposed_cb(struct control_propose *request, enum error error,
                  tag->stage, result->why.text);
     } else if (error == OK && promotion_result_read(result->body, &created) == OK &&
                !created.is_repeat) {
-        LOG_INFO("promotion " BYTES_FMT ": %s:%s to %s, requested automatically",
-                 BYTES_ARG(created.id), tag->repository, tag->tag, tag->stage);
+        log_request(tag, created.id);
     }
     tag_done(lane);
 }

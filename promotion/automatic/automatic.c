@@ -7,7 +7,8 @@
 #include "base/memory.h"
 #include "base/pack.h"
 #include "base/text/name.h"
-#include "promotion/lifecycle/create.h"
+#include "promotion/lifecycle/automatic_open.h"
+#include "promotion/lifecycle/replan.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/plans/plan.h"
 #include "promotion/policy/pipeline.h"
@@ -15,6 +16,7 @@
 #include "promotion/policy/stage_tags.h"
 #include "promotion/record/apply.h"
 #include "promotion/record/attachment.h"
+#include "promotion/record/item_tags.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
@@ -116,22 +118,18 @@ struct taking {
     struct bytes id, pipeline_name, stage_name;
     uint64_t time_ms;
     struct automatic_thing *things;
-    size_t n_things;
+    size_t n_things, n_tags; /* Only the tags of the change itself count in n_tags. */
     const struct pipeline *pipeline;
     const struct stage *stage;
     struct promotion_request request;
     char reason[PIPELINE_NAME_MAX + 16], requester[ACTOR_MAX];
 };
 
-/* Record each omission, so that users can find out why an image is missing. */
-static void audit_left_out(const struct taking *taking, struct bytes repository, struct bytes tag,
-                           const char *code, const char *text)
+static void leave_out(const struct taking *taking, struct bytes repository, struct bytes tag,
+                      const char *code, const char *text)
 {
-    audit_append(taking->context, "promotion.left-out", taking->pipeline_name, BYTES_NONE,
-                 json_pack("{s:s%, s:s%, s:s%, s:s, s:o}", "stage", taking->stage_name.data,
-                           taking->stage_name.size, "repository", repository.data, repository.size,
-                           "tag", tag.data, tag.size, "code", code, "text",
-                           json_of_text(bytes_of_string(text))));
+    audit_left_out(taking->context, taking->pipeline_name, taking->stage_name, repository, tag,
+                   code, text);
 }
 
 static struct promotion_request_item *item_of(struct taking *taking, struct bytes repository,
@@ -181,16 +179,6 @@ static bool is_rolled_back(struct catalog_txn *txn, struct bytes repository, str
     return is_rollback;
 }
 
-static bool has_tag(const struct promotion_item *item, struct bytes tag)
-{
-    for (size_t i = 0; i < item->n_tags; i++) {
-        if (bytes_equal(item->tags[i].name, tag)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Does an open promotion take the image to the stage, under this tag unless that is empty? */
 static bool is_under_way(const struct taking *taking, struct bytes repository,
                          const struct digest *root, struct bytes tag)
@@ -207,7 +195,7 @@ static bool is_under_way(const struct taking *taking, struct bytes repository,
              i++) {
             is_found |= bytes_equal(promotion.items[i].source, repository) &&
                         digest_equal(&promotion.items[i].root, root) &&
-                        (tag.size == 0 || has_tag(&promotion.items[i], tag));
+                        (tag.size == 0 || item_tag(&promotion.items[i], tag) != NULL);
         }
         promotion_release(&promotion);
         if (is_found) {
@@ -217,12 +205,25 @@ static bool is_under_way(const struct taking *taking, struct bytes repository,
     return false;
 }
 
+/* Was the tag set after the change? The watch adds such tags if they name an image of the change.
+ */
+static bool is_later(const struct taking *taking, const struct automatic_thing *thing,
+                     struct tag_record *record)
+{
+    struct catalog_txn *txn = taking->context->txn;
+
+    return catalog_level(txn) >= LEVEL_RELEASES &&
+           catalog_tag(txn, thing->repository, thing->tag, record) == OK &&
+           record->time_ms > taking->time_ms;
+}
+
 static size_t count_tags(const struct taking *taking)
 {
+    struct tag_record record;
     size_t n = 0;
 
     for (size_t i = 0; i < taking->n_things; i++) {
-        n += taking->things[i].tag.size > 0;
+        n += taking->things[i].tag.size > 0 && !is_later(taking, &taking->things[i], &record);
     }
     return n;
 }
@@ -254,29 +255,88 @@ static void take_tag(struct taking *taking, const struct automatic_thing *thing,
         return;
     }
     planned.root = record.digest;
-    error = stage_tag_check_automatic(txn, taking->stage, &planned, thing->tag, count_tags(taking),
+    error = stage_tag_check_automatic(txn, taking->stage, &planned, thing->tag, taking->n_tags,
                                       &code, &why);
     if (strcmp(code, "TAG_NOT_ALLOWED") == 0) {
         return; /* The tag is not meant for this stage. */
     }
+    if (automatic_is_withdrawn(txn, &planned, &why)) {
+        leave_out(taking, thing->repository, thing->tag, "WITHDRAWN", why.text);
+        return;
+    }
     if (error != OK) {
-        audit_left_out(taking, thing->repository, thing->tag, code, why.text);
+        leave_out(taking, thing->repository, thing->tag, code, why.text);
         return;
     }
     if (tag_names_part(txn, thing->repository, thing->tag,
                        pipeline_tag_is_version(txn, taking->pipeline, thing->tag))) {
-        audit_left_out(taking, thing->repository, thing->tag, "PUSH_INCOMPLETE",
-                       "the tag seems to name only a part of an index: if the push has failed, "
-                       "repeat it; if the image is complete, use `caisson promote`");
+        leave_out(taking, thing->repository, thing->tag, "PUSH_INCOMPLETE",
+                  "the tag seems to name only a part of an index: if the push has failed, "
+                  "repeat it; if the image is complete, use `caisson promote`");
         return;
     }
     item = item_of(taking, thing->repository, &record.digest);
     if (item == NULL || item->n_tags == PROMOTION_TAGS_MAX) {
-        audit_left_out(taking, thing->repository, thing->tag, "TOO_MANY_TAGS",
-                       "too much was set at once for one promotion");
+        leave_out(taking, thing->repository, thing->tag, "TOO_MANY_TAGS",
+                  "too much was set at once for one promotion");
         return;
     }
     item->tags[item->n_tags++] = thing->tag;
+}
+
+static bool have_same_pusher(struct catalog_txn *txn, struct bytes repository, struct bytes tag,
+                             struct bytes other)
+{
+    struct tag_interval first, second;
+
+    return catalog_tag_interval(txn, repository, tag, &first) == OK &&
+           catalog_tag_interval(txn, repository, other, &second) == OK &&
+           first.from_promotion.size == 0 && second.from_promotion.size == 0 &&
+           bytes_equal(first.from_actor, second.from_actor);
+}
+
+/* A promotion that the tag rules block must not hold up other tags. */
+static bool may_add_tag(const struct taking *taking, const struct promotion_request_item *item,
+                        struct bytes target, struct bytes tag)
+{
+    const struct promotion_item planned = {
+        .source = item->source, .target = target, .root = item->root};
+    struct catalog_txn *txn = taking->context->txn;
+    struct reason why;
+    const char *code;
+
+    for (size_t i = 0; i < item->n_tags; i++) {
+        if (bytes_equal(item->tags[i], tag)) {
+            return false;
+        }
+    }
+    return item->n_tags < PROMOTION_TAGS_MAX && !attachment_tag_is(tag) &&
+           !is_there_already(taking, target, tag, &item->root) &&
+           have_same_pusher(txn, item->source, item->tags[0], tag) &&
+           stage_tag_check(txn, taking->stage, &planned, item->tags[0], &code, &why) == OK &&
+           stage_tag_check(txn, taking->stage, &planned, tag, &code, &why) == OK &&
+           !tag_names_part(txn, item->source, tag,
+                           pipeline_tag_is_version(txn, taking->pipeline, tag));
+}
+
+/* A later tag is also a change of its own. That one records why the tag is left out, if it is. */
+static void take_later_tag(struct taking *taking, const struct automatic_thing *thing,
+                           struct bytes target)
+{
+    struct tag_record record;
+
+    if (!is_later(taking, thing, &record)) {
+        return;
+    }
+    for (size_t i = 0; i < taking->request.n_items; i++) {
+        struct promotion_request_item *item = &taking->request.items[i];
+
+        if (bytes_equal(item->source, thing->repository) &&
+            digest_equal(&item->root, &record.digest) &&
+            may_add_tag(taking, item, target, thing->tag)) {
+            item->tags[item->n_tags++] = thing->tag;
+        }
+    }
 }
 
 /* An open promotion of the same image is planned again and takes the attachment along. */
@@ -293,12 +353,15 @@ static void take_subject(struct taking *taking, const struct automatic_thing *th
     }
     if (!is_under_way(taking, thing->repository, &thing->subject, BYTES_NONE) &&
         item_of(taking, thing->repository, &thing->subject) == NULL) {
-        audit_left_out(taking, thing->repository, BYTES_LITERAL(""), "TOO_MANY_IMAGES",
-                       "too much was attached at once for one promotion");
+        leave_out(taking, thing->repository, BYTES_LITERAL(""), "TOO_MANY_IMAGES",
+                  "too much was attached at once for one promotion");
     }
 }
 
-static void take_things(struct taking *taking, bool are_tags)
+typedef void (*take_function)(struct taking *taking, const struct automatic_thing *thing,
+                              struct bytes target);
+
+static void take_things(struct taking *taking, bool are_tags, take_function take)
 {
     struct buffer target;
     size_t i;
@@ -314,11 +377,7 @@ static void take_things(struct taking *taking, bool are_tags)
                                    thing->repository, &target, &why) != OK) {
             continue;
         }
-        if (are_tags) {
-            take_tag(taking, thing, buffer_view(&target));
-        } else {
-            take_subject(taking, thing, buffer_view(&target));
-        }
+        take(taking, thing, buffer_view(&target));
     }
     buffer_release(&target);
 }
@@ -351,23 +410,21 @@ static struct bytes find_requester(struct taking *taking)
 static void open_promotion(struct taking *taking, struct outcome *outcome)
 {
     struct promotion_request *request = &taking->request;
-    struct promotion promotion;
+    struct automatic_opening opening = {.id = taking->id, .requester = find_requester(taking)};
     struct reason why = {""};
     enum error error;
 
     snprintf(taking->reason, sizeof taking->reason, "new in %s", taking->stage->from->name);
     request->reason = bytes_of_string(taking->reason);
-    promotion_init(&promotion, request->n_items);
-    promotion.id = taking->id;
-    promotion.requester = find_requester(taking);
-    error = apply_open(taking->context, taking->pipeline, request, &promotion, &why);
+    error = automatic_open(taking->context, taking->pipeline, request, &opening, &why);
     if (error != OK) {
-        audit_left_out(taking, request->items[0].source,
-                       request->items[0].n_tags > 0 ? request->items[0].tags[0] : BYTES_LITERAL(""),
-                       "PLAN_IMPOSSIBLE", why.text);
+        leave_out(taking, request->items[0].source,
+                  request->items[0].n_tags > 0 ? request->items[0].tags[0] : BYTES_LITERAL(""),
+                  "PLAN_IMPOSSIBLE", why.text);
     }
-    apply_answer(outcome, error == OK ? taking->id : BYTES_LITERAL(""), error, "", why.text, false);
-    promotion_release(&promotion);
+    apply_answer(outcome,
+                 bytes_equal_string(taking->id, opening.result) ? taking->id : BYTES_LITERAL(""),
+                 error, "", why.text, false);
 }
 
 static void take_change(struct taking *taking, struct outcome *outcome)
@@ -389,10 +446,12 @@ static void take_change(struct taking *taking, struct outcome *outcome)
     taking->request = (struct promotion_request){
         .pipeline = taking->pipeline_name, .to = taking->stage_name, .kind = KIND_AUTOMATIC};
     taking->request.items = memory_zero(PROMOTION_ITEMS_MAX * sizeof *taking->request.items);
-    take_things(taking, true);
+    taking->n_tags = count_tags(taking);
+    take_things(taking, true, take_tag);
+    take_things(taking, true, take_later_tag);
     if (taking->request.n_items == 0) {
         taking->request.kind = KIND_SYNC;
-        take_things(taking, false);
+        take_things(taking, false, take_subject);
     }
     if (taking->request.n_items > 0) {
         open_promotion(taking, outcome);

@@ -17,7 +17,11 @@
  * automatic promotion in the name of the user who pushed them. A signature, SBOM or other
  * attachment to an image that is already in the stage makes a sync. After a rollback of the stage,
  * automatic promotions wait until the hold is lifted (promotion/holds/holds.h). Images that a
- * rollback brings back in the stage before do not count as new. */
+ * rollback brings back in the stage before do not count as new, and images that are withdrawn in
+ * either stage are left out.
+ *
+ * Most tools push the tags of one build in turn. So a change also takes the tags that its images
+ * got in the next few seconds. For still later ones, see promotion/lifecycle/automatic_open.h. */
 
 struct catalog_txn;
 struct command_context;
@@ -38,8 +42,7 @@ uint64_t automatic_mark(struct catalog_txn *txn, struct bytes pipeline, struct b
  * other repositories, take only changes from now on. */
 void automatic_begin(const struct command_context *context, const struct pipeline *pipeline);
 
-/* The result is a promotion_result, with an empty id if there was nothing to promote or the change
- * had been taken already. */
+/* The result is a promotion_result, with an empty id if it opened no new promotion. */
 void command_promotion_automatic(struct buffer *out, const struct command_id *id,
                                  struct bytes actor, struct bytes promotion, struct bytes pipeline,
                                  struct bytes stage, uint64_t time_ms,

@@ -17,11 +17,13 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/changes.h"
 #include "store/catalog/command.h"
+#include "store/catalog/content/image_cursor.h"
 #include "store/catalog/content/index_parts.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/newest.h"
 #include "store/catalog/content/repository_record.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/table.h"
 
@@ -43,12 +45,15 @@
  * Otherwise a later change could be taken first, and the stage would skip an earlier one.
  *
  * A pushed image may be the first part of an index (store/catalog/content/index_parts.h), so its
- * tag has to rest before it is taken. A stage takes its changes in order, so its later ones wait,
- * too: they leave the list, and their repositories count as changed in the next search. */
+ * tag has to rest before it is taken. From LEVEL_RELEASES on, a pushed index rests too, and the
+ * tags that an image gets meanwhile are added to the change, which also waits for their rest.
+ * A stage takes its changes in order, so its later ones wait, too: they leave the list, and their
+ * repositories count as changed in the next search. */
 
 /* The index follows its parts after a few round trips. A mistake about a version is for ever. */
-#define REST_MS         3000u
-#define VERSION_REST_MS 6000u
+#define REST_MS             3000u
+#define VERSION_REST_MS     6000u
+#define LATER_TAGS_READ_MAX 64u /* Of one image. Other tags join its promotion afterwards. */
 /* Parsing a pipeline costs about as much as reading this many rows. */
 #define POLICY_WORK 100u
 
@@ -239,29 +244,45 @@ struct search {
     struct bytes repository;
 };
 
+static bool is_pushed_index(const struct search *search, const struct tag_interval *interval)
+{
+    struct manifest_record manifest;
+
+    return interval->from_promotion.size == 0 &&
+           catalog_manifest(search->txn, search->repository, &interval->digest, &manifest) == OK &&
+           manifest_has_index_type(&manifest);
+}
+
 /* The time at which a tag that was set at time_ms may be taken; 0: at once. */
 static uint64_t rest_end(const struct search *search, struct bytes tag, uint64_t time_ms)
 {
     const struct automatic_watch *watch = search->watch;
     const struct pipeline *pipeline = watch->stages[search->stage].pipeline;
+    /* Nothing could be pushed during an election. */
+    uint64_t start_ms = time_ms > watch->follower_ms ? time_ms : watch->follower_ms;
+    struct tag_interval interval;
 
-    if (!tag_may_await_index(search->txn, search->repository, tag)) {
-        return 0;
+    if (tag_may_await_index(search->txn, search->repository, tag)) {
+        return start_ms +
+               (pipeline_tag_is_version(search->txn, pipeline, tag) ? VERSION_REST_MS : REST_MS);
     }
-    /* No index could be pushed during an election. */
-    return (time_ms > watch->follower_ms ? time_ms : watch->follower_ms) +
-           (pipeline_tag_is_version(search->txn, pipeline, tag) ? VERSION_REST_MS : REST_MS);
+    return catalog_level(search->txn) >= LEVEL_RELEASES &&
+                   catalog_tag_interval(search->txn, search->repository, tag, &interval) == OK &&
+                   is_pushed_index(search, &interval)
+               ? start_ms + REST_MS
+               : 0;
 }
 
-static void add_found(const struct search *search, uint64_t time_ms, struct bytes tag,
-                      const struct digest *subject)
+/* The result is valid until the next call. NULL: the search does not cover that time. */
+static struct found *add_found(const struct search *search, uint64_t time_ms, struct bytes tag,
+                               const struct digest *subject)
 {
     struct automatic_watch *watch = search->watch;
     struct bytes repository = search->repository;
     struct found *found;
 
     if (time_ms <= search->mark || time_ms > watch->until_ms) {
-        return;
+        return NULL;
     }
     if (watch->n_found == watch->found_capacity) {
         watch->found_capacity = watch->found_capacity * 2 + 16;
@@ -273,24 +294,58 @@ static void add_found(const struct search *search, uint64_t time_ms, struct byte
     memcpy(found->memory, repository.data, repository.size);
     if (tag.size > 0) {
         memcpy(found->memory + repository.size, tag.data, tag.size);
-        found->due_ms = rest_end(search, tag, time_ms);
     }
     found->thing.repository = bytes_of(found->memory, repository.size);
     found->thing.tag = bytes_of(found->memory + repository.size, tag.size);
     if (subject != NULL) {
         found->thing.subject = *subject;
     }
+    return found;
+}
+
+/* Add to the change at time_ms the tags that the image of this tag got within its rest. */
+static void add_later_tags(const struct search *search, struct bytes tag, uint64_t time_ms)
+{
+    struct tag_record first, record;
+    struct bytes other;
+    size_t n = 0;
+
+    if (catalog_tag(search->txn, search->repository, tag, &first) != OK) {
+        return;
+    }
+    TAG_OF_FOR_EACH (other, search->txn, search->repository, &first.digest) {
+        if (n++ == LATER_TAGS_READ_MAX) {
+            break;
+        }
+        if (bytes_equal(other, tag)) {
+            continue;
+        }
+        search->watch->work++;
+        if (catalog_tag(search->txn, search->repository, other, &record) == OK &&
+            record.time_ms > time_ms && record.time_ms <= time_ms + REST_MS) {
+            add_found(search, time_ms, other, NULL)->due_ms =
+                rest_end(search, other, record.time_ms);
+        }
+    }
 }
 
 static void add_tag(const struct search *search, struct bytes tag, uint64_t time_ms)
 {
     struct digest subject;
+    struct found *found;
 
     search->watch->work++;
     if (attachment_subject(tag, &subject)) {
-        add_found(search, time_ms, BYTES_NONE, &subject);
-    } else {
-        add_found(search, time_ms, tag, NULL);
+        (void)add_found(search, time_ms, BYTES_NONE, &subject);
+        return;
+    }
+    found = add_found(search, time_ms, tag, NULL);
+    if (found == NULL) {
+        return;
+    }
+    found->due_ms = rest_end(search, tag, time_ms);
+    if (found->due_ms != 0 && catalog_level(search->txn) >= LEVEL_RELEASES) {
+        add_later_tags(search, tag, time_ms);
     }
 }
 
@@ -329,7 +384,7 @@ static void search_referrers(const struct search *search)
         search->watch->work++;
         if (manifest.since_ms > search->mark &&
             !manifest_is_build_attestation(search->txn, &manifest)) {
-            add_found(search, manifest.since_ms, BYTES_NONE, &manifest.subject);
+            (void)add_found(search, manifest.since_ms, BYTES_NONE, &manifest.subject);
         }
     }
 }
@@ -556,8 +611,13 @@ static size_t add_things(const struct automatic_watch *watch, size_t end, bool a
     size_t i;
 
     for (i = watch->next; i < end && n < AUTOMATIC_THINGS_MAX; i++) {
-        if ((watch->found[i].thing.tag.size > 0) == are_tags) {
-            things[n++] = watch->found[i].thing;
+        const struct automatic_thing *thing = &watch->found[i].thing;
+        /* Each tag of an image in this change has added the same later tags. */
+        bool is_repeat = are_tags && i > watch->next &&
+                         compare_things(&watch->found[i - 1], &watch->found[i]) == 0;
+
+        if ((thing->tag.size > 0) == are_tags && !is_repeat) {
+            things[n++] = *thing;
         }
     }
     return n;

@@ -14,6 +14,7 @@
 #include "promotion/gates/status.h"
 #include "promotion/holds/holds.h"
 #include "promotion/lifecycle/create.h"
+#include "promotion/lifecycle/displace.h"
 #include "promotion/lifecycle/release_count.h"
 #include "promotion/lifecycle/supersede.h"
 #include "promotion/pipelines/policy_load.h"
@@ -47,7 +48,9 @@
  *   layers are cold      stays open, and reserves the layers (promotion/evaluation/storage.h)
  *   a gate fails         stays open, with the reason
  *   the plan changed     stays open with the new plan, which needs its own approvals
+ *   another goes first   stays open (promotion/evaluation/commit_order.h)
  *   a tag moved          superseded
+ *   it was overtaken     superseded (promotion/evaluation/overtaken_check.h)
  *   it has lapsed        cancelled, because its requester was deleted or lost the permission
  *
  * Repeating the command is harmless. For a closed promotion, it returns the final outcome. */
@@ -74,42 +77,31 @@ static char *keep_gates(const struct command_context *context, struct promotion 
 }
 
 /* The effect of the commit on the stage's automatic promotions. */
-static void settle_automatic(const struct command_context *context,
-                             const struct promotion *promotion)
+static void settle_automatic(const struct command_context *context, const struct pipeline *pipeline,
+                             const struct promotion *promotion, struct displacement *displacement)
 {
-    struct pipeline *pipeline = NULL;
-    const struct stage *stage;
-    struct reason why;
-
-    if (promotion_is(promotion, KIND_AUTOMATIC)) {
-        supersede_older(context, promotion);
-    } else if (promotion_is(promotion, KIND_ROLLBACK) &&
-               policy_load(context->txn, promotion->pipeline, &pipeline, &why) == OK) {
-        stage = pipeline_stage(pipeline, promotion->to);
-        if (stage != NULL && stage->is_automatic) {
-            hold_automatic(context, promotion);
-        }
-        pipeline_release(pipeline);
+    displacement_apply(context, pipeline, promotion, displacement);
+    if (promotion_is(promotion, KIND_AUTOMATIC) && catalog_level(context->txn) < LEVEL_RELEASES) {
+        supersede_older_at_level_8(context, promotion);
+    }
+    if (promotion_is(promotion, KIND_ROLLBACK) &&
+        pipeline_stage(pipeline, promotion->to)->is_automatic) {
+        hold_automatic(context, promotion);
     }
 }
 
-/* The pipeline was read a moment ago to decide, so it has the stage. */
-static enum error enter(const struct command_context *context, const struct promotion *promotion,
-                        struct reason *why)
+static enum error enter(const struct command_context *context, const struct pipeline *pipeline,
+                        const struct promotion *promotion, struct reason *why)
 {
-    struct pipeline *pipeline = NULL;
-    enum error error = policy_load(context->txn, promotion->pipeline, &pipeline, why);
+    const struct stage *stage = pipeline_stage(pipeline, promotion->to);
     json_t *scans = NULL;
+    enum error error;
 
-    if (error == OK) {
-        const struct stage *stage = pipeline_stage(pipeline, promotion->to);
-
-        /* Before anything changes, so that the gates see what they have just decided on. */
-        if (catalog_level(context->txn) >= LEVEL_VERIFIED) {
-            scans = scan_evidence_of(context->txn, stage, promotion, context->time_ms);
-        }
-        error = stage_enter(context, stage, promotion, why);
+    /* Before anything changes, so that the gates see what they have just decided on. */
+    if (catalog_level(context->txn) >= LEVEL_VERIFIED) {
+        scans = scan_evidence_of(context->txn, stage, promotion, context->time_ms);
     }
+    error = stage_enter(context, stage, promotion, why);
     if (error == OK) {
         release_count(context, pipeline, promotion);
         status_keep_checks(context->txn, pipeline_stage(pipeline, promotion->to), promotion,
@@ -117,21 +109,15 @@ static enum error enter(const struct command_context *context, const struct prom
         kept_scans_save(context->txn, promotion->id, scans);
     }
     json_decref(scans);
-    pipeline_release(pipeline);
     return error;
 }
 
-static void commit(const struct command_context *context, struct promotion *promotion,
-                   const struct evaluation *evaluation, struct outcome *outcome)
+static void save_committed(const struct command_context *context, struct promotion *promotion,
+                           const struct evaluation *evaluation)
 {
     json_t *details;
     char *gates;
 
-    PRE(promotion->state == PROMOTION_OPEN);
-    outcome->error = enter(context, promotion, &outcome->why);
-    if (outcome->error != OK) {
-        return;
-    }
     promotion->state = PROMOTION_COMMITTED;
     promotion->code = promotion->text = BYTES_LITERAL("");
     promotion->stage_revision = promotion_stage_advance(context->txn, promotion);
@@ -148,8 +134,29 @@ static void commit(const struct command_context *context, struct promotion *prom
     details = apply_plan_details(promotion);
     json_object_set_new(details, "revision", json_integer((json_int_t)promotion->stage_revision));
     audit_append(context, "promotion.committed", promotion->pipeline, promotion->id, details);
-    settle_automatic(context, promotion);
-    apply_answer(outcome, promotion->id, OK, "", "", false);
+}
+
+/* The pipeline was read a moment ago to decide, so it has the stage. */
+static void commit(const struct command_context *context, struct promotion *promotion,
+                   const struct evaluation *evaluation, struct outcome *outcome)
+{
+    struct displacement displacement;
+    struct pipeline *pipeline = NULL;
+
+    PRE(promotion->state == PROMOTION_OPEN);
+    outcome->error = policy_load(context->txn, promotion->pipeline, &pipeline, &outcome->why);
+    if (outcome->error != OK) {
+        return;
+    }
+    displacement_find(context, pipeline, promotion, &displacement);
+    outcome->error = enter(context, pipeline, promotion, &outcome->why);
+    if (outcome->error == OK) {
+        save_committed(context, promotion, evaluation);
+        settle_automatic(context, pipeline, promotion, &displacement);
+        apply_answer(outcome, promotion->id, OK, "", "", false);
+    }
+    displacement_release(&displacement);
+    pipeline_release(pipeline);
 }
 
 /* Called before anything changes: changes made and undone by a refused command would wake the

@@ -5,9 +5,11 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "promotion/policy/pipeline.h"
+#include "promotion/record/item_tags.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
+#include "store/catalog/level.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,6 +19,8 @@
  * ended afterwards, since the list of open promotions must not change while it is read. One that
  * has lapsed is nobody's rival: it cannot commit. */
 
+#define SAME_TAG "asks for the same tag"
+
 typedef bool (*rival_test)(const struct promotion *promotion, const struct promotion *other);
 
 struct rivals {
@@ -24,28 +28,12 @@ struct rivals {
     size_t n, capacity;
 };
 
-static bool sets_tag(const struct promotion_item *item, struct bytes target, struct bytes tag)
-{
-    size_t i;
-
-    for (i = 0; i < item->n_tags && bytes_equal(item->target, target); i++) {
-        if (bytes_equal(item->tags[i].name, tag)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool share_tag(const struct promotion *a, const struct promotion *b)
 {
-    size_t i, k, t;
-
-    for (i = 0; i < a->n_items; i++) {
-        for (t = 0; t < a->items[i].n_tags; t++) {
-            for (k = 0; k < b->n_items; k++) {
-                if (sets_tag(&b->items[k], a->items[i].target, a->items[i].tags[t].name)) {
-                    return true;
-                }
+    for (size_t i = 0; i < a->n_items; i++) {
+        for (size_t k = 0; k < b->n_items; k++) {
+            if (items_share_tag(&a->items[i], &b->items[k])) {
+                return true;
             }
         }
     }
@@ -57,12 +45,40 @@ static bool is_rival(const struct promotion *promotion, const struct promotion *
     return !promotion_is(other, KIND_ROLLBACK) && share_tag(promotion, other);
 }
 
-static bool is_automatic_rival(const struct promotion *promotion, const struct promotion *other)
+static bool is_manual_rival(const struct promotion *promotion, const struct promotion *other)
 {
-    return promotion_is(other, KIND_AUTOMATIC) && share_tag(promotion, other);
+    return !promotion_is(other, KIND_AUTOMATIC) && is_rival(promotion, other);
 }
 
-static bool is_automatic_neighbour(const struct promotion *promotion, const struct promotion *other)
+static bool takes_place_of(const struct promotion *promotion, const struct promotion_item *item)
+{
+    for (size_t i = 0; i < promotion->n_items; i++) {
+        if (items_compete(&promotion->items[i], item) ||
+            item_includes(&promotion->items[i], item)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_stored(const struct promotion *promotion)
+{
+    return promotion->plans > 0;
+}
+
+static bool is_outdated_request(const struct promotion *promotion, const struct promotion *other)
+{
+    bool is_outdated = promotion_is(other, KIND_AUTOMATIC) &&
+                       (!is_stored(promotion) || other->created_ms < promotion->created_ms);
+
+    for (size_t i = 0; i < other->n_items && is_outdated; i++) {
+        is_outdated = takes_place_of(promotion, &other->items[i]);
+    }
+    return is_outdated;
+}
+
+bool supersede_is_automatic_neighbour(const struct promotion *promotion,
+                                      const struct promotion *other)
 {
     size_t i, k;
 
@@ -74,11 +90,6 @@ static bool is_automatic_neighbour(const struct promotion *promotion, const stru
         }
     }
     return false;
-}
-
-static bool is_older_neighbour(const struct promotion *promotion, const struct promotion *other)
-{
-    return other->created_ms < promotion->created_ms && is_automatic_neighbour(promotion, other);
 }
 
 static void add_rival(struct rivals *rivals, struct bytes id)
@@ -126,13 +137,13 @@ static struct rivals find_rivals(struct catalog_txn *txn, const struct promotion
     return rivals;
 }
 
-static void end_rival(const struct command_context *context, const char *id,
-                      const struct promotion *by, const char *why)
+void supersede_one(const struct command_context *context, struct bytes id,
+                   const struct promotion *by, const char *why)
 {
     struct promotion other;
     char text[128];
 
-    if (promotion_load(context->txn, bytes_of_string(id), &other) != OK) {
+    if (promotion_load(context->txn, id, &other) != OK) {
         return;
     }
     CHECK(other.state == PROMOTION_OPEN);
@@ -155,7 +166,7 @@ static void end_rivals(const struct command_context *context, const struct promo
     size_t i;
 
     for (i = 0; i < rivals.n; i++) {
-        end_rival(context, rivals.ids[i], promotion, why);
+        supersede_one(context, bytes_of_string(rivals.ids[i]), promotion, why);
     }
     free(rivals.ids);
 }
@@ -164,19 +175,19 @@ static void make_room(const struct command_context *context, const struct promot
                       const struct rivals *candidates)
 {
     struct rivals waiting =
-        find_rivals(context->txn, promotion, candidates, is_automatic_neighbour);
+        find_rivals(context->txn, promotion, candidates, supersede_is_automatic_neighbour);
 
     if (waiting.n >= AUTOMATIC_WAITING_MAX) {
-        end_rival(context, waiting.ids[waiting.n - 1], promotion, "is newer");
+        supersede_one(context, bytes_of_string(waiting.ids[waiting.n - 1]), promotion, "is newer");
     }
     free(waiting.ids);
 }
 
 static enum error refuse_second(const struct command_context *context, const struct stage *stage,
                                 const struct promotion *promotion, const struct rivals *candidates,
-                                struct reason *why)
+                                rival_test test, struct reason *why)
 {
-    struct rivals rivals = find_rivals(context->txn, promotion, candidates, is_rival);
+    struct rivals rivals = find_rivals(context->txn, promotion, candidates, test);
     enum error error = OK;
 
     if (rivals.n > 0) {
@@ -189,31 +200,71 @@ static enum error refuse_second(const struct command_context *context, const str
     return error;
 }
 
-static enum error follow_rule(const struct command_context *context, const struct stage *stage,
-                              const struct promotion *promotion, const struct rivals *candidates,
-                              struct reason *why)
+static enum error follow_manual_rule(const struct command_context *context,
+                                     const struct stage *stage, const struct promotion *promotion,
+                                     const struct rivals *candidates, struct reason *why)
 {
-    static const char same_tag[] = "asks for the same tag";
+    if (stage->supersede == SUPERSEDE_PENDING) {
+        end_rivals(context, promotion, candidates, is_rival, SAME_TAG);
+    }
+    return stage->supersede == SUPERSEDE_FAIL && !promotion_is(promotion, KIND_ROLLBACK)
+               ? refuse_second(context, stage, promotion, candidates, is_rival, why)
+               : OK;
+}
 
-    if (promotion_is(promotion, KIND_AUTOMATIC)) {
-        end_rivals(context, promotion, candidates, is_automatic_rival, same_tag);
+static enum error follow_automatic_rule(const struct command_context *context,
+                                        const struct stage *stage,
+                                        const struct promotion *promotion,
+                                        const struct rivals *candidates, struct reason *why)
+{
+    enum error error =
+        stage->supersede == SUPERSEDE_FAIL
+            ? refuse_second(context, stage, promotion, candidates, is_manual_rival, why)
+            : OK;
+
+    if (error == OK) {
+        end_rivals(context, promotion, candidates, is_outdated_request, SAME_TAG);
+    }
+    if (error == OK && !is_stored(promotion)) {
         make_room(context, promotion, candidates);
     }
-    switch (stage->supersede) {
-    case SUPERSEDE_NOTHING:
-        return OK;
-    case SUPERSEDE_FAIL:
-        return promotion_is(promotion, KIND_ROLLBACK)
-                   ? OK
-                   : refuse_second(context, stage, promotion, candidates, why);
-    case SUPERSEDE_PENDING:
-        if (!promotion_is(promotion, KIND_AUTOMATIC)) {
-            end_rivals(context, promotion, candidates, is_rival, same_tag);
-        }
-        return OK;
-    }
-    IMPOSSIBLE("no such rule");
+    return error;
 }
+
+/* --- frozen: the rules for automatic promotions below LEVEL_RELEASES -------------------------- */
+
+static bool is_automatic_rival(const struct promotion *promotion, const struct promotion *other)
+{
+    return promotion_is(other, KIND_AUTOMATIC) && share_tag(promotion, other);
+}
+
+static bool is_older_neighbour(const struct promotion *promotion, const struct promotion *other)
+{
+    return other->created_ms < promotion->created_ms &&
+           supersede_is_automatic_neighbour(promotion, other);
+}
+
+static enum error follow_level_8_rule(const struct command_context *context,
+                                      const struct stage *stage, const struct promotion *promotion,
+                                      const struct rivals *candidates, struct reason *why)
+{
+    end_rivals(context, promotion, candidates, is_automatic_rival, SAME_TAG);
+    make_room(context, promotion, candidates);
+    return stage->supersede == SUPERSEDE_FAIL
+               ? refuse_second(context, stage, promotion, candidates, is_rival, why)
+               : OK;
+}
+
+void supersede_older_at_level_8(const struct command_context *context,
+                                const struct promotion *promotion)
+{
+    struct rivals candidates = find_candidates(context->txn, promotion);
+
+    end_rivals(context, promotion, &candidates, is_older_neighbour, "brought a newer image");
+    free(candidates.ids);
+}
+
+/* --- a new request ---------------------------------------------------------------------------- */
 
 enum error stage_supersede(const struct command_context *context, const struct stage *stage,
                            const struct promotion *promotion, struct reason *why)
@@ -225,15 +276,13 @@ enum error stage_supersede(const struct command_context *context, const struct s
         return OK;
     }
     candidates = find_candidates(context->txn, promotion);
-    error = follow_rule(context, stage, promotion, &candidates, why);
+    if (!promotion_is(promotion, KIND_AUTOMATIC)) {
+        error = follow_manual_rule(context, stage, promotion, &candidates, why);
+    } else if (catalog_level(context->txn) >= LEVEL_RELEASES) {
+        error = follow_automatic_rule(context, stage, promotion, &candidates, why);
+    } else {
+        error = follow_level_8_rule(context, stage, promotion, &candidates, why);
+    }
     free(candidates.ids);
     return error;
-}
-
-void supersede_older(const struct command_context *context, const struct promotion *promotion)
-{
-    struct rivals candidates = find_candidates(context->txn, promotion);
-
-    end_rivals(context, promotion, &candidates, is_older_neighbour, "brought a newer image");
-    free(candidates.ids);
 }

@@ -1,6 +1,7 @@
 #ifndef PROMOTION_LIFECYCLE_SUPERSEDE_H
 #define PROMOTION_LIFECYCLE_SUPERSEDE_H
 
+#include "base/bytes.h"
 #include "base/error.h"
 
 /* Ending waiting promotions when another one is requested or committed. All functions run in
@@ -15,12 +16,22 @@ struct stage;
 #define AUTOMATIC_WAITING_MAX 16
 
 /* Apply the stage's "supersede" rule to promotions that wait for the same tag, before a new,
- * planned one is saved. An automatic promotion ends only automatic ones, whatever the rule.
- * ERROR_CONFLICT with a sentence: the rule is "fail", and another promotion waits. */
+ * planned one is saved, or an automatic one that has got further tags. Whatever the rule, an
+ * automatic promotion ends only automatic ones, and only if it shares a tag with each of their
+ * items. ERROR_CONFLICT with a sentence: the rule is "fail", and another promotion waits. */
 enum error stage_supersede(const struct command_context *context, const struct stage *stage,
                            const struct promotion *promotion, struct reason *why) MUST_USE;
-/* After an automatic promotion was committed: end the older automatic ones that lead to the same
- * repositories, since their images are outdated. */
-void supersede_older(const struct command_context *context, const struct promotion *promotion);
+/* End an open promotion. Its text is "promotion ID", followed by why. */
+void supersede_one(const struct command_context *context, struct bytes id,
+                   const struct promotion *by, const char *why);
+/* Is the other promotion an automatic one that leads to one of the same repositories? */
+bool supersede_is_automatic_neighbour(const struct promotion *promotion,
+                                      const struct promotion *other);
+
+/* After an automatic promotion was committed below LEVEL_RELEASES: end all older automatic ones
+ * that lead to one of its repositories. Members of version 0.8 must get the same result, so never
+ * change this. From that level on, see promotion/lifecycle/displace.h. */
+void supersede_older_at_level_8(const struct command_context *context,
+                                const struct promotion *promotion);
 
 #endif

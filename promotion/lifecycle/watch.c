@@ -321,7 +321,8 @@ static void note_evaluation(struct watched *watched, const struct evaluation *ev
     size_t i;
 
     watched->waits_for_copies = false;
-    watched->due_ms = now_ms + WATCH_PERIOD_MS;
+    /* Nothing wakes it if the promotion that goes first is cancelled or blocked. */
+    watched->due_ms = now_ms + (evaluation->gives_way ? WATCH_TRY_AGAIN_MS : WATCH_PERIOD_MS);
     for (i = 0; i < evaluation->n_gates; i++) {
         const struct gate_outcome *gate = &evaluation->gates[i];
 

@@ -1,0 +1,226 @@
+#include "promotion/lifecycle/displace.h"
+
+#include "base/memory.h"
+#include "promotion/lifecycle/replan.h"
+#include "promotion/lifecycle/supersede.h"
+#include "promotion/plans/plan.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/record/item_tags.h"
+#include "promotion/record/promotion.h"
+#include "promotion/releases/succession.h"
+#include "store/catalog/command.h"
+#include "store/catalog/level.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+enum fate {
+    FATE_STAYS,
+    FATE_DELIVERED, /* The commit brings the same image with all its tags. */
+    FATE_REPLACED,
+};
+
+struct displaced {
+    struct promotion promotion;
+    enum fate fates[PROMOTION_ITEMS_MAX]; /* One for each of its items. */
+};
+
+/* --- before the commit ------------------------------------------------------------------------ */
+
+static enum fate fate_by_tags(const struct promotion *commit, const struct promotion *waiting,
+                              const struct promotion_item *item)
+{
+    bool may_replace = promotion_is(commit, KIND_PROMOTE) ||
+                       waiting->created_ms < commit->created_ms;
+
+    for (size_t i = 0; i < commit->n_items; i++) {
+        if (item_includes(&commit->items[i], item)) {
+            return FATE_DELIVERED;
+        }
+        if (may_replace && items_compete(&commit->items[i], item)) {
+            return FATE_REPLACED;
+        }
+    }
+    return FATE_STAYS;
+}
+
+static void add_displaced(struct catalog_txn *txn, const struct promotion *commit, struct bytes id,
+                          struct displacement *out)
+{
+    struct promotion waiting;
+    struct displaced *displaced;
+
+    if (promotion_load(txn, id, &waiting) != OK) {
+        return;
+    }
+    if (!supersede_is_automatic_neighbour(commit, &waiting)) {
+        promotion_release(&waiting);
+        return;
+    }
+    out->list = memory_resize(out->list, (out->n + 1) * sizeof *out->list);
+    displaced = &out->list[out->n++];
+    displaced->promotion = waiting;
+    for (size_t i = 0; i < waiting.n_items; i++) {
+        displaced->fates[i] = fate_by_tags(commit, &waiting, &waiting.items[i]);
+    }
+}
+
+static void find_succeeded(const struct command_context *context, const struct stage *stage,
+                           const struct promotion *commit, struct bytes repository,
+                           struct displacement *displacement)
+{
+    struct releases releases;
+    bool is_open = false; /* Most commits have nothing to compare. */
+
+    for (size_t i = 0; i < displacement->n; i++) {
+        struct displaced *displaced = &displacement->list[i];
+        const struct promotion *waiting = &displaced->promotion;
+
+        for (size_t k = 0; k < waiting->n_items && waiting->created_ms < commit->created_ms; k++) {
+            const struct promotion_item *item = &waiting->items[k];
+
+            if (displaced->fates[k] != FATE_STAYS || !bytes_equal(item->target, repository)) {
+                continue;
+            }
+            if (!is_open) {
+                releases_open(context->txn, stage, repository, &ENVIRONMENT_NOW, &releases);
+                is_open = true;
+            }
+            if (succession_would_succeed(&releases, commit, waiting, item, context->time_ms)) {
+                displaced->fates[k] = FATE_REPLACED;
+            }
+        }
+    }
+    if (is_open) {
+        releases_close(&releases);
+    }
+}
+
+void displacement_find(const struct command_context *context, const struct pipeline *pipeline,
+                       const struct promotion *promotion, struct displacement *out)
+{
+    const struct stage *stage = pipeline_stage(pipeline, promotion->to);
+    bool is_automatic = promotion_is(promotion, KIND_AUTOMATIC);
+    struct bytes id;
+
+    *out = (struct displacement){.n = 0};
+    if (catalog_level(context->txn) < LEVEL_RELEASES ||
+        !(is_automatic || (stage->is_automatic && promotion_is(promotion, KIND_PROMOTE)))) {
+        return;
+    }
+    OPEN_PROMOTION_FOR_EACH (id, context->txn) {
+        if (!bytes_equal(id, promotion->id) &&
+            promotion_leads_to(context->txn, id, promotion->pipeline, promotion->to)) {
+            add_displaced(context->txn, promotion, id, out);
+        }
+    }
+    for (size_t i = 0; i < promotion->n_items && is_automatic; i++) {
+        if (promotion_begins_target(promotion, i)) {
+            find_succeeded(context, stage, promotion, promotion->items[i].target, out);
+        }
+    }
+}
+
+/* --- after the commit ------------------------------------------------------------------------- */
+
+/* Expect the commit's images under the tags that it has set. Returns false if nothing changed. */
+static bool follow_tags(const struct promotion *commit, struct promotion_item *item)
+{
+    bool has_changed = false;
+
+    for (size_t i = 0; i < commit->n_items; i++) {
+        const struct promotion_item *entered = &commit->items[i];
+
+        for (size_t k = 0; k < item->n_tags && bytes_equal(entered->target, item->target); k++) {
+            const struct promotion_tag *set = item_tag(entered, item->tags[k].name);
+            struct digest *expect = &item->tags[k].expect;
+
+            /* If it expected something else, another change has moved the tag before. */
+            if (set != NULL && digest_equal(expect, &set->expect) &&
+                !digest_equal(expect, &entered->root)) {
+                *expect = entered->root;
+                has_changed = true;
+            }
+        }
+    }
+    return has_changed;
+}
+
+/* Returns false if all items stay. */
+static bool remove_items(const struct command_context *context, const struct promotion *commit,
+                         struct displaced *displaced)
+{
+    struct promotion *waiting = &displaced->promotion;
+    size_t n = 0, n_before = waiting->n_items;
+    char text[80];
+
+    snprintf(text, sizeof text, "promotion " BYTES_FMT " brought an image that replaces it",
+             BYTES_ARG(commit->id));
+    for (size_t i = 0; i < n_before; i++) {
+        const struct promotion_item *item = &waiting->items[i];
+
+        if (displaced->fates[i] == FATE_STAYS) {
+            waiting->items[n++] = *item; /* An item that was only loaded owns no closure. */
+        }
+        for (size_t k = 0; k < item->n_tags && displaced->fates[i] == FATE_REPLACED; k++) {
+            audit_left_out(context, waiting->pipeline, waiting->to, item->source,
+                           item->tags[k].name, "SUPERSEDED", text);
+        }
+    }
+    waiting->n_items = n;
+    return n < n_before;
+}
+
+static void keep_rest(const struct command_context *context, const struct pipeline *pipeline,
+                      const struct promotion *commit, struct displaced *displaced)
+{
+    const struct stage *stage = pipeline_stage(pipeline, commit->to);
+    struct promotion *waiting = &displaced->promotion;
+    char(*versions)[TAG_MAX_SIZE + 1] = memory_alloc(waiting->n_items * sizeof *versions);
+    bool has_changed = remove_items(context, commit, displaced);
+    struct reason why;
+    char text[96];
+
+    for (size_t i = 0; i < waiting->n_items; i++) {
+        has_changed |= follow_tags(commit, &waiting->items[i]);
+        has_changed |= replan_repeat_version(context->txn, stage, &waiting->items[i], versions[i]);
+    }
+    if (has_changed) {
+        /* Without a plan, it must not keep the hash that people approved. Its evaluation then says
+         * what is wrong. */
+        if (plan_again(context->txn, pipeline, waiting, &why) != OK) {
+            digest_of(DIGEST_SHA256, commit->id, &waiting->plan_hash);
+        }
+        snprintf(text, sizeof text, "promotion " BYTES_FMT " changed one of its repositories",
+                 BYTES_ARG(commit->id));
+        replan_save(context, pipeline, waiting, "RELEASE_CHANGED", text);
+    }
+    free(versions);
+}
+
+void displacement_apply(const struct command_context *context, const struct pipeline *pipeline,
+                        const struct promotion *promotion, struct displacement *displacement)
+{
+    for (size_t i = 0; i < displacement->n; i++) {
+        struct displaced *displaced = &displacement->list[i];
+        bool has_rest = false;
+
+        for (size_t k = 0; k < displaced->promotion.n_items; k++) {
+            has_rest |= displaced->fates[k] == FATE_STAYS;
+        }
+        /* After a manual commit, one without a rest ends like any promotion whose tag has moved. */
+        if (has_rest) {
+            keep_rest(context, pipeline, promotion, displaced);
+        } else if (promotion_is(promotion, KIND_AUTOMATIC)) {
+            supersede_one(context, displaced->promotion.id, promotion, "brought a newer image");
+        }
+    }
+}
+
+void displacement_release(struct displacement *displacement)
+{
+    for (size_t i = 0; i < displacement->n; i++) {
+        promotion_release(&displacement->list[i].promotion);
+    }
+    free(displacement->list);
+}

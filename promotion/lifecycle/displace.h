@@ -1,0 +1,31 @@
+#ifndef PROMOTION_LIFECYCLE_DISPLACE_H
+#define PROMOTION_LIFECYCLE_DISPLACE_H
+
+#include <stddef.h>
+
+/* What a commit does to the automatic promotions that wait to enter the same repositories.
+ *
+ * An automatic commit removes from older ones the items that it would succeed, or whose tag it
+ * took. Newer ones keep their items, and then expect its images under their tags. A manual commit
+ * removes the items whose tag it took. Each promotion that changes gets a new plan, and one without
+ * items is superseded. Both functions run in apply, and do nothing below LEVEL_RELEASES. */
+
+struct command_context;
+struct pipeline;
+struct promotion;
+
+struct displacement {
+    /* Private. */
+    struct displaced *list;
+    size_t n;
+};
+
+/* Call it before the planned promotion enters its stage, because it reads the earlier releases. */
+void displacement_find(const struct command_context *context, const struct pipeline *pipeline,
+                       const struct promotion *promotion, struct displacement *out);
+/* Call it after the promotion was saved as committed. */
+void displacement_apply(const struct command_context *context, const struct pipeline *pipeline,
+                        const struct promotion *promotion, struct displacement *displacement);
+void displacement_release(struct displacement *displacement);
+
+#endif
