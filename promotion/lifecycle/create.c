@@ -7,6 +7,7 @@
 #include "base/memory.h"
 #include "base/pack.h"
 #include "base/text/name.h"
+#include "promotion/lifecycle/automatic_open.h"
 #include "promotion/lifecycle/supersede.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/plans/candidate.h"
@@ -23,6 +24,7 @@
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 /* promotion.create: [id, key, request hash, kind, pipeline, to, reason, answers,
@@ -308,28 +310,47 @@ static enum error create_one(const struct command_context *context, const struct
     return error;
 }
 
+/* Write the id of the first promotion. For a remote, that may be an earlier one, or empty. */
+static enum error create_all(const struct command_context *context, const struct pipeline *pipeline,
+                             const struct creation *creation, char id[PROMOTION_ID_SIZE + 1],
+                             struct reason *why)
+{
+    struct automatic_opening opening = {linked_id(creation->ids, 0), creation->key, context->actor};
+    enum error error = OK;
+
+    if (creation->request.kind == KIND_AUTOMATIC && creation->stages.n == 1 &&
+        catalog_level(context->txn) >= LEVEL_RELEASES) {
+        error = automatic_open(context, pipeline, &creation->request, &opening, why);
+        memcpy(id, opening.result, sizeof opening.result);
+        return error;
+    }
+    snprintf(id, PROMOTION_ID_SIZE + 1, BYTES_FMT, BYTES_ARG(opening.id));
+    for (size_t i = 0; i < creation->stages.n && error == OK; i++) {
+        error = create_one(context, pipeline, creation, i, why);
+    }
+    return error;
+}
+
 static void create(const struct command_context *context, const struct creation *creation,
                    struct outcome *outcome)
 {
-    struct bytes first = linked_id(creation->ids, 0);
+    char first[PROMOTION_ID_SIZE + 1] = "";
     struct pipeline *pipeline = NULL;
     struct reason why = {""};
     enum error error = policy_load(context->txn, creation->request.pipeline, &pipeline, &why);
 
-    for (size_t i = 0; i < creation->stages.n && error == OK; i++) {
-        error = create_one(context, pipeline, creation, i, &why);
-    }
+    error = error != OK ? error : create_all(context, pipeline, creation, first, &why);
     pipeline_release(pipeline);
     if (error != OK) {
         (void)outcome_fail(outcome, error, "%s", why.text);
         return;
     }
-    if (creation->key.size > 0) {
-        idempotency_save(context->txn, context->actor, creation->key, context->index, first,
-                         &creation->request_hash);
+    if (creation->key.size > 0 && first[0] != '\0') {
+        idempotency_save(context->txn, context->actor, creation->key, context->index,
+                         bytes_of_string(first), &creation->request_hash);
     }
     FAILPOINT("promotion.after_create");
-    apply_answer(outcome, first, OK, "", "", false);
+    apply_answer(outcome, bytes_of_string(first), OK, "", "", false);
 }
 
 /* Users cannot request automatic promotions. The leader requests them for remotes, which exist only

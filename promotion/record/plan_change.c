@@ -6,13 +6,19 @@
 #include "promotion/record/closure.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/content/manifests.h"
+#include "store/catalog/level.h"
 
 #include <stdio.h>
 
 void plan_change_describe(struct catalog_txn *txn, const struct promotion *promotion,
                           uint64_t since_ms, char *text, size_t size)
 {
-    snprintf(text, size, "an attachment was removed or replaced");
+    bool may_change_items = promotion_is(promotion, KIND_AUTOMATIC) &&
+                            catalog_level(txn) >= LEVEL_RELEASES;
+
+    snprintf(text, size, "%s",
+             may_change_items ? "its images, tags or attachments have changed"
+                              : "an attachment was removed or replaced");
     for (size_t i = 0; i < promotion->n_items; i++) {
         const struct promotion_item *item = &promotion->items[i];
 
