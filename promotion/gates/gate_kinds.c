@@ -139,11 +139,10 @@ bool gate_applies(const struct stage *stage, const struct gate *gate,
     return false;
 }
 
-static bool has_scan_gate(const struct gate *gates, size_t n)
+static bool has_kind(const struct gate *gates, size_t n, const struct gate_kind *kind)
 {
     for (size_t i = 0; i < n; i++) {
-        if (strcmp(gate_type_name(&gates[i]), "vulnerabilities") == 0 ||
-            has_scan_gate(gates[i].parts, gates[i].n_parts)) {
+        if (gates[i].kind == kind || has_kind(gates[i].parts, gates[i].n_parts, kind)) {
             return true;
         }
     }
@@ -152,7 +151,13 @@ static bool has_scan_gate(const struct gate *gates, size_t n)
 
 bool stage_has_scan_gate(const struct stage *stage)
 {
-    return has_scan_gate(stage->gates, stage->n_gates);
+    return has_kind(stage->gates, stage->n_gates, &gate_kind_vulnerabilities);
+}
+
+bool stage_has_time_gate(const struct stage *stage)
+{
+    return has_kind(stage->gates, stage->n_gates, &gate_kind_soak) ||
+           has_kind(stage->gates, stage->n_gates, &gate_kind_age);
 }
 
 bool gate_is_about_evidence(const struct gate *gate)

@@ -49,6 +49,8 @@ bool gate_applies(const struct stage *stage, const struct gate *gate,
 bool gate_is_about_evidence(const struct gate *gate);
 /* True if a gate of the stage, or one of its parts, checks vulnerabilities. */
 bool stage_has_scan_gate(const struct stage *stage);
+/* The same for the gates soak and age, which a new image can only pass by waiting. */
+bool stage_has_time_gate(const struct stage *stage);
 
 /* The feature level that the gate and its parts need; 0: any. */
 unsigned gate_level(const struct gate *gate);

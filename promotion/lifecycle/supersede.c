@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "promotion/gates/gate_kinds.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/item_tags.h"
 #include "promotion/record/promotion.h"
@@ -73,6 +74,33 @@ static bool is_outdated_request(const struct promotion *promotion, const struct 
 
     for (size_t i = 0; i < other->n_items && is_outdated; i++) {
         is_outdated = takes_place_of(promotion, &other->items[i]);
+    }
+    return is_outdated;
+}
+
+static bool asks_for_tag(const struct promotion *promotion, struct bytes target, struct bytes tag)
+{
+    for (size_t i = 0; i < promotion->n_items; i++) {
+        if (bytes_equal(promotion->items[i].target, target) &&
+            item_tag(&promotion->items[i], tag) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Where images have to wait, one with a tag of its own stays. Otherwise nothing would ever arrive
+ * while builds with "latest" come faster than the soak time. */
+static bool is_outdated_in_all_tags(const struct promotion *promotion,
+                                    const struct promotion *other)
+{
+    bool is_outdated = is_outdated_request(promotion, other);
+
+    for (size_t i = 0; i < other->n_items && is_outdated; i++) {
+        for (size_t k = 0; k < other->items[i].n_tags && is_outdated; k++) {
+            is_outdated =
+                asks_for_tag(promotion, other->items[i].target, other->items[i].tags[k].name);
+        }
     }
     return is_outdated;
 }
@@ -223,7 +251,9 @@ static enum error follow_automatic_rule(const struct command_context *context,
             : OK;
 
     if (error == OK) {
-        end_rivals(context, promotion, candidates, is_outdated_request, SAME_TAG);
+        end_rivals(context, promotion, candidates,
+                   stage_has_time_gate(stage) ? is_outdated_in_all_tags : is_outdated_request,
+                   SAME_TAG);
     }
     if (error == OK && !is_stored(promotion)) {
         make_room(context, promotion, candidates);

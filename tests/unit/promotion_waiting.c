@@ -28,6 +28,10 @@
 #define MANUAL  "\"gates\":[" REVIEW "]"
 #define AUTO    "\"auto\":\"newest\"," MANUAL
 #define VERSION "\"auto\":\"newest\",\"gates\":[" REVIEW ",{\"id\":\"v\",\"type\":\"version\"}]"
+#define NUMBERS                                                                                    \
+    "\"auto\":\"newest\",\"gates\":[" REVIEW                                                       \
+    ",{\"id\":\"v\",\"type\":\"version\",\"scheme\":\"numbers\"}]"
+#define SOAK "\"auto\":\"newest\",\"gates\":[{\"id\":\"s\",\"type\":\"soak\",\"min\":\"36h\"}]"
 
 #define IMAGES_MAX 4
 #define WORLD_MAX  64
@@ -360,6 +364,11 @@ static void test_waiting__a_later_tag_joins_or_follows_up(void **state)
         {VERSION, "test web:1.2.4, go 0, test web:1.2.4/latest", "committed, web:1.2.4+latest"},
         {VERSION, "test web:1.2.4, go 0, test web:1.2.4/latest, go 1", "committed, committed"},
         {VERSION, "test web:1.2.4, go 0, test web:1.2.4/1.3.0", "committed, web:1.3.0"},
+        {NUMBERS, "test web:1.2.3+1.2, go 0, test web:1.2.4+1.2, go 1", "committed, committed"},
+        /* Builds that come faster than the soak time still arrive. */
+        {SOAK, "test web:1.0.0+latest, days 1, test web:1.0.1+latest, days 1, run",
+         "committed, web:1.0.1+latest"},
+        {SOAK, "test web:a/latest, test web:b/latest", "superseded, web:latest"},
         /* Another user's tag is that user's request, and later becomes a follow-up. */
         {VERSION, "test web:1.2.4, eve web:1.2.4/latest", "web:1.2.4, web:latest"},
         {VERSION, "test web:1.2.4, eve web:1.2.4/latest, go 0, go 1", "committed, committed"},
