@@ -97,7 +97,8 @@ struct bytes release_version_choose(struct bytes best, struct bytes tag)
     struct version old, new;
     int order;
 
-    if (!read_version(tag, &new)) {
+    /* The build of a branch or a commit, such as 1.5.0-main, has no place among the versions. */
+    if (!read_version(tag, &new) || new.maturity == VERSION_SNAPSHOT) {
         return best;
     }
     if (!read_version(best, &old) || new.n > old.n) {
