@@ -8,6 +8,7 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/apply.h"
 #include "promotion/record/promotion.h"
+#include "promotion/record/rejections.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
 
@@ -83,6 +84,7 @@ static void accept(const struct decision *decision)
         promotion->state = PROMOTION_REJECTED;
         promotion->code = BYTES_LITERAL("REJECTED");
         promotion->text = decision->comment;
+        rejections_store(context->txn, promotion);
     }
     promotion_save(context->txn, promotion);
     audit_append(context, decision->is_approval ? "promotion.approved" : "promotion.rejected",

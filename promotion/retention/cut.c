@@ -14,6 +14,7 @@
 #include "promotion/record/kept_checks.h"
 #include "promotion/record/kept_scans.h"
 #include "promotion/record/promotion.h"
+#include "promotion/record/rejections.h"
 #include "promotion/record/revisions.h"
 #include "promotion/record/statuses.h"
 #include "promotion/record/webhook_answer.h"
@@ -207,6 +208,7 @@ static void promotion_remove(struct catalog_txn *txn, struct bytes key)
     webhook_answers_delete(txn, promotion.id);
     kept_scans_delete(txn, promotion.id);
     kept_checks_delete(txn, promotion.id);
+    rejections_delete(txn, &promotion);
     promotion_delete(txn, &promotion);
     promotion_release(&promotion);
 }
