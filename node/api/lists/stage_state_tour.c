@@ -14,7 +14,7 @@
 static bool find_stage(struct stage_tour *tour, const struct pipeline *pipeline)
 {
     while (tour->stage < pipeline->n_stages && tour->is_wanted != NULL &&
-           !tour->is_wanted(&pipeline->stages[tour->stage])) {
+           !tour->is_wanted(pipeline, &pipeline->stages[tour->stage])) {
         tour->stage++;
     }
     return tour->stage < pipeline->n_stages;

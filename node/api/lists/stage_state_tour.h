@@ -17,7 +17,7 @@ struct stage_tour {
     /* Only examine() may be set. The other fields start anew with each stage. */
     struct stage_walk walk;
     /* Selects the stages; NULL: all of them. */
-    bool (*is_wanted)(const struct stage *stage);
+    bool (*is_wanted)(const struct pipeline *pipeline, const struct stage *stage);
     /* Called at the end of each stage, while walk.totals has its numbers; may be NULL. */
     void (*finished)(struct stage_tour *tour, const struct stage_step *step);
     /* Private. */

@@ -101,6 +101,17 @@ static void verified_cb(struct verify *verify, size_t n_recorded)
 
 /* --- a pass ----------------------------------------------------------------------------------- */
 
+/* The diff shows the signed scan reports of a source before anybody requests a promotion. */
+static bool needs_evidence(const struct pipeline *pipeline, const struct stage *stage)
+{
+    for (size_t i = 0; i < pipeline->n_stages; i++) {
+        if (pipeline->stages[i].from == stage && regate_has_gates(&pipeline->stages[i])) {
+            return true;
+        }
+    }
+    return regate_has_gates(stage);
+}
+
 static void note_gates(struct stage_tour *tour, const struct stage_step *step)
 {
     (void)step;
@@ -202,7 +213,7 @@ struct stage_verifier *stage_verifier_open(struct worker *first)
     verifier->verify.data = verifier;
     verifier->tried = json_object();
     verifier->tour = (struct stage_tour){
-        .walk.examine = has_nothing_due, .is_wanted = regate_has_gates, .finished = note_gates};
+        .walk.examine = has_nothing_due, .is_wanted = needs_evidence, .finished = note_gates};
     periodic_init(&verifier->job, &first->loop, tick, release);
     periodic_after(&verifier->job, TICK_MS);
     return verifier;

@@ -4,7 +4,8 @@
 /* Keeps the evidence of the current images of stages verified (node/api/lists/stage_state.h), so
  * that their gates can be decided. A stored verification expires, and is void when the pipeline's
  * keys change. The job runs on every node, but acts only on the leader, and only for stages that
- * have evidence gates. It shares no queue with the verification for promotions. */
+ * have evidence gates or come directly before such a stage. It shares no queue with the
+ * verification for promotions. */
 
 struct stage_verifier;
 struct worker;
