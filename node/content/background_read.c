@@ -23,14 +23,21 @@ static void finish(struct background_read *read, enum error error)
     read->done(read, error);
 }
 
+bool background_read_local(struct worker *worker, const struct digest *digest, size_t limit,
+                           struct buffer *out)
+{
+    PRE(background_is_this_thread());
+    return blob_load(worker->content->blobs, digest, limit, out, NULL) == OK;
+}
+
 static void read_run(struct background_job *job)
 {
     struct background_read *read = container_of(job, struct background_read, job);
     size_t size;
 
     if (!read->has_content) {
-        read->has_content = blob_load(read->worker->content->blobs, &read->digest, read->limit,
-                                      &read->content, NULL) == OK;
+        read->has_content =
+            background_read_local(read->worker, &read->digest, read->limit, &read->content);
     }
     size = read->content.size;
     if (read->has_content) {

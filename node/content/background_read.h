@@ -51,4 +51,11 @@ void background_read_start(struct worker *worker, struct background_read *read,
 /* The same for a short text that is in memory already. The read takes over the buffer. */
 void background_read_text(struct worker *worker, struct background_read *read, struct buffer *text);
 
+/* Only the read from this disk, for a background job that reads many small documents. The caller
+ * must likewise have checked that they may be read, and must limit their memory. out must be zero,
+ * and the caller releases it. False: the content is not here, is damaged, or exceeds limit bytes.
+ */
+bool background_read_local(struct worker *worker, const struct digest *digest, size_t limit,
+                           struct buffer *out);
+
 #endif

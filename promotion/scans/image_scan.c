@@ -1,6 +1,4 @@
 #include "promotion/scans/image_scan.h"
-#include "promotion/evidence/scan_gaps.h"
-
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/clock.h"
@@ -279,7 +277,8 @@ static const char *outcome_name(bool is_incomplete, size_t n_findings)
     return is_incomplete ? "incomplete" : n_findings > 0 ? "findings" : "clean";
 }
 
-static json_t *report_json(const struct report *report, json_t *counts)
+/* The document takes counts and gaps. */
+static json_t *report_json(const struct report *report, json_t *counts, json_t *gaps)
 {
     const struct kept_result *result = report->result;
     const json_t *details = report->details;
@@ -291,7 +290,7 @@ static json_t *report_json(const struct report *report, json_t *counts)
         "nothing", json_member_string(details, "nothing"), "counts", counts, "is_deleted",
         (int)report->is_deleted, "is_attached", (int)(result == NULL));
 
-    json_object_set_new(document, "incomplete", scan_gaps_json(details, result != NULL));
+    json_object_set_new(document, "incomplete", gaps);
     if (result != NULL) {
         json_object_set_new(document, "time", json_of_time(result->time_ms));
         json_object_set_new(document, "database_time", json_of_time(result->database_ms));
@@ -304,8 +303,8 @@ static json_t *report_json(const struct report *report, json_t *counts)
 static void sum_report(struct reading *reading, const struct report *report)
 {
     struct sum *sum = container_of(reading, struct sum, reading);
-    json_t *counts = json_object(), *document = report_json(report, counts);
     json_t *gaps = scan_gaps_json(report->details, report->result != NULL);
+    json_t *counts = json_object(), *document = report_json(report, counts, gaps);
     bool is_incomplete = json_array_size(gaps) > 0 ||
                          json_object_get(report->details, "nothing") != NULL ||
                          json_object_get(report->details, "vulnerabilities") == NULL;
@@ -329,7 +328,6 @@ static void sum_report(struct reading *reading, const struct report *report)
         json_object_set_new(sum->to_count, key, json_integer((json_int_t)total));
     }
     json_object_set_new(document, "outcome", json_string(outcome_name(is_incomplete, total)));
-    json_object_set_new(document, "incomplete", gaps);
     json_array_append_new(sum->reports, document);
     sum->is_incomplete = sum->is_incomplete || is_incomplete;
     sum->is_scanned = sum->is_scanned || !report->is_deleted;

@@ -115,6 +115,39 @@ static json_t *commit_of(struct catalog_txn *txn, const struct digest *digest,
     return text != NULL ? json_string(text) : json_null();
 }
 
+json_t *image_view_commit(struct catalog_txn *txn, struct bytes repository,
+                          const struct digest *digest, json_t **platforms)
+{
+    struct choosing choosing = {.fit = FIT_NONE};
+    struct manifest_record root, chosen;
+    json_t *annotations, *commit, *entry;
+    size_t i;
+
+    *platforms = NULL;
+    if (catalog_manifest(txn, repository, digest, &root) != OK) {
+        return json_null();
+    }
+    *platforms = json_object();
+    choosing.platforms = json_array();
+    (void)image_walk(txn, repository, digest, visit_platform, &choosing);
+    json_array_foreach(choosing.platforms, i, entry)
+    {
+        if (json_member_string(entry, "platform") != NULL) {
+            json_object_set_new(*platforms, json_member_string(entry, "platform"), json_true());
+        }
+    }
+    if (choosing.chosen.algorithm == 0 ||
+        catalog_manifest(txn, repository, &choosing.chosen, &chosen) != OK) {
+        choosing.chosen = *digest;
+        chosen = root;
+    }
+    annotations = annotations_of(&root);
+    commit = commit_of(txn, &choosing.chosen, &chosen, annotations);
+    json_decref(annotations);
+    json_decref(choosing.platforms);
+    return commit;
+}
+
 /* --- the document ----------------------------------------------------------------------------- */
 
 static void describe(struct catalog_txn *txn, struct bytes repository, const struct digest *digest,

@@ -25,6 +25,11 @@ enum error image_view_make(struct catalog_txn *txn, struct bytes repository,
                            const struct digest *digest, struct bytes platform,
                            struct image_view *out, struct reason *why) MUST_USE;
 void image_view_release(struct image_view *view);
+/* Only the "commit" of that document, which the caller owns. *platforms gets the names of an
+ * index's platforms as the keys of an object, which the caller owns too, or NULL for an unknown
+ * image. */
+json_t *image_view_commit(struct catalog_txn *txn, struct bytes repository,
+                          const struct digest *digest, json_t **platforms);
 /* Add the contents of its config. Anything but an image config is ignored. */
 void image_view_add_config(struct image_view *view, struct bytes config);
 

@@ -1,6 +1,7 @@
 #include "node/api/lists/scan_reader.h"
 
 #include "base/assert.h"
+#include "base/background.h"
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
@@ -59,7 +60,8 @@ struct read_ahead {
     json_t *texts;    /* By digest. */
     size_t size;      /* Of the texts, in bytes. */
     uint64_t deadline_ms;
-    struct lane lanes[AHEAD_LANES];
+    struct background_job local;    /* Reads those that this node has. */
+    struct lane lanes[AHEAD_LANES]; /* Read the others. */
     unsigned n_busy;
 };
 
@@ -384,18 +386,40 @@ static void read_next(struct lane *lane)
     }
 }
 
-void scan_reader_load(struct scan_reader *reader, void (*cb)(void *data), void *data)
+/* One job reads them all, because handing each to a thread takes longer than reading it. */
+static void read_local(struct background_job *job)
 {
+    struct scan_reader *reader = container_of(job, struct scan_reader, ahead.local);
+    struct read_ahead *ahead = &reader->ahead;
+    const char *key;
+    json_t *value;
+    void *next;
+
+    json_object_foreach_safe(ahead->expected, next, key, value)
+    {
+        struct buffer text = {0};
+        struct digest blob;
+
+        if (ahead->size + AHEAD_BLOB_MAX > AHEAD_MAX || clock_monotonic_ms() > ahead->deadline_ms) {
+            break;
+        }
+        CHECK(digest_parse(bytes_of_string(key), &blob) == OK);
+        if (background_read_local(reader->worker, &blob, AHEAD_BLOB_MAX, &text)) {
+            ahead->size += text.size;
+            json_object_set_new(ahead->texts, key,
+                                json_stringn_nocheck(buffer_string(&text), text.size));
+            json_object_del(ahead->expected, key);
+        }
+        buffer_release(&text);
+    }
+}
+
+static void local_cb(struct background_job *job)
+{
+    struct scan_reader *reader = container_of(job, struct scan_reader, ahead.local);
     struct read_ahead *ahead = &reader->ahead;
 
-    reader->cb = cb;
-    reader->data = data;
     ahead->next = json_object_iter(ahead->expected);
-    if (ahead->next == NULL) {
-        take_pause(reader);
-        return;
-    }
-    ahead->deadline_ms = clock_monotonic_ms() + AHEAD_MS;
     ahead->n_busy = AHEAD_LANES;
     for (size_t i = 0; i < AHEAD_LANES; i++) {
         ahead->lanes[i] = (struct lane){.read = {.data = reader,
@@ -406,6 +430,24 @@ void scan_reader_load(struct scan_reader *reader, void (*cb)(void *data), void *
                                         .pause.run = lane_cb};
         mailbox_post(&reader->worker->mailbox, &ahead->lanes[i].pause);
     }
+}
+
+void scan_reader_load(struct scan_reader *reader, void (*cb)(void *data), void *data)
+{
+    struct read_ahead *ahead = &reader->ahead;
+    bool is_taken;
+
+    reader->cb = cb;
+    reader->data = data;
+    if (json_object_size(ahead->expected) == 0) {
+        take_pause(reader);
+        return;
+    }
+    ahead->deadline_ms = clock_monotonic_ms() + AHEAD_MS;
+    ahead->local = (struct background_job){
+        .client = reader->read.client, .is_required = true, .run = read_local, .done = local_cb};
+    is_taken = background_start(&reader->worker->mailbox, &ahead->local);
+    CHECK(is_taken);
 }
 
 /* --- the reader ------------------------------------------------------------------------------- */
