@@ -5377,7 +5377,9 @@ paths:
     get:
       summary: Compare the images of a promotion with those that they replace
       description: >-
-        An image is compared with the one that its tags leave, or else with the current release of the target. The
+        An image is compared with the one that its tags leave, or else with the release that it succeeds. A hotfix that
+        stands beside the other releases is new. If a rollback only withdraws releases from a repository, the row compares
+        the leading releases before and after it, or else has a withdrawn release and no image after it. The
         vulnerabilities come from the current scans. A promotion of one image always has findings and packages.
       operationId: getPromotionChanges
       tags: [Promotions]
@@ -6765,16 +6767,20 @@ components:
       required: [name, source, target, change, before, after, vulnerabilities]
       properties:
         change: {type: string, enum: [new, upgrade, downgrade, rebuilt, different, none, other_versions, only_in_target, unknown]}
-        other_versions: {type: array, items: {type: string}, description: 'Only for two stages. Hotfixes and passed-over pre-releases that the target lacks'}
-        notes: {type: array, items: {type: string}, description: 'Sentences about other_versions, and about added and dropped platforms'}
+        other_versions: {type: array, items: {type: string}, description: 'Only for two stages. Those of the releases that are hotfixes after the leading release, or pre-releases above it'}
+        notes: {type: array, items: {type: string}, description: 'Sentences about releases, withdrawals, and added and dropped platforms'}
+        releases: {type: array, items: {$ref: '#/components/schemas/ServiceRelease'}, description: 'Only for two stages. The releases without a successor that the target lacks, the leading one first'}
+        withdrawn: {type: array, items: {type: string}, description: 'Only for a rollback, in the first row of a repository. The digests that it withdraws'}
         before: {$ref: '#/components/schemas/ServiceImage'}
         after: {$ref: '#/components/schemas/ServiceImage'}
         vulnerabilities:
           type: object
+          description: If the images cannot be compared, found has the known vulnerabilities of the new one
           required: [added, fixed, unknown]
           properties:
             added: {$ref: '#/components/schemas/ChangedVulnerabilities'}
             fixed: {$ref: '#/components/schemas/ChangedVulnerabilities'}
+            found: {$ref: '#/components/schemas/ChangedVulnerabilities'}
             unknown: {type: string, nullable: true, description: 'Why added or fixed is null. Null if there is nothing to compare, as for a chart'}
         packages:
           type: object
@@ -6787,10 +6793,34 @@ components:
             unknown: {type: string, nullable: true, description: Why the lists are null. Null if there is nothing to compare}
             not_compared: {type: array, items: {type: string}, description: The other platforms of the new image}
             platform: {type: string, nullable: true, description: 'The platform that was compared: linux/amd64, or else the first'}
-        tags: {type: array, items: {type: string}, description: 'With is_next_stage, the tags that a promotion of the difference sets'}
+        tags: {type: array, items: {type: string}, description: 'With is_next_stage, the tags that a promotion of the difference sets on the leading release'}
         channels: {type: array, items: {type: string}, description: 'With is_next_stage, the channels that the target has now'}
         higher_channels: {type: array, items: {type: object}, description: 'With is_next_stage, the tag, digest and version of those channels that have a higher version than the new image'}
         obstacle: {type: string, nullable: true, description: 'With is_next_stage, why a promotion of the difference cannot include this service'}
+    ServiceRelease:
+      type: object
+      description: The members after is_leader are only present with is_next_stage
+      required: [digest, tag, is_leader]
+      properties:
+        digest: {type: string}
+        tag: {type: string, description: 'Its version, or else another of its tags in the source'}
+        is_leader: {type: boolean}
+        tags: {type: array, items: {type: string}, description: The tags that a promotion of the difference sets if it includes the release}
+        tags_left_out: {type: array, items: {type: string}, description: 'Short tags that would move to a lower version or that the target does not accept, and tags beyond the limit of 16'}
+        reason:
+          type: string
+          nullable: true
+          enum: [not_leading, unused_variant, withdrawn, rejected, downgrade, replaced, tag_refused, leader_left_out, denied, null]
+          description: Why a promotion of the difference passes over the release. Null if it includes the release
+        detail: {type: string, nullable: true, description: The reason in words}
+        rejection:
+          type: object
+          required: [promotion, by, time, comment]
+          properties:
+            promotion: {type: string}
+            by: {type: string}
+            time: {type: string, format: date-time}
+            comment: {type: string, nullable: true, description: 'Null if there is none, or if the caller may not see all images of that promotion'}
     ServiceImage:
       type: object
       nullable: true
