@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/json.h"
 #include "cli/answers.h"
+#include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/output.h"
@@ -13,9 +14,10 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 /* `caisson promote --all-from`: one promotion of the difference between two stages. The server
- * chooses the tags of each service, and reports what prevents its promotion. */
+ * chooses the releases and their tags (promotion/releases/difference.h). */
 
 /* --- the stages ------------------------------------------------------------------------------- */
 
@@ -76,6 +78,22 @@ static int find_stages(const struct cli_client *client, struct cli_all_from *all
 
 /* --- the items -------------------------------------------------------------------------------- */
 
+/* Does a variant of the service get this channel? */
+static bool moves_with_variant(const json_t *row, const char *channel)
+{
+    const json_t *release;
+    size_t i;
+
+    json_array_foreach(json_object_get(row, "releases"), i, release)
+    {
+        if (json_is_null(json_object_get(release, "reason")) &&
+            json_list_has(json_object_get(release, "tags"), bytes_of_string(channel))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* unmoved: counts the services in which each channel remains at another image. */
 static void add_item(json_t *items, const json_t *row, const struct cli_list *more, json_t *unmoved)
 {
@@ -91,7 +109,8 @@ static void add_item(json_t *items, const json_t *row, const struct cli_list *mo
     {
         const char *name = json_string_value(channel);
 
-        if (name != NULL && !json_list_has(tags, bytes_of_string(name))) {
+        if (name != NULL && !json_list_has(tags, bytes_of_string(name)) &&
+            !moves_with_variant(row, name)) {
             json_object_set_new(unmoved, name, json_integer(json_member_int(unmoved, name, 0) + 1));
         }
     }
@@ -117,22 +136,81 @@ static const json_t *find_downgrade(const json_t *row, const struct cli_list *ta
     return NULL;
 }
 
-/* Report the hotfixes and other versions that are never included, and return their number. */
-static size_t note_other_versions(const json_t *document)
+/* more: the tags of --tag, which belong to the leader even if the variant has them in the source.
+ */
+static void add_variant(json_t *items, const json_t *row, const json_t *release,
+                        const struct cli_list *more)
 {
-    const json_t *row, *tag;
-    size_t i, k, n = 0;
+    json_t *tags = json_array(), *tag;
+    size_t i;
+
+    json_array_foreach(json_object_get(release, "tags"), i, tag)
+    {
+        size_t k = 0;
+
+        while (k < more->n && !bytes_equal_string(json_bytes(tag), more->items[k])) {
+            k++;
+        }
+        if (k == more->n) {
+            json_array_append(tags, tag);
+        }
+    }
+    json_array_append_new(items, json_pack("{s:s, s:s, s:o}", "repo", cli_text(row, "source"),
+                                           "digest", cli_text(release, "digest"), "tags", tags));
+}
+
+/* Add the variants that go with the leader, and report the releases and tags that stay behind. The
+ * row's own tags or obstacle are those of the leader. A node of version 0.8 lists no releases. */
+static void add_releases(json_t *items, const json_t *row, const struct cli_list *more,
+                         bool is_left_out)
+{
+    const char *source = cli_text(row, "source");
+    const json_t *release, *tag;
+    size_t i, k;
+
+    json_array_foreach(json_object_get(row, "releases"), i, release)
+    {
+        bool is_leader = json_is_true(json_object_get(release, "is_leader"));
+        const char *detail = json_member_string(release, "detail");
+
+        if (is_leader && is_left_out) {
+            continue;
+        }
+        if (detail != NULL || is_left_out) {
+            cli_note("%s:%s is not included, because %s", source, cli_text(release, "tag"),
+                     detail != NULL ? detail : "the leading release cannot be included");
+            continue;
+        }
+        if (!is_leader) {
+            add_variant(items, row, release, more);
+        }
+        json_array_foreach(json_object_get(release, "tags_left_out"), k, tag)
+        {
+            cli_note("the tag " BYTES_FMT " does not follow %s:%s", BYTES_ARG(json_bytes(tag)),
+                     source, cli_text(release, "tag"));
+        }
+    }
+    if (json_object_get(row, "releases") == NULL) {
+        json_array_foreach(json_object_get(row, "other_versions"), k, tag)
+        {
+            cli_note("%s:" BYTES_FMT " is not included, because it is not the leading release",
+                     source, BYTES_ARG(json_bytes(tag)));
+        }
+    }
+}
+
+static bool has_other_versions(const json_t *document)
+{
+    const json_t *row;
+    size_t i;
 
     json_array_foreach(json_object_get(document, "services"), i, row)
     {
-        json_array_foreach(json_object_get(row, "other_versions"), k, tag)
-        {
-            cli_note("%s:" BYTES_FMT " is not included, because it is not the current release",
-                     cli_text(row, "source"), BYTES_ARG(json_bytes(tag)));
-            n++;
+        if (json_array_size(json_object_get(row, "other_versions")) > 0) {
+            return true;
         }
     }
-    return n;
+    return false;
 }
 
 /* Returns the number of services that are left out, each of which is reported. */
@@ -145,6 +223,7 @@ static size_t add_items(json_t *items, const json_t *document, const struct cli_
     json_array_foreach(json_object_get(document, "services"), i, row)
     {
         const json_t *higher = find_downgrade(row, tags);
+        const size_t n_before = n_left_out;
 
         if (json_member_string(row, "obstacle") != NULL) {
             cli_note("%s cannot be included: %s", cli_text(row, "source"),
@@ -158,6 +237,7 @@ static size_t add_items(json_t *items, const json_t *document, const struct cli_
         } else if (json_is_array(json_object_get(row, "tags"))) {
             add_item(items, row, tags, unmoved);
         }
+        add_releases(items, row, tags, n_left_out > n_before);
     }
     json_object_foreach(unmoved, channel, count)
     {
@@ -181,7 +261,7 @@ static bool prints_text(void)
 static int take_difference(const struct cli_all_from *all, const json_t *document,
                            const struct cli_list *tags, json_t *items)
 {
-    size_t n_left_out, n_others, n;
+    size_t n_left_out, n;
 
     if (!json_is_true(json_object_get(document, "is_next_stage"))) {
         return cli_fail(CLI_USAGE, "stage %s does not take images from %s: see caisson stage list",
@@ -196,13 +276,14 @@ static int take_difference(const struct cli_all_from *all, const json_t *documen
         fflush(stdout);
     }
     n_left_out = add_items(items, document, tags);
-    n_others = note_other_versions(document);
     n = json_array_size(items);
     if (n > PROMOTION_ITEMS_MAX) {
         return cli_fail(CLI_FAILED,
-                        "nothing was promoted: %zu services differ, but a promotion can have at "
-                        "most %d images. Promote them in parts with --repositories PATTERN",
-                        n, PROMOTION_ITEMS_MAX);
+                        "nothing was promoted: %zu services differ, and need %zu images, but a "
+                        "promotion can have at most %d images. Promote them in parts with "
+                        "--repositories PATTERN",
+                        json_array_size(json_object_get(document, "services")), n,
+                        PROMOTION_ITEMS_MAX);
     }
     if (n_left_out > 0 && (!all->is_partial || n == 0)) {
         return cli_fail(CLI_BLOCKED, "nothing was promoted: %zu service%s cannot be included%s",
@@ -216,10 +297,10 @@ static int take_difference(const struct cli_all_from *all, const json_t *documen
             "--partial, or select only repositories that you may pull with --repositories PATTERN",
             all->from);
     }
-    if (n_others > 0 && n == 0 && !all->is_partial) {
+    if (has_other_versions(document) && n == 0 && !all->is_partial) {
         return cli_fail(
             CLI_BLOCKED,
-            "nothing was promoted: %s lacks only versions that are not current. To "
+            "nothing was promoted: %s lacks only versions that do not lead. To "
             "release one, specify it in `caisson promote`. To ignore them, add --partial",
             all->to);
     }
@@ -249,12 +330,25 @@ static void report_nothing(const struct cli_all_from *all, const json_t *targets
     cli_join(targets, " or ", names, sizeof names);
     fprintf(prints_text() ? stdout : stderr,
             "nothing to promote: %s has no %simage that %sis new to %s\n", all->from,
-            json_array_size(json_object_get(document, "services")) > 0 ? "current " : "",
+            json_array_size(json_object_get(document, "services")) > 0 ? "eligible " : "",
             json_is_true(json_object_get(document, "has_hidden")) ? "you may pull and that " : "",
             all->has_several_targets ? names : all->to);
     if (cli_wants_data()) {
         cli_print_data(document);
     }
+}
+
+int cli_all_from_confirm(const struct cli_args *args, const json_t *items)
+{
+    struct cli_args asking = *args;
+    size_t n = json_array_size(items);
+
+    /* Both spellings ask. A script that reads the output has shown nothing to confirm. */
+    asking.spelling = CLI_NEW;
+    if (n == 0 || !prints_text() || isatty(STDOUT_FILENO) != 1) {
+        return CLI_OK;
+    }
+    return cli_confirm(&asking, CLI_TEXT_OF("Promote %zu image%s?", n, cli_plural((int64_t)n)));
 }
 
 int cli_all_from(const struct cli_client *client, struct cli_all_from *all, const char *pipeline,

@@ -241,7 +241,7 @@ static int read_request(const struct cli_args *args, struct request *request)
                             &given.tags, request->items);
         request->pipeline = given.all.pipeline;
         request->to = given.all.to;
-        return code;
+        return code != CLI_OK ? code : cli_all_from_confirm(args, request->items);
     }
     if (given.candidate != NULL) {
         code = add_candidate(request);
@@ -379,8 +379,8 @@ static const struct cli_option released_options[] = {
     "                         with pipeline, reason and images, a list of IMAGEs or\n"             \
     "                         of objects {repo, tag or digest, tags, channels}\n"                  \
     "  --candidate ID         promote a candidate and its tags instead of IMAGE\n"                 \
-    "  --all-from STAGE       promote every service whose current release in STAGE is\n"           \
-    "                         not in the target; --tag then adds a tag to each\n"                  \
+    "  --all-from STAGE       promote each service's leading release in STAGE and its\n"           \
+    "                         variants; --tag adds a tag to each leading release\n"                \
     "  --repositories PATTERN with --all-from: only the services that match\n"                     \
     "  --partial              with --all-from: leave out downgrades and other\n"                   \
     "                         services that cannot be included, instead of failing\n"              \

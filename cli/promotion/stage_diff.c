@@ -106,7 +106,8 @@ static void change_cell(struct cli_table *table, const json_t *row)
     const char *change = cli_text(row, "change");
 
     cli_table_cell(table, "%s",
-                   strcmp(change, "only_in_target") == 0   ? "target only"
+                   strcmp(change, "only_in_target") == 0
+                       ? json_object_get(row, "withdrawn") != NULL ? "withdrawn" : "target only"
                    : strcmp(change, "other_versions") == 0 ? "other versions"
                                                            : change);
 }
@@ -135,13 +136,16 @@ static void counts_cell(struct cli_table *table, const json_t *vulnerabilities, 
     if (n_excepted > 0) {
         buffer_print(&text, " (%lld with exception)", n_excepted);
     }
-    cli_table_cell(table, "%s", text.size > 0 ? buffer_string(&text) : "none");
+    cli_table_cell(table, "%s%s", text.size > 0 && strcmp(key, "found") == 0 ? "has " : "",
+                   text.size > 0 ? buffer_string(&text) : "none");
     buffer_release(&text);
 }
 
+/* If the images cannot be compared, this shows what the new one is known to have. */
 static void added_cell(struct cli_table *table, const json_t *vulnerabilities)
 {
-    counts_cell(table, vulnerabilities, "added");
+    counts_cell(table, vulnerabilities,
+                json_object_get(vulnerabilities, "found") != NULL ? "found" : "added");
 }
 
 static void fixed_cell(struct cli_table *table, const json_t *vulnerabilities)
@@ -212,12 +216,15 @@ static void print_findings(const json_t *vulnerabilities)
     static const char *const headings[] = {"VULNERABILITY", "CHANGE", "SEVERITY", "PACKAGE"};
     const json_t *added = json_object_get(vulnerabilities, "added");
     const json_t *fixed = json_object_get(vulnerabilities, "fixed");
+    const json_t *found = json_object_get(vulnerabilities, "found");
     struct cli_table table;
 
-    if (json_member_int(added, "total", 0) + json_member_int(fixed, "total", 0) > 0) {
+    if (json_member_int(added, "total", 0) > 0 || json_member_int(fixed, "total", 0) > 0 ||
+        json_member_int(found, "total", 0) > 0) {
         printf("\n");
         cli_table_init(&table, 4, headings);
         add_findings(&table, "added", added);
+        add_findings(&table, "found", found);
         add_findings(&table, "fixed", fixed);
         cli_table_print(&table);
     }
@@ -321,7 +328,7 @@ void cli_promotion_print_services(const json_t *promotion)
 {
     const json_t *document = json_object_get(promotion, "service_changes");
 
-    if (document != NULL) {
+    if (json_array_size(json_object_get(document, "services")) > 0) {
         cli_services_print(document);
         printf("\n");
     }

@@ -39,10 +39,12 @@ struct cli_all_from {
 };
 
 /* Show the difference between a stage and the next one, and append an item of a promotion for each
- * service to items. pipeline may be NULL. targets is a list of stage names, which may be empty;
- * several stages must need the same images. tags are set in addition to each image's own. If items
+ * release to items. pipeline may be NULL. targets is a list of stage names, which may be empty;
+ * several stages must need the same images. tags are set in addition to each leader's own. If items
  * stays empty after CLI_OK, the user was told that there is nothing to promote. */
 int cli_all_from(const struct cli_client *client, struct cli_all_from *all, const char *pipeline,
                  const json_t *targets, const struct cli_list *tags, json_t *items) MUST_USE;
+/* After that, ask a person at a terminal whether to promote the items. Scripts are never asked. */
+int cli_all_from_confirm(const struct cli_args *args, const json_t *items) MUST_USE;
 
 #endif

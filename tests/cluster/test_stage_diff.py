@@ -13,11 +13,12 @@ from accounts import grant, new_user
 from command import run
 from openapi import check
 from pipelines import new_name, put_pipeline, two_stages
+from signer import Attacher, Signer
 from terminal import Terminal
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 import scanning  # noqa: E402
-from scan_worker import Finding, ScanWorker  # noqa: E402
+from scan_worker import RESULT, Finding, ScanWorker, report  # noqa: E402
 
 OLD, KEPT, NEW = Finding("CVE-2026-1", "critical"), Finding("CVE-2026-2", "low"), Finding("CVE-2026-3", "high")
 REVIEW = {"id": "review", "type": "approvals", "rules": [{"min": 1}]}
@@ -204,8 +205,12 @@ def test_approvers_see_the_rows_and_others_only_what_they_may(cluster, team):
     assert web_row() in table(run(cluster, "approve", asked["id"], auth=reader))
     caisson.wait_until(lambda: team.revision() == 2, 20, "the promotion")
     assert team.rows() == {}
-    assert [row["before"]["version"] for row in cluster.call(3, path).json()["services"]] == ["2.0.0", None, "1.0.0"]
     assert "nothing to promote" in team.promote_all()
+    team.set_gates()
+    team.release("web", "1.2.0")
+    assert [(row["change"], row["before"] and row["before"]["version"])
+            for row in cluster.call(3, path).json()["services"]] == [
+                ("upgrade", "2.0.0"), ("new", None), ("upgrade", "1.0.0")]
 
 
 def test_nothing_goes_back_or_is_left_out_silently(cluster, team):
@@ -246,6 +251,88 @@ def test_a_hotfix_for_an_old_line_does_not_replace_the_current_release(cluster, 
     run(cluster, "rollback", "test", "--pipeline", team.name, "--to-revision", "3", "--yes", "--wait", "20s")
     team.release("web", "1.4.6")
     assert team.versions("web") == ("1.5.0", "1.7.0", "upgrade")  # The rollback has undone two releases.
+
+
+def promotion_rows(cluster, promotion):
+    answer = cluster.call(2, f"/api/v1/promotions/{promotion['id']}/changes")
+    check(cluster.call(2, "/api/v1/openapi.json").json(), answer, "/api/v1/promotions/{id}/changes")
+    return [(*(row[side] and row[side]["version"] for side in ("before", "after")), row["change"], row["notes"])
+            for row in answer.json()["services"]]
+
+
+@pytest.mark.slow
+def test_rows_of_a_hotfix_a_rollback_and_a_withdrawal(cluster, team):
+    def done(*arguments):
+        run(cluster, *arguments, "--wait", "20s")
+        newest = cluster.call(1, f"/api/v1/promotions?pipeline={team.name}").json()["promotions"]
+        return promotion_rows(cluster, max(newest, key=lambda one: one["id"]))
+
+    def withdraw(tag):
+        return promotion_rows(cluster, cluster.call(1, "/api/v1/promotions", "POST", {
+            "pipeline": team.name, "to": "test", "kind": "rollback", "wait": 20,
+            "withdraw": [{"repo": f"test/{team.name}/web", "tag": tag}]}).json())
+
+    for version in ("1.5.0", "1.6.0"):
+        team.release("web", version)
+    team.push("web", "1.4.3")
+    assert done("rollback", f"test/{team.name}/web") == [("1.6.0", "1.5.0", "downgrade", ["this withdraws 1.6.0"])]
+    assert done("promote", f"dev/{team.name}/web:1.4.3") == [
+        (None, "1.4.3", "new", ["it replaces no release, and 1.5.0 still leads"])]
+    team.release("web", "0.9.0")
+    assert withdraw("0.9.0") == [("0.9.0", None, "only_in_target", ["this withdraws 0.9.0"])]
+    assert withdraw("1.5.0") == [("1.5.0", "1.4.3", "downgrade", ["this withdraws 1.5.0"])]
+
+
+def test_variants_follow_and_a_person_is_asked(cluster, team):
+    put_pipeline(cluster, two_stages(team.name))
+    team.release("web", "1.2.3")
+    team.release("web", "1.2.3-alpine")
+    digests = [team.push("web", version) for version in ("1.2.4", "1.2.4-alpine", "1.2.4-debug")]
+    check(cluster.call(2, "/api/v1/openapi.json").json(), team.changes(), "/api/v1/environments/{stage}/changes")
+    for answer, code in (("n", 1), ("y", 0)):
+        assert team.revision() == 2
+        with Terminal("promote", "--all-from", "dev", "--pipeline", team.name, "--tag", "latest", "--wait", "20s",
+                      env=command.environment(cluster), columns=200) as terminal:
+            assert "web:1.2.4-debug is not included" in terminal.expect("Promote 2 images? [y/N]")
+            terminal.answer(answer)
+            terminal.wait(code)
+    answers = [cluster.call(1, f"/v2/test/{team.name}/web/manifests/{tag}")
+               for tag in ("latest", "1.2.4-alpine", "1.2.4-debug")]
+    assert [one.status == 200 and caisson.digest_of(one.body) for one in answers] == [*digests[:2], False]
+    assert "no current release of this variant" in team.promote_all()
+
+
+def test_a_rejection_is_remembered(cluster, team):
+    team.set_gates(REVIEW)
+    for service in ("web", "secret"):
+        team.push(service, "1.0.0")
+    asked = json.loads(team.promote_all("-o", "json", code=3))
+    approver = new_user(cluster, "a" + team.name, ["pull", "approve"], f"*/{team.name}/*")
+    run(cluster, "reject", asked["id"], "--comment", "secret leaks", auth=approver)
+    said = f"its promotion {asked['id']} was rejected by {approver[0]}"
+    assert f"web cannot be included: {said}: secret leaks" in team.promote_all(code=2)
+    assert f"web: --all-from leaves out 1.0.0 because {said}" in team.diff("--services")
+    seen = team.changes(auth=new_user(cluster, "r" + team.name, ["pull"], f"*/{team.name}/web"))
+    check(cluster.call(2, "/api/v1/openapi.json").json(), seen, "/api/v1/environments/{stage}/changes")
+    assert said in seen.body.decode() and "secret" not in seen.body.decode()
+
+
+def test_findings_show_without_a_scan_of_the_old_image(team):
+    team.release("web", "1.0.0")
+    team.push("web", "1.1.0", [OLD])
+    assert table(team.diff("--services"))[1][-2:] == ["has 1 critical", "unknown"]
+    assert [OLD.id, "found", "critical", "libssl3"] in table(team.diff("--repository", "web"))
+    assert team.rows()["web"]["vulnerabilities"]["added"] is None
+
+
+@pytest.mark.slow
+def test_signed_reports_in_the_source_are_verified_before_a_promotion(cluster, team, tmp_path):
+    key = Signer(tmp_path)
+    put_pipeline(cluster, two_stages(team.name, [{"id": "scan", "type": "vulnerabilities", "max": {"critical": 0}}])
+                 | {"keys": {"ci": {"pem": key.pem}}})
+    Attacher(cluster).attest(1, f"dev/{team.name}/web", team.push("web", "1.0.0"), key, RESULT, {
+        "scanner": {"uri": "pkg:github/aquasecurity/trivy@0.58", "result": report("trivy", [OLD])}})
+    caisson.wait_until(lambda: OLD.id in json.dumps(team.rows("repository=web")), 20, "the verified report")
 
 
 def test_which_tag_is_current(team):

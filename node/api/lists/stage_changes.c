@@ -7,7 +7,6 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "node/access/decision.h"
-#include "node/api/lists/current_release.h"
 #include "node/api/lists/page.h"
 #include "node/api/lists/scan_reader.h"
 #include "node/api/lists/tagged.h"
@@ -16,7 +15,6 @@
 #include "node/api/promotion/promotion.h"
 #include "node/api/promotion/visible.h"
 #include "node/api/read.h"
-#include "node/content/image_version.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
 #include "node/http/remote_name.h"
@@ -24,21 +22,17 @@
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
-#include "promotion/record/attachment.h"
 #include "promotion/record/promotion.h"
+#include "promotion/releases/difference.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
-#include "store/catalog/content/manifests.h"
-#include "store/catalog/content/newest.h"
-#include "store/catalog/content/tags.h"
 #include "store/catalog/name.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
 
-#define PATIENCE_MS    10000u /* After this time, a request compares no more scans. */
-#define ROWS_AHEAD     32u    /* For which findings are loaded together. */
-#define LATER_TAGS_MAX 1000u  /* To skip in the search for the image before a promotion. */
+#define PATIENCE_MS 10000u /* After this time, a request compares no more scans. */
+#define ROWS_AHEAD  32u    /* For which findings are loaded together. */
 
 /* One step of a request. */
 struct step {
@@ -51,15 +45,6 @@ struct step {
 };
 
 /* --- rows ------------------------------------------------------------------------------------- */
-
-static json_t *side_json(const struct change_side *side)
-{
-    return side->is_known && side->digest.algorithm == 0
-               ? json_null()
-               : json_pack("{s:o, s:n, s:n}", "digest",
-                           side->is_known ? json_of_digest(&side->digest) : json_null(), "version",
-                           "commit");
-}
 
 static struct change_side side_of(const struct step *step, const json_t *row,
                                   const char *repository_key, const char *image_key)
@@ -84,14 +69,27 @@ static struct bytes service_name(const struct stage *stage, struct bytes reposit
                : repository;
 }
 
-static json_t *add_row(const struct step *step, struct bytes name, const struct change_side *after,
-                       const struct change_side *before)
+/* The pair of a row that is about to be listed. Its images are still to be set. */
+static struct change_pair new_pair(const struct step *step, struct bytes source,
+                                   struct bytes target)
 {
-    json_t *row = json_pack("{s:o, s:o, s:o, s:o, s:o}", "name", json_of_text(name), "source",
-                            json_of_text(after->repository), "target",
-                            json_of_text(before->repository), "before", side_json(before), "after",
-                            side_json(after));
+    return (struct change_pair){
+        .txn = step->call->txn,
+        .exchange = step->call->exchange,
+        .access = &step->access,
+        .before = {target, .is_known = access_view_may(&step->access, ACTION_PULL, target)},
+        .after = {source, .is_known = access_view_may(&step->access, ACTION_PULL, source)}};
+}
 
+static json_t *add_row(const struct step *step, struct change_pair *pair, struct bytes name,
+                       const char *change, const struct release_image *before,
+                       const struct release_image *after)
+{
+    json_t *row;
+
+    pair->before.digest = before->digest;
+    pair->after.digest = after->digest;
+    row = change_row(pair, name, change, before, after);
     json_array_append_new(step->changes->rows, row);
     return row;
 }
@@ -129,6 +127,7 @@ static void wait_for_blobs(struct api_call *call)
 static struct change_pair pair_of(const struct step *step, const json_t *row)
 {
     return (struct change_pair){.txn = step->call->txn,
+                                .exchange = step->call->exchange,
                                 .access = &step->access,
                                 .pipeline = step->pipeline,
                                 .source = scan_reader_source(step->changes->reader),
@@ -159,14 +158,8 @@ static void read_ahead(const struct step *step)
 static bool describe_row(const struct step *step, json_t *row)
 {
     struct stage_changes *changes = step->changes;
-    struct change_pair pair = pair_of(step, row);
+    const struct change_pair pair = pair_of(step, row);
 
-    if (json_object_get(row, "change") == NULL) {
-        change_describe(&pair, row);
-        if (step->to != NULL && step->to->from == step->from && change_plan(&pair, step->to, row)) {
-            pair = pair_of(step, row);
-        }
-    }
     if (pair.has_details && json_object_get(row, "packages") == NULL) {
         json_t *packages = change_packages(&pair, &changes->packages);
 
@@ -266,37 +259,6 @@ void stage_changes_release(void *state)
 
 /* --- two stages ------------------------------------------------------------------------------- */
 
-/* *release is zero if the caller sees no image. */
-static struct change_side current_image(const struct step *step, struct bytes repository,
-                                        struct current_release *release)
-{
-    struct change_side side = {.repository = repository};
-
-    *release = (struct current_release){.n_others = 0};
-    side.is_known = access_view_may(&step->access, ACTION_PULL, repository);
-    if (side.is_known && current_release_find(step->call->txn, repository, release)) {
-        side.digest = release->current.digest;
-    }
-    return side;
-}
-
-/* The tags of the source's other releases that the target lacks; NULL: there are none. */
-static json_t *missing_versions(const struct step *step, const struct current_release *release,
-                                const struct change_side *target)
-{
-    struct manifest_record manifest;
-    json_t *tags = NULL;
-
-    for (size_t i = 0; i < release->n_others && target->is_known; i++) {
-        if (catalog_manifest(step->call->txn, target->repository, &release->others[i].digest,
-                             &manifest) != OK) {
-            tags = tags != NULL ? tags : json_array();
-            json_array_append_new(tags, json_of_text(release->others[i].tag));
-        }
-    }
-    return tags;
-}
-
 /* May the caller pull the source repository that results from filling in the pattern's wildcards?
  * A pattern that is not written for the source stage contributes only its last component. */
 static bool may_pull_example(const struct step *step, struct bytes pattern)
@@ -341,15 +303,62 @@ static void note_hidden(const struct step *step, struct bytes source, bool is_ma
     }
 }
 
-/* A service is listed at its source if the caller sees an image there, otherwise at its target. */
+/* A repository that the caller may not pull has no releases. */
+static void open_side(const struct step *step, const struct stage *stage,
+                      const struct change_side *side, struct releases *out)
+{
+    if (side->is_known) {
+        releases_open(step->call->txn, stage, side->repository, &ENVIRONMENT_NOW, out);
+    } else {
+        releases_open_empty(step->call->txn, stage, side->repository, &ENVIRONMENT_NOW, out);
+    }
+}
+
+static void compare_releases(const struct step *step, struct change_pair *pair, struct bytes name,
+                             struct releases *source, struct releases *target)
+{
+    struct release_difference difference = {.change = CHANGE_DIFFERENT};
+
+    if (pair->before.is_known) {
+        release_difference_open(source, target, &difference);
+    } else {
+        difference.after = release_image_of_leader(source);
+    }
+    if (difference.change == CHANGE_NONE && difference.n_offers == 0 &&
+        step->changes->only.size == 0) {
+        step->changes->n_same++;
+    } else {
+        const char *change = difference.change == CHANGE_NONE && difference.n_offers > 0
+                                 ? "other_versions"
+                                 : release_change_name(difference.change);
+        json_t *row = add_row(step, pair, name, change, &difference.before, &difference.after);
+
+        change_add_offers(pair, target, &difference, step->to->from == step->from, row);
+    }
+    release_difference_close(&difference);
+}
+
+/* True only if the repository has a release. This is much faster than opening its releases. */
+static bool surely_has_release(struct catalog_txn *txn, struct bytes repository)
+{
+    struct withdrawal withdrawal;
+    struct digest newest;
+
+    if (!newest_digest(txn, repository, &newest)) {
+        return false;
+    }
+    withdrawal = withdrawal_find(txn, repository, &newest);
+    return !withdrawal_is_in_force(&withdrawal);
+}
+
+/* A service is listed at its source if the caller sees a release there, otherwise at its target. */
 static void compare_service(const struct step *step, struct bytes source, struct bytes target)
 {
-    struct stage_changes *changes = step->changes;
+    bool is_in_target = step->changes->is_in_target;
     struct bytes name = service_name(step->from, source);
     struct bytes pattern = api_query(step->call, "repositories");
-    struct current_release in_source, in_target;
-    struct change_side after, before;
-    json_t *missing;
+    struct releases in_source, in_target;
+    struct change_pair pair;
 
     if (!is_named(step, name, source, target) ||
         (pattern.size > 0 && !repository_glob_match(pattern, source) &&
@@ -357,29 +366,21 @@ static void compare_service(const struct step *step, struct bytes source, struct
         note_hidden(step, source, false);
         return;
     }
-    /* The first walk has listed these, and finding the current release again takes longer. */
-    if (changes->is_in_target && access_view_may(&step->access, ACTION_PULL, source) &&
-        newest_digest(step->call->txn, source, &after.digest)) {
-        return;
-    }
-    after = current_image(step, source, &in_source);
-    if (!after.is_known) {
+    pair = new_pair(step, source, target);
+    if (!pair.after.is_known) {
         note_hidden(step, source, true);
-    }
-    if (!changes->is_in_target && after.digest.algorithm == 0) {
+    } else if (is_in_target && surely_has_release(pair.txn, source)) {
         return;
     }
-    before = current_image(step, target, &in_target);
-    if (after.digest.algorithm == 0 && before.digest.algorithm == 0) {
-        return;
+    open_side(step, step->from, &pair.after, &in_source);
+    if ((in_source.list.n == 0) == is_in_target) {
+        open_side(step, step->to, &pair.before, &in_target);
+        if (in_source.list.n + in_target.list.n > 0) {
+            compare_releases(step, &pair, name, &in_source, &in_target);
+        }
+        releases_close(&in_target);
     }
-    missing = missing_versions(step, &in_source, &before);
-    if (digest_equal(&after.digest, &before.digest) && changes->only.size == 0 && missing == NULL) {
-        changes->n_same++;
-    } else {
-        json_object_set_new(add_row(step, name, &after, &before), "other_versions",
-                            missing != NULL ? missing : json_array());
-    }
+    releases_close(&in_source);
 }
 
 static void compare_repository(const struct step *step, struct bytes repository)
@@ -517,72 +518,106 @@ enum error stage_changes_get(struct api_call *call)
 
 /* --- a promotion ------------------------------------------------------------------------------ */
 
-/* Of the images that the item's tags leave, the one with the highest version, so that a downgrade
- * of any channel shows. NULL: no tag moves. */
-static const struct digest *highest_left(const struct step *step, const struct promotion_item *item)
+/* One target of a promotion. */
+struct target {
+    const struct promotion *promotion;
+    struct bytes name;        /* Of its service. */
+    struct releases releases; /* Before the promotion. */
+    bool is_whole;            /* None of them was cut from the history. */
+};
+
+static void add_entering(const struct step *step, struct target *target,
+                         const struct promotion_item *item)
 {
-    const struct tags_view in = {step->call->txn, &step->access, item->target};
-    const struct digest *highest = NULL;
+    struct change_pair pair = new_pair(step, item->source, item->target);
+    struct release_image before = release_replaced_by(&target->releases, target->promotion, item);
+    const struct release_image leader = release_image_of_leader(&target->releases);
+    struct release_image after = {.digest = item->root};
+    json_t *version = promotion_item_version(pair.txn, &step->access, item), *row;
 
-    for (size_t i = 0; i < item->n_tags; i++) {
-        const struct digest *left = &item->tags[i].expect;
-
-        if (left->algorithm == 0 || digest_equal(left, &item->root)) {
-            continue;
-        }
-        if (highest != NULL) {
-            json_t *own = image_version_json(&in, left), *other = image_version_json(&in, highest);
-
-            left = tag_is_higher(json_bytes(own), json_bytes(other)) ? left : highest;
-            json_decref(own);
-            json_decref(other);
-        }
-        highest = left;
+    tag_copy(after.name, json_bytes(version));
+    pair.before.is_known &= before.digest.algorithm != 0 || target->is_whole;
+    row = add_row(step, &pair, target->name,
+                  release_change_name(release_change_of(pair.txn, item->source, &before, &after)),
+                  &before, &after);
+    /* Approvers see the image of the promotion even if they may not pull from its source. */
+    json_object_update_new(
+        json_object_get(row, "after"),
+        json_pack("{s:o, s:o}", "digest", json_of_digest(&item->root), "version", version));
+    if (pair.before.is_known && before.digest.algorithm == 0 && leader.digest.algorithm != 0) {
+        json_array_append_new(json_object_get(row, "notes"),
+                              json_sprintf("it replaces no release, and %s still leads",
+                                           leader.name[0] != '\0' ? leader.name : "another one"));
     }
-    return highest;
 }
 
-/* The image that a tag of the item leaves, otherwise the target's current one. For a committed
- * promotion, that is the newest one with a tag from before the commit; without such a tag, the
- * target may still have had an image. */
-static struct change_side replaced_image(const struct step *step, const struct promotion *promotion,
-                                         const struct promotion_item *item)
+/* For a target into which nothing enters: the change of its leader, or else the first release that
+ * leaves. */
+static void add_leaving(const struct step *step, struct target *target,
+                        const struct promotion_item *item)
 {
-    static const struct newest_place start = {0, {NULL, 0}};
-    struct current_release release;
-    struct change_side side = current_image(step, item->target, &release);
-    const struct digest *left;
-    struct newest_place place;
-    struct tag_record tag;
-    unsigned n = 0;
+    struct change_pair pair = new_pair(step, item->target, item->target);
+    struct release_image before = release_image_of_leader(&target->releases);
+    struct release_image after = release_leading_after(&target->releases, target->promotion);
 
-    if (!side.is_known) {
-        return side;
+    if (digest_equal(&before.digest, &after.digest)) {
+        before = release_image_of(&target->releases, &item->root);
+        after = release_image_of(&target->releases, NULL);
     }
-    if (promotion_is(promotion, KIND_SYNC)) {
-        side.digest = item->root;
-        return side;
+    (void)add_row(step, &pair, target->name,
+                  release_change_name(release_change_of(pair.txn, item->target, &before, &after)),
+                  &before, &after);
+}
+
+static void add_withdrawn(const struct step *step, const struct target *target,
+                          const struct promotion_item *item, json_t *row)
+{
+    const struct release_image image = release_image_of(&target->releases, &item->root);
+    bool has_name = image.name[0] != '\0' &&
+                    access_view_may(&step->access, ACTION_PULL, item->target);
+    char digest[DIGEST_TEXT_MAX];
+
+    digest_format(&item->root, digest);
+    if (json_object_get(row, "withdrawn") == NULL) {
+        json_object_set_new(row, "withdrawn", json_array());
     }
-    left = highest_left(step, item);
-    if (left != NULL) {
-        side.digest = *left;
-        return side;
+    json_array_append_new(json_object_get(row, "withdrawn"), json_string(digest));
+    json_array_append_new(json_object_get(row, "notes"),
+                          has_name ? json_sprintf("this withdraws %s", image.name)
+                                   : json_sprintf("this withdraws %.19s", digest));
+}
+
+/* Each image that enters has a row. The releases that leave are named in the target's first row. */
+static void list_target(struct step *step, const struct promotion *promotion, size_t first)
+{
+    struct bytes repository = promotion->items[first].target;
+    const struct stage *stage = repository_stage(step->call->txn, repository, &step->pipeline);
+    json_t *rows = step->changes->rows;
+    const size_t first_row = json_array_size(rows);
+    struct target target = {.promotion = promotion, .name = service_name(stage, repository)};
+
+    if (!promotion_item_is_visible(&step->access, &promotion->items[first]) ||
+        !is_named(step, target.name, promotion->items[first].source, repository)) {
+        return;
     }
-    if (promotion->state != PROMOTION_COMMITTED) {
-        return side;
-    }
-    NEWEST_TAG_FOR_EACH (place, step->call->txn, item->target, &start) {
-        if (!attachment_tag_is(place.name) &&
-            catalog_tag(step->call->txn, item->target, place.name, &tag) == OK &&
-            tag.index < promotion->commit_index) {
-            side.digest = tag.digest;
-            return side;
+    target.is_whole =
+        releases_open_before(step->call->txn, stage, repository, promotion, &target.releases);
+    for (size_t i = first; i < promotion_size(promotion); i++) {
+        const struct promotion_item *item = &promotion->items[i];
+
+        if (!bytes_equal(item->target, repository) || item->keeps_release) {
+            continue;
         }
-        if (++n == LATER_TAGS_MAX) {
-            break;
+        if (i < promotion->n_items) {
+            add_entering(step, &target, item);
+            continue;
         }
+        if (json_array_size(rows) == first_row) {
+            add_leaving(step, &target, item);
+        }
+        add_withdrawn(step, &target, item, json_array_get(rows, first_row));
     }
-    return (struct change_side){.repository = item->target};
+    releases_close(&target.releases);
 }
 
 static enum error list_items(struct step *step, const struct promotion *promotion)
@@ -597,18 +632,9 @@ static enum error list_items(struct step *step, const struct promotion *promotio
                            "from", json_of_text(promotion->from), "to", json_of_text(promotion->to),
                            "has_hidden",
                            !promotion_is_all_visible(step->call->exchange, txn, promotion)));
-    for (size_t i = 0; i < promotion->n_items; i++) {
-        const struct promotion_item *item = &promotion->items[i];
-        struct bytes name =
-            service_name(repository_stage(txn, item->target, &step->pipeline), item->target);
-
-        if (promotion_item_is_visible(&step->access, item) &&
-            is_named(step, name, item->source, item->target)) {
-            const struct change_side after = {item->source, item->root, true};
-            const struct change_side before = replaced_image(step, promotion, item);
-
-            json_object_set_new(json_object_get(add_row(step, name, &after, &before), "after"),
-                                "version", promotion_item_version(txn, &step->access, item));
+    for (size_t i = 0; i < promotion_size(promotion); i++) {
+        if (promotion_begins_target(promotion, i)) {
+            list_target(step, promotion, i);
         }
     }
     return end_list(step);
@@ -628,10 +654,12 @@ enum error promotion_changes_get(struct api_call *call)
         error = list_items(&step, &promotion);
         promotion_release(&promotion);
     }
-    if (error == OK) {
+    if (error == OK && json_array_size(step.changes->rows) > 0) {
         (void)repository_stage(call->txn,
                                json_member_bytes(json_array_get(step.changes->rows, 0), "target"),
                                &step.pipeline);
+    }
+    if (error == OK) {
         describe_rows(&step);
     }
     pipeline_release(step.pipeline);

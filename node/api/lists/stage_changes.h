@@ -12,16 +12,19 @@
 
 /* What a release changes, with one row for each service (the schema ServiceChange of
  * docs/openapi.yaml). A request first lists the pairs of images, from two stages or from a
- * promotion, and then describes one pair after the other. It runs in a long view
+ * promotion, and then compares the scans of one pair after the other. It runs in a long view
  * (node/api/operation.h), and takes another step whenever it has to load blobs. */
 
 struct access_view;
 struct api_call;
 struct catalog_txn;
+struct exchange;
 struct pipeline;
+struct release_difference;
+struct release_image;
+struct releases;
 struct scan_reader;
 struct scan_source;
-struct stage;
 
 /* The package names of the two images of one row, which are blobs. */
 struct package_lists {
@@ -64,6 +67,7 @@ struct change_side {
 /* The two images of one row. All members are borrowed for one step. */
 struct change_pair {
     struct catalog_txn *txn;
+    const struct exchange *exchange;
     const struct access_view *access;
     const struct pipeline *pipeline; /* NULL: it was deleted. */
     struct scan_source *source;
@@ -72,11 +76,14 @@ struct change_pair {
     bool has_details; /* Name the vulnerabilities, and compare the packages. */
 };
 
-/* Set "change" and "notes" in the row, and the versions and commits of its "before" and "after". */
-void change_describe(const struct change_pair *pair, json_t *row);
-/* After that, set "tags", "channels", "higher_channels" and "obstacle" for a promotion into the
- * stage. True: a channel would move to a lower version, and its image has replaced "before". */
-bool change_plan(const struct change_pair *pair, const struct stage *to, json_t *row);
+/* The members of a row up to "notes". The caller owns it. change: its value, if both sides are
+ * known. The images give the versions. */
+json_t *change_row(const struct change_pair *pair, struct bytes name, const char *change,
+                   const struct release_image *before, const struct release_image *after);
+/* Add what a comparison of two stages has besides. plans: the target takes its images from the
+ * source, so the row also says what a promotion of the difference would do. */
+void change_add_offers(const struct change_pair *pair, struct releases *target,
+                       const struct release_difference *difference, bool plans, json_t *row);
 /* True if there is nothing to compare: the source has no image, or only a chart or other data. */
 bool change_has_no_content(const struct change_pair *pair);
 /* The member "vulnerabilities" of a row; the caller owns it. It must be discarded if the reader

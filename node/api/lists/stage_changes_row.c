@@ -4,57 +4,43 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "base/text/version.h"
 #include "node/access/decision.h"
-#include "node/api/lists/current_release.h"
 #include "node/api/lists/image_view.h"
-#include "node/api/lists/tagged.h"
-#include "node/api/version_tags.h"
+#include "node/api/promotion/visible.h"
+#include "node/content/image_version.h"
 #include "promotion/gates/scope.h"
-#include "promotion/policy/pipeline.h"
-#include "promotion/policy/stage_tags.h"
 #include "promotion/record/promotion.h"
+#include "promotion/record/rejections.h"
+#include "promotion/releases/difference.h"
 #include "store/catalog/access/rights.h"
-#include "store/catalog/content/manifests.h"
-#include "store/catalog/content/tags.h"
 
-/* The versions of a row, their order, and the promotion that would remove the difference. */
+/* The JSON of a row, except for its scans. promotion/releases/difference.h decides its content. */
 
 #define NOTE_MAX         ((size_t)256 * 1024) /* Bytes. */
 #define DROPPED_IS_FIXED ": vulnerabilities that only a dropped platform had are counted as fixed"
 
 /* --- versions --------------------------------------------------------------------------------- */
 
-/* Returns the names of the platforms as the keys of an object, which the caller owns. An image that
- * is not an index has none. NULL: there is no image. */
-static json_t *describe_image(const struct change_pair *pair, const struct change_side *side,
-                              json_t *image)
+/* The schema ServiceImage. *platforms gets the names of the platforms as the keys of an object,
+ * which the caller owns. An image that is not an index has none. NULL: there is no image. */
+static json_t *image_json(const struct change_pair *pair, const struct change_side *side,
+                          const struct release_image *image, json_t **platforms)
 {
     const struct tags_view in = {pair->txn, pair->access, side->repository};
-    json_t *platforms, *entry;
-    struct image_view view;
-    size_t i;
+    json_t *commit;
 
+    *platforms = NULL;
+    if (!side->is_known) {
+        return json_pack("{s:n, s:n, s:n}", "digest", "version", "commit");
+    }
     if (side->digest.algorithm == 0) {
-        return NULL;
+        return json_null();
     }
-    if (json_member_string(image, "version") == NULL) {
-        json_object_set_new(image, "version", image_version_json(&in, &side->digest));
-    }
-    if (image_view_make(pair->txn, side->repository, &side->digest, BYTES_NONE, &view, NULL) !=
-        OK) {
-        return NULL;
-    }
-    json_object_set(image, "commit", json_object_get(view.document, "commit"));
-    platforms = json_object();
-    json_array_foreach(json_object_get(view.document, "platforms"), i, entry)
-    {
-        if (json_member_string(entry, "platform") != NULL) {
-            json_object_set_new(platforms, json_member_string(entry, "platform"), json_true());
-        }
-    }
-    image_view_release(&view);
-    return platforms;
+    commit = image_view_commit(pair->txn, side->repository, &side->digest, platforms);
+    return json_pack("{s:o, s:o, s:o}", "digest", json_of_digest(&side->digest), "version",
+                     image->name[0] != '\0' ? json_string(image->name)
+                                            : image_version_json(&in, &side->digest),
+                     "commit", commit);
 }
 
 /* Add a note that names the platforms that the other image lacks, if there are any. */
@@ -92,76 +78,21 @@ static void compare_platforms(json_t *notes, json_t *old, json_t *new)
     }
 }
 
-static bool read_version(const json_t *row, const char *key, struct version *out)
+json_t *change_row(const struct change_pair *pair, struct bytes name, const char *change,
+                   const struct release_image *before, const struct release_image *after)
 {
-    struct bytes text = json_member_bytes(json_object_get(row, key), "version");
+    json_t *notes = json_array(), *old, *new;
+    json_t *old_image = image_json(pair, &pair->before, before, &old);
+    json_t *new_image = image_json(pair, &pair->after, after, &new);
 
-    return text.size > 0 && version_parse(text, out);
-}
-
-/* Positive if the new image is the later one, 0 if that is not known. Without comparable versions,
- * the order is that in which both images arrived in the source. */
-static int order_of(const struct change_pair *pair, const json_t *row)
-{
-    struct manifest_record old_record, new_record;
-    struct version old, new;
-
-    if (read_version(row, "before", &old) && read_version(row, "after", &new) &&
-        bytes_equal(old.variant, new.variant) && version_compare(&new, &old) != 0) {
-        return version_compare(&new, &old);
-    }
-    if (catalog_manifest(pair->txn, pair->after.repository, &pair->before.digest, &old_record) !=
-            OK ||
-        catalog_manifest(pair->txn, pair->after.repository, &pair->after.digest, &new_record) !=
-            OK) {
-        return 0;
-    }
-    return (new_record.since_ms > old_record.since_ms) -
-           (new_record.since_ms < old_record.since_ms);
-}
-
-static const char *change_name(const struct change_pair *pair, const json_t *row)
-{
-    const json_t *version = json_object_get(json_object_get(row, "after"), "version");
-    int order;
-
-    if (!pair->before.is_known || !pair->after.is_known) {
-        return "unknown";
-    }
-    if (pair->before.digest.algorithm == 0 || pair->after.digest.algorithm == 0) {
-        return pair->before.digest.algorithm == 0 ? "new" : "only_in_target";
-    }
-    if (digest_equal(&pair->before.digest, &pair->after.digest)) {
-        return json_array_size(json_object_get(row, "other_versions")) > 0 ? "other_versions"
-                                                                           : "none";
-    }
-    order = order_of(pair, row);
-    if (order >= 0 && json_is_string(version) &&
-        json_equal(version, json_object_get(json_object_get(row, "before"), "version"))) {
-        return "rebuilt";
-    }
-    return order > 0 ? "upgrade" : order < 0 ? "downgrade" : "different";
-}
-
-void change_describe(const struct change_pair *pair, json_t *row)
-{
-    json_t *old = describe_image(pair, &pair->before, json_object_get(row, "before"));
-    json_t *new = describe_image(pair, &pair->after, json_object_get(row, "after"));
-    json_t *notes = json_array(), *tag;
-    size_t i;
-
-    json_array_foreach(json_object_get(row, "other_versions"), i, tag)
-    {
-        json_array_append_new(
-            notes, json_sprintf("the target also lacks " BYTES_FMT ":%s, which is not the current "
-                                "release and must be promoted separately",
-                                BYTES_ARG(pair->after.repository), json_string_value(tag)));
-    }
     compare_platforms(notes, old, new);
-    json_object_set_new(row, "notes", notes);
-    json_object_set_new(row, "change", json_string(change_name(pair, row)));
     json_decref(old);
     json_decref(new);
+    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:s, s:o}", "name", json_of_text(name), "source",
+                     json_of_text(pair->after.repository), "target",
+                     json_of_text(pair->before.repository), "before", old_image, "after", new_image,
+                     "change", pair->before.is_known && pair->after.is_known ? change : "unknown",
+                     "notes", notes);
 }
 
 bool change_has_no_content(const struct change_pair *pair)
@@ -171,147 +102,177 @@ bool change_has_no_content(const struct change_pair *pair)
             !scope_may_be_image(pair->txn, pair->after.repository, &pair->after.digest));
 }
 
-/* --- the promotion ---------------------------------------------------------------------------- */
+/* --- the releases that the target lacks ------------------------------------------------------- */
 
-static bool names_new_image(const struct change_pair *pair, const json_t *tag)
+static json_t *tags_json(const char (*tags)[TAG_MAX_SIZE + 1], size_t n)
 {
-    struct tag_record record;
+    json_t *list = json_array();
 
-    return json_is_string(tag) &&
-           catalog_tag(pair->txn, pair->after.repository, json_bytes(tag), &record) == OK &&
-           digest_equal(&record.digest, &pair->after.digest);
+    for (size_t i = 0; i < n; i++) {
+        json_array_append_new(list, json_string(tags[i]));
+    }
+    return list;
+}
+
+/* The comment may name the other images of the promotion. */
+static void add_rejection(const struct change_pair *pair, const struct release_offer *offer,
+                          json_t *release)
+{
+    struct promotion promotion;
+    struct bytes actor, comment;
+
+    if (rejection_load(pair->txn, pair->before.repository, &offer->image.digest, &promotion) !=
+        OK) {
+        return;
+    }
+    actor = rejection_actor(&promotion);
+    comment = promotion_is_all_visible(pair->exchange, pair->txn, &promotion) ? promotion.text
+                                                                              : BYTES_NONE;
+    json_object_set_new(release, "rejection",
+                        json_pack("{s:o, s:o, s:o, s:o}", "promotion", json_of_text(promotion.id),
+                                  "by", json_of_text(actor), "time",
+                                  json_of_time(promotion.updated_ms), "comment",
+                                  json_of_text_or_null(comment)));
+    json_object_set_new(release, "detail",
+                        json_sprintf("%s by " BYTES_FMT "%s" BYTES_FMT, offer->why.text,
+                                     BYTES_ARG(actor), comment.size > 0 ? ": " : "",
+                                     BYTES_ARG(comment)));
+    promotion_release(&promotion);
+}
+
+/* The schema ServiceRelease. */
+static json_t *offer_json(const struct change_pair *pair, const struct release_offer *offer,
+                          bool plans)
+{
+    const char *name = offer->image.name[0] != '\0' ? offer->image.name : offer->tags[0];
+    json_t *release = json_pack("{s:o, s:s, s:b}", "digest", json_of_digest(&offer->image.digest),
+                                "tag", name, "is_leader", (int)offer->is_leader);
+
+    if (!plans) {
+        return release;
+    }
+    json_object_update_new(
+        release, json_pack("{s:o, s:o, s:s?, s:o}", "tags", tags_json(offer->tags, offer->n_tags),
+                           "tags_left_out", tags_json(offer->left_out, offer->n_left_out), "reason",
+                           offer_verdict_name(offer->verdict), "detail",
+                           json_of_text_or_null(bytes_of_string(offer->why.text))));
+    if (offer->verdict == OFFER_REJECTED) {
+        add_rejection(pair, offer, release);
+    }
+    return release;
+}
+
+/* Clients of version 0.8 know only the leader, but print these notes. */
+static void note_release(const struct change_pair *pair, const json_t *release, json_t *notes)
+{
+    const char *tag = json_member_string(release, "tag");
+    const char *detail = json_member_string(release, "detail");
+    const json_t *left_out = detail == NULL ? json_object_get(release, "tags_left_out") : NULL;
+
+    if (!json_is_true(json_object_get(release, "is_leader"))) {
+        json_array_append_new(
+            notes, json_sprintf("the target also lacks " BYTES_FMT ":%s%s%s",
+                                BYTES_ARG(pair->after.repository), tag,
+                                detail != NULL ? ", which --all-from leaves out because " : "",
+                                detail != NULL ? detail : ""));
+    } else if (detail != NULL) {
+        json_array_append_new(notes,
+                              json_sprintf("--all-from leaves out %s because %s", tag, detail));
+    }
+    for (size_t i = 0; i < json_array_size(left_out); i++) {
+        json_array_append_new(notes,
+                              json_sprintf("the tag %s does not follow %s, because the target has "
+                                           "it on a later image or does not accept it",
+                                           json_string_value(json_array_get(left_out, i)), tag));
+    }
 }
 
 /* List the channels that the target has now, and those with a higher version than the new image. */
-static void add_channels(const struct change_pair *pair, const struct stage *to, json_t *row)
+static void add_channels(const struct change_pair *pair, struct releases *target, json_t *row)
 {
-    const struct tags_view in = {pair->txn, pair->access, pair->before.repository};
     struct bytes version = json_member_bytes(json_object_get(row, "after"), "version");
-    json_t *channels = pair->before.is_known ? channels_json(&in, to, NULL) : NULL, *channel;
     json_t *names = json_array(), *higher = json_array();
-    size_t i;
 
-    json_array_foreach(channels, i, channel)
-    {
-        json_array_append(names, json_object_get(channel, "tag"));
-        if (tag_is_higher(json_member_bytes(channel, "version"), version)) {
-            json_array_append(higher, channel);
+    for (size_t i = 0; pair->before.is_known && i < target->list.n_channels; i++) {
+        const struct release_channel *channel = &target->list.channels[i];
+        struct release_image now;
+
+        if (!channel->is_major) {
+            json_array_append_new(names, json_string(channel->tag));
+        }
+        if (release_tag_is_higher(target, bytes_of_string(channel->tag), version, &now)) {
+            json_array_append_new(higher,
+                                  json_pack("{s:s, s:o, s:s}", "tag", channel->tag, "digest",
+                                            json_of_digest(&now.digest), "version", now.name));
         }
     }
     json_object_set_new(row, "channels", names);
     json_object_set_new(row, "higher_channels", higher);
-    json_decref(channels);
 }
 
-/* If one of the row's tags would move to a lower version, compare with the image that it has. */
-static bool show_channel_downgrade(const struct change_pair *pair, json_t *row)
+/* Why the caller cannot promote anything of this service, as a string. NULL: the caller can. */
+static json_t *denial_json(const struct change_pair *pair)
 {
-    json_t *channel;
-    size_t i;
-
-    json_array_foreach(json_object_get(row, "higher_channels"), i, channel)
-    {
-        struct change_pair other = *pair;
-
-        if (json_list_has(json_object_get(row, "tags"), json_member_bytes(channel, "tag")) &&
-            digest_parse(json_member_bytes(channel, "digest"), &other.before.digest) == OK) {
-            json_object_set_new(row, "before",
-                                json_pack("{s:O, s:O, s:n}", "digest",
-                                          json_object_get(channel, "digest"), "version",
-                                          json_object_get(channel, "version"), "commit"));
-            change_describe(&other, row);
-            return true;
-        }
-    }
-    return false;
-}
-
-/* The image's version, or else its first tag, and those of the target's channels that point to it
- * in the source. Other tags, such as branches and build numbers, remain in the source. */
-static void choose_tags(const struct change_pair *pair, const struct stage *to, const json_t *row,
-                        json_t *tags)
-{
-    json_t *version = json_object_get(json_object_get(row, "after"), "version"), *channel;
-    const json_t *channels = to->channels != NULL ? to->channels : json_object_get(row, "channels");
-    size_t i;
-
-    if (names_new_image(pair, version)) {
-        json_array_append(tags, version);
-    }
-    json_array_foreach(channels, i, channel)
-    {
-        if (json_array_size(tags) < PROMOTION_TAGS_MAX && names_new_image(pair, channel) &&
-            !json_list_has(tags, json_bytes(channel))) {
-            json_array_append_new(tags, json_deep_copy(channel)); /* Threads share the pipeline. */
-        }
-    }
-    if (json_array_size(tags) == 0) {
-        json_t *own = json_array();
-
-        if (own_tags_add(pair->txn, pair->after.repository, &pair->after.digest, own)) {
-            json_array_append(tags, json_array_get(own, 0));
-        }
-        json_decref(own);
-    }
-}
-
-/* Fails with the reason why a promotion of all differences must not include this one. */
-static enum error check_promotable(const struct change_pair *pair, const struct stage *to,
-                                   const json_t *row, struct reason *why)
-{
-    const struct promotion_item item = {.target = pair->before.repository,
-                                        .root = pair->after.digest};
-    const json_t *tags = json_object_get(row, "tags");
-    struct manifest_record manifest;
-    const char *code;
-    enum error error = OK;
-
     if (!pair->before.is_known || !pair->after.is_known) {
-        return fail(why, ERROR_DENIED, "you do not have permission to pull from " BYTES_FMT,
-                    BYTES_ARG(pair->after.is_known ? item.target : pair->after.repository));
+        return json_sprintf(
+            "you do not have permission to pull from " BYTES_FMT,
+            BYTES_ARG(pair->after.is_known ? pair->before.repository : pair->after.repository));
     }
-    if (!access_view_may(pair->access, ACTION_PROMOTE, pair->after.repository)) {
-        return fail(why, ERROR_DENIED, "you do not have permission to promote from " BYTES_FMT,
-                    BYTES_ARG(pair->after.repository));
-    }
-    if (bytes_equal_string(json_member_bytes(row, "change"), "downgrade")) {
-        return fail(why, ERROR_CONFLICT, "stage %s has a later image", to->name);
-    }
-    if (pair->before.digest.algorithm != 0 &&
-        catalog_manifest(pair->txn, item.target, &item.root, &manifest) == OK) {
-        return fail(why, ERROR_CONFLICT,
-                    "stage %s already had this image, and it was rolled back or replaced",
-                    to->name);
-    }
-    for (size_t i = 0; i < json_array_size(tags) && error == OK; i++) {
-        error =
-            stage_tag_check(pair->txn, to, &item, json_bytes(json_array_get(tags, i)), &code, why);
-    }
-    return json_array_size(tags) > 0 ? error
-                                     : fail(why, ERROR_CONFLICT, "the image no longer has a tag");
+    return access_view_may(pair->access, ACTION_PROMOTE, pair->after.repository)
+               ? NULL
+               : json_sprintf("you do not have permission to promote from " BYTES_FMT,
+                              BYTES_ARG(pair->after.repository));
 }
 
-bool change_plan(const struct change_pair *pair, const struct stage *to, json_t *row)
+/* The members from "tags" to "obstacle" are about the leader. They are omitted if it needs no
+ * promotion, or if only a new version of the same image is left out, which stops nothing. */
+static void add_plan(const struct change_pair *pair, struct releases *target,
+                     const struct release_difference *difference, json_t *row)
 {
-    struct bytes change = json_member_bytes(row, "change");
-    struct reason why = {""};
-    bool is_replaced;
-    json_t *tags;
+    json_t *releases = json_object_get(row, "releases"), *denial = denial_json(pair), *release;
+    const json_t *leader = json_array_get(releases, 0);
+    bool is_known = pair->before.is_known && pair->after.is_known;
+    size_t i;
 
-    if (bytes_equal_string(change, "none") || bytes_equal_string(change, "other_versions") ||
-        bytes_equal_string(change, "only_in_target")) {
-        return false;
+    json_array_foreach(releases, i, release)
+    {
+        if (denial != NULL && json_is_null(json_object_get(release, "reason"))) {
+            json_object_update_new(release,
+                                   json_pack("{s:s, s:O}", "reason", "denied", "detail", denial));
+        }
     }
-    tags = json_array();
-    json_object_set_new(row, "tags", tags);
-    add_channels(pair, to, row);
-    if (pair->after.is_known) {
-        choose_tags(pair, to, row, tags);
+    if (!is_known || (json_is_true(json_object_get(leader, "is_leader")) &&
+                      (json_is_null(json_object_get(leader, "reason")) ||
+                       !digest_equal(&pair->before.digest, &pair->after.digest)))) {
+        json_t *obstacle = denial != NULL           ? denial
+                           : difference->is_blocked ? json_object_get(leader, "detail")
+                                                    : json_null();
+
+        json_object_set_new(row, "tags",
+                            is_known ? json_incref(json_object_get(leader, "tags")) : json_array());
+        add_channels(pair, target, row);
+        json_object_set(row, "obstacle", obstacle);
     }
-    is_replaced = show_channel_downgrade(pair, row);
-    json_object_set_new(row, "obstacle",
-                        check_promotable(pair, to, row, &why) == OK
-                            ? json_null()
-                            : json_of_text(bytes_of_string(why.text)));
-    return is_replaced;
+    json_decref(denial);
+}
+
+void change_add_offers(const struct change_pair *pair, struct releases *target,
+                       const struct release_difference *difference, bool plans, json_t *row)
+{
+    json_t *releases = json_array(), *others = json_array();
+
+    for (size_t i = 0; i < difference->n_offers; i++) {
+        json_t *release = offer_json(pair, &difference->offers[i], plans);
+
+        note_release(pair, release, json_object_get(row, "notes"));
+        if (difference->offers[i].is_other_version) {
+            json_array_append(others, json_object_get(release, "tag"));
+        }
+        json_array_append_new(releases, release);
+    }
+    json_object_set_new(row, "releases", releases);
+    json_object_set_new(row, "other_versions", others);
+    if (plans) {
+        add_plan(pair, target, difference, row);
+    }
 }

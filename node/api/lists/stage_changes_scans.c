@@ -181,8 +181,13 @@ static enum error check_scanned(const struct change_pair *pair, const struct cha
     scan.has_list = false;
     document = image_scan_json(&scan, &side->digest);
     reports = json_object_get(document, "reports");
-    if (json_array_size(reports) == 0 ||
-        bytes_equal_string(json_member_bytes(document, "outcome"), "incomplete")) {
+    if (json_array_size(reports) == 0 && json_member_int(document, "unverified", 0) > 0) {
+        error = fail(why, ERROR_NOT_FOUND,
+                     "the image in " BYTES_FMT " has no verified scan, but attachments that are "
+                     "not verified yet",
+                     BYTES_ARG(side->repository));
+    } else if (json_array_size(reports) == 0 ||
+               bytes_equal_string(json_member_bytes(document, "outcome"), "incomplete")) {
         error = fail(why, ERROR_NOT_FOUND, "the image in " BYTES_FMT " is not %s",
                      BYTES_ARG(side->repository),
                      json_array_size(reports) == 0 ? "scanned" : "scanned completely");
@@ -556,6 +561,33 @@ static enum error find_tally(const struct change_pair *pair, const struct scan_r
     return error;
 }
 
+/* If the images cannot be compared, add the known findings of the new one to the result as "found".
+ * An incomplete scan without findings tells nothing. */
+static void add_found(const struct change_pair *pair, const struct scan_reader *reader,
+                      json_t *result)
+{
+    struct change_pair alone = *pair;
+    struct tally tally = {.is_fixed_known = false};
+    json_t *lists[2] = {NULL, NULL};
+
+    /* The findings name the exceptions of the target. */
+    if (!pair->before.is_known || !pair->after.is_known || pair->after.digest.algorithm == 0 ||
+        scan_reader_lacks(reader)) {
+        return;
+    }
+    alone.before.digest = (struct digest){0};
+    if (find_tally(&alone, reader, &tally, lists, NULL) == OK ||
+        (!scan_reader_lacks(reader) && compare_lists(&alone, &tally, lists) &&
+         json_array_size(lists[0]) > 0)) {
+        json_t *found = group_json(tally.added, pair->has_details ? lists[0] : NULL);
+
+        json_object_set_new(found, "excepted", json_integer(tally.excepted));
+        json_object_set_new(result, "found", found);
+    }
+    json_decref(lists[0]);
+    json_decref(lists[1]);
+}
+
 json_t *change_vulnerabilities(const struct change_pair *pair, const struct scan_reader *reader)
 {
     json_t *lists[2] = {NULL, NULL}, *result;
@@ -567,7 +599,9 @@ json_t *change_vulnerabilities(const struct change_pair *pair, const struct scan
         return unknown_json(NULL);
     }
     if (find_tally(pair, reader, &tally, lists, &why) != OK) {
-        return unknown_json(change_has_no_content(pair) ? NULL : why.text);
+        result = unknown_json(change_has_no_content(pair) ? NULL : why.text);
+        add_found(pair, reader, result);
+        return result;
     }
     result = json_pack("{s:o, s:o, s:s?}", "added",
                        group_json(tally.added, pair->has_details ? lists[0] : NULL), "fixed",

@@ -47,7 +47,8 @@ function fixedCounts(counts) {
 function serviceTable({from, to, services}, {view, rest}) {
     return table(['service', `in ${to}`, from === to ? 'becomes' : `in ${from}`, 'commits', 'adds', 'fixes'],
         services.map((row) => {
-            const {added, fixed, unknown} = row.vulnerabilities, isCompared = added !== null || unknown !== null;
+            const {added, found, fixed, unknown} = row.vulnerabilities;
+            const isCompared = added !== null || unknown !== null;
 
             return [
                 row.packages ? row.name : link(address(view, rest, {repository: row.source}), row.name),
@@ -56,8 +57,9 @@ function serviceTable({from, to, services}, {view, rest}) {
                     row.change === 'rebuilt' && ' (rebuilt)',
                     row.notes.map((note) => h('div', {}, h('small', {}, note)))],
                 serviceCommits(row),
-                isCompared ? changedCounts(added, unknown, severityMarks) : '-',
-                isCompared ? changedCounts(fixed, added && unknown, fixedCounts) : '-'];
+                isCompared ? [found?.total > 0 && 'has ', changedCounts(found ?? added, unknown, severityMarks)]
+                    : '-',
+                isCompared ? changedCounts(fixed, (found ?? added) && unknown, fixedCounts) : '-'];
         }), 'services');
 }
 
@@ -87,10 +89,11 @@ function changedPackages({added, removed, changed, unknown, platform, not_compar
 /* The rows of two stages or of a promotion. The API adds details if it describes only one service, which the
  * view at the place requests with ?repository=. */
 export function serviceChanges(changes, place, title = 'Versions and vulnerabilities') {
-    const [{vulnerabilities, packages}] = changes.services;
+    const {vulnerabilities, packages} = changes.services[0] ?? {};
 
-    return section(title, serviceTable(changes, place),
+    return changes.services.length > 0 && section(title, serviceTable(changes, place),
         packages && [changedFindings('Added vulnerabilities', vulnerabilities.added),
+            changedFindings('Vulnerabilities of the new image', vulnerabilities.found),
             changedFindings('Fixed vulnerabilities', vulnerabilities.fixed), changedPackages(packages)],
         place.query.repository && h('p', {class: 'after'}, link(address(place.view, place.rest), 'All services')));
 }
@@ -116,14 +119,19 @@ function loadDifference({rest, query}, other = '') {
     return get(`environments/${part(other || to)}/changes`, {pipeline, from, repository, repositories, last});
 }
 
+function included({releases}) {
+    return releases.filter(({reason}) => reason === null);
+}
+
 function promotable({services}) {
-    return services.filter((row) => row.tags && !row.obstacle);
+    return services.filter((row) => !row.obstacle && included(row).length > 0);
 }
 
 function leftOut({from, services, has_hidden: hasHidden}) {
-    const rows = services.flatMap(({name, obstacle, other_versions: others}) => [
+    const rows = services.flatMap(({name, obstacle, releases}) => [
         ...obstacle ? [{name, obstacle}] : [],
-        ...others.map((tag) => ({name, obstacle: `${tag} is not the current release, so promote it separately`}))]);
+        ...releases.filter((one) => one.detail && !(one.is_leader && obstacle))
+            .map(({tag, detail}) => ({name: `${name} ${tag}`, obstacle: detail}))]);
 
     return [
         rows.length > 0 && section('Not included in the promotion',
@@ -134,7 +142,7 @@ function leftOut({from, services, has_hidden: hasHidden}) {
 
 /* Why the rows cannot become one promotion; false if they can. */
 function tooMany(changes, {query}) {
-    return (promotable(changes).length > ITEMS_MOST || Boolean(changes.last || query.last)) &&
+    return (promotable(changes).flatMap(included).length > ITEMS_MOST || Boolean(changes.last || query.last)) &&
         h('p', {class: 'wait'}, `A promotion can have at most ${ITEMS_MOST} images. `,
             'Enter a pattern of repositories to promote the services in parts.');
 }
@@ -164,7 +172,7 @@ export const stageDiff = {
                 : empty(same === 0 ? 'No services to compare'
                     : `No service ${changes.has_hidden ? 'that you may pull ' : ''}differs`),
             same > 0 && h('p', {class: 'after soft'},
-                `${count(same, 'service has', 'services have')} the same current release in both stages.`),
+                `${count(same, 'service has', 'services have')} the same releases in both stages.`),
             nextPage(place, changes.last),
             leftOut(changes)
         ];
@@ -187,7 +195,8 @@ export const askAll = {
         refuseDowngrades(rows, chosen);
         const items = itemsOfServices(rows, chosen);
         const [policy, plan] = await Promise.all([get(`pipelines/${part(pipeline)}`), tryOut({pipeline, to, items})]);
-        const unmoved = rows.flatMap((row) => row.channels.filter((name) => !row.tags.includes(name)));
+        const unmoved = rows.flatMap((row) =>
+            (row.channels ?? []).filter((name) => !included(row).some(({tags}) => tags.includes(name))));
         const declared = policy.stages.find((one) => one.name === to)?.tags?.channels ?? [];
 
         return {pipeline, to, changes, chosen, plan, channels: [...new Set([...declared, ...unmoved, ...chosen])],
@@ -210,8 +219,8 @@ export const askAll = {
             [request, ...further].map((one) => drawStage(one.changes)),
             h('div', {class: 'columns'},
                 h('div', {}, section('Tags that are set', h('ul', {class: 'names'},
-                    itemsOfServices(rows, chosen).map(({tags}, i) =>
-                        h('li', {}, h('b', {}, rows[i].name), `: ${tags.join(', ')}`))))),
+                    rows.flatMap((row) => itemsOfServices([row], chosen).map(({tags}) =>
+                        h('li', {}, h('b', {}, row.name), `: ${tags.join(', ')}`)))))),
                 requestColumn(request, place, (channels) => itemsOfServices(rows, channels)))
         ];
     }
@@ -231,7 +240,7 @@ async function trySameItems(place, stage, {to, items, chosen}) {
 }
 
 function refuseDowngrades(rows, channels) {
-    for (const {target, after, higher_channels: higher} of rows) {
+    for (const {target, after, higher_channels: higher = []} of rows) {
         const channel = higher.find((one) => channels.includes(one.tag));
 
         if (channel) {
@@ -241,7 +250,8 @@ function refuseDowngrades(rows, channels) {
     }
 }
 
+/* The chosen channels belong to the leading release of each service. */
 function itemsOfServices(rows, channels) {
-    return rows.map(({source, after, tags}) =>
-        ({repo: source, digest: after.digest, tags: [...new Set([...tags, ...channels])]}));
+    return rows.flatMap((row) => included(row).map(({digest, tags, is_leader: isLeader}) => ({repo: row.source, digest,
+        tags: isLeader ? [...new Set([...tags, ...channels])] : tags.filter((tag) => !channels.includes(tag))})));
 }

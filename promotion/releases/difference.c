@@ -1,0 +1,486 @@
+#include "promotion/releases/difference.h"
+
+#include "base/json.h"
+#include "base/memory.h"
+#include "base/text/version.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/policy/stage_tags.h"
+#include "promotion/record/attachment.h"
+#include "promotion/record/rejections.h"
+#include "store/catalog/content/manifests.h"
+#include "store/catalog/content/tags.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+struct comparison {
+    struct releases *source, *target;
+    const struct release *leader; /* Of the source. */
+    struct release_difference *out;
+};
+
+const char *offer_verdict_name(enum offer_verdict verdict)
+{
+    static const char *const names[] = {
+        [OFFER_NOT_LEADING] = "not_leading", [OFFER_UNUSED_VARIANT] = "unused_variant",
+        [OFFER_WITHDRAWN] = "withdrawn",     [OFFER_REJECTED] = "rejected",
+        [OFFER_DOWNGRADE] = "downgrade",     [OFFER_REPLACED] = "replaced",
+        [OFFER_TAG_REFUSED] = "tag_refused", [OFFER_WITH_LEADER] = "leader_left_out"};
+
+    return names[verdict];
+}
+
+/* Returns true, so that checks can be chained. */
+__attribute__((format(printf, 3, 4))) static bool
+pass_over(struct release_offer *offer, enum offer_verdict verdict, const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    vsnprintf(offer->why.text, sizeof offer->why.text, format, arguments);
+    va_end(arguments);
+    offer->verdict = verdict;
+    return true;
+}
+
+/* --- versions --------------------------------------------------------------------------------- */
+
+static bool read_version(const char *text, struct version *out)
+{
+    return text[0] != '\0' && version_parse(bytes_of_string(text), out);
+}
+
+static bool is_final(const struct release *release)
+{
+    struct version version;
+
+    return read_version(release->version, &version) && version_is_release(&version);
+}
+
+static struct bytes variant_of(const struct release *release)
+{
+    struct version version;
+
+    return read_version(release->version, &version) ? version.variant : BYTES_NONE;
+}
+
+static bool compare(const struct release *a, const struct release *b, int *order)
+{
+    return release_version_compare(bytes_of_string(a->version), bytes_of_string(b->version), order);
+}
+
+static bool has_higher_final(const struct release_list *list, const struct release *release)
+{
+    for (size_t i = 0; i < list->n; i++) {
+        const struct release *other = &list->releases[i];
+        int order;
+
+        if (!other->has_successor && is_final(other) && compare(other, release, &order) &&
+            order > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_variant(const struct release_list *list, const struct release *release)
+{
+    int order;
+
+    for (size_t i = 0; i < list->n; i++) {
+        if (compare(&list->releases[i], release, &order)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* --- tags ------------------------------------------------------------------------------------- */
+
+static bool names_image(const struct releases *releases, struct bytes tag,
+                        const struct digest *digest)
+{
+    struct tag_record record;
+
+    return tag.size > 0 && catalog_tag(releases->txn, releases->repository, tag, &record) == OK &&
+           digest_equal(&record.digest, digest);
+}
+
+bool release_tag_is_higher(struct releases *target, struct bytes tag, struct bytes version,
+                           struct release_image *now)
+{
+    struct tag_record record;
+
+    if (catalog_tag(target->txn, target->repository, tag, &record) != OK ||
+        releases_state_of(target, &record.digest) == RELEASE_WITHDRAWN) {
+        return false;
+    }
+    *now = release_image_of(target, &record.digest);
+    return release_version_is_higher(bytes_of_string(now->name), version);
+}
+
+static void leave_tag_out(struct release_offer *offer, struct bytes tag)
+{
+    if (offer->n_left_out < PROMOTION_TAGS_MAX) {
+        tag_copy(offer->left_out[offer->n_left_out++], tag);
+    }
+}
+
+static bool has_tag(const struct release_offer *offer, struct bytes tag)
+{
+    for (size_t i = 0; i < offer->n_tags; i++) {
+        if (bytes_equal_string(tag, offer->tags[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Only if the tag names the image in the source. */
+static void add_tag(const struct comparison *comparison, struct release_offer *offer,
+                    struct bytes tag)
+{
+    if (has_tag(offer, tag) || !names_image(comparison->source, tag, &offer->image.digest)) {
+        return;
+    }
+    if (offer->n_tags < PROMOTION_TAGS_MAX) {
+        tag_copy(offer->tags[offer->n_tags++], tag);
+    } else {
+        leave_tag_out(offer, tag);
+    }
+}
+
+static enum error check_tag(const struct comparison *comparison, const struct release_offer *offer,
+                            struct bytes tag, struct reason *why)
+{
+    const struct promotion_item item = {.source = comparison->source->repository,
+                                        .target = comparison->target->repository,
+                                        .root = offer->image.digest};
+    const char *code;
+
+    return stage_tag_check(comparison->target->txn, comparison->target->stage, &item, tag, &code,
+                           why);
+}
+
+/* The number of parts of a short tag, such as 2 for 1.2 on 1.2.4. 0: it is no short tag. */
+static size_t short_tag_parts(struct bytes tag, const char *version)
+{
+    struct version part, whole;
+
+    return version_parse(tag, &part) && read_version(version, &whole) && part.n < whole.n &&
+                   memcmp(part.parts, whole.parts, part.n * sizeof *part.parts) == 0
+               ? part.n
+               : 0;
+}
+
+/* The target uses 1.3 if it has that tag, or if a current release has one of that form, like 1.2.
+ */
+static bool uses_short_tag(const struct releases *target, struct bytes tag, size_t n_parts)
+{
+    struct tag_record record;
+    struct bytes other;
+
+    for (size_t i = 0; i < target->list.n; i++) {
+        const struct release *release = &target->list.releases[i];
+        size_t n = 0;
+
+        TAG_OF_FOR_EACH (other, target->txn, target->repository, &release->digest) {
+            if (short_tag_parts(other, release->version) == n_parts) {
+                return true;
+            }
+            if (++n == RELEASE_TAGS_MAX) {
+                break;
+            }
+        }
+    }
+    return catalog_tag(target->txn, target->repository, tag, &record) == OK;
+}
+
+static void add_short_tags(const struct comparison *comparison, struct release_offer *offer)
+{
+    const struct releases *source = comparison->source;
+    struct release_image now;
+    struct bytes tag;
+    size_t n = 0;
+
+    TAG_OF_FOR_EACH (tag, source->txn, source->repository, &offer->image.digest) {
+        size_t n_parts = short_tag_parts(tag, offer->image.name);
+
+        if (n_parts > 0 && !has_tag(offer, tag) &&
+            uses_short_tag(comparison->target, tag, n_parts)) {
+            if (release_tag_is_higher(comparison->target, tag, bytes_of_string(offer->image.name),
+                                      &now) ||
+                check_tag(comparison, offer, tag, NULL) != OK) {
+                leave_tag_out(offer, tag);
+            } else {
+                add_tag(comparison, offer, tag);
+            }
+        }
+        if (++n == RELEASE_TAGS_MAX) {
+            break;
+        }
+    }
+}
+
+/* The newest of the image's tags that have a digit and are no channels. Empty: there is none. */
+static struct bytes newest_name(const struct releases *source, const struct digest *digest)
+{
+    struct bytes tag, newest = BYTES_NONE;
+    struct tag_record record;
+    uint64_t newest_ms = 0;
+    size_t n = 0;
+
+    TAG_OF_FOR_EACH (tag, source->txn, source->repository, digest) {
+        if (!attachment_tag_is(tag) && tag_first_digit(tag) < tag.size &&
+            releases_role_of(source, tag, digest) == TAG_PLAIN &&
+            catalog_tag(source->txn, source->repository, tag, &record) == OK &&
+            record.time_ms > newest_ms) {
+            newest = tag;
+            newest_ms = record.time_ms;
+        }
+        if (++n == RELEASE_TAGS_MAX) {
+            break;
+        }
+    }
+    return newest;
+}
+
+/* Other tags, such as branches and build numbers, remain in the source. */
+static void choose_tags(const struct comparison *comparison, struct release_offer *offer)
+{
+    const struct releases *source = comparison->source, *target = comparison->target;
+    const json_t *declared = target->stage->channels;
+    struct bytes tag;
+
+    add_tag(comparison, offer, bytes_of_string(offer->image.name));
+    for (size_t i = 0; i < json_array_size(declared); i++) {
+        add_tag(comparison, offer, json_bytes(json_array_get(declared, i)));
+    }
+    for (size_t i = 0; i < target->list.n_channels; i++) {
+        if (!target->list.channels[i].is_major) {
+            add_tag(comparison, offer, bytes_of_string(target->list.channels[i].tag));
+        }
+    }
+    add_short_tags(comparison, offer);
+    TAG_OF_FOR_EACH (tag, source->txn, source->repository, &offer->image.digest) {
+        if (offer->n_tags > 0) {
+            break;
+        }
+        if (!attachment_tag_is(tag)) {
+            add_tag(comparison, offer, tag);
+        }
+    }
+}
+
+/* --- what the target has ---------------------------------------------------------------------- */
+
+/* When the image entered the target or else arrived there; 0: the target does not have it. */
+static uint64_t arrival_in(const struct releases *target, const struct digest *digest)
+{
+    const struct release *release = release_list_find(&target->list, digest);
+    struct manifest_record manifest;
+
+    if (release != NULL) {
+        return release->entered_ms;
+    }
+    return catalog_manifest(target->txn, target->repository, digest, &manifest) == OK
+               ? manifest.since_ms
+               : 0;
+}
+
+/* For an image that the target has or had: is it a new release all the same? It is if it has a
+ * higher version now. If the versions do not tell, it must have entered the source since the target
+ * last changed, as after a reproducible revert. A current image needs a new version in any case. */
+static bool is_renewed(const struct comparison *comparison, const struct release *release)
+{
+    const struct releases *target = comparison->target;
+    const struct release *latest = release_list_latest(&target->list);
+    struct bytes version = bytes_of_string(release->version);
+    int order;
+
+    if (release_version_compare(version, releases_version_of(target, &release->digest), &order)) {
+        return order > 0;
+    }
+    if (release_list_find(&target->list, &release->digest) != NULL &&
+        (version.size == 0 || names_image(target, version, &release->digest))) {
+        return false;
+    }
+    return latest == NULL ||
+           (release->entered_ms > latest->entered_ms && release->entered_ms > latest->restored_ms);
+}
+
+static bool is_lacking(const struct comparison *comparison, const struct release *release)
+{
+    return arrival_in(comparison->target, &release->digest) == 0 || is_renewed(comparison, release);
+}
+
+/* --- the reasons to pass over a release ------------------------------------------------------- */
+
+static bool is_withdrawn(const struct comparison *comparison, struct release_offer *offer)
+{
+    struct releases *target = comparison->target;
+    const struct withdrawal withdrawal =
+        withdrawals_find(&target->withdrawals, &offer->image.digest, &target->instant);
+
+    return withdrawal_is_in_force(&withdrawal) &&
+           pass_over(offer, OFFER_WITHDRAWN, "stage %s already had this image, and it was %s",
+                     target->stage->name,
+                     withdrawal.state == WITHDRAWAL_BY_NAME ? "withdrawn" : "rolled back");
+}
+
+/* A rejection is outdated once the image has been promoted after all. */
+static bool is_rejected(const struct comparison *comparison, struct release_offer *offer)
+{
+    const struct releases *target = comparison->target;
+    struct promotion rejected;
+    bool counts;
+
+    if (rejection_load(target->txn, target->repository, &offer->image.digest, &rejected) != OK) {
+        return false;
+    }
+    counts = rejected.updated_ms > arrival_in(target, &offer->image.digest) &&
+             pass_over(offer, OFFER_REJECTED, "its promotion " BYTES_FMT " was rejected",
+                       BYTES_ARG(rejected.id));
+    promotion_release(&rejected);
+    return counts;
+}
+
+static bool is_aside(const struct comparison *comparison, const struct release *release,
+                     struct release_offer *offer)
+{
+    if (offer->is_leader) {
+        return false;
+    }
+    if (!is_final(release) || bytes_equal(variant_of(release), variant_of(comparison->leader)) ||
+        has_higher_final(&comparison->source->list, release)) {
+        return pass_over(offer, OFFER_NOT_LEADING, "it is not the leading release");
+    }
+    if (!has_variant(&comparison->target->list, release)) {
+        return pass_over(offer, OFFER_UNUSED_VARIANT,
+                         "stage %s has no current release of this variant",
+                         comparison->target->stage->name);
+    }
+    return comparison->out->is_blocked &&
+           pass_over(offer, OFFER_WITH_LEADER, "the leading release cannot be included");
+}
+
+static bool is_downgrade(const struct comparison *comparison, const struct release *release,
+                         struct release_offer *offer)
+{
+    struct release_difference *out = comparison->out;
+    bool is_lower = (offer->is_leader && out->change == CHANGE_DOWNGRADE) ||
+                    has_higher_final(&comparison->target->list, release);
+    struct release_image now;
+
+    for (size_t i = 0; i < offer->n_tags && !is_lower; i++) {
+        is_lower = release_tag_is_higher(comparison->target, bytes_of_string(offer->tags[i]),
+                                         bytes_of_string(release->version), &now);
+        if (is_lower && offer->is_leader && !digest_equal(&out->before.digest, &release->digest)) {
+            out->before = now;
+            out->change = CHANGE_DOWNGRADE;
+        }
+    }
+    return is_lower && pass_over(offer, OFFER_DOWNGRADE, "stage %s has a later image",
+                                 comparison->target->stage->name);
+}
+
+static bool is_replaced(const struct comparison *comparison, const struct release *release,
+                        struct release_offer *offer)
+{
+    return !is_lacking(comparison, release) &&
+           pass_over(offer, OFFER_REPLACED, "stage %s already had this image, and it was replaced",
+                     comparison->target->stage->name);
+}
+
+static bool has_refused_tag(const struct comparison *comparison, struct release_offer *offer)
+{
+    for (size_t i = 0; i < offer->n_tags; i++) {
+        if (check_tag(comparison, offer, bytes_of_string(offer->tags[i]), &offer->why) != OK) {
+            offer->verdict = OFFER_TAG_REFUSED;
+            return true;
+        }
+    }
+    return offer->n_tags == 0 &&
+           pass_over(offer, OFFER_TAG_REFUSED, "the image no longer has a tag");
+}
+
+/* --- the difference --------------------------------------------------------------------------- */
+
+/* Returns false if the release is passed over. */
+static bool add_offer(const struct comparison *comparison, const struct release *release)
+{
+    struct release_difference *out = comparison->out;
+    struct release_offer *offer;
+    int order;
+
+    out->offers = memory_resize(out->offers, (out->n_offers + 1) * sizeof *offer);
+    offer = &out->offers[out->n_offers++];
+    *offer = (struct release_offer){.image = release_image_of(comparison->source, &release->digest),
+                                    .is_leader = release == comparison->leader};
+    offer->is_other_version =
+        !offer->is_leader && arrival_in(comparison->target, &release->digest) == 0 &&
+        compare(release, comparison->leader, &order) &&
+        (is_final(release) ? release->entered_ms >= comparison->leader->entered_ms : order > 0);
+    /* An image that returns has the tags of several builds. */
+    if (release->version[0] == '\0' && arrival_in(comparison->target, &release->digest) != 0) {
+        tag_copy(offer->image.name, newest_name(comparison->source, &release->digest));
+    }
+    choose_tags(comparison, offer);
+    return !(is_withdrawn(comparison, offer) || is_rejected(comparison, offer) ||
+             is_aside(comparison, release, offer) || is_downgrade(comparison, release, offer) ||
+             is_replaced(comparison, release, offer) || has_refused_tag(comparison, offer));
+}
+
+static void compare_leaders(const struct comparison *comparison)
+{
+    const struct release *leader = comparison->leader;
+    const struct release *in_target = release_list_find(&comparison->target->list, &leader->digest);
+    struct release_difference *out = comparison->out;
+    bool is_same = digest_equal(&out->before.digest, &leader->digest);
+
+    if (in_target != NULL && !is_renewed(comparison, leader) &&
+        (is_same || (!in_target->has_successor && out->change != CHANGE_DOWNGRADE))) {
+        out->change = is_same ? CHANGE_NONE : CHANGE_DIFFERENT;
+        return;
+    }
+    out->change = is_same ? CHANGE_UPGRADE : out->change;
+    out->is_blocked = !add_offer(comparison, leader) && !is_same;
+    out->after = out->offers[0].image;
+}
+
+void release_difference_open(struct releases *source, struct releases *target,
+                             struct release_difference *out)
+{
+    const struct comparison comparison = {source, target, release_list_leader(&source->list), out};
+    struct release_image before;
+
+    *out = (struct release_difference){.before = release_image_of_leader(target),
+                                       .after = release_image_of_leader(source)};
+    /* The target may have its image only under a channel. The source's version then gives the
+     * order, but is not shown: who may push to dev must not rename what is in prod. */
+    before = out->before;
+    if (before.digest.algorithm != 0 && before.name[0] == '\0') {
+        tag_copy(before.name, releases_version_of(source, &before.digest));
+    }
+    out->change = release_change_of(source->txn, source->repository, &before, &out->after);
+    if (comparison.leader == NULL) {
+        return;
+    }
+    compare_leaders(&comparison);
+    for (size_t i = 0; i < source->list.n; i++) {
+        const struct release *release = &source->list.releases[i];
+
+        if (release != comparison.leader && !release->has_successor &&
+            (is_lacking(&comparison, release) ||
+             releases_state_of(target, &release->digest) == RELEASE_WITHDRAWN)) {
+            (void)add_offer(&comparison, release);
+        }
+    }
+}
+
+void release_difference_close(struct release_difference *difference)
+{
+    free(difference->offers);
+}
