@@ -201,6 +201,7 @@ static void note_omitted(const json_t *totals)
 {
     long long n_unrated = json_member_int(totals, "unrated", 0);
     long long n_others = json_member_int(totals, "not_checked", 0);
+    long long n_incomplete = json_member_int(totals, "incomplete", 0);
     bool is_verbose = !cli_wants_data() && !cli_is_quiet();
 
     if (is_verbose && n_unrated > 0) {
@@ -211,6 +212,11 @@ static void note_omitted(const json_t *totals)
     if (is_verbose && n_others > 0) {
         cli_note("did not check %lld other tagged image%s: to check all, add --all", n_others,
                  cli_plural(n_others));
+    }
+    if (n_incomplete > 0 && !options->is_all) {
+        cli_note("the list of current releases is incomplete for %lld repositor%s with too many "
+                 "releases or channels, so every tagged image there was checked",
+                 n_incomplete, n_incomplete == 1 ? "y" : "ies");
     }
     if (json_member_int(totals, "hidden", 0) > 0) {
         cli_note("repositories of %s that you do not have permission to pull were left out",
