@@ -2,85 +2,76 @@
 
 #include "base/bytes.h"
 #include "base/digest.h"
-#include "base/error.h"
 #include "base/json.h"
 #include "promotion/policy/pipeline.h"
-#include "promotion/releases/release_list.h"
-#include "store/catalog/catalog_read.h"
-#include "store/catalog/content/tags.h"
-#include "store/catalog/name.h"
+#include "promotion/releases/release_tags.h"
+#include "promotion/releases/releases.h"
 
+#include <stdlib.h>
 #include <string.h>
 
-/* Limits for one entry of a list. */
-#define STEPS_MAX    64u /* Through the tags of a repository. */
-#define CHANNELS_MAX 8u
-
-struct channels {
-    const struct tags_view *in;
-    const struct digest *only;
-    json_t *list;
-};
-
-static void add_channel(const struct channels *channels, struct bytes name)
+static void add_channel(const struct tags_view *in, struct bytes tag, const struct digest *digest,
+                        json_t *list)
 {
-    struct tag_record tag;
-
-    if (catalog_tag(channels->in->txn, channels->in->repository, name, &tag) == OK &&
-        (channels->only == NULL || digest_equal(channels->only, &tag.digest))) {
-        json_array_append_new(channels->list,
-                              json_pack("{s:o, s:o, s:o}", "tag", json_of_text(name), "digest",
-                                        json_of_digest(&tag.digest), "version",
-                                        image_version_json(channels->in, &tag.digest)));
-    }
+    json_array_append_new(list, json_pack("{s:o, s:o, s:o}", "tag", json_of_text(tag), "digest",
+                                          json_of_digest(digest), "version",
+                                          image_version_json(in, digest)));
 }
 
-/* Empty: there is none. */
-static struct bytes tag_after(const struct tags_view *in, struct bytes after)
+static int compare_names(const void *left, const void *right)
 {
-    struct bytes tag;
-
-    TAG_FOR_EACH (tag, in->txn, in->repository, after) {
-        return tag;
-    }
-    return BYTES_NONE;
+    return strcmp(*(const char *const *)left, *(const char *const *)right);
 }
 
-/* Takes one step for all tags that are the same up to their first digit, however many they are. */
-static void add_without_digits(const struct channels *channels)
+json_t *repository_channels_json(const struct tags_view *in, const struct releases *releases)
 {
-    uint8_t after[TAG_MAX_SIZE];
-    size_t size = 0;
+    const json_t *declared = releases->stage != NULL ? releases->stage->channels : NULL;
+    const struct release_list *list = &releases->list;
+    size_t n = declared != NULL ? json_array_size(declared) : list->n_channels;
+    const char *sorted[RELEASE_CHANNELS_MAX];
+    json_t *channels = json_array();
 
-    for (unsigned i = 0; i < STEPS_MAX && json_array_size(channels->list) < CHANNELS_MAX; i++) {
-        struct bytes tag = tag_after(channels->in, bytes_of(after, size));
+    for (size_t i = 0; i < list->n_channels; i++) {
+        sorted[i] = list->channels[i].tag;
+    }
+    qsort(sorted, list->n_channels, sizeof *sorted, compare_names);
+    for (size_t i = 0; i < n; i++) {
+        struct bytes tag = declared != NULL ? json_bytes(json_array_get(declared, i))
+                                            : bytes_of_string(sorted[i]);
+        const struct release_channel *channel = release_list_channel(list, tag);
 
-        if (tag.size == 0 || tag.size > sizeof after) {
-            return;
-        }
-        size = tag_first_digit(tag);
-        memcpy(after, tag.data, size);
-        if (size < tag.size) {
-            after[size++] = '9' + 1;
-        } else {
-            add_channel(channels, tag);
+        if (channel != NULL && !channel->is_major) {
+            add_channel(in, tag, &channel->digest, channels);
         }
     }
+    return channels;
+}
+
+static json_t *image_channels_json(const struct tags_view *in, const struct stage *stage,
+                                   const struct digest *digest)
+{
+    struct bytes tags[RELEASE_CHANNELS_MAX];
+    size_t n =
+        release_channels_of(in->txn, stage, in->repository, digest, tags, RELEASE_CHANNELS_MAX);
+    json_t *channels = json_array();
+
+    for (size_t i = 0; i < n; i++) {
+        add_channel(in, tags[i], digest, channels);
+    }
+    return channels;
 }
 
 json_t *channels_json(const struct tags_view *in, const struct stage *stage,
                       const struct digest *only)
 {
-    const struct channels channels = {in, only, json_array()};
-    const json_t *declared = stage != NULL ? stage->channels : NULL, *name;
-    size_t i;
+    struct releases releases;
+    json_t *channels;
 
-    json_array_foreach(declared, i, name)
-    {
-        add_channel(&channels, bytes_of_string(json_string_value(name)));
+    if (only != NULL) {
+        return image_channels_json(in, stage, only);
     }
-    if (declared == NULL) {
-        add_without_digits(&channels);
-    }
-    return channels.list;
+    releases_open(in->txn, stage, in->repository, &ENVIRONMENT_NOW, &releases);
+    channels = repository_channels_json(in, &releases);
+    releases_close(&releases);
+    return channels;
 }

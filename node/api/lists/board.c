@@ -1,11 +1,9 @@
 #include "node/api/lists/lists.h"
 
 #include "base/bytes.h"
-#include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
 #include "node/access/decision.h"
-#include "node/api/lists/current_release.h"
 #include "node/api/lists/moving.h"
 #include "node/api/lists/page.h"
 #include "node/api/lists/tagged.h"
@@ -41,6 +39,7 @@ struct board {
     struct access_view access;
     struct moving *moving;
     struct page page;
+    json_t *cells; /* By the name of their repository. */
     /* Of the walk. */
     size_t stage;
     struct bytes last; /* The repository that gave the last image. */
@@ -58,38 +57,36 @@ static bool name_in(const struct stage *from, const struct stage *to, struct byt
     return repository_pattern_map(&from->repos, &to->repos, repository, out, NULL) == OK;
 }
 
-/* NULL: the current release is the image of the newest tag. */
-static json_t *current_json(struct board *board, const struct stage *stage, struct bytes repository)
-{
-    struct current_release release;
-
-    return current_release_find(board->txn, repository, &release) &&
-                   !digest_equal(&release.current.digest, &release.newest.digest)
-               ? tag_summary_json(&(struct tags_view){board->txn, &board->access, repository},
-                                  stage, release.current.tag)
-               : NULL;
-}
-
 /* null: the image is not in this stage nor on its way to it, as far as the caller may know. */
 static json_t *cell_json(struct board *board, const struct stage *stage, struct bytes repository)
 {
-    json_t *newest = json_null(), *promotions = moving_into(board->moving, repository);
+    json_t *promotions = moving_into(board->moving, repository);
+    json_t *cell = json_pack("{s:o, s:n, s:o, s:b}", "repository", json_of_text(repository),
+                             "newest", "promotions", promotions, "may_promote",
+                             access_view_may(&board->access, ACTION_PROMOTE, repository));
 
     if (access_view_may(&board->access, ACTION_PULL, repository)) {
-        json_decref(newest);
-        newest =
-            newest_tag_json(&(struct tags_view){board->txn, &board->access, repository}, stage);
+        repository_summary_add(&(struct tags_view){board->txn, &board->access, repository}, stage,
+                               cell);
     }
-    if (json_is_null(newest) && json_array_size(promotions) == 0) {
-        json_decref(newest);
-        json_decref(promotions);
+    if (json_is_null(json_object_get(cell, "newest")) && json_array_size(promotions) == 0) {
+        json_decref(cell);
         return json_null();
     }
-    return json_pack("{s:o, s:o, s:o*, s:o, s:b}", "repository", json_of_text(repository), "newest",
-                     newest, "current",
-                     json_is_null(newest) ? NULL : current_json(board, stage, repository),
-                     "promotions", promotions, "may_promote",
-                     access_view_may(&board->access, ACTION_PROMOTE, repository));
+    return cell;
+}
+
+/* An image in a promotion is listed twice, and its releases are read only for the first time. */
+static json_t *shared_cell_json(struct board *board, const struct stage *stage,
+                                struct bytes repository)
+{
+    json_t *cell = json_object_getn(board->cells, (const char *)repository.data, repository.size);
+
+    if (cell == NULL) {
+        cell = cell_json(board, stage, repository);
+        json_object_setn_new(board->cells, (const char *)repository.data, repository.size, cell);
+    }
+    return json_incref(cell);
 }
 
 /* The image of a repository in the stage; NULL: the caller may not see any of it. */
@@ -102,9 +99,10 @@ static json_t *image_json(struct board *board, const struct stage *stage, struct
 
     buffer_init(&name, NAME_MAX_SIZE);
     for (size_t i = 0; i < board->pipeline->n_stages; i++) {
-        json_t *cell = name_in(stage, &board->pipeline->stages[i], repository, &name)
-                           ? cell_json(board, &board->pipeline->stages[i], buffer_view(&name))
-                           : json_null();
+        json_t *cell =
+            name_in(stage, &board->pipeline->stages[i], repository, &name)
+                ? shared_cell_json(board, &board->pipeline->stages[i], buffer_view(&name))
+                : json_null();
 
         has_some = has_some || !json_is_null(cell);
         json_array_append_new(cells, cell);
@@ -327,7 +325,9 @@ enum error board_get(struct api_call *call)
     if (find_place(&board)) {
         exchange_view_access(call->exchange, call->txn, &board.access);
         board.moving = moving_open(call->exchange, call->txn, pipeline);
+        board.cells = json_object();
         call->answer = board_json(&board);
+        json_decref(board.cells);
         moving_close(board.moving);
     } else {
         error = page_invalid(call);

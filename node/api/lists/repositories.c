@@ -102,28 +102,32 @@ static json_t *repository_json(struct listing *listing, const struct repository_
     struct write_rule rule;
     struct digest digest;
     bool has_tag = newest_digest(txn, name, &digest);
-    json_t *newest;
+    json_t *object;
 
     catalog_write_rule(txn, name, &rule);
     if (stage == NULL && rule.mode == WRITE_PROMOTION_ONLY) { /* Only such stages have channels. */
         stage = repository_stage(txn, name, &listing->latest);
     }
-    newest = newest_tag_json(&(struct tags_view){txn, &listing->access, name}, stage);
     if (listing->is_visitor) {
         rule.pipeline = rule.stage = BYTES_NONE;
-        json_object_set_new(newest, "by", json_string(""));
     }
-    return json_pack("{s:o, s:I, s:I, s:o, s:o, s:o, s:b, s:b, s:b, s:o, s:o?, s:I, s:o}", "name",
-                     json_of_text(name), "tags", (json_int_t)row->values[COLUMN_TAGS], "bytes",
-                     (json_int_t)row->values[COLUMN_BYTES], "newest", newest, "pipeline",
-                     json_of_text_or_null(rule.pipeline), "stage", json_of_text_or_null(rule.stage),
-                     "may_promote", access_view_may(&listing->access, ACTION_PROMOTE, name),
-                     "may_push", may_write(listing, ACTION_PUSH, name), "may_delete",
-                     may_write(listing, ACTION_DELETE, name), "kind",
-                     has_tag ? json_of_text(kind_of(txn, name, &digest)) : json_null(),
-                     "description", has_tag ? description_of(listing, name, &digest) : NULL,
-                     "pulls", (json_int_t)row->values[COLUMN_PULLS], "pulled",
-                     json_of_time(row->values[COLUMN_PULLED]));
+    object = json_pack(
+        "{s:o, s:I, s:I, s:n, s:o, s:o, s:b, s:b, s:b, s:o, s:o?, s:I, s:o}", "name",
+        json_of_text(name), "tags", (json_int_t)row->values[COLUMN_TAGS], "bytes",
+        (json_int_t)row->values[COLUMN_BYTES], "newest", "pipeline",
+        json_of_text_or_null(rule.pipeline), "stage", json_of_text_or_null(rule.stage),
+        "may_promote", access_view_may(&listing->access, ACTION_PROMOTE, name), "may_push",
+        may_write(listing, ACTION_PUSH, name), "may_delete",
+        may_write(listing, ACTION_DELETE, name), "kind",
+        has_tag ? json_of_text(kind_of(txn, name, &digest)) : json_null(), "description",
+        has_tag ? description_of(listing, name, &digest) : NULL, "pulls",
+        (json_int_t)row->values[COLUMN_PULLS], "pulled", json_of_time(row->values[COLUMN_PULLED]));
+    repository_summary_add(&(struct tags_view){txn, &listing->access, name}, stage, object);
+    if (listing->is_visitor) {
+        json_object_set_new(json_object_get(object, "newest"), "by", json_string(""));
+        json_object_set_new(json_object_get(object, "current"), "by", json_string(""));
+    }
+    return object;
 }
 
 static json_t *folder_json(const struct repository_row *row)

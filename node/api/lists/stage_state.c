@@ -7,7 +7,6 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "node/access/decision.h"
-#include "node/api/lists/current_release.h"
 #include "node/api/lists/scan_reader.h"
 #include "node/api/lists/stage_state_image.h"
 #include "node/api/lists/tagged.h"
@@ -16,6 +15,8 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
 #include "promotion/record/attachment.h"
+#include "promotion/releases/release_tags.h"
+#include "promotion/releases/releases.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/manifests.h"
@@ -23,150 +24,103 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/untagged_lifetime.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define STEP_NS 2000000u /* On a loop, a step begins no further image after this time. */
-/* Lookups in the search for the channels of one repository. */
-#define LOOKUPS_MAX 2000u
-#define AHEAD_MAX   32u    /* Repositories. */
-#define COUNTED_MAX 10000u /* Tags of one repository, for the images that are not checked. */
+#define STEP_NS     2000000u /* On a loop, a step begins no further image after this time. */
+#define AHEAD_MAX   32u      /* Repositories. */
+#define COUNTED_MAX 10000u   /* Tags of one repository, for the images that are not checked. */
 
 struct walking {
     struct stage_walk *walk;
     const struct stage_step *step;
     uint64_t now_ms, end_ns;
-    /* The current repository, and its current images. These may repeat. */
-    struct bytes repository;
-    struct digest *current;
-    size_t n_current, room;
+    struct bytes repository; /* The one that is being visited. */
 };
 
 /* --- the current images of a repository ------------------------------------------------------- */
 
-static void add_current(struct walking *walking, const struct digest *digest)
+static void add_current(struct current_images *current, const struct digest *digest)
 {
-    if (walking->n_current == walking->room) {
-        walking->room = 2 * walking->room + 8;
-        walking->current = memory_resize(walking->current, walking->room * sizeof *digest);
+    if (current->n == current->room) {
+        current->room = 2 * current->room + 8;
+        current->digests = memory_resize(current->digests, current->room * sizeof *digest);
     }
-    walking->current[walking->n_current++] = *digest;
+    current->digests[current->n++] = *digest;
 }
 
-static void add_tagged(struct walking *walking, struct bytes name)
+static void sort_current(struct current_images *current)
 {
-    struct tag_record tag;
-
-    if (catalog_tag(walking->step->txn, walking->repository, name, &tag) == OK) {
-        add_current(walking, &tag.digest);
+    if (current->n > 0) {
+        qsort(current->digests, current->n, sizeof *current->digests, digest_compare);
     }
 }
 
-/* Empty: there is none. */
-static struct bytes tag_after(const struct walking *walking, struct bytes after)
+static bool is_current(const struct current_images *current, const struct digest *digest)
 {
-    struct bytes tag;
-
-    TAG_FOR_EACH (tag, walking->step->txn, walking->repository, after) {
-        return tag;
-    }
-    return BYTES_NONE;
+    return current->n > 0 &&
+           bsearch(digest, current->digests, current->n, sizeof *digest, digest_compare) != NULL;
 }
 
-/* The channels are those that the stage declares, or else the tags without a digit. Unlike
- * channels_json(), this finds all of them, or returns false. */
-static bool add_channels(struct walking *walking)
+static void forget_current(struct current_images *current)
 {
-    const json_t *declared = walking->step->stage->channels;
-    uint8_t after[TAG_MAX_SIZE];
-    size_t size = 0;
-
-    for (size_t i = 0; i < json_array_size(declared); i++) {
-        add_tagged(walking, bytes_of_string(json_string_value(json_array_get(declared, i))));
-    }
-    for (unsigned i = 0; declared == NULL && i < LOOKUPS_MAX; i++) {
-        struct bytes tag = tag_after(walking, bytes_of(after, size));
-
-        if (tag.size == 0 || tag.size > sizeof after) {
-            return tag.size == 0;
-        }
-        for (size = 0; size < tag.size && !isdigit(tag.data[size]); size++) {
-            after[size] = tag.data[size];
-        }
-        if (size < tag.size) {
-            after[size++] = '9' + 1; /* Skips all tags that have a digit here. */
-        } else {
-            add_tagged(walking, tag);
-        }
-    }
-    return declared != NULL;
+    free(current->digests);
+    *current = (struct current_images){.n = 0};
 }
 
-/* Sorts them. Returns false if some may be missing. */
-static bool find_current(struct walking *walking)
+static void find_current(const struct walking *walking, struct current_images *out)
 {
     struct catalog_txn *txn = walking->step->txn;
-    struct current_release release;
+    struct releases releases;
+    struct digest highest;
     struct pin pin;
-    bool is_whole;
 
-    walking->n_current = 0;
-    is_whole = add_channels(walking);
-    if (current_release_find(txn, walking->repository, &release)) {
-        add_current(walking, &release.newest.digest);
-        add_current(walking, &release.highest.digest);
-    } else {
-        is_whole = false; /* The search gives up after many tags of attachments. */
+    forget_current(out);
+    snprintf(out->repository, sizeof out->repository, BYTES_FMT, BYTES_ARG(walking->repository));
+    releases_open(txn, walking->step->stage, walking->repository, &ENVIRONMENT_NOW, &releases);
+    for (size_t i = 0; i < releases.list.n; i++) {
+        add_current(out, &releases.list.releases[i].digest);
     }
+    /* A withdrawn release is still deployed for as long as a channel points to it. */
+    for (size_t i = 0; i < releases.list.n_channels; i++) {
+        add_current(out, &releases.list.channels[i].digest);
+    }
+    if (releases_find_highest(&releases, &highest)) {
+        add_current(out, &highest);
+    }
+    out->is_incomplete = releases.list.is_incomplete;
+    releases_close(&releases);
     PIN_FOR_EACH (pin, txn, walking->repository, NULL, walking->now_ms) {
         if (!pin_is_reserved(pin.holder)) {
-            add_current(walking, &pin.digest);
+            add_current(out, &pin.digest);
         }
     }
-    if (walking->n_current > 0) {
-        qsort(walking->current, walking->n_current, sizeof *walking->current, digest_compare);
-    }
-    return is_whole;
+    sort_current(out);
 }
 
-static bool is_current_or_tagged(const struct walking *walking, const struct digest *digest)
+/* Count the tagged images that are not current. */
+static void count_others(const struct walking *walking)
 {
-    struct bytes tag;
-
-    TAG_OF_FOR_EACH (tag, walking->step->txn, walking->repository, digest) {
-        if (!attachment_tag_is(tag)) {
-            return true;
-        }
-    }
-    return walking->n_current > 0 && bsearch(digest, walking->current, walking->n_current,
-                                             sizeof *digest, digest_compare) != NULL;
-}
-
-/* Count the tagged images that are not current. The list of current ones is used up. */
-static void count_others(struct walking *walking)
-{
-    const size_t n_current = walking->n_current;
+    struct current_images others = {.n = 0};
     struct tag_record record;
     struct bytes tag;
     unsigned n = 0;
 
     TAG_RECORD_FOR_EACH (tag, record, walking->step->txn, walking->repository) {
-        if (!attachment_tag_is(tag) && bsearch(&record.digest, walking->current, n_current,
-                                               sizeof record.digest, digest_compare) == NULL) {
-            add_current(walking, &record.digest);
+        if (!attachment_tag_is(tag) && !is_current(&walking->walk->current, &record.digest)) {
+            add_current(&others, &record.digest);
         }
         if (++n == COUNTED_MAX) {
             break;
         }
     }
-    qsort(walking->current + n_current, walking->n_current - n_current, sizeof record.digest,
-          digest_compare);
-    for (size_t i = n_current; i < walking->n_current; i++) {
+    sort_current(&others);
+    for (size_t i = 0; i < others.n; i++) {
         walking->walk->totals.not_checked +=
-            !digest_equal(&walking->current[i], &walking->current[i - 1]);
+            i == 0 || !digest_equal(&others.digests[i], &others.digests[i - 1]);
     }
+    forget_current(&others);
 }
 
 /* --- reading ahead ---------------------------------------------------------------------------- */
@@ -271,7 +225,8 @@ static enum stage_progress visit_tagged(struct walking *walking, struct digest a
         if (digest_equal(&digest, &after)) {
             continue;
         }
-        if (is_current_or_tagged(walking, &digest)) {
+        if (image_has_tag(walking->step->txn, walking->repository, &digest) ||
+            is_current(&walking->walk->current, &digest)) {
             progress = visit_image(walking, &digest);
         } else {
             move_to(walking, &digest);
@@ -284,22 +239,40 @@ static enum stage_progress visit_tagged(struct walking *walking, struct digest a
     return STAGE_DONE;
 }
 
-static enum stage_progress visit_images(struct walking *walking, struct digest after)
+static enum stage_progress visit_current(struct walking *walking, struct digest after)
 {
+    const struct current_images *current = &walking->walk->current;
     enum stage_progress progress = STAGE_DONE;
+    struct manifest_record manifest;
 
-    /* Listing too many images is better than omitting one that is in use. */
-    if (!find_current(walking) || walking->walk->is_all) {
-        return visit_tagged(walking, after);
-    }
-    for (size_t i = 0; i < walking->n_current && progress == STAGE_DONE; i++) {
-        if (digest_compare(&walking->current[i], &after) > 0) {
-            after = walking->current[i];
+    for (size_t i = 0; i < current->n && progress == STAGE_DONE; i++) {
+        /* The image may have been deleted since an earlier step found it. */
+        if (digest_compare(&current->digests[i], &after) > 0 &&
+            catalog_manifest(walking->step->txn, walking->repository, &current->digests[i],
+                             &manifest) == OK) {
+            after = current->digests[i];
             progress = visit_image(walking, &after);
         }
     }
     if (progress == STAGE_DONE && walking->walk->counts_others) {
         count_others(walking);
+    }
+    return progress;
+}
+
+static enum stage_progress visit_images(struct walking *walking, struct digest after)
+{
+    struct stage_walk *walk = walking->walk;
+    enum stage_progress progress;
+
+    if (!bytes_equal_string(walking->repository, walk->current.repository)) {
+        find_current(walking, &walk->current);
+    }
+    /* Listing too many images is better than omitting one that is in use. */
+    progress = walk->is_all || walk->current.is_incomplete ? visit_tagged(walking, after)
+                                                           : visit_current(walking, after);
+    if (progress == STAGE_DONE) {
+        walk->totals.incomplete += walk->current.is_incomplete;
     }
     return progress;
 }
@@ -372,7 +345,9 @@ enum stage_progress stage_walk_step(struct stage_walk *walk, const struct stage_
     if (progress == STAGE_DONE) {
         progress = visit_repositories(&walking, bytes_of_string(last));
     }
-    free(walking.current);
+    if (progress == STAGE_DONE) {
+        forget_current(&walk->current);
+    }
     return progress;
 }
 
@@ -380,4 +355,5 @@ void stage_walk_release(struct stage_walk *walk)
 {
     scan_reader_close(walk->reader);
     walk->reader = NULL;
+    forget_current(&walk->current);
 }

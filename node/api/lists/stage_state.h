@@ -12,9 +12,9 @@
 #include <stdint.h>
 
 /* Walks over the current images of a stage, by repository and digest, and finds the state of each
- * (stage_state_image.h). An image is current if it has its repository's newest tag or its highest
- * version (current_release.h), if a channel points to it, or if it has a lease. The walk works in
- * short steps, each with its own transaction, and loads blobs of findings between them. */
+ * (stage_state_image.h). These are the current releases (promotion/releases/releases.h), the
+ * highest version that is not withdrawn, and the images with a channel or a lease. The walk works
+ * in short steps, each with its own transaction, and loads blobs of findings between them. */
 
 struct access_view;
 struct api_call;
@@ -31,7 +31,17 @@ struct stage_totals {
     uint64_t images, failing, unknown, unreadable;
     uint64_t with[SEVERITIES]; /* Images with at least one finding of this severity. */
     uint64_t not_checked;      /* Other tagged images, if the walk counts_others. */
-    bool has_hidden;           /* The walk skipped a repository that the caller may not pull. */
+    /* Repositories whose list of releases is incomplete. All their tagged images are visited. */
+    uint64_t incomplete;
+    bool has_hidden; /* The walk skipped a repository that the caller may not pull. */
+};
+
+/* The current images of one repository, sorted. They may repeat. */
+struct current_images {
+    char repository[NAME_MAX_SIZE + 1];
+    struct digest *digests;
+    size_t n, room;
+    bool is_incomplete;
 };
 
 /* Start with all zeros, and set the options. */
@@ -52,6 +62,8 @@ struct stage_walk {
     struct digest digest;
     struct stage_totals totals;
     unsigned n_ahead; /* The next repositories for which the reader has read ahead. */
+    /* Private. They are read once for each repository, however many steps it takes. */
+    struct current_images current;
 };
 
 /* The arguments of one step. */

@@ -10,6 +10,8 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/attachment.h"
 #include "promotion/record/image_walk.h"
+#include "promotion/releases/release_tags.h"
+#include "promotion/releases/releases.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/content/artifact_kind.h"
 #include "store/catalog/content/manifests.h"
@@ -57,28 +59,63 @@ bool newest_digest(struct catalog_txn *txn, struct bytes repository, struct dige
     return true;
 }
 
-json_t *newest_tag_json(const struct tags_view *in, const struct stage *stage)
+/* The schema NewestTag, or NULL if the tag does not exist. releases may be NULL. */
+static json_t *tag_summary_json(const struct tags_view *in, struct releases *releases,
+                                struct bytes tag)
 {
-    return tag_summary_json(in, stage, newest_tag(in));
-}
-
-json_t *tag_summary_json(const struct tags_view *in, const struct stage *stage, struct bytes tag)
-{
+    const struct stage *stage = releases != NULL ? releases->stage : NULL;
     struct tag_record record;
     struct version_choice choice = {.in = *in, .digest = &record.digest};
-    /* Where people push, tags without a digit are branches, and most are long forgotten. */
-    const struct digest *only = stage != NULL && stage->is_promotion_only ? NULL : &record.digest;
-    json_t *version;
+    json_t *version, *channels;
 
     if (tag.size == 0 || catalog_tag(in->txn, in->repository, tag, &record) != OK) {
-        return json_null();
+        return NULL;
     }
     version_choice_add(&choice, tag);
     version = version_choice_json(&choice);
-    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:b, s:o}", "tag", json_of_text(tag), "digest",
-                     json_of_digest(&record.digest), "since", json_of_time(record.time_ms), "by",
-                     json_of_text(record.actor), "version", version, "has_version_tag",
-                     (int)(choice.rank > 0), "channels", channels_json(in, stage, only));
+    /* Where people push, most channels are branches that are long forgotten. */
+    channels = stage != NULL && stage->is_promotion_only ? repository_channels_json(in, releases)
+                                                         : channels_json(in, stage, &record.digest);
+    return json_pack(
+        "{s:o, s:o, s:o, s:o, s:o, s:b, s:o, s:s*}", "tag", json_of_text(tag), "digest",
+        json_of_digest(&record.digest), "since", json_of_time(record.time_ms), "by",
+        json_of_text(record.actor), "version", version, "has_version_tag", (int)(choice.rank > 0),
+        "channels", channels, "state",
+        releases != NULL ? release_state_name(releases_state_of(releases, &record.digest)) : NULL);
+}
+
+static void add_releases(const struct tags_view *in, const struct stage *stage, struct bytes newest,
+                         json_t *object)
+{
+    const struct release *leader;
+    struct releases releases;
+    struct tag_record record;
+
+    releases_open(in->txn, stage, in->repository, &ENVIRONMENT_NOW, &releases);
+    leader = release_list_leader(&releases.list);
+    json_object_set_new(object, "newest", tag_summary_json(in, &releases, newest));
+    if (leader != NULL && catalog_tag(in->txn, in->repository, newest, &record) == OK &&
+        !digest_equal(&leader->digest, &record.digest)) {
+        json_object_set_new(
+            object, "current",
+            tag_summary_json(in, &releases, release_tag_of(in->txn, in->repository, leader)));
+    }
+    json_object_set_new(object, "current_releases", json_integer((json_int_t)releases.list.n));
+    json_object_set_new(object, "is_incomplete", json_boolean(releases.list.is_incomplete));
+    releases_close(&releases);
+}
+
+void repository_summary_add(const struct tags_view *in, const struct stage *stage, json_t *object)
+{
+    struct bytes newest = newest_tag(in);
+
+    if (newest.size == 0) {
+        json_object_set_new(object, "newest", json_null());
+    } else if (stage == NULL) {
+        json_object_set_new(object, "newest", tag_summary_json(in, NULL, newest));
+    } else {
+        add_releases(in, stage, newest, object);
+    }
 }
 
 /* --- the tags of an image --------------------------------------------------------------------- */

@@ -16,11 +16,11 @@ struct tags_view;
 
 /* The image of the repository's newest tag. False: it has none. */
 bool newest_digest(struct catalog_txn *txn, struct bytes repository, struct digest *out);
-/* The schema NewestTag of docs/openapi.yaml: the repository's newest tag, with the version of its
- * image and the channels; null if it has none. stage: the repository's; may be NULL. */
-json_t *newest_tag_json(const struct tags_view *in, const struct stage *stage);
-/* The same for another tag; null if it does not exist. */
-json_t *tag_summary_json(const struct tags_view *in, const struct stage *stage, struct bytes tag);
+/* Set "newest" in a row of a list or a cell of the board. It is the schema NewestTag of
+ * docs/openapi.yaml, or null if the repository has no tag. For a repository with a tag and a stage,
+ * also set "current" (the leader, unless that is the newest image), "current_releases" and
+ * "is_incomplete". stage may be NULL, and then the releases are not read. */
+void repository_summary_add(const struct tags_view *in, const struct stage *stage, json_t *object);
 /* Set "type", "bytes" and "platforms" of the image in an object. */
 void image_measures_add(struct catalog_txn *txn, struct bytes repository,
                         const struct digest *digest, json_t *object);

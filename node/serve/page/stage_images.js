@@ -49,8 +49,8 @@ export function drawStageImages(pipeline, {states, list}, place) {
         section('Current images in each stage',
             table(['stage', 'images', 'vulnerable', 'gates', 'unknown'],
                 states.map((one) => stageStateCells(pipeline, one)), 'stage-states'),
-            h('p', {class: 'after soft'}, 'An image is current if it has the newest tag or the highest version of ' +
-                'its repository, if a channel points to it, or if it has a lease. ' +
+            h('p', {class: 'after soft'}, 'These are the current releases, the highest version that is not ' +
+                'withdrawn, and the images with a channel or a lease. ' +
                 'All numbers count images, and only those that you ' +
                 'have permission to pull. Vulnerabilities with an exception are included. Only the gates that read ' +
                 'evidence are checked. An image is unknown if its evidence is missing, incomplete or outdated.')),
@@ -69,6 +69,8 @@ function stageStateCells(pipeline, {stage, totals, hasGates}) {
     const gates = totals.failing > 0
         ? toList({failing: true}, mark('count bad', `${totals.failing.toLocaleString()} failing`)) : none('all pass');
     const omitted = [totals.not_checked > 0 && `${count(totals.not_checked, 'other tagged image')} not checked`,
+        totals.incomplete > 0 && `the list of releases is incomplete for ${count(totals.incomplete, 'repository',
+            'repositories')}, so every tagged image there is counted`,
         totals.hidden > 0 && 'repositories that you may not pull are left out'].filter(Boolean);
 
     return [stage, [toList({}, count(totals.images, 'image')),
