@@ -20,8 +20,8 @@ struct list_change {
     /* An automatic promotion brought further tags of the release that the change before brought.
      * Rollbacks and retention count both as one change. */
     bool is_follow_up;
+    uint64_t previous_ms; /* The time of the change before, even if it was cut; 0: there is none. */
     /* Private. */
-    uint64_t previous_ms; /* The time of the change before; it shows whether that one was cut. */
     struct bytes list;
 };
 

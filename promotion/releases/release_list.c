@@ -248,7 +248,7 @@ const struct release *release_list_leader(const struct release_list *list)
     return leader;
 }
 
-static uint64_t arrival_ms(const struct release *release)
+uint64_t release_arrival_ms(const struct release *release)
 {
     return release->restored_ms > release->entered_ms ? release->restored_ms : release->entered_ms;
 }
@@ -260,8 +260,8 @@ const struct release *release_list_latest(const struct release_list *list)
     for (size_t i = 0; i < list->n; i++) {
         const struct release *release = &list->releases[i];
 
-        if (arrival_ms(release) > arrival_ms(latest) ||
-            (arrival_ms(release) == arrival_ms(latest) && latest != leader)) {
+        if (release_arrival_ms(release) > release_arrival_ms(latest) ||
+            (release_arrival_ms(release) == release_arrival_ms(latest) && latest != leader)) {
             latest = release;
         }
     }

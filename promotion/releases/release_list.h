@@ -107,6 +107,8 @@ const struct release *release_list_find(const struct release_list *list,
                                         const struct digest *digest);
 /* The release for commands that need only one. */
 const struct release *release_list_leader(const struct release_list *list);
+/* When the release entered, or when a rollback restored it if that was later. */
+uint64_t release_arrival_ms(const struct release *release);
 /* The release that entered or was restored last. In a tie, the leader wins. */
 const struct release *release_list_latest(const struct release_list *list);
 const struct release_channel *release_list_channel(const struct release_list *list,
