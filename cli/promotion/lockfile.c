@@ -15,7 +15,7 @@
 
 static struct {
     const char *pipeline, *format, *tag, *registry, *revision, *at;
-    bool is_strict;
+    bool is_strict, wants_leader;
 } given;
 
 struct lock_request {
@@ -50,6 +50,9 @@ static int read_request(const struct cli_args *args, struct lock_request *reques
     if (args->spelling == CLI_NEW && given.revision != NULL && given.at != NULL) {
         return cli_fail(CLI_USAGE, "specify either --revision or --at, not both");
     }
+    if (given.wants_leader && given.tag != NULL) {
+        return cli_fail(CLI_USAGE, "specify either --tag or --leading, not both");
+    }
     code = cli_instant_query(args, given.revision, given.at, request->instant);
     return code != CLI_OK
                ? code
@@ -77,6 +80,7 @@ static int get_lock(const struct lock_request *request, const char *tag, const c
         add_query(path, sizeof path, "charts", "false");
     }
     add_query(path, sizeof path, "tag", tag);
+    add_query(path, sizeof path, "leading", given.wants_leader ? "true" : NULL);
     add_query(path, sizeof path, "registry", given.registry);
     add_query(path, sizeof path, "index", index > 0 && !is_earlier ? number : NULL);
     return cli_send(request->client, &call, reply);
@@ -125,10 +129,64 @@ static int check_lock(const struct lock_request *request, const json_t *lock)
         n_missing = warn_of_missing(json_object_get(all.body, "images"), images);
         cli_reply_release(&all);
     }
-    if (n == 0) {
+    if (n == 0 && (given.tag != NULL || given.is_strict)) {
         fprintf(stderr, "caisson: there is no image in stage %s\n", request->stage);
     }
     return given.is_strict && (n == 0 || n_missing > 0) ? CLI_FAILED : CLI_OK;
+}
+
+static void print_warnings(const json_t *lock)
+{
+    const json_t *warning;
+    size_t i;
+
+    json_array_foreach(json_object_get(lock, "warnings"), i, warning)
+    {
+        cli_note("warning: %s%s", cli_text(warning, "message"),
+                 strcmp(cli_text(warning, "code"), "NOT_LEADING") == 0
+                     ? ": add --leading to pin the leader"
+                     : "");
+    }
+}
+
+static int refuse_old_node(const struct lock_request *request)
+{
+    return cli_fail(CLI_FAILED,
+                    "%s runs an older version that ignores --leading: use an upgraded node, or "
+                    "select the images with --tag",
+                    request->client->server);
+}
+
+/* Both list the images in the same order. */
+static bool has_same_images(const json_t *lock, const char *text)
+{
+    const json_t *images = json_object_get(lock, "images");
+
+    for (size_t i = 0; i < json_array_size(images) && text != NULL; i++) {
+        text = strstr(text, cli_text(json_array_get(images, i), "digest"));
+    }
+    return text != NULL;
+}
+
+/* Print the text at the log index of the JSON document, so that it is the state that was checked. A
+ * load balancer may send this request to a node of an earlier version. */
+static int print_text(const struct lock_request *request, const json_t *lock)
+{
+    struct cli_reply reply;
+    int code =
+        get_lock(request, given.tag, given.format, json_member_int(lock, "raft_index", 0), &reply);
+
+    if (code != CLI_OK) {
+        return code;
+    }
+    if (given.wants_leader && !has_same_images(lock, reply.text)) {
+        code = cli_fail(CLI_FAILED, "two answers of the registry name different leaders: try again "
+                                    "when every node runs version 0.9 or later");
+    } else {
+        fputs(reply.text, stdout);
+    }
+    cli_reply_release(&reply);
+    return code;
 }
 
 static void print_lock(const struct cli_reply *reply)
@@ -136,9 +194,7 @@ static void print_lock(const struct cli_reply *reply)
     const json_t *image;
     size_t i;
 
-    if (reply->body == NULL) {
-        fputs(reply->text, stdout);
-    } else if (!cli_is_quiet()) {
+    if (!cli_is_quiet()) {
         cli_reply_print(reply);
     } else {
         json_array_foreach(json_object_get(reply->body, "images"), i, image)
@@ -148,45 +204,43 @@ static void print_lock(const struct cli_reply *reply)
     }
 }
 
-/* The list is checked as JSON. For another format it is then requested again at the same log index,
- * so that exactly the checked state is printed. */
+/* Only the JSON document has the warnings, so it is requested for every format. */
 static int run_lock(const struct cli_args *args)
 {
     struct lock_request request = {.client = args->client, .stage = args->items[0]};
     struct cli_reply reply;
-    bool is_checked, is_text;
     int code = read_request(args, &request);
 
+    code = code != CLI_OK ? code : get_lock(&request, given.tag, "json", 0, &reply);
     if (code != CLI_OK) {
         return code;
     }
-    is_checked = given.tag != NULL || given.is_strict;
-    is_text = given.format != NULL && strcmp(given.format, "json") != 0;
-    code = get_lock(&request, given.tag, is_checked ? "json" : given.format, 0, &reply);
-    if (code == CLI_OK && is_checked) {
-        int64_t index = json_member_int(reply.body, "raft_index", 0);
-
-        code = check_lock(&request, reply.body);
-        if (code != CLI_OK || is_text) {
-            cli_reply_release(&reply);
-        }
-        if (code == CLI_OK && is_text) {
-            code = get_lock(&request, given.tag, given.format, index, &reply);
-        }
+    code = given.wants_leader && !json_is_true(json_object_get(reply.body, "leading"))
+               ? refuse_old_node(&request)
+               : check_lock(&request, reply.body);
+    if (code == CLI_OK && given.format != NULL && strcmp(given.format, "json") != 0) {
+        code = print_text(&request, reply.body);
+    } else if (code == CLI_OK) {
+        print_lock(&reply);
     }
-    if (code != CLI_OK) {
-        return code;
+    if (code == CLI_OK) {
+        fflush(stdout);
+        print_warnings(reply.body);
     }
-    print_lock(&reply);
     cli_reply_release(&reply);
-    return CLI_OK;
+    return code;
 }
 
 static const struct cli_option options[] = {
-    CLI_OPTION("--pipeline", given.pipeline), CLI_OPTION("--format", given.format),
-    CLI_OPTION("--tag", given.tag),           CLI_OPTION("--registry", given.registry),
-    CLI_OPTION("--revision", given.revision), CLI_DURATION_OPTION("--at", given.at),
-    CLI_OPTION("--strict", given.is_strict),  {0},
+    CLI_OPTION("--pipeline", given.pipeline),
+    CLI_OPTION("--format", given.format),
+    CLI_OPTION("--tag", given.tag),
+    CLI_OPTION("--registry", given.registry),
+    CLI_OPTION("--revision", given.revision),
+    CLI_DURATION_OPTION("--at", given.at),
+    CLI_OPTION("--strict", given.is_strict),
+    CLI_OPTION("--leading", given.wants_leader),
+    {0},
 };
 
 static const struct cli_action action = {run_lock, ONE_STAGE, options};
@@ -197,6 +251,7 @@ const struct cli_command cli_lockfile_commands[] = {
      "\n"
      "  --format FORMAT   json (the default), env, kustomize or helm\n"
      "  --tag TAG         select the image with this tag\n"
+     "  --leading         select the leading release, normally the highest version\n"
      "  --strict          print nothing and fail if a repository lacks the tag, or\n"
      "                    there is no image\n"
      "  --registry HOST   the registry to pull the images from (default: the server)\n"
@@ -205,11 +260,12 @@ const struct cli_command cli_lockfile_commands[] = {
      "  --pipeline NAME   required if several pipelines have this stage\n"
      "\n"
      "Prints one image for each repository, all from one revision. By default, this is\n"
-     "the image whose tag was set last. The helm format omits charts.\n"
+     "the current release that entered last. The command warns if that does not lead,\n"
+     "as after a backport. The helm format omits charts.\n"
      "\n"
      "Examples:\n"
      "  caisson stage lockfile prod --tag stable --strict --format kustomize\n"
-     "  caisson stage lockfile prod --format env > images.env\n",
+     "  caisson stage lockfile prod --leading --format env > images.env\n",
      &action},
     CLI_OLD_SPELLING("lock", "stage lockfile", "", &action),
     {0},

@@ -13,17 +13,15 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
 #include "promotion/releases/environment.h"
+#include "promotion/releases/lockfile.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
-#include "store/catalog/content/artifact_kind.h"
-#include "store/catalog/content/manifests.h"
-#include "store/catalog/content/tags.h"
 
 #include <stdlib.h>
 
 /* GET /environments/{stage}/lock: the images of a stage by digest, from one view of the state, so
- * that a deployment gets all images of one revision. One image per repository: that of the tag in
- * the query, or of the newest tag. */
+ * that a deployment gets all images of one revision. It has one image for each repository
+ * (promotion/releases/lockfile.h). */
 
 #define N_MAX         10000 /* For ?n=. Without it, no image may be left out. */
 #define REGISTRY_MAX  255
@@ -32,19 +30,17 @@
 enum lock_format { LOCK_JSON, LOCK_ENV, LOCK_KUSTOMIZE, LOCK_HELM };
 
 struct locked {
-    struct bytes repository, tag; /* Borrowed from the transaction. */
+    struct bytes repository; /* Borrowed from the transaction. */
     /* The text that matches the stage's wildcard, or the last component. */
     struct bytes name;
-    struct digest digest;
-    uint64_t from_ms;
+    struct lockfile_choice choice;
 };
 
 struct lock {
     struct environment_part part;
     enum lock_format format;
-    struct bytes wanted; /* A tag; empty: the newest. */
+    struct lockfile_rules rules;
     struct bytes registry;
-    bool omits_charts;
     struct locked *images;
     size_t n, capacity;
     uint64_t max;
@@ -64,48 +60,25 @@ static struct bytes short_name(const struct stage *stage, struct bytes repositor
     return bytes_slice(repository, i, repository.size);
 }
 
-static bool is_chart(struct catalog_txn *txn, struct bytes repository, const struct digest *digest)
-{
-    struct manifest_record manifest;
-
-    return catalog_manifest(txn, repository, digest, &manifest) == OK &&
-           artifact_is_taken_as(&manifest, BYTES_LITERAL("chart")) && !artifact_may_run(&manifest);
-}
-
 static void find_images(struct api_call *call, struct lock *lock)
 {
-    struct bytes repository = BYTES_NONE;
-    bool is_visible = false, is_listed = false;
-    struct environment_tag tag;
+    struct environment_part part = lock->part;
+    struct bytes repository = environment_next_repository(call->txn, &lock->part, BYTES_NONE);
 
-    ENVIRONMENT_FOR_EACH (tag, call->txn, &lock->part) {
-        const struct tag_interval *interval = &tag.interval;
+    for (; repository.size > 0 && lock->n < lock->max;
+         repository = environment_next_repository(call->txn, &lock->part, repository)) {
+        struct locked image = {repository, short_name(part.stage, repository)};
 
-        if (!bytes_equal(tag.repository, repository)) {
-            repository = tag.repository;
-            is_visible = exchange_may(call->exchange, ACTION_PULL, repository);
-            is_listed = false;
-        }
-        if (!is_visible || (lock->wanted.size > 0 && !bytes_equal(lock->wanted, interval->tag)) ||
-            (is_listed && lock->images[lock->n - 1].from_ms >= interval->from_ms) ||
-            (lock->omits_charts && is_chart(call->txn, repository, &interval->digest))) {
+        part.only = repository;
+        if (!exchange_may(call->exchange, ACTION_PULL, repository) ||
+            !lockfile_choose(call->txn, &part, &lock->rules, &image.choice)) {
             continue;
-        }
-        if (!is_listed && lock->n == lock->max) {
-            return;
         }
         if (lock->n == lock->capacity) {
             lock->capacity = 2 * lock->capacity + 64;
             lock->images = memory_resize(lock->images, lock->capacity * sizeof *lock->images);
         }
-        lock->n += !is_listed;
-        is_listed = true;
-        lock->images[lock->n - 1] =
-            (struct locked){.repository = repository,
-                            .tag = interval->tag,
-                            .name = short_name(lock->part.stage, repository),
-                            .digest = interval->digest,
-                            .from_ms = interval->from_ms};
+        lock->images[lock->n++] = image;
     }
 }
 
@@ -132,7 +105,7 @@ static void write_image(struct buffer *out, const struct lock *lock, const struc
 {
     char digest[DIGEST_TEXT_MAX];
 
-    digest_format(&image->digest, digest);
+    digest_format(&image->choice.digest, digest);
     if (lock->format == LOCK_ENV) {
         write_env_name(out, image->name);
         buffer_print(out, "_IMAGE=\"%.*s/%.*s@%s\"\n", BYTES_ARG(lock->registry),
@@ -146,7 +119,7 @@ static void write_image(struct buffer *out, const struct lock *lock, const struc
                      "  \"%.*s\":\n    repository: \"%.*s/%.*s\"\n    tag: \"%.*s\"\n"
                      "    digest: \"%s\"\n",
                      BYTES_ARG(image->name), BYTES_ARG(lock->registry),
-                     BYTES_ARG(image->repository), BYTES_ARG(image->tag), digest);
+                     BYTES_ARG(image->repository), BYTES_ARG(image->choice.tag), digest);
     }
 }
 
@@ -169,6 +142,34 @@ static enum error write_text(struct api_call *call, const struct lock *lock)
     return buffer_status(out) == OK ? OK : ERROR_TOO_LARGE;
 }
 
+static json_t *warnings_json(const struct lock *lock)
+{
+    json_t *warnings = json_array();
+
+    for (size_t i = 0; i < lock->n; i++) {
+        const struct locked *image = &lock->images[i];
+        const struct lockfile_choice *choice = &image->choice;
+        json_t *message;
+
+        if (choice->is_withdrawn) {
+            message = json_sprintf(BYTES_FMT ":" BYTES_FMT " is pinned although it is withdrawn, "
+                                             "because no other release has a tag",
+                                   BYTES_ARG(image->repository), BYTES_ARG(choice->tag));
+        } else if (choice->leader[0] != '\0') {
+            message = json_sprintf(
+                BYTES_FMT ":" BYTES_FMT " is pinned because it entered last, but %s leads",
+                BYTES_ARG(image->repository), BYTES_ARG(choice->tag), choice->leader);
+        } else {
+            continue;
+        }
+        json_array_append_new(
+            warnings,
+            json_pack("{s:o, s:s, s:o}", "repository", json_of_text(image->repository), "code",
+                      choice->is_withdrawn ? "WITHDRAWN" : "NOT_LEADING", "message", message));
+    }
+    return warnings;
+}
+
 static json_t *lock_json(struct api_call *call, const struct lock *lock,
                          const struct pipeline *pipeline)
 {
@@ -185,24 +186,25 @@ static json_t *lock_json(struct api_call *call, const struct lock *lock,
         const struct locked *image = &lock->images[i];
         json_t *entry = json_pack("{s:o, s:o, s:o, s:o}", "name", json_of_text(image->name),
                                   "repository", json_of_text(image->repository), "tag",
-                                  json_of_text(image->tag), "digest",
-                                  json_of_digest(&image->digest));
+                                  json_of_text(image->choice.tag), "digest",
+                                  json_of_digest(&image->choice.digest));
 
         if (has_versions) {
             struct version_choice choice = {.in = {call->txn, &access, image->repository},
-                                            .digest = &image->digest};
+                                            .digest = &image->choice.digest};
 
-            version_choice_add(&choice, image->tag);
+            version_choice_add(&choice, image->choice.tag);
             json_object_set_new(entry, "version", version_choice_json(&choice));
         }
         json_array_append_new(images, entry);
     }
-    return json_pack("{s:s, s:s, s:o, s:I, s:o, s:o}", "pipeline", pipeline->name, "stage",
-                     lock->part.stage->name, "revision",
+    return json_pack("{s:s, s:s, s:o, s:I, s:o, s:o, s:b, s:o}", "pipeline", pipeline->name,
+                     "stage", lock->part.stage->name, "revision",
                      revision != ENVIRONMENT_REVISION_UNKNOWN ? json_integer((json_int_t)revision)
                                                               : json_null(),
                      "raft_index", (json_int_t)catalog_txn_index(call->txn), "registry",
-                     json_of_text(lock->registry), "images", images);
+                     json_of_text(lock->registry), "images", images, "leading",
+                     (int)lock->rules.wants_leader, "warnings", warnings_json(lock));
 }
 
 /* The cluster's address: host, host:port, or with a path. */
@@ -237,7 +239,8 @@ static enum error read_query(struct api_call *call, struct lock *lock)
     }
     lock->format = (enum lock_format)i;
     /* The Helm format is a file of values for a chart, which is not one of its own images. */
-    lock->omits_charts = lock->format == LOCK_HELM || query_is(call->exchange, "charts", "false");
+    lock->rules.omits_charts = lock->format == LOCK_HELM ||
+                               query_is(call->exchange, "charts", "false");
     if (!exchange_query(call->exchange, "registry", 0, &lock->registry)) {
         lock->registry = exchange_header(call->exchange, "Host");
     }
@@ -245,7 +248,15 @@ static enum error read_query(struct api_call *call, struct lock *lock)
         return fail(call->why, ERROR_INVALID,
                     "registry must be where images are pulled from: a host, and a port");
     }
-    lock->wanted = api_query(call, "tag");
+    lock->rules.tag = api_query(call, "tag");
+    lock->rules.wants_leader = query_is(call->exchange, "leading", "true");
+    if (exchange_query(call->exchange, "leading", 0, &value) && !lock->rules.wants_leader &&
+        !bytes_equal_string(value, "false")) {
+        return fail(call->why, ERROR_INVALID, "leading must be true or false");
+    }
+    if (lock->rules.wants_leader && lock->rules.tag.size > 0) {
+        return fail(call->why, ERROR_INVALID, "specify either tag or leading, not both");
+    }
     return api_query_uint(call, "n", UINT64_MAX, N_MAX, &lock->max);
 }
 
@@ -259,6 +270,9 @@ enum error environment_lock(struct api_call *call)
     if (error == OK && query_instant(call, pipeline, lock.part.stage, &lock.part.instant) != OK) {
         error = ERROR_INVALID; /* Also for an unknown revision. */
     }
+    /* Clients name the index of their last answer, and the present is much cheaper to read. */
+    lock.part.instant.is_now |= lock.part.instant.time_ms == 0 &&
+                                lock.part.instant.index >= catalog_txn_index(call->txn);
     error = error != OK ? error : environment_check_kept(call->txn, &lock.part, call->why);
     if (error == OK) {
         find_images(call, &lock);
