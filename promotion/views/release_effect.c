@@ -1,0 +1,286 @@
+#include "promotion/views/release_effect.h"
+
+#include "base/json.h"
+#include "promotion/pipelines/policy_load.h"
+#include "promotion/releases/list_changes.h"
+#include "promotion/releases/release_tags.h"
+#include "promotion/releases/releases.h"
+
+#define NAMED_MAX   3u /* Releases in one part of the sentence. */
+#define SUMMARY_MAX 4096u
+
+/* What becomes of a release that is current before or after the promotion. */
+enum fate {
+    FATE_ENTERS,
+    FATE_REPLACED,
+    FATE_SUCCEEDED, /* It stays current only because of a channel. */
+    FATE_BESIDE,
+    FATES
+};
+
+struct effect {
+    struct catalog_txn *txn;
+    const struct promotion *promotion;
+    struct bytes repository;
+    uint64_t time_ms; /* Of the commit. */
+    struct release_list before, after;
+    json_t *fates[FATES]; /* Lists of releases. */
+};
+
+/* --- the lists before and after --------------------------------------------------------------- */
+
+static void predict(struct effect *effect, const struct stage *stage, uint64_t now_ms)
+{
+    struct promotion planned = *effect->promotion;
+    const struct release *latest;
+    struct releases releases;
+
+    releases_open(effect->txn, stage, effect->repository, &ENVIRONMENT_NOW, &releases);
+    effect->before = releases.list;
+    latest = release_list_latest(&releases.list);
+    /* This node's clock may be behind the log's. */
+    effect->time_ms = now_ms;
+    if (latest != NULL && release_arrival_ms(latest) >= now_ms) {
+        effect->time_ms = release_arrival_ms(latest) + 1;
+    }
+    if (planned.id.size == 0) { /* A dry run would be requested now. */
+        planned.created_ms = effect->time_ms;
+    }
+    (void)releases_advance(&releases, &planned, effect->time_ms);
+    effect->after = releases.list;
+    releases_close(&releases);
+}
+
+static bool recall(struct effect *effect, struct pipeline **pipeline)
+{
+    const struct environment_instant commit = {.time_ms = effect->promotion->committed_ms};
+    const struct environment_instant earlier = {.time_ms = commit.time_ms - 1};
+    struct list_change change, previous;
+    struct releases releases;
+
+    if (!list_change_find(effect->txn, effect->repository, &commit, &change) ||
+        !bytes_equal(change.promotion, effect->promotion->id)) {
+        return false;
+    }
+    effect->time_ms = change.time_ms;
+    list_change_read(&change, &effect->after);
+    if (list_change_find(effect->txn, effect->repository, &earlier, &previous)) {
+        list_change_read(&previous, &effect->before);
+        return true;
+    }
+    if (change.previous_ms != 0) {
+        return false; /* That list was cut from the history, and its tags may be gone too. */
+    }
+    releases_open(effect->txn, repository_stage(effect->txn, effect->repository, pipeline),
+                  effect->repository, &earlier, &releases);
+    effect->before = releases.list;
+    releases_close(&releases);
+    return true;
+}
+
+/* --- the releases ----------------------------------------------------------------------------- */
+
+/* The first item from this place on that has the image in the repository, or NULL. */
+static const struct promotion_item *item_of(const struct effect *effect, size_t from,
+                                            const struct digest *digest)
+{
+    for (size_t i = from; i < promotion_size(effect->promotion); i++) {
+        const struct promotion_item *item = &effect->promotion->items[i];
+
+        if (digest_equal(&item->root, digest) && bytes_equal(item->target, effect->repository)) {
+            return item;
+        }
+    }
+    return NULL;
+}
+
+/* An image that is only planned has no tag in the repository yet. */
+static json_t *release_json(const struct effect *effect, const struct release *release)
+{
+    const struct promotion_item *item = item_of(effect, 0, &release->digest);
+    char name[TAG_MAX_SIZE + 1];
+
+    if (!release_name(effect->txn, effect->repository, release, name)) {
+        for (size_t i = item != NULL ? item->n_tags : 0; i-- > 0;) {
+            if (!tag_is_channel(NULL, item->tags[i].name, false)) {
+                tag_copy(name, item->tags[i].name);
+            }
+        }
+    }
+    return json_pack("{s:o, s:s}", "digest", json_of_digest(&release->digest), "name", name);
+}
+
+static enum fate fate_of(const struct effect *effect, const struct release *release)
+{
+    const struct release *before = release_list_find(&effect->before, &release->digest);
+
+    if (release_arrival_ms(release) == effect->time_ms) {
+        return FATE_ENTERS;
+    }
+    return release->has_successor && before != NULL && !before->has_successor ? FATE_SUCCEEDED
+                                                                              : FATE_BESIDE;
+}
+
+/* The leader comes first in its list, so that the summary always names it. */
+static void sort_releases(struct effect *effect)
+{
+    const struct release *leader = release_list_leader(&effect->after);
+
+    for (size_t i = 0; i < FATES; i++) {
+        effect->fates[i] = json_array();
+    }
+    for (size_t i = 0; i < effect->before.n; i++) {
+        const struct release *release = &effect->before.releases[i];
+
+        if (release_list_find(&effect->after, &release->digest) == NULL &&
+            item_of(effect, effect->promotion->n_items, &release->digest) == NULL) {
+            json_array_append_new(effect->fates[FATE_REPLACED], release_json(effect, release));
+        }
+    }
+    for (size_t i = 0; i < effect->after.n; i++) {
+        const struct release *release = &effect->after.releases[i];
+        json_t *list = effect->fates[fate_of(effect, release)];
+
+        json_array_insert_new(list, release == leader ? 0 : json_array_size(list),
+                              release_json(effect, release));
+    }
+}
+
+/* --- the sentence ----------------------------------------------------------------------------- */
+
+/* "1.0, 1.1 and 1.2", from this place in the list on. */
+static void write_names(struct buffer *out, const json_t *list, size_t from)
+{
+    size_t n = json_array_size(list) - from;
+
+    for (size_t i = 0; i < n; i++) {
+        buffer_append_string(out, i == 0 ? "" : i == n - 1 || i == NAMED_MAX ? " and " : ", ");
+        if (i == NAMED_MAX) {
+            buffer_print(out, "%zu more", n - i);
+            return;
+        }
+        buffer_append_string(out, json_member_string(json_array_get(list, from + i), "name"));
+    }
+}
+
+static void write_beside(const struct effect *effect, struct buffer *out)
+{
+    const struct release *leader = release_list_leader(&effect->after);
+    const struct release *old_leader = release_list_leader(&effect->before);
+    const json_t *beside = effect->fates[FATE_BESIDE];
+
+    if (fate_of(effect, leader) != FATE_BESIDE) {
+        write_names(out, beside, 0);
+        return;
+    }
+    buffer_print(out, "%s, which %s leads", json_member_string(json_array_get(beside, 0), "name"),
+                 old_leader != NULL && digest_equal(&old_leader->digest, &leader->digest) ? "still"
+                                                                                          : "now");
+    if (json_array_size(beside) > 1) {
+        buffer_append_string(out, ", and beside ");
+        write_names(out, beside, 1);
+    }
+}
+
+static void write_entering(const struct effect *effect, struct buffer *out)
+{
+    bool is_one = json_array_size(effect->fates[FATE_ENTERS]) == 1;
+    size_t n_succeeded = json_array_size(effect->fates[FATE_SUCCEEDED]);
+    const char *joint = " ", *ending = is_one ? "s" : "";
+
+    write_names(out, effect->fates[FATE_ENTERS], 0);
+    if (json_array_size(effect->fates[FATE_REPLACED]) > 0) {
+        buffer_print(out, " replace%s ", ending);
+        write_names(out, effect->fates[FATE_REPLACED], 0);
+        joint = ", and ";
+    }
+    if (n_succeeded > 0) {
+        buffer_print(out, "%ssucceed%s ", joint, ending);
+        write_names(out, effect->fates[FATE_SUCCEEDED], 0);
+        buffer_print(out, ", which stay%s current because of a channel",
+                     n_succeeded == 1 ? "s" : "");
+        joint = ", and ";
+    }
+    if (json_array_size(effect->fates[FATE_BESIDE]) > 0) {
+        buffer_print(out, "%sstand%s beside ", joint, ending);
+        write_beside(effect, out);
+    } else if (joint[0] == ' ') {
+        buffer_append_string(out, is_one ? " becomes the only current release"
+                                         : " become the only current releases");
+    }
+}
+
+static bool has_item_that_stays_out(const struct effect *effect)
+{
+    for (size_t i = 0; i < effect->promotion->n_items; i++) {
+        const struct promotion_item *item = &effect->promotion->items[i];
+
+        if (item->n_tags > 0 && bytes_equal(item->target, effect->repository) &&
+            release_list_find(&effect->after, &item->root) == NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* leader: its JSON, or NULL. */
+static json_t *summary_json(const struct effect *effect, const json_t *leader)
+{
+    struct buffer text;
+    json_t *summary;
+
+    buffer_init(&text, SUMMARY_MAX);
+    if (json_array_size(effect->fates[FATE_ENTERS]) > 0) {
+        write_entering(effect, &text);
+    } else if (leader == NULL) {
+        buffer_append_string(&text, "no release remains current");
+    } else if (promotion_is(effect->promotion, KIND_ROLLBACK)) {
+        buffer_print(&text, "%s leads afterwards", json_member_string(leader, "name"));
+    } else {
+        buffer_print(&text, "%s, and %s still leads",
+                     has_item_that_stays_out(effect)
+                         ? "the image does not become current because a later request replaced it"
+                         : "the current releases do not change",
+                     json_member_string(leader, "name"));
+    }
+    summary = json_of_text(buffer_view(&text));
+    buffer_release(&text);
+    return summary;
+}
+
+static bool has_tags_or_is_rollback(const struct promotion *promotion, struct bytes repository)
+{
+    for (size_t i = 0; i < promotion->n_items; i++) {
+        if (promotion->items[i].n_tags > 0 && bytes_equal(promotion->items[i].target, repository)) {
+            return true;
+        }
+    }
+    return promotion_is(promotion, KIND_ROLLBACK);
+}
+
+json_t *release_effect_json(struct catalog_txn *txn, const struct promotion *promotion,
+                            struct bytes repository, uint64_t now_ms, struct pipeline **pipeline)
+{
+    struct effect effect = {txn, promotion, repository};
+    const struct release *leader;
+    json_t *named, *summary;
+
+    if (!has_tags_or_is_rollback(promotion, repository)) {
+        return NULL;
+    }
+    if (promotion->state == PROMOTION_OPEN) {
+        predict(&effect, repository_stage(txn, repository, pipeline), now_ms);
+    } else if (promotion->state != PROMOTION_COMMITTED || !recall(&effect, pipeline)) {
+        return NULL;
+    }
+    sort_releases(&effect);
+    leader = release_list_leader(&effect.after);
+    named = leader != NULL ? release_json(&effect, leader) : NULL;
+    summary = summary_json(&effect, named);
+    json_array_extend(effect.fates[FATE_BESIDE], effect.fates[FATE_SUCCEEDED]);
+    json_decref(effect.fates[FATE_SUCCEEDED]);
+    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o?}", "repository", json_of_text(repository),
+                     "summary", summary, "entering", effect.fates[FATE_ENTERS], "replaced",
+                     effect.fates[FATE_REPLACED], "beside", effect.fates[FATE_BESIDE], "leader",
+                     named);
+}
