@@ -21,6 +21,7 @@
 #include "promotion/releases/environment.h"
 #include "promotion/releases/rollback.h"
 #include "promotion/scans/image_scan.h"
+#include "promotion/views/release_states.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/tags.h"
@@ -170,6 +171,17 @@ static void add_counts(struct image_scan *scan, const struct digest *digest, jso
     json_decref(document);
 }
 
+/* *states is NULL for the first tag of a repository. */
+static void add_state(struct catalog_txn *txn, const struct environment_part *part,
+                      const struct environment_tag *tag, struct release_states **states,
+                      json_t *out)
+{
+    if (*states == NULL) {
+        *states = release_states_open(txn, part->stage, tag->repository, &part->instant);
+    }
+    json_object_set_new(out, "release", release_states_json(*states, &tag->interval.digest));
+}
+
 /* The number of a position is the log's index at the first page: later pages show the stage as it
  * was then. */
 static json_t *repositories_json(struct api_call *call, const struct pipeline *pipeline,
@@ -184,6 +196,7 @@ static json_t *repositories_json(struct api_call *call, const struct pipeline *p
     json_t *repositories = json_array(), *tags = NULL;
     uint64_t index = catalog_txn_index(call->txn);
     struct bytes repository = BYTES_NONE;
+    struct release_states *states = NULL;
     struct environment_tag tag;
     struct access_view access;
     bool is_visible = false, wants_versions = query_is(call->exchange, "versions", "true");
@@ -202,6 +215,8 @@ static json_t *repositories_json(struct api_call *call, const struct pipeline *p
             repository = tag.repository;
             is_visible = exchange_may(call->exchange, ACTION_PULL, repository);
             tags = NULL;
+            release_states_close(states);
+            states = NULL;
         }
         if (!is_visible || !is_selected(call->txn, part.stage, selection, &tag)) {
             continue;
@@ -220,8 +235,12 @@ static json_t *repositories_json(struct api_call *call, const struct pipeline *p
             scan.repository = repository;
             add_counts(&scan, &tag.interval.digest,
                        json_array_get(tags, json_array_size(tags) - 1));
+        } else if (wants_versions) {
+            add_state(call->txn, &part, &tag, &states,
+                      json_array_get(tags, json_array_size(tags) - 1));
         }
     }
+    release_states_close(states);
     return repositories;
 }
 

@@ -15,6 +15,7 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/receipts/stage_receipts.h"
 #include "promotion/record/promotion.h"
+#include "promotion/views/release_effect.h"
 #include "promotion/views/view.h"
 #include "promotion/wording/remedy.h"
 #include "store/catalog/access/rights.h"
@@ -301,6 +302,30 @@ static void add_linked(const struct exchange *exchange, struct catalog_txn *txn,
     json_object_set_new(document, "linked", list);
 }
 
+/* "releases": what the promotion does in each of its repositories that the caller may see. */
+static void add_effects(struct exchange *exchange, struct catalog_txn *txn,
+                        const struct access_view *access, const struct promotion *promotion,
+                        json_t *document)
+{
+    uint64_t now_ms = agreed_time_ms(exchange_worker(exchange));
+    struct pipeline *pipeline = NULL;
+    json_t *effects = json_array();
+
+    for (size_t i = 0; i < promotion_size(promotion); i++) {
+        struct bytes target = promotion->items[i].target;
+        json_t *effect = promotion_begins_target(promotion, i) &&
+                                 access_view_may(access, SEES_TARGET, target)
+                             ? release_effect_json(txn, promotion, target, now_ms, &pipeline)
+                             : NULL;
+
+        if (effect != NULL) {
+            json_array_append_new(effects, effect);
+        }
+    }
+    json_object_set_new(document, "releases", effects);
+    pipeline_release(pipeline);
+}
+
 json_t *promotion_visible_view(struct exchange *exchange, struct catalog_txn *txn,
                                const struct promotion *promotion,
                                const struct evaluation *evaluation)
@@ -335,6 +360,7 @@ json_t *promotion_visible_view(struct exchange *exchange, struct catalog_txn *tx
             add_versions(txn, &access, &promotion->items[i], json_array_get(items, i), moved);
         }
     }
+    add_effects(exchange, txn, &access, promotion, document);
     withdrawn_describe(exchange, txn, promotion, document);
     hide_in_summary(&hidden, document);
     hide_texts(&hidden, json_object_get(document, "you"));
