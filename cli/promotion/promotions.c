@@ -236,10 +236,15 @@ static void print_list(const json_t *body)
     cli_table_list(cli_promotion_is_narrow() ? narrow_columns : columns, list);
 }
 
-static void target_cell(struct cli_table *table, const json_t *items)
+static void target_cell(struct cli_table *table, const json_t *promotion)
 {
-    cli_table_cell(table, "%s%s", cli_text(json_array_get(items, 0), "target"),
-                   json_array_size(items) > 1 ? ", ..." : "");
+    const json_t *items = json_object_get(promotion, "items");
+    const json_t *withdrawn = json_array_get(json_object_get(promotion, "withdrawn"), 0);
+
+    cli_table_cell(
+        table, "%s%s",
+        cli_text_or(json_array_get(items, 0), "target", cli_text(withdrawn, "repository")),
+        json_array_size(items) > 1 ? ", ..." : "");
 }
 
 /* Scripts count the columns of `caisson promotions`. */
@@ -250,7 +255,7 @@ static void print_released_list(const json_t *body)
         {"PIPELINE", "pipeline"},
         {"STAGES", .cell = cli_promotion_stages_cell},
         {"STATE", "state"},
-        {"IMAGE", "items", target_cell},
+        {"IMAGE", .cell = target_cell},
         {"ASKED BY", "requester", .at_terminal = "REQUESTED BY"},
         {0},
     };
