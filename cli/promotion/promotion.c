@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/text/instant.h"
 #include "base/text/name.h"
 #include "cli/answers.h"
@@ -141,19 +142,65 @@ const char *cli_promotion_waits(const json_t *promotion, char text[CLI_PROMOTION
     return text;
 }
 
+const char *cli_release_state(const json_t *release, char text[CLI_PROMOTION_TEXT_MAX])
+{
+    long long revision = json_member_int(release, "revision", 0);
+
+    if (revision == 0) {
+        return cli_text_or(release, "summary", "-");
+    }
+    snprintf(text, CLI_PROMOTION_TEXT_MAX, "%s (revision %lld)", cli_text(release, "summary"),
+             revision);
+    return text;
+}
+
+/* others: the number of further images. */
+static const char *image_text(const char *repository, const char *tag, const json_t *image,
+                              size_t others, char text[CLI_PROMOTION_TEXT_MAX])
+{
+    char digest[24], more[24] = "";
+
+    if (others > 0) {
+        snprintf(more, sizeof more, " +%zu", others);
+    }
+    snprintf(text, CLI_PROMOTION_TEXT_MAX, "%s%s%s%s", repository, tag[0] != '\0' ? ":" : "@",
+             tag[0] != '\0' ? tag : short_digest(image, "digest", digest), more);
+    return text;
+}
+
+static const char *leaving_tag(const json_t *image)
+{
+    return cli_text_or(image, "tag", cli_text(image, "version"));
+}
+
+const char *cli_leaving_image(const json_t *image, char text[CLI_PROMOTION_TEXT_MAX])
+{
+    return image_text(cli_text(image, "repository"), leaving_tag(image), image, 0, text);
+}
+
+static bool is_rollback(const json_t *promotion)
+{
+    return strcmp(cli_text(promotion, "kind"), "rollback") == 0;
+}
+
 const char *cli_promotion_image(const json_t *promotion, char text[CLI_PROMOTION_TEXT_MAX])
 {
     const json_t *items = json_object_get(promotion, "items"), *item = json_array_get(items, 0);
-    const char *tag = cli_text(json_array_get(json_object_get(item, "tags"), 0), "name");
-    char digest[24], more[24] = "";
+    const json_t *leaving = json_object_get(promotion, "withdrawn");
+    const json_t *tag = json_array_get(json_object_get(item, "tags"), 0);
 
-    if (json_array_size(items) > 1) {
-        snprintf(more, sizeof more, " +%zu", json_array_size(items) - 1);
+    if (item == NULL && leaving != NULL) {
+        leaving = json_array_size(leaving) > 0 ? leaving
+                                               : json_object_get(promotion, "deleted_tags");
+        item = json_array_get(leaving, 0);
+        return image_text(cli_text(item, "repository"), leaving_tag(item), item,
+                          item != NULL ? json_array_size(leaving) - 1 : 0, text);
     }
-    snprintf(text, CLI_PROMOTION_TEXT_MAX, "%s%s%s%s", cli_text(item, "target"),
-             tag[0] != '\0' ? ":" : "@",
-             tag[0] != '\0' ? tag : short_digest(item, "digest", digest), more);
-    return text;
+    /* A rollback restores a release without setting the tag that it has kept. */
+    return image_text(
+        cli_text(item, "target"),
+        cli_text_or(tag, "name", is_rollback(promotion) ? cli_text(item, "version") : ""), item,
+        item != NULL ? json_array_size(items) - 1 : 0, text);
 }
 
 /* The table has only digests, so name the versions between which the item's channels move. */
@@ -177,7 +224,7 @@ static void print_channel_moves(const json_t *item)
     }
 }
 
-void cli_promotion_print_items(const json_t *promotion)
+static void print_entering(const json_t *promotion)
 {
     static const char *const headings[] = {"FROM", "TO", "TAG", "WAS", "BECOMES"};
     const json_t *items = json_object_get(promotion, "items");
@@ -207,11 +254,48 @@ void cli_promotion_print_items(const json_t *promotion)
     }
 }
 
+static void print_leaving(const json_t *promotion)
+{
+    char text[CLI_PROMOTION_TEXT_MAX], digest[24];
+    const json_t *image;
+    size_t i;
+
+    json_array_foreach(json_object_get(promotion, "withdrawn"), i, image)
+    {
+        const char *version = cli_text(image, "version");
+
+        cli_line("withdraws %s %s%s(%s)", cli_text(image, "repository"), version,
+                 version[0] != '\0' ? " " : "", short_digest(image, "digest", digest));
+    }
+    json_array_foreach(json_object_get(promotion, "deleted_tags"), i, image)
+    {
+        cli_line("deletes the tag %s", cli_leaving_image(image, text));
+    }
+}
+
+void cli_promotion_print_items(const json_t *promotion)
+{
+    const json_t *effects = json_object_get(promotion, "releases");
+
+    if (json_array_size(json_object_get(promotion, "items")) > 0) {
+        print_entering(promotion);
+    }
+    print_leaving(promotion);
+    for (size_t i = 0; i < json_array_size(effects) && !cli_prints_as_released(); i++) {
+        const json_t *effect = json_array_get(effects, i);
+
+        cli_line("%s: %s", cli_text(effect, "repository"), cli_text(effect, "summary"));
+    }
+}
+
 const char *cli_promotion_mark(const json_t *promotion)
 {
-    const char *kind = cli_text(promotion, "kind");
+    const json_t *items = json_object_get(promotion, "items");
 
-    return strcmp(kind, "rollback") == 0 ? " rollback" : strcmp(kind, "sync") == 0 ? " sync" : "";
+    if (is_rollback(promotion)) {
+        return items != NULL && json_array_size(items) == 0 ? " withdrawal" : " rollback";
+    }
+    return strcmp(cli_text(promotion, "kind"), "sync") == 0 ? " sync" : "";
 }
 
 bool cli_promotion_is_narrow(void)
@@ -223,7 +307,7 @@ bool cli_promotion_is_narrow(void)
 
 void cli_promotion_stages_cell(struct cli_table *table, const json_t *promotion)
 {
-    if (strcmp(cli_text(promotion, "kind"), "rollback") == 0) {
+    if (is_rollback(promotion)) {
         cli_table_cell(table, "rollback of %s", cli_text(promotion, "to"));
     } else {
         cli_table_cell(table, "%s -> %s", cli_text(promotion, "from"), cli_text(promotion, "to"));

@@ -20,13 +20,14 @@ struct cli_table;
 void cli_promotion_print(const json_t *promotion);
 /* Print how the promotion ended and who rejected it, or the ids of the gates that it waits for. */
 void cli_promotion_print_summary(const json_t *promotion);
-/* Print the promotion's images, with their source and target. */
+/* Print the promotion's images with their source and target, what it withdraws and deletes, and
+ * what it does to the current releases. */
 void cli_promotion_print_items(const json_t *promotion);
 /* Print the promotion's gates as a table, with a remedy for each that does not pass. */
 void cli_promotion_print_gates(const json_t *promotion);
 /* The gates that an open promotion has yet to pass: "e2e, 4eyes", or "". And its first image as the
- * target will name it: "prod/web:1.0", "prod/web:1.0 +2". The storage lasts until the end of the
- * enclosing block. */
+ * target will name it: "prod/web:1.0", "prod/web:1.0 +2". If no image enters, that is the first one
+ * that it withdraws. The storage lasts until the end of the enclosing block. */
 #define CLI_PROMOTION_TEXT_MAX 512
 #define CLI_PROMOTION_WAITS(promotion)                                                             \
     cli_promotion_waits(promotion, (char[CLI_PROMOTION_TEXT_MAX]){""})
@@ -35,8 +36,14 @@ void cli_promotion_print_gates(const json_t *promotion);
 const char *cli_promotion_waits(const json_t *promotion, char text[CLI_PROMOTION_TEXT_MAX]);
 const char *cli_promotion_image(const json_t *promotion, char text[CLI_PROMOTION_TEXT_MAX]);
 /* " rollback" or " sync" for these kinds of a promotion or a revision, else "": to follow its
- * images. */
+ * images. It is " withdrawal" for a promotion in which no image enters. */
 const char *cli_promotion_mark(const json_t *promotion);
+/* The state of a release with its reason, such as "replaced by 1.5.0 (revision 4)". It is "-" if
+ * release is NULL, because the node runs an earlier version. */
+const char *cli_release_state(const json_t *release, char text[CLI_PROMOTION_TEXT_MAX]);
+/* "prod/web:1.0", or the repository and a short digest, for an entry of "withdrawn" or
+ * "deleted_tags". */
+const char *cli_leaving_image(const json_t *image, char text[CLI_PROMOTION_TEXT_MAX]);
 /* Is stdout a terminal at which a table of promotions or revisions has no room for all columns?
  * They would take a second line in each row. */
 bool cli_promotion_is_narrow(void);

@@ -105,16 +105,40 @@ static int run_list(const struct cli_args *args)
 
 /* --- show ------------------------------------------------------------------------------------- */
 
+/* For the table without the column RELEASE, in which these tags look like any other. */
+static void note_withdrawn(const json_t *body)
+{
+    char state[CLI_PROMOTION_TEXT_MAX];
+    const json_t *repository, *tag;
+    size_t i, k;
+
+    fflush(stdout);
+    json_array_foreach(json_object_get(body, "repositories"), i, repository)
+    {
+        json_array_foreach(json_object_get(repository, "tags"), k, tag)
+        {
+            const json_t *release = json_object_get(tag, "release");
+
+            if (strcmp(cli_text(release, "state"), "withdrawn") == 0) {
+                cli_note("%s:%s was %s", cli_text(repository, "name"), cli_text(tag, "name"),
+                         cli_release_state(release, state));
+            }
+        }
+    }
+}
+
 static void print_stage(const json_t *body)
 {
     static const char *const headings[] = {"REPOSITORY", "TAG", "DIGEST", "SINCE"};
-    static const char *const with_version[] = {"REPOSITORY", "TAG", "VERSION", "DIGEST", "SINCE"};
-    bool has_version = terminal_columns(STDOUT_FILENO) > 0; /* Scripts count the columns. */
+    static const char *const for_people[] = {"REPOSITORY", "TAG",    "VERSION",
+                                             "RELEASE",    "DIGEST", "SINCE"};
+    bool is_terminal = terminal_columns(STDOUT_FILENO) > 0; /* Scripts count the columns. */
+    char state[CLI_PROMOTION_TEXT_MAX];
     const json_t *repository, *tag;
     struct cli_table table;
     size_t i, k;
 
-    cli_table_init(&table, has_version ? 5 : 4, has_version ? with_version : headings);
+    cli_table_init(&table, is_terminal ? 6 : 4, is_terminal ? for_people : headings);
     json_array_foreach(json_object_get(body, "repositories"), i, repository)
     {
         cli_ids_shorten(json_object_get(repository, "tags"), "digest", CLI_DIGEST_SHORT);
@@ -124,8 +148,10 @@ static void print_stage(const json_t *body)
             cli_table_cell(&table, "%s%s%s", cli_text(repository, "name"),
                            cli_is_quiet() ? ":" : "", cli_is_quiet() ? cli_text(tag, "name") : "");
             cli_table_cell(&table, "%s", cli_text(tag, "name"));
-            if (has_version) {
+            if (is_terminal) {
                 cli_table_cell(&table, "%s", cli_text_or(tag, "version", "-"));
+                cli_table_cell(&table, "%s",
+                               cli_release_state(json_object_get(tag, "release"), state));
             }
             cli_table_cell(&table, "%s", cli_text(tag, "digest"));
             cli_cell_time(&table, json_object_get(tag, "since"));
@@ -135,6 +161,9 @@ static void print_stage(const json_t *body)
     if (!cli_is_quiet()) {
         cli_line("stage %s is at revision %lld now", cli_text(body, "stage"),
                  (long long)json_member_int(body, "revision", 0));
+    }
+    if (!is_terminal && !cli_is_quiet() && !cli_prints_as_released()) {
+        note_withdrawn(body);
     }
 }
 
@@ -158,6 +187,24 @@ static int run_show(const struct cli_args *args)
 }
 
 /* --- history ---------------------------------------------------------------------------------- */
+
+/* Append the first entries of "withdrawn" or "deleted_tags" after the verb. */
+static void write_leaving(struct buffer *out, const char *verb, const json_t *list)
+{
+    char text[CLI_PROMOTION_TEXT_MAX];
+    size_t n = json_array_size(list);
+
+    if (n > 0) {
+        buffer_print(out, "%s%s ", out->size > 0 ? "; " : "", verb);
+    }
+    for (size_t i = 0; i < n && i < MOVES_SHOWN_MAX; i++) {
+        buffer_print(out, "%s%s", i > 0 ? ", " : "",
+                     cli_leaving_image(json_array_get(list, i), text));
+    }
+    if (n > MOVES_SHOWN_MAX) {
+        buffer_print(out, ", and %zu more", n - MOVES_SHOWN_MAX);
+    }
+}
 
 /* "prod/web:1.1, prod/web:stable=1.1": the tags that a revision set, each with the version of its
  * image, or else its digest, unless the tag is that version. */
@@ -184,7 +231,12 @@ static void moved_cell(struct cli_table *table, const json_t *revision)
             buffer_print(&text, "=%s", version);
         }
     }
-    cli_table_cell(table, "%s%s", buffer_string(&text), cli_promotion_mark(revision));
+    if (n > 0 || json_object_get(revision, "withdrawn") == NULL) {
+        buffer_append_string(&text, cli_promotion_mark(revision));
+    }
+    write_leaving(&text, "withdrew", json_object_get(revision, "withdrawn"));
+    write_leaving(&text, "deleted", json_object_get(revision, "deleted_tags"));
+    cli_table_cell(table, "%s", buffer_string(&text));
     buffer_release(&text);
 }
 
@@ -385,7 +437,11 @@ const struct cli_command cli_stage_commands[] = {
      "\n"
      "  --revision N        show the images at this revision\n"
      "  --at TIME           show the images at this time, or a duration ago, such as\n"
-     "                      2h\n" PIPELINE_HELP "\nExamples:\n"
+     "                      2h\n" PIPELINE_HELP "\n"
+     "At a terminal and with -o json, it also says whether each release is current,\n"
+     "replaced or withdrawn, with the reason and the revision.\n"
+     "\n"
+     "Examples:\n"
      "  caisson stage show prod\n"
      "  caisson stage show prod --at 2026-11-23T18:00:00Z\n",
      &show_action},

@@ -7,6 +7,7 @@
 #include "cli/image_argument.h"
 #include "cli/options.h"
 #include "cli/output.h"
+#include "cli/promotion/promotion.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
 #include "cli/repositories/repositories.h"
@@ -217,6 +218,19 @@ static void print_leases(const json_t *image)
     }
 }
 
+static void print_releases(const json_t *image)
+{
+    char state[CLI_PROMOTION_TEXT_MAX];
+    const json_t *release;
+    size_t i;
+
+    json_array_foreach(json_object_get(image, "releases"), i, release)
+    {
+        cli_line("release in %s: %s", cli_text(release, "repository"),
+                 cli_release_state(release, state));
+    }
+}
+
 static void print_image(const json_t *image)
 {
     static const struct cli_column columns[] = {
@@ -241,6 +255,7 @@ static void print_image(const json_t *image)
     }
     cli_line("%s", "");
     print_places(image);
+    print_releases(image);
     print_leases(image);
     cli_vulnerabilities_note_absent(json_object_get(image, "vulnerabilities"));
 }
@@ -301,8 +316,8 @@ const struct cli_command cli_image_show_commands[] = {
      "\n"
      "IMAGE is REPOSITORY:TAG, REPOSITORY@DIGEST, or at least six digits of a digest.\n"
      "Shows the image's platforms, size, vulnerabilities, current and former tags,\n"
-     "signatures, checks and promotions, and where it runs. With -o json, the output\n"
-     "also includes the layers and the config.\n"
+     "signatures, checks and promotions, its state in each stage, and where it runs.\n"
+     "With -o json, the output also includes the layers and the config.\n"
      "\n"
      "Examples:\n"
      "  caisson image show dev/shop/web:1.0\n"

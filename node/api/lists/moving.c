@@ -7,6 +7,7 @@
 #include "node/access/decision.h"
 #include "node/api/promotion/visible.h"
 #include "node/api/promotion/you.h"
+#include "node/content/image_version.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
 #include "promotion/evaluation/evaluate.h"
@@ -68,8 +69,11 @@ static void add_promotion(struct moving *moving, struct bytes id)
         moving->capacity = moving->capacity > 0 ? 2 * moving->capacity : 32;
         moving->list = memory_resize(moving->list, moving->capacity * sizeof *moving->list);
     }
-    for (size_t i = 0; i < promotion.n_items; i++) {
-        note_target(moving, &promotion.items[i], moving->n, i);
+    /* What leaves a repository is listed with the first of its items. */
+    for (size_t i = 0; i < promotion_size(&promotion); i++) {
+        if (i < promotion.n_items || promotion_begins_target(&promotion, i)) {
+            note_target(moving, &promotion.items[i], moving->n, i);
+        }
     }
     moving->list[moving->n++] = (struct one){.promotion = promotion};
 }
@@ -153,27 +157,60 @@ static void evaluate(struct moving *moving, struct one *one)
     json_decref(document);
 }
 
+/* "withdrawn" and "deleted_tags", for one repository of a rollback. */
+static void add_leaving(struct moving *moving, const struct promotion *promotion,
+                        struct bytes target, json_t *value)
+{
+    const struct tags_view in = {moving->txn, &moving->access, target};
+    json_t *withdrawn = json_array(), *deleted = json_array();
+
+    for (size_t i = promotion->n_items; i < promotion_size(promotion); i++) {
+        const struct promotion_item *item = &promotion->items[i];
+
+        if (!bytes_equal(item->target, target)) {
+            continue;
+        }
+        if (!item->keeps_release) {
+            json_array_append_new(withdrawn,
+                                  json_pack("{s:o, s:o}", "digest", json_of_digest(&item->root),
+                                            "version", image_version_json(&in, &item->root)));
+        }
+        for (size_t k = 0; k < item->n_tags; k++) {
+            json_array_append_new(deleted,
+                                  json_pack("{s:o, s:o}", "digest", json_of_digest(&item->root),
+                                            "tag", json_of_text(item->tags[k].name)));
+        }
+    }
+    json_object_set_new(value, "withdrawn", withdrawn);
+    json_object_set_new(value, "deleted_tags", deleted);
+}
+
 static json_t *promotion_json(struct moving *moving, struct one *one, size_t i)
 {
     const struct promotion *promotion = &one->promotion;
     const struct promotion_item *item;
     json_t *value, *tags = json_array();
+    size_t n_tags;
 
     if (one->state == NULL) {
         evaluate(moving, one);
     }
     item = &promotion->items[i]; /* The evaluation may have created a new plan. */
+    n_tags = i < promotion->n_items ? item->n_tags : 0; /* The others are deleted, not set. */
     value = json_pack("{s:o, s:o, s:o, s:o, s:o, s:o}", "id", json_of_text(promotion->id), "kind",
                       json_of_text(promotion->kind), "tag",
-                      item->n_tags > 0 ? json_of_text(item->tags[0].name) : json_null(), "digest",
+                      n_tags > 0 ? json_of_text(item->tags[0].name) : json_null(), "digest",
                       json_of_digest(&item->root), "requester", json_of_text(promotion->requester),
                       "since", json_of_time(promotion->created_ms));
     json_object_set_new(value, "version",
                         promotion_item_version(moving->txn, &moving->access, item));
-    for (size_t k = 0; k < item->n_tags; k++) {
+    for (size_t k = 0; k < n_tags; k++) {
         json_array_append_new(tags, json_of_text(item->tags[k].name));
     }
     json_object_set_new(value, "tags", tags);
+    if (promotion->n_leaving > 0 && promotion_begins_target(promotion, i)) {
+        add_leaving(moving, promotion, item->target, value);
+    }
     json_object_update(value, one->state);
     return value;
 }

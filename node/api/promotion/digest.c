@@ -10,8 +10,13 @@
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
 #include "promotion/holds/holds.h"
+#include "promotion/pipelines/policy_load.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/record/attachment.h"
 #include "promotion/record/promotion.h"
 #include "promotion/record/statuses.h"
+#include "promotion/releases/environment.h"
+#include "promotion/views/release_states.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/manifests.h"
@@ -30,12 +35,13 @@
  */
 
 /* Limits of the search for one answer. Evidence takes longest, since each pipeline is parsed. */
-#define REPOSITORIES_MAX 10000
-#define EVIDENCE_MAX     100 /* Repositories. */
-#define ORIGINS_MAX      100
-#define LEASES_MAX       1000
-#define INTERVALS_MAX    10000
-#define SEARCHED_MAX     1000000u
+#define REPOSITORIES_MAX    10000
+#define EVIDENCE_MAX        100 /* Repositories. */
+#define RELEASES_LISTED_MAX 100
+#define ORIGINS_MAX         100
+#define LEASES_MAX          1000
+#define INTERVALS_MAX       10000
+#define SEARCHED_MAX        1000000u
 
 struct about {
     struct exchange *exchange;
@@ -45,7 +51,7 @@ struct about {
     uint64_t now_ms;
     unsigned n_evidence;        /* Repositories whose evidence was read. */
     unsigned intervals, naming; /* Left to examine: see SEARCHED_MAX. */
-    json_t *repositories, *residence, *promotions, *origins;
+    json_t *repositories, *residence, *promotions, *origins, *releases;
     struct digest_evidence evidence;
     json_t *seen; /* Ids of the promotions examined so far. */
 };
@@ -80,16 +86,18 @@ static bool residence_is_cut(const struct about *about)
     return about->intervals == 0 || json_array_size(about->residence) >= INTERVALS_MAX;
 }
 
-/* The tags that it had in the repository, and the promotions that set them. */
-static void add_residence(struct about *about, struct bytes repository)
+/* The tags that it had in the repository, and the promotions that set them. Returns true if one of
+ * them made it a release. */
+static bool add_residence(struct about *about, struct bytes repository)
 {
+    bool is_release = false;
     struct tag_interval interval;
     struct write_rule rule;
 
     catalog_write_rule(about->txn, repository, &rule);
     INTERVAL_FOR_EACH (interval, about->txn, repository, BYTES_NONE) {
         if (residence_is_cut(about)) {
-            return;
+            break;
         }
         about->intervals--;
         if (!digest_equal(&interval.digest, &about->digest)) {
@@ -106,7 +114,27 @@ static void add_residence(struct about *about, struct bytes repository)
         if (interval.from_promotion.size > 0) {
             add_promotion(about, interval.from_promotion);
         }
+        is_release |= !attachment_tag_is(interval.tag);
     }
+    return is_release;
+}
+
+static void add_release(struct about *about, struct bytes repository)
+{
+    struct pipeline *pipeline = NULL;
+    const struct stage *stage = repository_stage(about->txn, repository, &pipeline);
+
+    if (stage != NULL) {
+        struct release_states *states =
+            release_states_open(about->txn, stage, repository, &ENVIRONMENT_NOW);
+        json_t *release = json_pack("{s:o, s:s, s:s}", "repository", json_of_text(repository),
+                                    "pipeline", pipeline->name, "stage", stage->name);
+
+        json_object_update_new(release, release_states_json(states, &about->digest));
+        json_array_append_new(about->releases, release);
+        release_states_close(states);
+    }
+    pipeline_release(pipeline);
 }
 
 /* The same job's image is in several stages. */
@@ -180,7 +208,9 @@ static void add_repositories(struct about *about)
                             &about->evidence);
             add_leases(about, name, &manifest);
         }
-        add_residence(about, name);
+        if (add_residence(about, name) && json_array_size(about->releases) < RELEASES_LISTED_MAX) {
+            add_release(about, name);
+        }
     }
 }
 
@@ -250,13 +280,15 @@ static json_t *about_json(struct about *about, uint64_t size)
     about->evidence = (struct digest_evidence){.own = json_array(), .platforms = json_array()};
     about->origins = json_array();
     about->leases = json_array();
+    about->releases = json_array();
     about->seen = json_object();
     add_repositories(about);
     add_open_promotions(about);
     json_decref(about->seen);
     is_complete = !residence_is_cut(about) &&
-                  json_array_size(about->repositories) < REPOSITORIES_MAX;
-    return json_pack("{s:o, s:I, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:b, s:b}",
+                  json_array_size(about->repositories) < REPOSITORIES_MAX &&
+                  json_array_size(about->releases) < RELEASES_LISTED_MAX;
+    return json_pack("{s:o, s:I, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:b, s:b, s:o}",
                      "digest", json_of_digest(&about->digest), "size", (json_int_t)size,
                      "repositories", about->repositories, "residence", about->residence,
                      "promotions", about->promotions, "statuses", statuses_json(about), "holds",
@@ -264,7 +296,7 @@ static json_t *about_json(struct about *about, uint64_t size)
                      "followed", followed_promotions(about->exchange, about->txn, &about->digest),
                      "leases", about->leases, "platform_evidence", about->evidence.platforms,
                      "is_platform_evidence_cut", (int)about->evidence.is_cut, "is_complete",
-                     (int)is_complete);
+                     (int)is_complete, "releases", about->releases);
 }
 
 enum error digest_get(struct api_call *call)
