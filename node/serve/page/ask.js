@@ -9,6 +9,8 @@ import {h, heading, section, stagePath} from './elements.js';
 import {short} from './formats.js';
 import {furtherStages, siblingStages, stageTicks} from './linked.js';
 import {splitReference} from './references.js';
+import {versionName} from './versions.js';
+import {releaseSection, withdrawEntries} from './withdrawals.js';
 
 /* --- a promotion: #/ask/PIPELINE/STAGE/REPOSITORY:TAG?channels=stable,canary&also=STAGE ------------------------ */
 
@@ -36,8 +38,8 @@ export const ask = {
             stagePath(pipeline, to),
             heading(`Promote ${namesOf(plan.items)} to ${stages.join(', ')}`),
             h('div', {class: 'columns'},
-                h('div', {}, [request, ...further].map((one) => one.plan &&
-                    drawChanges(`What would change in ${one.to}`, one.changes, one.plan.items))),
+                h('div', {}, [request, ...further].map((one) => one.plan && [releaseSection(one.plan, one.to),
+                    drawChanges(`What would change in ${one.to}`, one.changes, one.plan.items)])),
                 requestColumn(request, place, (channels) => [{repo, tag, tags: [tag, ...channels]}]))
         ];
     }
@@ -103,8 +105,9 @@ function reasonField() {
 /* Try a request out: returns the plan and gates of the promotion, of which nothing is stored. */
 export async function tryOut(request) {
     const plan = await call('POST', 'promotions', {...request, dry_run: true});
+    const {items, releases, withdrawn, deleted_tags: deleted, stops} = plan;
 
-    return {items: plan.items, gates: withoutClocks(plan.gates ?? [])};
+    return {items, releases, withdrawn, deleted_tags: deleted, stops, gates: withoutClocks(plan.gates ?? [])};
 }
 
 async function tryWithChanges(request) {
@@ -119,22 +122,24 @@ function questionsOf(policy, to) {
     return gates.flatMap((gate) => [gate, ...(gate.gates ?? [])]).flatMap((gate) => gate.questions ?? []);
 }
 
-/* Sends the request and shows the resulting promotion, even if a gate stops it at once. */
-async function sendRequest(request) {
+/* Sends the request and shows the resulting promotion, even if a gate stops it at once. Returns its id. */
+export async function sendRequest(request) {
     const answer = await act('POST', 'promotions', request);
 
     if (answer?.id) {
         location.hash = address('promotion', answer.promotions?.[0].id ?? answer.id);
     }
+    return answer?.id;
 }
 
 /* --- a rollback: #/rollback/PIPELINE/STAGE/REVISION?repository=NAME&only=NAME,NAME ----------------------------- */
 
-/* "repository" limits the view to one image, and then the revision is optional. "only" has the ticked images. */
+/* "repository" limits the view to one image, and then the revision is optional. "only" has the ticked images,
+ * and with "delete_tags", the tags that are newer than the revision are deleted. */
 
-const TAGS_MOST = 16;   /* Of one request item. */
+export const TAGS_MOST = 16;   /* Of one request item. */
 export const ITEMS_MOST = 200; /* Of one request. */
-const NONE = '-';       /* For "only": no repository has this name. */
+const NONE = '-';              /* For "only": no repository has this name. */
 
 /** @type {import('./views.js').View} */
 export const rollback = {
@@ -142,22 +147,26 @@ export const rollback = {
     follows: ['promotions', 'tags', 'pipelines', 'holds'],
     async load(place) {
         const [pipeline, to, revision] = place.rest.split('/');
-        const {repository, only} = place.query;
+        const {repository, only, delete_tags: deletesTags} = place.query;
 
         if (!revision) {
             return {pipeline, to, isFound: await goToRevision(place, pipeline, to)};
         }
         const then = await get(`environments/${part(to)}`,
-            {pipeline, revision, repository, changed: true, rollback: true});
+            {pipeline, revision, repository, changed: true, rollback: true, delete_tags: deletesTags});
 
         if (!then.is_changed_only || then.repositories.some(({tags}) => tags[0].current === undefined)) {
             throw new Silence('this node runs an earlier version'); /* Another one may answer next. */
         }
-        const chosen = then.repositories.filter(({name}) => !only || only.split(',').includes(name));
+        const repositories = changedRepositories(then), releases = then.rollback?.releases;
+        const chosen = repositories.filter(({name}) => !only || only.split(',').includes(name));
+        /* Until every node is upgraded, a rollback only moves tags. */
+        const terms = releases && {revision: Number(revision), preview_index: releases.preview_index};
+        const plan = {pipeline, to, terms, repositories, isOfOne: Boolean(repository)};
 
-        return {pipeline, to, revision, repositories: then.repositories, chosen: chosen.map(({name}) => name),
+        return {...plan, revision, chosen: chosen.map(({name}) => name), holdsAutomatic: releases?.holds_automatic,
             hasHidden: then.rollback?.has_hidden, barred: then.rollback?.barred ?? {count: 0},
-            ...await tryRollback(rollbackRequest(pipeline, to, chosen))};
+            ...await tryRollback(rollbackRequest(plan, chosen))};
     },
     draw(data, place) {
         const {pipeline, to, revision, isFound, repositories, hasHidden, barred} = data;
@@ -176,7 +185,7 @@ export const rollback = {
                 barred.tags.join(', '), barred.count > barred.tags.length && ', …'),
             repositories.length > 0 ? drawRollback(data, place)
                 : h('p', {}, hasHidden || barred.count > 0 ? 'Nothing would change.'
-                    : 'Nothing would change, because no tag has moved since that revision.')
+                    : 'Nothing would change, because no tag or release has changed since that revision.')
         ];
     }
 };
@@ -185,35 +194,71 @@ export const rollback = {
  * somebody else rolls back meanwhile. Returns false if there is no such revision. */
 async function goToRevision(place, pipeline, stage) {
     const {repository} = place.query, from = location.hash;
-    const hasMoved = ({moved}) => Object.entries(moved).some(([reference, move]) =>
-        move.from !== move.to && (!repository || splitReference(reference)[0] === repository));
-    let before, found;
+    const isWanted = (name) => !repository || name === repository;
+    /* A follow-up brought further tags of the release before it, and counts as one change with that. */
+    const followed = new Set();
+    /** @type {any} */
+    let found;
+    let before;
+    const read = (one) => {
+        const changes = Object.entries(one.changed_releases ?? {})
+            .filter(([name]) => (found ? followed.delete(name) : isWanted(name)));
+        const hasMoved = !found && Object.entries(one.moved).some(([reference, move]) =>
+            move.from !== move.to && isWanted(splitReference(reference)[0]));
+
+        changes.filter(([, change]) => change === 'follow_up').forEach(([name]) => followed.add(name));
+        found = hasMoved || changes.length > 0 ? one : found;
+    };
 
     do {
         const page = await get(`environments/${part(stage)}/history`, {pipeline, before, n: 100});
 
-        found = page.revisions.find(hasMoved);
+        page.revisions.forEach(read);
         before = page.last;
-    } while (!found && before);
+    } while ((!found || followed.size > 0) && before);
     if (found?.revision > 1 && location.hash === from) {
         location.replace(address(place.view, `${pipeline}/${stage}/${found.revision - 1}`, place.query));
     }
     return found?.revision > 1;
 }
 
-/* With "expect", the request fails if a tag has moved since it was shown. */
-function rollbackRequest(pipeline, to, repositories) {
-    const expect = Object.fromEntries(repositories.flatMap(({name: repository, tags}) =>
-        tags.map(({name, current}) => [`${repository}:${name}`, current?.digest ?? null])));
+/* Each repository that the rollback changes: the tags that move, the releases that it restores and withdraws, and the
+ * newer tags that it deletes. */
+function changedRepositories({repositories, rollback: survey}) {
+    const {restored = [], withdrawn = [], newer_tags: deleted = []} = survey?.releases ?? {};
+    const names = new Set([...repositories.map(({name}) => name),
+        ...[...restored, ...withdrawn, ...deleted].map((one) => one.repository)]);
 
-    return {pipeline, to, kind: 'rollback', items: itemsOf(repositories), expect};
+    return [...names].sort().map((name) => {
+        const own = (list) => list.filter((one) => one.repository === name);
+
+        return {name, tags: repositories.find((one) => one.name === name)?.tags ?? [], restored: own(restored),
+            withdrawn: own(withdrawn), deleted: own(deleted)};
+    });
 }
 
-function choiceProblem({items}) {
-    if (items.length > ITEMS_MOST) {
+/* With "expect", the request fails if a tag has moved since it was shown. */
+function rollbackRequest({pipeline, to, terms, repositories, isOfOne}, chosen) {
+    const expect = Object.fromEntries(chosen.flatMap(({name: repository, tags}) =>
+        tags.map(({name, current}) => [`${repository}:${name}`, current?.digest ?? null])));
+    const hold = isOfOne || chosen.length < repositories.length ? 'repository' : 'stage';
+
+    return {pipeline, to, kind: 'rollback', items: itemsOf(chosen), expect,
+        ...terms && {...terms, hold, withdraw: chosen.flatMap(leavingOf)}};
+}
+
+/* An image that is not withdrawn only loses its newer tags. */
+function leavingOf({name, withdrawn, deleted}) {
+    return [...new Set([...withdrawn, ...deleted].map(({digest}) => digest))].flatMap((digest) =>
+        withdrawEntries(name, digest, deleted.filter((one) => one.digest === digest).map(({tag}) => tag))
+            .map((entry) => ({...entry, keep_release: !withdrawn.some((one) => one.digest === digest)})));
+}
+
+function choiceProblem({items, withdraw = []}) {
+    if (items.length + withdraw.length > ITEMS_MOST) {
         return `Select at most ${ITEMS_MOST} images, or run caisson rollback, which creates several promotions.`;
     }
-    return items.length === 0 && 'Select at least one image.';
+    return items.length + withdraw.length === 0 && 'Select at least one image.';
 }
 
 /* A refusal does not replace the view, because another choice of images may be accepted. */
@@ -227,11 +272,12 @@ function tickedImages() {
     return new FormData(formNamed('rollback')).getAll('image');
 }
 
-function drawRollback({pipeline, to, repositories, chosen, problem, plan, changes}, place) {
+function drawRollback(data, place) {
+    const {to, terms, repositories, chosen, holdsAutomatic, problem, plan, changes} = data;
     /* The check boxes decide, since the rest of the view follows them only after a moment. */
     const send = ({reason}) => {
         const ticked = tickedImages();
-        const request = rollbackRequest(pipeline, to, repositories.filter(({name}) => ticked.includes(name)));
+        const request = rollbackRequest(data, repositories.filter(({name}) => ticked.includes(name)));
         const refusal = choiceProblem(request);
 
         return refusal ? say(refusal, 'bad') : sendRequest({...request, reason});
@@ -240,12 +286,20 @@ function drawRollback({pipeline, to, repositories, chosen, problem, plan, change
         location.replace(address(place.view, place.rest, {...place.query, only: tickedImages().join(',') || NONE}));
     const ticks = h('fieldset', {onchange}, h('legend', {}, 'Images to roll back'),
         repositories.map((one) => imageTick(one, chosen.includes(one.name))));
+    const deletesTags = terms && place.query.delete_tags === 'true';
+    /* Unlike a check box, a link cannot be ahead of the preview of what is deleted. */
+    const deleteLink = terms && h('p', {}, link(address(place.view, place.rest,
+        {...place.query, delete_tags: deletesTags ? null : true}),
+    deletesTags ? 'Keep the newer tags instead' : 'Also delete the newer tags'));
 
     return [
-        h('p', {class: 'soft'},
-            'Tags that were created after this revision are kept. Tags that retention removed are not restored.'),
+        h('p', {class: 'soft'}, `Tags that were created after this revision are ${deletesTags ? 'deleted' : 'kept'}. `,
+            'Tags that retention removed are not restored.',
+            holdsAutomatic && ' Automatic promotions of these images are held until somebody lifts the hold.'),
+        deleteLink,
         h('div', {class: 'columns'},
-            h('div', {}, plan ? drawChanges(`What would change in ${to}`, changes, plan.items)
+            h('div', {}, plan
+                ? [releaseSection(plan, to), drawChanges(`What would change in ${to}`, changes, plan.items)]
                 : h('p', {class: 'bad'}, problem)),
             h('div', {}, plan && section('Gates', gateList(plan.gates)),
                 requestSection(form('rollback', `Roll back ${place.query.repository ?? to}`, send,
@@ -254,7 +308,7 @@ function drawRollback({pipeline, to, repositories, chosen, problem, plan, change
 }
 
 /* "prod/web stable: 3.8.0 → 3.7.0", with a warning for each rollback that this undoes. */
-function imageTick({name, tags}, checked) {
+function imageTick({name, tags, withdrawn}, checked) {
     const nameOf = ({version, digest}, tag) => (version && version !== tag ? version : short(digest));
     const moves = tags.map((tag) =>
         `${tag.name}: ${tag.current ? nameOf(tag.current, tag.name) : 'absent'} → ${nameOf(tag, tag.name)}`);
@@ -262,18 +316,18 @@ function imageTick({name, tags}, checked) {
 
     return [
         h('label', {class: 'tick'}, h('input', {type: 'checkbox', name: 'image', value: name, checked}),
-            `${name} ${moves.join(', ')}`),
+            `${name} ${[...moves, ...withdrawn.map((one) => `withdraws ${versionName(one)}`)].join(', ')}`),
         [...undone.values()].map(({promotion: id, revision, requester, reason}) => h('p', {class: 'wait'},
             `This undoes a rollback of ${name}, and restores the image that it replaced: `,
             link(address('promotion', id), `revision ${revision}`), `, by ${requester}`,
             reason && `, reason: ${reason}`))];
 }
 
-/* Tags as items of a request: one for each image, or several if it has many tags. */
+/* The items of a request: one for each image that gets a tag or is restored, or several if it has many tags. */
 function itemsOf(repositories) {
     const items = [];
 
-    for (const {name: repo, tags} of repositories) {
+    for (const {name: repo, tags, restored} of repositories) {
         const open = new Map(); /* Items of this repository by digest. */
 
         for (const {name, digest} of tags) {
@@ -283,6 +337,7 @@ function itemsOf(repositories) {
             }
             open.get(digest).tags.push(name);
         }
+        items.push(...restored.filter(({digest}) => !open.has(digest)).map(({digest}) => ({repo, digest, tags: []})));
     }
     return items;
 }

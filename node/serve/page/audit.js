@@ -18,7 +18,7 @@ export const audit = {
     follows: ['promotions', 'access', 'holds', 'members', 'pipelines', 'tags'],
     load: ({query}) => get('activity', {...auditFilters(query), n: 50, before: query.before, actions: true}),
     draw({entries, last, cut, actions = []}, {query}) {
-        const names = new Map(entries.filter((one) => one.promotion && one.details?.items)
+        const names = new Map(entries.filter((one) => one.promotion && one.details?.items?.length > 0)
             .map((one) => [one.promotion, promotedText(one.details)]));
         const isFiltered = Object.values(auditFilters(query)).some(Boolean);
 

@@ -2,10 +2,10 @@
 
 import {address, link} from './addresses.js';
 import {get, optional} from './calls.js';
-import {firstReason, nameOfItem, namesOf} from './changes.js';
+import {firstReason, nameOfItem} from './changes.js';
 import {copyable, filterField} from './controls.js';
 import {currentTab, empty, h, heading, mark, nextPage, section, table, tabs} from './elements.js';
-import {ago, code, moment} from './formats.js';
+import {ago, code, count, moment} from './formats.js';
 import {stageDemands} from './gates.js';
 import {drawGraph, loadGraph} from './graph.js';
 import {drawPace} from './pace.js';
@@ -13,7 +13,8 @@ import {loadStatistics} from './plot.js';
 import {drawPromotionList, loadPromotionList} from './promotion_list.js';
 import {diffLink} from './stage_diff.js';
 import {drawStageImages, loadStageImages} from './stage_images.js';
-import {channelLabels, currentRelease, tagToPromote, versionLines, versionName} from './versions.js';
+import {channelLabels, currentRelease, otherReleases, tagToPromote, versionLines, versionName} from './versions.js';
+import {isWithdrawal, promotionNames} from './withdrawals.js';
 
 const TASKS_SHOWN = 50;
 const BOARD_TABS = [['versions', 'Versions'], ['graph', 'Graph'], ['statistics', 'Statistics'],
@@ -99,10 +100,12 @@ function drawVersions(rules, {matrix, waiting, isMore}, place) {
 }
 
 /* The parts of an open promotion that lists show. */
-export function briefly({id, pipeline, kind, to, state, you, items, reason, requester, created, gates}) {
+export function briefly(found) {
+    const {id, pipeline, kind, to, state, you, items, reason, requester, created, gates} = found;
     const tags = items.flatMap((item) => item.tags.map(({name}) => name).filter((name) => name !== nameOfItem(item)));
 
-    return {id, pipeline, kind, to, state, finishes: you?.approval_finishes, what: namesOf(items),
+    return {id, pipeline, kind, to, state, finishes: you?.approval_finishes, what: promotionNames(found),
+        withdraws: isWithdrawal(found),
         channels: [...new Set(tags)].slice(0, 3), reason, requester, created, short: firstReason(gates ?? [])};
 }
 
@@ -121,9 +124,10 @@ function tasks(waiting) {
     });
 }
 
-function task({id, kind, to, what, channels, reason, requester, created, short: why}) {
+function task({id, kind, to, what, withdraws, channels, reason, requester, created, short: why}) {
     return h('li', {},
-        h('span', {}, link(address('promotion', id), h('b', {}, what), kind === 'rollback' && ' back', ` to ${to}`),
+        h('span', {}, link(address('promotion', id), withdraws && 'Withdraw ', h('b', {}, what),
+            withdraws ? ` from ${to}` : [kind === 'rollback' && ' back', ` to ${to}`]),
             channelLabels(channels)),
         h('span', {}, reason),
         h('span', {class: 'soft'}, why && `${why} · `, 'requested by ', requester, ' ', ago(created), ' ago'));
@@ -173,13 +177,25 @@ function drawCell(pipeline, stages, row, i) {
 
     return [
         current
-            ? versionLines(cell.repository, current, [' ', h('small', {}, ago(current.since))])
+            ? [versionLines(cell.repository, current, [' ', h('small', {}, ago(current.since))]), otherReleases(cell)]
             : h('div', {class: 'now none'}, 'none yet'),
         promotions.map((one) => h('a', {class: `coming ${COMING[one.state]}`, href: address('promotion', one.id)},
-            h('b', {}, versionName(one)), channelLabels((one.tags ?? []).filter((tag) => tag !== versionName(one))),
-            ' ', one.short)),
+            comingChange(one), ' ', one.short)),
         promotions.length === 0 && askLink(pipeline, stages, row, i)
     ];
+}
+
+/* "1.0.0 stable", followed by what a rollback takes out of the repository. */
+function comingChange(one) {
+    const {withdrawn = [], deleted_tags: deleted = []} = one;
+    const enters = ![...withdrawn, ...deleted].some(({digest}) => digest === one.digest) || one.tag;
+    const name = versionName(one), leaving = [
+        withdrawn.length > 0 &&
+            `withdraws ${withdrawn.length > 1 ? count(withdrawn.length, 'release') : versionName(withdrawn[0])}`,
+        deleted.length > 0 && `deletes ${count(deleted.length, 'tag')}`].filter(Boolean).join(' and ');
+
+    return [enters && [h('b', {}, name), channelLabels((one.tags ?? []).filter((tag) => tag !== name))],
+        leaving && [enters && ' ', h('b', {}, leaving)]];
 }
 
 const COMING = {blocked: 'bad', superseded: 'bad', awaiting_approval: 'wait', evaluating: 'wait', ready: 'wait'};
@@ -189,7 +205,8 @@ function askLink(pipeline, stages, row, i) {
     const from = row.cells[stages.findIndex((one) => one.name === stages[i].from)];
     const current = currentRelease(from), tag = current && tagToPromote(current);
 
-    return current && from.may_promote && current.digest !== currentRelease(row.cells[i])?.digest &&
+    return current && current.state !== 'withdrawn' && from.may_promote &&
+        current.digest !== currentRelease(row.cells[i])?.digest &&
         h('a', {class: 'ask', href: address('ask', `${pipeline}/${stages[i].name}/${from.repository}:${tag}`)},
             `Promote ${tag}`);
 }

@@ -7,12 +7,13 @@
 import {address, link} from './addresses.js';
 import {frozen, movingFirst} from './board.js';
 import {get} from './calls.js';
-import {isClosed, namesOf} from './changes.js';
+import {isClosed} from './changes.js';
 import {filterField} from './controls.js';
 import {h, section} from './elements.js';
 import {code} from './formats.js';
 import {gateDemand, isEnforced, sourcesOf} from './gates.js';
 import {currentRelease, versionLines} from './versions.js';
+import {isWithdrawal, promotionNames} from './withdrawals.js';
 
 const GRAPH_IMAGES = 8;
 const GRAPH_PROMOTIONS = 50;
@@ -33,7 +34,8 @@ export async function loadGraph(name, q) {
         rows: rows.slice(0, GRAPH_IMAGES),
         hasMoreImages: rows.length > GRAPH_IMAGES || matrix.last !== null,
         hasMorePromotions: Boolean(last),
-        open: promotions.filter(isWanted).map(({id, to, items, gates = []}) => ({id, to, what: namesOf(items),
+        open: promotions.filter(isWanted).map(({id, to, gates = [], ...found}) => ({id, to,
+            what: `${isWithdrawal(found) ? 'withdrawal of ' : ''}${promotionNames(found)}`,
             closed: gates.filter(isClosed).map(({id: gate, result, short: why}) => ({gate, result, why}))}))
     };
 }

@@ -17,6 +17,7 @@ import {pullCommands} from './repository.js';
 import {me} from './visit.js';
 import {absentPlatforms, scanSummary, SEVERITIES, severitiesIn, severityMarks,
     vulnerabilitiesTab} from './vulnerabilities.js';
+import {releaseStates, withdrawButton} from './withdrawals.js';
 
 /** @type {import('./views.js').View} */
 export const image = {
@@ -46,9 +47,9 @@ export const image = {
             .map((one) => ({...one, isThere: known.residence.some((stay) =>
                 stay.to === null && stay.repository === one.targetOf(name) && !isOfEvidence(stay.tag))}));
 
-        return {found, known, about, holders, waiting, next, attached};
+        return {found, known, about, pipelines, holders, waiting, next, attached};
     },
-    draw({missing, found, known, about, holders, waiting, next, attached}, place) {
+    draw({missing, found, known, about, pipelines, holders, waiting, next, attached}, place) {
         if (missing) {
             return [
                 repositoryPath(missing),
@@ -58,16 +59,20 @@ export const image = {
         const name = found.repository, tab = currentTab(place, IMAGE_TABS);
         const tag = found.tags.includes(found.version) ? found.version : found.tags.find((one) => !isOfEvidence(one));
         const title = `${lastName(name)} ${found.version ?? tag ?? short(found.digest)}`;
+        const isWithdrawn = known?.releases?.some((one) => one.repository === name && one.state === 'withdrawn');
         const fileName = `${title.replace(' ', '-')}-${tab}.csv`;
 
         return [
             repositoryPath(name),
-            heading(title, known && imageActions(name, found.digest, known, about)),
+            heading(title, known && withdrawButton(known, about, pipelines),
+                known && imageActions(name, found.digest, known, about)),
             known?.holds.map((hold) => h('p', {class: 'bad'}, `Quarantined by ${hold.actor}: ${hold.reason}`)),
             waiting.map(promotionLine),
-            tag && next.length > 0 && h('p', {class: 'after'}, next.map(({pipeline, stage: to, isThere}) =>
-                link(address('ask', `${pipeline}/${to}/${name}:${tag}`),
-                    isThere ? `Already in ${to}: change its tags` : `Promote to ${to}`))),
+            isWithdrawn && h('p', {class: 'bad'}, `This release is withdrawn from ${about?.stage ?? name}.`),
+            tag && !isWithdrawn && next.length > 0 && h('p', {class: 'after'},
+                next.map(({pipeline, stage: to, isThere}) =>
+                    link(address('ask', `${pipeline}/${to}/${name}:${tag}`),
+                        isThere ? `Already in ${to}: change its tags` : `Promote to ${to}`))),
             tabs(place, IMAGE_TABS, {platform: place.query.platform}),
             tab === 'overview' && imageOverview({found, known, holders, tag}, place),
             tab === 'vulnerabilities' && vulnerabilitiesTab(found, place, fileName),
@@ -90,6 +95,7 @@ function imageOverview({found, known, holders, tag}, place) {
         pullCommands(`${location.host}/${name}@${found.digest}`, found.type),
         found.differences && section('Differences', h('p', {}, 'From ', referenceLink(found.differences)),
             differences(found.differences)),
+        releaseStates(known?.releases ?? []),
         known && section('Current and past tags', stays(known.residence), tag && stayButton(name, tag),
             holders.length > 0 && h('p', {class: 'after'}, 'Runs in ', holders.map((one) => mark('place', one)))),
         h('div', {class: known && 'columns'},
@@ -116,9 +122,11 @@ async function openPromotions(promotions) {
     return all.filter((one) => one?.you).map(briefly);
 }
 
-function promotionLine({id, kind, to, state, short: why}) {
+function promotionLine({id, kind, to, state, withdraws, short: why}) {
+    const what = withdraws ? 'withdrawal from' : kind === 'rollback' ? 'rollback of' : 'promotion to';
+
     return h('p', {class: 'lead'}, h('b', {}, promotionMark(state)), ' ',
-        link(address('promotion', id), `${kind === 'rollback' ? 'rollback of' : 'promotion to'} ${to}`),
+        link(address('promotion', id), `${what} ${to}`),
         why && `: ${why}`);
 }
 

@@ -2,7 +2,7 @@
 
 import {address} from './addresses.js';
 import {get, optional, part} from './calls.js';
-import {decision, drawChanges, firstReason, gateList, isClosed, loadChanges, namesOf, resultMark,
+import {decision, drawChanges, firstReason, gateList, isClosed, loadChanges, resultMark,
     withoutClocks} from './changes.js';
 import {button, field, formNamed, refusalLine} from './controls.js';
 import {act, endForm, say, sentence} from './decisions.js';
@@ -16,6 +16,7 @@ import {lastName} from './references.js';
 import {serviceChanges} from './stage_diff.js';
 import {me} from './visit.js';
 import {severityMarks} from './vulnerabilities.js';
+import {isWithdrawal, promotionNames, releaseSection} from './withdrawals.js';
 
 export const HEADLINES = {
     awaiting_approval: ['wait', 'Waiting for approval'],
@@ -56,8 +57,9 @@ export const promotion = {
 
         return [
             stagePath(found.pipeline, found.to),
-            heading(found.kind === 'rollback' ? `Rollback of ${found.to}: ${namesOf(found.items)}`
-                : `${namesOf(found.items)} to ${found.to}`),
+            heading(found.kind === 'rollback'
+                ? `${isWithdrawal(found) ? 'Withdrawal from' : 'Rollback of'} ${found.to}: ${promotionNames(found)}`
+                : `${promotionNames(found)} to ${found.to}`),
             h('p', {class: 'lead'}, h('b', {}, promotionMark(found.state)), why && `: ${why}`),
             h('p', {class: 'soft'}, found.reason && `${found.reason} · `, 'requested by ', found.requester,
                 found.you?.owns_requester ? ' (an account that belongs to you) ' : ' ',
@@ -65,6 +67,7 @@ export const promotion = {
             services && serviceChanges(services, place),
             h('div', {class: 'columns'},
                 h('div', {},
+                    releaseSection(found, found.to),
                     drawChanges(`${isOpen ? 'What changes' : 'Requested changes'} in ${found.to}`, changes,
                         found.items, !isOpen),
                     isOpen && drawLinkedChanges(found.others)),

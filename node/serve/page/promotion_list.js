@@ -2,11 +2,12 @@
 
 import {address, link} from './addresses.js';
 import {get} from './calls.js';
-import {firstReason, namesOf} from './changes.js';
+import {firstReason} from './changes.js';
 import {choice, field, form} from './controls.js';
 import {empty, h, nextPage, section, table} from './elements.js';
 import {ago} from './formats.js';
 import {HEADLINES, promotionMark} from './promotion.js';
+import {isWithdrawal, promotionNames} from './withdrawals.js';
 
 const PROMOTIONS_LISTED = 50; /* On one page. */
 
@@ -17,8 +18,9 @@ const PROMOTIONS_LISTED = 50; /* On one page. */
 export async function loadPromotionList(pipeline, {stage, state, since, last}) {
     const page = await get('promotions', {pipeline, stage, state, since, last, order: 'newest', n: PROMOTIONS_LISTED});
 
-    return {last: page.last, rows: page.promotions.map(({id, kind, to, state: now, items, reason, requester, created,
-        you, gates}) => ({id, kind, to, state: now, what: namesOf(items), reason, requester, created,
+    return {last: page.last, rows: page.promotions.map(({id, kind, to, state: now, reason, requester, created,
+        you, gates, ...found}) => ({id, to, state: now, reason, requester, created,
+        what: [isWithdrawal(found) ? 'Withdrawal of ' : kind === 'rollback' && 'Rollback to ', promotionNames(found)],
         why: you && firstReason(gates ?? [])}))};
 }
 
@@ -44,8 +46,8 @@ export function drawPromotionList({pipeline, stages}, {rows, last}, {view, rest,
         nextPage({view, rest, query}, last));
 }
 
-function promotionCells({id, kind, to, state, what, why, reason, requester, created}) {
-    return [link(address('promotion', id), kind === 'rollback' && 'Rollback to ', what), to,
+function promotionCells({id, to, state, what, why, reason, requester, created}) {
+    return [link(address('promotion', id), what), to,
         [promotionMark(state), why && h('div', {}, h('small', {}, why))], reason,
         [ago(created), ' ago by ', requester]];
 }

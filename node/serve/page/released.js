@@ -2,12 +2,13 @@
 
 import {address, link} from './addresses.js';
 import {get, part} from './calls.js';
-import {namesOf} from './changes.js';
 import {h} from './elements.js';
+import {isWithdrawal, promotionNames} from './withdrawals.js';
 
 function releasedEntry({promotion, waits_for: waits}) {
-    return h('li', {}, promotion ? [link(address('promotion', promotion.id), namesOf(promotion.items)),
-        promotion.kind === 'rollback' ? ' back to ' : ' to ', promotion.to, ', requested by ', promotion.requester,
+    return h('li', {}, promotion ? [link(address('promotion', promotion.id), promotionNames(promotion)),
+        isWithdrawal(promotion) ? ' out of ' : promotion.kind === 'rollback' ? ' back to ' : ' to ',
+        promotion.to, ', requested by ', promotion.requester,
         waits.length > 0 && ` (not passed: ${waits.join(', ')})`] : 'A promotion that you may not see');
 }
 

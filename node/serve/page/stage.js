@@ -5,17 +5,17 @@ import {askToHold, liftButton, someNames} from './actions.js';
 import {address, link} from './addresses.js';
 import {frozen} from './board.js';
 import {get, part} from './calls.js';
-import {namesOf} from './changes.js';
 import {button, field, filterField, form} from './controls.js';
 import {empty, facts, h, heading, mark, nextPage, path, section, table} from './elements.js';
-import {ago, code, fromLocalTime, localTime} from './formats.js';
+import {ago, code, count, fromLocalTime, localTime} from './formats.js';
 import {stagesAfter} from './image.js';
 import {overrideText} from './promotion.js';
 import {isOfEvidence, lastName, splitReference} from './references.js';
 import {diffLinks} from './stage_diff.js';
 import {reportButton} from './stage_report.js';
-import {channelLabels, tagToPromote, versionLines, versionName} from './versions.js';
+import {channelLabels, currentRelease, otherReleases, tagToPromote, versionLines, versionName} from './versions.js';
 import {me} from './visit.js';
+import {promotionNames} from './withdrawals.js';
 
 const REVISIONS_SHOWN = 30;
 
@@ -71,28 +71,29 @@ export const stage = {
 
 /* --- its images ------------------------------------------------------------------------------------------------ */
 
-/* Rows of {repository, mayPromote} with their newest tag, newest first, and the mark for the next page. Repositories
- * without a tagged image have only these two. */
+/* Rows of {repository, mayPromote} with their leading release, newest first, and the mark for the next page.
+ * Repositories without a tagged image have only these two. */
 async function imagesNow(pipeline, name, q, after) {
     const {repositories, last} = await get('repositories',
         {pipeline, stage: name, q, order: 'newest', n: 50, last: after});
 
     return {
-        rows: repositories.map((one) => ({repository: one.name, mayPromote: one.may_promote, ...one.newest})),
+        rows: repositories.map((one) => ({repository: one.name, mayPromote: one.may_promote, ...currentRelease(one),
+            current_releases: one.current_releases, is_incomplete: one.is_incomplete})),
         last
     };
 }
 
 const TARGETS_COMPARED = 100;
 
-/* Adds "arrived" to a next stage: the repositories among rows whose newest image is already there. */
+/* Adds "arrived" to a next stage: the repositories among rows whose leading release is already there. */
 async function withArrived({pipeline, stage: to, targetOf}, rows) {
     const {repositories} = rows.some((row) => row.mayPromote)
         ? await get('repositories', {pipeline, stage: to, order: 'newest', n: TARGETS_COMPARED}) : {repositories: []};
     const hasArrived = ({repository: name, digest}) => {
-        const newest = repositories.find((one) => one.name === targetOf(name))?.newest;
+        const leader = currentRelease(repositories.find((one) => one.name === targetOf(name)));
 
-        return newest && [newest, ...newest.channels ?? []].some((one) => one.digest === digest);
+        return leader && [leader, ...leader.channels ?? []].some((one) => one.digest === digest);
     };
 
     return {pipeline, stage: to, arrived: rows.filter(hasArrived).map((row) => row.repository)};
@@ -102,7 +103,8 @@ const THEN_SHOWN = 500;
 
 /* The images at an earlier time. The API has no times for these tags, but the history next to them has. */
 async function imagesThen(route, pipeline, at) {
-    const {images: all} = await get(`${route}/lock`, {pipeline, at, versions: true, n: THEN_SHOWN + 1});
+    const {images: all} = await get(`${route}/lock`,
+        {pipeline, at, leading: true, versions: true, n: THEN_SHOWN + 1});
 
     return {
         rows: all.slice(0, THEN_SHOWN),
@@ -119,13 +121,15 @@ function noImages({query}) {
 /* next: the stages to which its images can be promoted. rollbackPath: "PIPELINE/STAGE", or false for no link. */
 function stageRow(row, next, rollbackPath) {
     const {repository: name, mayPromote, since, by} = row, tag = tagToPromote(row);
-    const asks = mayPromote && tag && next.map(({pipeline, stage: to, arrived}) => h('div', {}, arrived.includes(name)
+    const isOffered = mayPromote && tag && row.state !== 'withdrawn';
+    const asks = isOffered && next.map(({pipeline, stage: to, arrived}) => h('div', {}, arrived.includes(name)
         ? h('small', {}, `Already in ${to}`)
         : h('a', {class: 'ask', href: address('ask', `${pipeline}/${to}/${name}:${tag}`)}, `Promote to ${to}`)));
     const wayBack = rollbackPath && h('div', {},
         h('a', {class: 'ask', href: address('rollback', rollbackPath, {repository: name})}, 'Roll back'));
 
-    return [link(address('repository', name), lastName(name)), tag && [versionLines(name, row), asks, wayBack],
+    return [link(address('repository', name), lastName(name)),
+        tag && [versionLines(name, row), otherReleases(row), asks, wayBack],
         since && [ago(since), ' ago by ', by]];
 }
 
@@ -146,7 +150,7 @@ function revisionTable(place, revisions) {
 }
 
 /* "web 1.4.2", with the channels that moved to it. moved: {"prod/shop/web:stable": {to, version}, ...}. */
-function movedImages({promotion: id, kind, moved}) {
+function movedImages({promotion: id, kind, moved, withdrawn = [], deleted_tags: deleted = []}) {
     const images = new Map(); /* The channels of each, by its name. */
 
     for (const [reference, {to: digest, version}] of Object.entries(moved)) {
@@ -159,10 +163,15 @@ function movedImages({promotion: id, kind, moved}) {
     }
     /** @type {any[][]} */
     const shown = images.size > 0 ? [...images].slice(0, 3) : [['attachments', []]];
+    const leaving = [withdrawn.length > 0 && `withdrew ${promotionNames({items: [], withdrawn})}`,
+        deleted.length > 0 && `deleted ${count(deleted.length, 'tag')}`].filter(Boolean).join(' and ');
 
+    if (images.size === 0 && leaving) {
+        return [mark('wait', 'rollback'), ' ', link(address('promotion', id), leaving)];
+    }
     return [kind === 'rollback' && [mark('wait', 'rollback'), ' back to '], shown.map(([name, channels], i) =>
         [i > 0 && h('br', {}), link(address('promotion', id), name), channelLabels(channels)]),
-    images.size > 3 && ` and ${images.size - 3} more`];
+    images.size > 3 && ` and ${images.size - 3} more`, leaving && `, ${leaving}`];
 }
 
 function peopleBehind({approvals = [], overrides = []}) {
@@ -193,7 +202,7 @@ function concerns(hold, pipeline, name) {
 function askToFreeze(pipeline, name) {
     const preview = async () => {
         const {promotions, last} = await get('promotions', {pipeline, state: 'open', n: 1000});
-        const waiting = promotions.filter((one) => one.to === name).map((one) => namesOf(one.items));
+        const waiting = promotions.filter((one) => one.to === name).map(promotionNames);
 
         return [
             h('p', {}, `Nothing is promoted or imported into ${name} while it is frozen. Pulls still work.`),

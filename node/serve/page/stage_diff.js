@@ -10,6 +10,7 @@ import {sourcesOf} from './gates.js';
 import {imageAddress} from './references.js';
 import {versionName} from './versions.js';
 import {findingName, SEVERITIES, severitiesIn, severityMarks} from './vulnerabilities.js';
+import {releaseSection} from './withdrawals.js';
 
 /* --- the rows -------------------------------------------------------------------------------------------------- */
 
@@ -218,9 +219,10 @@ export const askAll = {
             top,
             [request, ...further].map((one) => drawStage(one.changes)),
             h('div', {class: 'columns'},
-                h('div', {}, section('Tags that are set', h('ul', {class: 'names'},
-                    rows.flatMap((row) => itemsOfServices([row], chosen).map(({tags}) =>
-                        h('li', {}, h('b', {}, row.name), `: ${tags.join(', ')}`)))))),
+                h('div', {}, [request, ...further].map((one) => one.plan && releaseSection(one.plan, one.to)),
+                    section('Tags that are set', h('ul', {class: 'names'},
+                        rows.flatMap((row) => itemsOfServices([row], chosen).map(({tags}) =>
+                            h('li', {}, h('b', {}, row.name), `: ${tags.join(', ')}`)))))),
                 requestColumn(request, place, (channels) => itemsOfServices(rows, channels)))
         ];
     }

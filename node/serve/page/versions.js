@@ -3,7 +3,7 @@
 
 import {link} from './addresses.js';
 import {h, mark} from './elements.js';
-import {short} from './formats.js';
+import {count, short} from './formats.js';
 import {imageAddress} from './references.js';
 
 /* A node of an earlier release names no versions; then the tag has to do. */
@@ -28,7 +28,8 @@ export function versionLines(repository, newest, beside) {
         const own = tags.filter((one) => one.digest === digest), name = versionName(own[0]);
 
         return h('div', {class: 'now'}, link(imageAddress(repository, digest), name),
-            channelLabels([...new Set(own.map((one) => one.tag))].filter((tag) => tag !== name)), i === 0 && beside);
+            channelLabels([...new Set(own.map((one) => one.tag))].filter((tag) => tag !== name)),
+            own[0].state === 'withdrawn' && [' ', mark('bad', 'withdrawn')], i === 0 && beside);
     });
 }
 
@@ -64,7 +65,14 @@ export function channelsBehind(item, items, channels) {
     return channels.filter(({tag, digest}) => digest !== item.digest && !set.includes(tag));
 }
 
-/* The release that a cell of the board stands for. After a hotfix of an older version, that is not its newest tag. */
+/* The leading release in a cell of the board or a row of GET /repositories. After a backport or a rollback, that is not
+ * the image of its newest tag. */
 export function currentRelease(cell) {
     return cell?.current ?? cell?.newest;
+}
+
+/* Counts the current releases beside the leading one. */
+export function otherReleases({current_releases: n, is_incomplete: isIncomplete}) {
+    return (n > 1 || isIncomplete) && h('div', {}, h('small', {},
+        n > 1 && count(n - 1, 'other current release'), isIncomplete && ' (the list of releases is incomplete)'));
 }

@@ -1,0 +1,142 @@
+/* The states of releases, what promotions do to them, and the button that withdraws one. */
+
+import {address, link} from './addresses.js';
+import {sendRequest, TAGS_MOST, tryOut} from './ask.js';
+import {gateList, namesOf} from './changes.js';
+import {button, field} from './controls.js';
+import {orRefusal} from './decisions.js';
+import {confirmAction} from './dialog.js';
+import {h, mark, section} from './elements.js';
+import {code, short} from './formats.js';
+import {imageAddress, isOfEvidence} from './references.js';
+
+/* --- states ---------------------------------------------------------------------------------------------------- */
+
+const RELEASE_MARKS = {current: 'good', replaced: 'place', withdrawn: 'bad'};
+
+/**
+ * A line for each stage in which an image is or was a release.
+ * @param {any[]} releases of GET /digests/{digest}
+ */
+export function releaseStates(releases) {
+    return releases.length > 0 && section('Releases', h('ul', {class: 'list releases'}, releases.map(
+        ({repository: name, state, summary, promotion: id, revision}) => h('li', {}, mark(RELEASE_MARKS[state], state),
+            h('div', {}, h('b', {}, name), `: ${summary}`,
+                revision && [' since ', link(address('promotion', id), `revision ${revision}`)])))));
+}
+
+/* --- promotions ------------------------------------------------------------------------------------------------ */
+
+/**
+ * Whether a promotion only takes something out of its stage.
+ * @param {any} promotion
+ */
+export function isWithdrawal({items, withdrawn}) {
+    return items.length === 0 && withdrawn !== undefined;
+}
+
+/**
+ * The images that a promotion brings, or else those that it withdraws or whose tags it deletes.
+ * @param {any} promotion
+ */
+export function promotionNames({items, withdrawn = [], deleted_tags: deleted = []}) {
+    return namesOf(items.length > 0 ? items : (withdrawn.length > 0 ? withdrawn : deleted)
+        .map(({repository: repo, digest, version, tag}) => ({repo, digest, version: version ?? tag, tags: []})));
+}
+
+/**
+ * What a promotion or a dry run withdraws and deletes, and which releases are current afterwards.
+ * @param {any} plan
+ */
+export function releaseEffects({releases = [], withdrawn = [], deleted_tags: deleted = [], stops = []}) {
+    const lines = [
+        ...withdrawn.map(({repository: name, digest, version}) => h('li', {class: 'bad'}, 'Withdraws ', code(name), ' ',
+            link(imageAddress(name, digest), version ?? short(digest)))),
+        ...deleted.map(({repository: name, tag}) =>
+            h('li', {class: 'bad'}, 'Deletes the tag ', code(`${name}:${tag}`))),
+        ...releases.map(({repository: name, summary}) => h('li', {}, code(name), `: ${summary}`)),
+        ...stops.map((id) => h('li', {class: 'wait'}, 'Stops ', link(address('promotion', id), 'an open promotion'),
+            ' of a withdrawn release'))];
+    const keepsVersion = withdrawn.some(({repository: name, version}) => /^v?\d+(\.|-|$)/.test(version ?? '') &&
+        !deleted.some((one) => one.repository === name && one.tag === version));
+
+    return lines.length > 0 && [h('ul', {class: 'effects'}, lines),
+        keepsVersion && h('p', {class: 'after wait'}, 'A withdrawn release keeps its tags unless they are deleted, so ',
+            'Flux and Argo CD Image Updater keep selecting its version if that is the highest.')];
+}
+
+/**
+ * The same as a section; nothing if the node runs an earlier version.
+ * @param {any} plan
+ * @param {string} stage
+ */
+export function releaseSection(plan, stage) {
+    const effects = releaseEffects(plan);
+
+    return effects && section(`Releases in ${stage}`, effects);
+}
+
+/* --- withdrawing ----------------------------------------------------------------------------------------------- */
+
+/**
+ * The entries of a request's "withdraw" for one image. It needs several if it has many tags.
+ * @param {string} repo
+ * @param {string} digest
+ * @param {string[]} tags those to delete
+ */
+export function withdrawEntries(repo, digest, tags) {
+    return Array.from({length: Math.max(1, Math.ceil(tags.length / TAGS_MOST))}, (_, i) =>
+        ({repo, digest, delete_tags: tags.slice(i * TAGS_MOST, (i + 1) * TAGS_MOST)}));
+}
+
+/**
+ * It is offered while the image has a tag in a stage that is promoted to, and the reader may promote there.
+ * @param {any} known GET /digests/{digest}
+ * @param {any} about the repository's entry of GET /repositories, or null
+ * @param {any[]} pipelines
+ */
+export function withdrawButton(known, about, pipelines) {
+    const release = about?.may_promote && known.releases?.find((one) => one.repository === about.name);
+    const rules = release && pipelines.find(({name}) => name === release.pipeline)?.document.stages
+        .find(({name}) => name === release.stage);
+    const tags = known.residence.filter((one) => one.repository === about?.name && one.to === null &&
+        !isOfEvidence(one.tag)).map(({tag}) => tag);
+
+    return rules?.from && tags.length > 0 &&
+        button(release.state === 'withdrawn' ? 'Delete its tags' : 'Withdraw',
+            () => askToWithdraw(release, known.digest, tags), 'danger');
+}
+
+function askToWithdraw({repository: name, pipeline, stage: to, state}, digest, tags) {
+    const isWithdrawn = state === 'withdrawn', result = h('div', {});
+    const tick = h('input', {type: 'checkbox', name: 'delete_tags', checked: isWithdrawn, required: isWithdrawn});
+    const request = () =>
+        ({pipeline, to, kind: 'rollback', withdraw: withdrawEntries(name, digest, tick.checked ? tags : [])});
+    const show = (plan) => result.replaceChildren(h('div', {},
+        plan.problem ? h('p', {class: 'bad'}, plan.problem) : [releaseEffects(plan), gateList(plan.gates)]));
+    /* An answer is dropped if the reader has changed the check box again meanwhile. */
+    const onchange = async () => {
+        const wasChecked = tick.checked, plan = await orRefusal(tryOut(request()));
+
+        if (tick.checked === wasChecked) {
+            show(plan);
+        }
+    };
+    const preview = async () => {
+        show(await tryOut(request()));
+        return [h('p', {}, 'A withdrawn release is not current, and goes to no later stage until somebody promotes it ',
+            `to ${to} again. No earlier release comes back.`), result];
+    };
+
+    confirmAction({
+        title: isWithdrawn ? 'Delete the tags of this withdrawn release?' : `Withdraw this release from ${to}?`,
+        preview,
+        fields: [h('label', {class: 'tick', onchange}, tick, `Delete its tags: ${tags.join(', ')}`),
+            h('p', {class: 'soft'}, 'Pods that name a deleted tag cannot pull it, and no other image can get a ',
+                'deleted version.'),
+            field('Reason (shown to the approvers)', {name: 'reason', required: true, maxlength: 1000})],
+        verb: isWithdrawn ? 'Delete the tags' : `Withdraw from ${to}`,
+        isDestructive: true,
+        action: ({reason}) => sendRequest({...request(), reason})
+    });
+}
