@@ -246,3 +246,55 @@ def test_a_difference_goes_to_the_regions_that_need_it_and_the_list_finds_it(sho
     page.go("#/board/world?tab=promotions&stage=eu", "tbody tr", "Done")
     assert page.texts("td[data-head=stage]") == ["eu"]
     page.go("#/board/world?tab=promotions&since=2099-01-01", ".empty", "No promotions to show")
+
+
+def approve_shown(shop, page):
+    promotion = page.script("return location.hash").split("/")[-1]
+    shop.approve(promotion, "alice")
+    shop.approve(promotion, "bob")
+    shop.until_committed(promotion)
+
+
+@pytest.mark.slow
+def test_a_mistyped_version_is_withdrawn(shop, open_browser):
+    typo = shop.bring("fax", "15.0.0")
+    page = page_as(shop, open_browser, "admin")
+    page.go(f"#/image/prod/shop/fax@{typo}", ".releases", "prod/shop/fax: current and leading since revision")
+    page.press("main button", "Withdraw")
+    page.until("dialog .refusal", "ollback")
+    shop.bring("fax", "1.5.0")
+    page.go("#/board/shop?q=fax", "td", "1 other current release")
+    page.go(f"#/image/prod/shop/fax@{typo}", ".releases")
+    page.press("main button", "Withdraw")
+    page.until("dialog", "Flux and Argo CD Image Updater")
+    page.until("dialog .effects", "1.5.0 leads afterwards")
+    assert not page.problems(axe())
+    page.press("dialog [name=delete_tags]")
+    page.until("dialog .effects", "Deletes the tag prod/shop/fax:15.0.0")
+    assert "Flux" not in page.text("dialog")
+    page.fill("reason", "meant 1.5.0", "dialog")
+    page.press("dialog button.main", "Withdraw from prod")
+    page.until("h1", "Withdrawal from prod: fax 15.0.0")
+    page.until("main .effects", "Deletes the tag prod/shop/fax:15.0.0")
+    page.go("#/board/shop?q=fax", ".coming", "withdraws 15.0.0 and deletes 1 tag")
+    page.press(".coming")
+    page.until("h1", "Withdrawal from prod")
+    approve_shown(shop, page)
+    page.go(f"#/image/prod/shop/fax@{typo}", ".releases", "withdrawn on request")
+    page.go("#/stage/shop/prod", "tbody tr", "withdrew fax")
+
+
+@pytest.mark.slow
+def test_commit_tags_go_back(shop, open_browser):
+    for tag in ("9fc0a1b", "0a1b2c3"):
+        shop.bring("sms", tag)
+    page = page_as(shop, open_browser, "admin")
+    page.go("#/rollback/shop/prod?repository=prod/shop/sms", ".effects", "Withdraws prod/shop/sms 0a1b2c3")
+    page.press("a", "Also delete the newer tags")
+    page.until(".effects", "Deletes the tag prod/shop/sms:0a1b2c3")
+    page.press("a", "Keep the newer tags")
+    page.until_gone(".effects", "Deletes")
+    page.press("button", "Roll back prod/shop/sms")
+    page.until("h1", "Rollback of prod: sms 9fc0a1b")
+    approve_shown(shop, page)
+    page.go("#/stage/shop/prod?q=sms", ".now", "9fc0a1b")

@@ -1,0 +1,193 @@
+"""The lockfile, the board, the list of current images, plans and `show` commands all describe the same releases."""
+import json
+import re
+
+import pytest
+
+from pipelines import new_approver
+from test_cli_releases import Shop
+from test_history import stage_of
+
+
+class Story(Shop):
+    """A stage with the service web. An image is named by its tags, joined with `+`, and the first one decides it."""
+
+    def __init__(self, cluster, run, **how):
+        super().__init__(cluster, run, **how)
+        self.web, self.names = f"{self.prod}/web", {}
+
+    def promote(self, tags, *more, code=0):
+        first = tags.split("+")[0]
+        self.names[self.push("web", first)] = first
+        options = [word for tag in tags.split("+") for word in ("--tag", tag)]
+        return self("promote", f"{self.dev}/web:{first}", *options, *more, code=code).stdout
+
+    def tell(self, steps):
+        for step in steps.split():
+            if step == "rollback":
+                self("rollback", self.web, "--wait", "1m")
+            elif step.startswith("-"):
+                self("image", "withdraw", f"{self.web}:{step[1:]}", "--wait", "1m")
+            else:
+                self.promote(step, "--wait", "1m")
+
+    def get(self, path):
+        answer = self.cluster.call(1, f"/api/v1/{path}pipeline={self.name}")
+        assert answer.status == 200, answer
+        return answer.json()
+
+    def pinned(self, *options):
+        """The pinned image and the warnings, which are the same in JSON and beside a text format."""
+        lock = self.json("stage", "lockfile", self.prod, *options)
+        done = self("stage", "lockfile", self.prod, "--format", "env", *options)
+        assert re.fullmatch("".join(f'WEB_IMAGE="\\S+@{one["digest"]}"\n' for one in lock["images"]), done.stdout)
+        assert done.stderr.count("warning") == len(lock["warnings"]), done
+        return [self.names[one["digest"]] for one in lock["images"]] + [one["code"] for one in lock["warnings"]]
+
+    def cell(self):
+        return self.get("board?")["images"][0]["cells"][1]
+
+    def checked(self):
+        return {self.names[one["digest"]] for one in self.get(f"environments/{self.prod}/images?")["images"]}
+
+    def states(self, *options):
+        tags = self.json("stage", "show", self.prod, *options)["repositories"][0]["tags"]
+        return {self.names[one["digest"]]: (one["release"]["summary"], one["release"]["revision"]) for one in tags}
+
+
+@pytest.fixture
+def story(cluster, run):
+    return Story(cluster, run)
+
+
+def slow(*values):
+    return pytest.param(*values, marks=pytest.mark.slow)
+
+
+@pytest.mark.parametrize("steps, pinned, leader, n_current, checked", [
+    ("2.0.0+stable 1.9.1", ["1.9.1", "NOT_LEADING"], "2.0.0", 2, "2.0.0 1.9.1"),
+    slow("9fc0a1b 0a1b2c3 rollback", ["9fc0a1b"], "9fc0a1b", 1, "9fc0a1b"),
+    slow("1.0.0+stable 1.1.0+stable 1.0.0+stable", ["1.0.0"], "1.0.0", 1, "1.0.0 1.1.0"),
+    slow("1.0.0+stable 1.1.0+stable rollback", ["1.0.0"], "1.0.0", 1, "1.0.0"),
+    slow("1.8.0+1.8+1 1.9.1+1.9+1 2.0.0+2.0+2", ["2.0.0"], "2.0.0", 2, "2.0.0 1.9.1"),
+    slow("1.8.0 1.9.0+stable 2.0.0-rc.1+next 2.0.0-rc.2+next", ["2.0.0-rc.2"], "2.0.0-rc.2", 2, "1.9.0 2.0.0-rc.2"),
+    slow("1.2.3 1.2.3-slim", ["1.2.3-slim", "NOT_LEADING"], "1.2.3", 2, "1.2.3 1.2.3-slim"),
+    slow("15.0.0+edge 1.5.0 -15.0.0", ["1.5.0"], "1.5.0", 1, "1.5.0 15.0.0"),
+    slow("15.0.0 1.5.0 -15.0.0", ["1.5.0"], "1.5.0", 1, "1.5.0")])
+def test_the_views_agree(story, steps, pinned, leader, n_current, checked):
+    story.tell(steps)
+    cell = story.cell()
+    assert (story.names[cell.get("current", cell["newest"])["digest"]], cell["current_releases"]) == (leader, n_current)
+    assert story.pinned() == pinned
+    assert story.pinned("--leading") == [leader]
+    assert story.checked() == set(checked.split())
+
+
+@pytest.mark.slow
+def test_an_earlier_lockfile_has_the_releases_of_its_revision(story):
+    story.tell("2.0.0+stable 1.9.1 2.1.0")
+    assert story.pinned("--revision", "2") == ["1.9.1", "NOT_LEADING"]
+    assert story.pinned("--revision", "2", "--leading") == story.pinned("--tag", "stable") == ["2.0.0"]
+    assert "not both" in story("stage", "lockfile", story.prod, "--leading", "--tag", "stable", code=64).stderr
+    for query in ("leading=true&tag=stable", "leading=1"):
+        path = f"/api/v1/environments/{story.prod}/lock?pipeline={story.name}&{query}"
+        assert story.cluster.call(1, path).status == 400
+
+
+@pytest.mark.slow
+def test_a_service_stays_pinned_until_its_tags_are_deleted(story):
+    story.release("api", "1.0.0")
+    story.tell("1.0.0")
+    story("rollback", story.web, "--wait", "1m")
+    lock = story.json("stage", "lockfile", story.prod)
+    assert [one["name"] for one in lock["images"]] == ["api", "web"]
+    assert [(one["repository"], one["code"]) for one in lock["warnings"]] == [(story.web, "WITHDRAWN")]
+    story("image", "withdraw", story.web, "--delete-tags", "--wait", "1m")
+    assert [one["name"] for one in story.json("stage", "lockfile", story.prod)["images"]] == ["api"]
+    assert story.get(f"environments/{story.prod}/images?")["totals"]["images"] == 1
+
+
+@pytest.mark.parametrize("knows_json, reason", [(False, "ignores --leading"), (True, "different leaders")])
+def test_a_node_that_ignores_leading_fails_the_command(run, knows_json, reason):
+    """Behind a load balancer, only the request for the text may reach an earlier version."""
+    def answer(query):
+        if query["format"] == "env":
+            return 'WEB_IMAGE="prod/web@sha256:191"\n'
+        return {"images": [{"repository": "prod/web", "digest": "sha256:200"}], **({"leading": True} if knows_json else {})}
+
+    with stage_of(answer) as url:
+        done = run("stage", "lockfile", "prod", "--pipeline", "shop", "--leading", "--format", "env", "--server", url)
+    assert (done.returncode, done.stdout) == (1, "") and reason in done.stderr, done
+
+
+@pytest.mark.slow
+def test_too_many_channels_are_reported_and_all_checked(story):
+    for number in range(65):
+        story.push("web", "".join(chr(ord("g") + int(digit)) for digit in str(number)))
+    done = story("image", "list", "--stage", story.dev, "-o", "json")
+    assert len(json.loads(done.stdout)["images"]) == 65 and "incomplete for 1 repository" in done.stderr, done.stderr
+    assert story.get("board?")["images"][0]["cells"][0]["is_incomplete"]
+
+
+@pytest.mark.slow
+def test_a_plan_says_what_it_replaces_before_and_after_its_commit(story):
+    for tags, sentence in (
+            ("1.4.0+stable", "1.4.0 becomes the only current release"),
+            ("1.4.1+stable", "1.4.1 replaces 1.4.0"),
+            ("15.0.0", "15.0.0 succeeds 1.4.1, which stays current because of a channel"),
+            ("1.5.0+stable", "1.5.0 replaces 1.4.1, and stands beside 15.0.0, which still leads"),
+            ("9fc0a1b", "9fc0a1b stands beside 15.0.0 and 1.5.0"),
+            ("0a1b2c3", "0a1b2c3 replaces 9fc0a1b, and stands beside 15.0.0 and 1.5.0")):
+        for option in (("--dry-run",), ("--wait", "1m")):
+            assert f"{story.web}: {sentence}\n" in story.promote(tags, *option)
+    assert "do not change, and 0a1b2c3 still leads" in story.promote("0a1b2c3", "--dry-run")
+    second = story.json("stage", "history", story.prod)["revisions"][-2]["promotion"]
+    assert story.json("promotion", "show", second)["releases"][0]["summary"] == "1.4.1 replaces 1.4.0"
+
+
+@pytest.mark.slow
+def test_only_who_may_see_the_target_learns_its_releases(story):
+    story.tell("15.0.0 1.5.0")
+    login = ("dev" + story.name, "a long enough password")
+    assert story.cluster.call(1, f"/api/v1/users/{login[0]}", "PUT", {"password": login[1], "bindings": [
+        {"actions": ["pull"], "repositories": f"{story.dev}/*"}]}).status == 201
+    last = story.json("stage", "history", story.prod)["revisions"][0]["promotion"]
+    assert "15.0.0" in story("promotion", "show", last, "-o", "json").stdout
+    assert "15.0.0" not in story("promotion", "show", last, "-o", "json", user=login).stdout
+    assert story.web not in str(story.json("image", "show", f"{story.dev}/web:1.5.0", user=login)["releases"])
+
+
+@pytest.mark.slow
+def test_each_state_has_its_reason_and_revision(story):
+    story.tell("1.0.0 1.1.0+stable 2.0.0 1.9.0 15.0.0-alpine -15.0.0-alpine 2.1.0 rollback")
+    assert story.states() == {
+        "1.0.0": ("replaced by 1.1.0", 2), "1.1.0": ("current because of the tag stable", 2),
+        "2.0.0": ("current and leading", 8), "1.9.0": ("current beside 2.0.0", 4),
+        "15.0.0-alpine": ("withdrawn on request", 6), "2.1.0": ("withdrawn by a rollback", 8)}
+    assert story.states("--revision", "7")["2.0.0"] == ("replaced by 2.1.0", 7)
+    shown = story("image", "show", f"{story.web}:1.0.0").stdout
+    assert f"release in {story.web}: replaced by 1.1.0 (revision 2)\n" in shown, shown
+    piped = story("stage", "show", story.prod)
+    assert piped.stdout.split("\n")[0].split() == ["REPOSITORY", "TAG", "DIGEST", "SINCE"]
+    assert f"{story.web}:2.1.0 was withdrawn by a rollback (revision 8)" in piped.stderr
+    assert "withdrawn" in "".join(story.at_terminal("stage", "show", story.prod))
+    assert f"withdrew {story.web}:15.0.0-alpine" in story("stage", "history", story.prod).stdout
+
+
+@pytest.mark.slow
+def test_an_approver_sees_what_leaves(cluster, run):
+    story = Story(cluster, run, gates=[{"id": "4eyes", "type": "approvals", "rules": [{"min": 1}]}])
+    ann = new_approver(cluster, "ann" + story.name, f"*{story.name}/**")
+    for tag in ("15.0.0", "1.5.0"):
+        story.promote(tag, code=3)
+        story("approve", f"{story.web}:{tag}", "--wait", "1m", user=ann)
+    asked = story("image", "withdraw", f"{story.web}:15.0.0", "--delete-tags", code=3).stdout
+    assert f"{story.web}:15.0.0 withdrawal" in story("promotion", "list", "--pipeline", story.name).stdout
+    coming, = story.cell()["promotions"]
+    assert (coming["tags"], coming["withdrawn"][0]["version"], coming["deleted_tags"][0]["tag"]) == \
+        ([], "15.0.0", "15.0.0")
+    for shown in (asked, story("why", f"{story.web}:15.0.0", code=3).stdout,
+                  story("approve", coming["id"], "--wait", "1m", user=ann).stdout):
+        for line in (f"withdraws {story.web} 15.0.0 (sha256:", f"deletes the tag {story.web}:15.0.0\n",
+                     f"{story.web}: 1.5.0 leads afterwards\n"):
+            assert line in shown, shown
