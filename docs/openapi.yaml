@@ -4332,6 +4332,9 @@ paths:
                         tags: {type: integer, description: Including the tags of attachments}
                         bytes: {type: integer, description: "The size of its content, including content shared with other repositories"}
                         newest: {allOf: [{$ref: '#/components/schemas/NewestTag'}], nullable: true}
+                        current: {allOf: [{$ref: '#/components/schemas/NewestTag'}], description: 'As in a cell of the board. This and the next two are present for a promotion-only stage, and for the stage in the query'}
+                        current_releases: {type: integer}
+                        is_incomplete: {type: boolean}
                         pipeline: {type: string, nullable: true}
                         stage: {type: string, nullable: true}
                         may_promote: {type: boolean, description: Whether the caller can request promotions of its images}
@@ -5018,7 +5021,7 @@ paths:
         - {name: at, in: query, schema: {$ref: '#/components/schemas/PastTime'}}
         - {name: changed, in: query, schema: {type: boolean}, description: Only tags that now point to another image or have been deleted}
         - {name: repository, in: query, schema: {type: string}, description: Only this repository of the stage. Returns 404 if the stage has no such repository}
-        - {name: versions, in: query, schema: {type: boolean}, description: Add the version of its image to each tag}
+        - {name: versions, in: query, schema: {type: boolean}, description: 'Add the version of its image to each tag, and its state as release (the schema ReleaseState)'}
         - name: rollback
           in: query
           schema: {type: boolean}
@@ -5136,7 +5139,7 @@ paths:
     get:
       summary: List the current images of a stage, with their vulnerabilities and evidence gates
       description: >-
-        An image is current if it has its repository's newest tag or highest version, if a channel points to it, or if it has a lease.
+        These are the current releases, the highest version that is not withdrawn, and the images with a channel or a lease.
         The filters also list all unknown images. A page may be short or empty, so continue until last is null.
       operationId: listEnvironmentImages
       tags: [Stages]
@@ -5168,6 +5171,7 @@ paths:
                     required: [images, failing, unknown, unreadable, with_critical, with_high, with_medium, with_low, with_unknown]
                     properties:
                       not_checked: {type: integer, description: 'Tagged images that are not current, among the first 10000 tags of each repository'}
+                      incomplete: {type: integer, description: 'Repositories whose list of current releases is incomplete. All their tagged images are checked'}
                       severe: {type: integer, description: Images with a finding of the requested severity or higher}
                       unrated: {type: integer, description: 'With severity, the other images that have unrated findings'}
                       hidden: {type: integer, description: '1 if repositories that the caller may not pull were left out, otherwise 0'}
@@ -5229,7 +5233,8 @@ paths:
       parameters:
         - {name: pipeline, in: query, required: true, schema: {type: string}}
         - {name: format, in: query, schema: {type: string, enum: [json, env, kustomize, helm]}}
-        - {name: tag, in: query, schema: {type: string}, description: "Only images with this tag (default: the newest tag of each repository)"}
+        - {name: tag, in: query, schema: {type: string}, description: "Only images with this tag (default: the current release of each repository that entered last)"}
+        - {name: leading, in: query, schema: {type: boolean}, description: "Select the leading release of each repository. It cannot be combined with tag"}
         - {name: versions, in: query, schema: {type: boolean}, description: "Add the version of each image, by the tags that it has now"}
         - {name: charts, in: query, schema: {type: boolean, default: true}, description: "Set to false to omit Helm charts. The format helm always omits them"}
         - {name: registry, in: query, schema: {type: string}, description: "Registry for the image names (default: the Host of the request)"}
@@ -5247,6 +5252,14 @@ paths:
                 required: [pipeline, stage, revision, raft_index, registry, images]
                 properties:
                   revision: {type: integer, nullable: true, description: "The revision at the requested time, or null if it was removed from the history"}
+                  leading: {type: boolean, description: 'As requested. Versions before 0.9 ignore the parameter and omit this'}
+                  warnings:
+                    type: array
+                    description: For each pinned image that does not lead, or that is withdrawn and pinned because no other release has a tag
+                    items:
+                      type: object
+                      required: [repository, code, message]
+                      properties: {code: {type: string, enum: [NOT_LEADING, WITHDRAWN]}}
                   images:
                     type: array
                     items:
@@ -5299,6 +5312,10 @@ paths:
                 required: [digest, size, repositories, residence, promotions, statuses, holds, evidence, origins, followed]
                 properties:
                   is_complete: {type: boolean, description: False if there are too many tags or repositories to list}
+                  releases:
+                    type: array
+                    description: Its state in each repository of a stage where it has or had a tag
+                    items: {allOf: [{$ref: '#/components/schemas/ReleaseState'}, {type: object, required: [repository, pipeline, stage]}]}
                   leases:
                     type: array
                     description: Where it runs, or for an index one of its platforms; at most 1,000
@@ -6659,6 +6676,7 @@ components:
         gates: {type: array, items: {$ref: '#/components/schemas/Gate'}}
         revision: {type: integer}
         raft_index: {type: integer}
+        releases: {type: array, description: 'What it does in each target repository that the caller may see. This is not part of the plan''s hash', items: {$ref: '#/components/schemas/ReleaseEffect'}}
         withdrawn: {type: array, description: The releases that a rollback takes out of the stage, items: {$ref: '#/components/schemas/ReleaseImage'}}
         deleted_tags: {type: array, description: The tags that a rollback deletes, items: {$ref: '#/components/schemas/ReleaseImage'}}
         stops: {type: array, description: The open promotions that its withdrawals will stop, items: {type: string}}
@@ -6840,6 +6858,34 @@ components:
         excepted: {type: integer, description: Only for added ones. How many of them exceptions cover}
         counts: {type: object, description: By severity}
         list: {type: array, items: {type: object}, description: Only for one service. The 1000 most severe}
+    ReleaseState:
+      type: object
+      required: [state, reason, summary, promotion, revision]
+      properties:
+        state: {type: string, enum: [current, replaced, withdrawn]}
+        reason: {type: string, enum: [leads, beside, channel, successor, rollback, request]}
+        summary: {type: string, description: 'The state and its reason in words, such as replaced by 1.5.0'}
+        promotion: {type: string, nullable: true, description: 'The one by which it entered, was replaced or was withdrawn; null if that is not recorded'}
+        revision: {type: integer, nullable: true, description: That of the promotion}
+    ReleaseEffect:
+      type: object
+      description: >-
+        For an open promotion or a dry run, what a commit would do now. For a committed one, what it did, if that
+        changed the releases and is still in the history
+      required: [repository, summary, entering, replaced, beside, leader]
+      properties:
+        repository: {type: string}
+        summary: {type: string, description: 'Such as 1.5.0 replaces 1.4.0'}
+        entering: {type: array, items: {$ref: '#/components/schemas/NamedRelease'}}
+        replaced: {type: array, items: {$ref: '#/components/schemas/NamedRelease'}}
+        beside: {type: array, description: The other releases that stay current, items: {$ref: '#/components/schemas/NamedRelease'}}
+        leader: {allOf: [{$ref: '#/components/schemas/NamedRelease'}], nullable: true}
+    NamedRelease:
+      type: object
+      required: [digest, name]
+      properties:
+        digest: {type: string}
+        name: {type: string, description: 'Its version, or else a tag that is no channel, or else the start of its digest'}
     NewestTag:
       type: object
       required: [tag, digest, since, by, version, has_version_tag, channels]
@@ -6850,11 +6896,10 @@ components:
         by: {type: string}
         version: {$ref: '#/components/schemas/Version'}
         has_version_tag: {type: boolean, description: Whether the version is a tag in this repository}
+        state: {type: string, enum: [current, replaced, withdrawn], description: Present together with current_releases}
         channels:
           type: array
-          description: >-
-            The channels that the stage declares, or else tags without a digit. Outside promotion-only stages, only this
-            image's channels
+          description: The repository's channels. Outside promotion-only stages, only this image's channels
           items:
             type: object
             required: [tag, digest, version]
@@ -7009,7 +7054,9 @@ components:
             properties:
               repository: {type: string}
               newest: {allOf: [{$ref: '#/components/schemas/NewestTag'}], nullable: true}
-              current: {allOf: [{$ref: '#/components/schemas/NewestTag'}], description: 'The current release, if it is not the image of the newest tag, as after a hotfix for an older release line'}
+              current: {allOf: [{$ref: '#/components/schemas/NewestTag'}], description: 'The leading release, if it is not the image of the newest tag, as after a backport or a rollback'}
+              current_releases: {type: integer, description: 'Their number, including the leader. It is absent if newest is null'}
+              is_incomplete: {type: boolean, description: The repository has more current releases or channels than are recorded}
               promotions:
                 type: array
                 description: Open promotions into this stage, most recent request first
@@ -7028,6 +7075,8 @@ components:
                     requester: {type: string}
                     since: {type: string, format: date-time}
                     waits_for_you: {type: boolean}
+                    withdrawn: {type: array, description: 'The releases that a rollback takes out of this repository. If no image enters, digest and version are those of the first that leaves', items: {type: object, required: [digest, version]}}
+                    deleted_tags: {type: array, items: {type: object, required: [digest, tag]}}
               may_promote: {type: boolean, description: Whether the caller can request promotions of its images into the next stages}
     Readme:
       type: object
