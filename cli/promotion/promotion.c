@@ -281,10 +281,12 @@ void cli_promotion_print_items(const json_t *promotion)
         print_entering(promotion);
     }
     print_leaving(promotion);
-    for (size_t i = 0; i < json_array_size(effects) && !cli_prints_as_released(); i++) {
+    for (size_t i = 0; i < json_array_size(effects); i++) {
         const json_t *effect = json_array_get(effects, i);
 
-        cli_line("%s: %s", cli_text(effect, "repository"), cli_text(effect, "summary"));
+        /* Scripts take the lines before the plan's hash for rows of the table. */
+        (cli_prints_as_released() ? cli_note : cli_line)("%s: %s", cli_text(effect, "repository"),
+                                                         cli_text(effect, "summary"));
     }
 }
 

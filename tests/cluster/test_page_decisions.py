@@ -6,6 +6,7 @@ import pytest
 
 import caisson
 import command
+from browser import axe
 from releases import login, new_waiting, page_as
 
 # Answers to reads wait until the test releases them; decisions do not.

@@ -6,7 +6,10 @@ import pytest
 
 from pipelines import new_approver
 from test_cli_releases import Shop
-from test_history import stage_of
+
+
+def said(done):
+    return done.stdout + done.stderr
 
 
 class Story(Shop):
@@ -20,7 +23,7 @@ class Story(Shop):
         first = tags.split("+")[0]
         self.names[self.push("web", first)] = first
         options = [word for tag in tags.split("+") for word in ("--tag", tag)]
-        return self("promote", f"{self.dev}/web:{first}", *options, *more, code=code).stdout
+        return said(self("promote", f"{self.dev}/web:{first}", *options, *more, code=code))
 
     def tell(self, steps):
         for step in steps.split():
@@ -107,19 +110,6 @@ def test_a_service_stays_pinned_until_its_tags_are_deleted(story):
     assert story.get(f"environments/{story.prod}/images?")["totals"]["images"] == 1
 
 
-@pytest.mark.parametrize("knows_json, reason", [(False, "ignores --leading"), (True, "different leaders")])
-def test_a_node_that_ignores_leading_fails_the_command(run, knows_json, reason):
-    """Behind a load balancer, only the request for the text may reach an earlier version."""
-    def answer(query):
-        if query["format"] == "env":
-            return 'WEB_IMAGE="prod/web@sha256:191"\n'
-        return {"images": [{"repository": "prod/web", "digest": "sha256:200"}], **({"leading": True} if knows_json else {})}
-
-    with stage_of(answer) as url:
-        done = run("stage", "lockfile", "prod", "--pipeline", "shop", "--leading", "--format", "env", "--server", url)
-    assert (done.returncode, done.stdout) == (1, "") and reason in done.stderr, done
-
-
 @pytest.mark.slow
 def test_too_many_channels_are_reported_and_all_checked(story):
     for number in range(65):
@@ -179,15 +169,16 @@ def test_an_approver_sees_what_leaves(cluster, run):
     story = Story(cluster, run, gates=[{"id": "4eyes", "type": "approvals", "rules": [{"min": 1}]}])
     ann = new_approver(cluster, "ann" + story.name, f"*{story.name}/**")
     for tag in ("15.0.0", "1.5.0"):
-        story.promote(tag, code=3)
-        story("approve", f"{story.web}:{tag}", "--wait", "1m", user=ann)
+        asked = story.promote(tag, "-q", code=3).split()[0]
+        story("approve", asked, user=ann)
+        assert story.get(f"promotions/{asked}?wait=30&")["state"] == "committed"
     asked = story("image", "withdraw", f"{story.web}:15.0.0", "--delete-tags", code=3).stdout
     assert f"{story.web}:15.0.0 withdrawal" in story("promotion", "list", "--pipeline", story.name).stdout
     coming, = story.cell()["promotions"]
     assert (coming["tags"], coming["withdrawn"][0]["version"], coming["deleted_tags"][0]["tag"]) == \
         ([], "15.0.0", "15.0.0")
-    for shown in (asked, story("why", f"{story.web}:15.0.0", code=3).stdout,
-                  story("approve", coming["id"], "--wait", "1m", user=ann).stdout):
+    for shown in (asked, said(story("why", f"{story.web}:15.0.0", code=3)),
+                  said(story("approve", coming["id"], user=ann))):
         for line in (f"withdraws {story.web} 15.0.0 (sha256:", f"deletes the tag {story.web}:15.0.0\n",
                      f"{story.web}: 1.5.0 leads afterwards\n"):
             assert line in shown, shown

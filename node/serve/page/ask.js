@@ -312,11 +312,12 @@ function imageTick({name, tags, withdrawn}, checked) {
     const nameOf = ({version, digest}, tag) => (version && version !== tag ? version : short(digest));
     const moves = tags.map((tag) =>
         `${tag.name}: ${tag.current ? nameOf(tag.current, tag.name) : 'absent'} → ${nameOf(tag, tag.name)}`);
+    const withdrawals = withdrawn.map((one) => `withdraws ${versionName(one)}`);
     const undone = new Map(tags.filter(({undoes}) => undoes).map(({undoes}) => [undoes.promotion, undoes]));
 
     return [
         h('label', {class: 'tick'}, h('input', {type: 'checkbox', name: 'image', value: name, checked}),
-            `${name} ${[...moves, ...withdrawn.map((one) => `withdraws ${versionName(one)}`)].join(', ')}`),
+            `${name} ${(moves.length > 0 ? moves : withdrawals).join(', ')}`),
         [...undone.values()].map(({promotion: id, revision, requester, reason}) => h('p', {class: 'wait'},
             `This undoes a rollback of ${name}, and restores the image that it replaced: `,
             link(address('promotion', id), `revision ${revision}`), `, by ${requester}`,

@@ -64,7 +64,7 @@ export const promotion = {
             h('p', {class: 'soft'}, found.reason && `${found.reason} · `, 'requested by ', found.requester,
                 found.you?.owns_requester ? ' (an account that belongs to you) ' : ' ',
                 ago(found.created), ' ago', found.committed && [' · done ', ago(found.committed), ' ago']),
-            services && serviceChanges(services, place),
+            services?.services.length > 0 && serviceChanges(services, place),
             h('div', {class: 'columns'},
                 h('div', {},
                     releaseSection(found, found.to),
