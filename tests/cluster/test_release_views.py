@@ -4,20 +4,38 @@ import re
 
 import pytest
 
-from pipelines import new_approver
-from test_cli_releases import Shop
+from command import environment
+from pipelines import new_approver, new_name, put_pipeline
+from terminal import Terminal
 
 
 def said(done):
     return done.stdout + done.stderr
 
 
-class Story(Shop):
+class Story:
     """A stage with the service web. An image is named by its tags, joined with `+`, and the first one decides it."""
 
-    def __init__(self, cluster, run, **how):
-        super().__init__(cluster, run, **how)
-        self.web, self.names = f"{self.prod}/web", {}
+    def __init__(self, cluster, run, gates=()):
+        self.cluster, self.run, self.name, self.names = cluster, run, new_name(), {}
+        self.dev, self.prod, self.web = "dev" + self.name, "prod" + self.name, f"prod{self.name}/web"
+        self.env = environment(cluster, node=1)
+        put_pipeline(cluster, {"pipeline": self.name, "stages": [
+            {"name": self.dev, "repos": f"{self.dev}/*", "write": "open"},
+            {"name": self.prod, "repos": f"{self.prod}/*", "write": "promotion-only", "from": self.dev,
+             "gates": list(gates)}]})
+
+    def __call__(self, *words, code=0, user=None):
+        login = {"CAISSON_USER": user[0], "CAISSON_PASSWORD": user[1]} if user else {}
+        done = self.run(*words, env={**self.env, **login})
+        assert done.returncode == code, done
+        return done
+
+    def json(self, *words, **how):
+        return json.loads(self(*words, "-o", "json", **how).stdout)
+
+    def push(self, image, tag):
+        return self.cluster.push_image(1, f"{self.dev}/{image}", tag, self.name + image + tag)
 
     def promote(self, tags, *more, code=0):
         first = tags.split("+")[0]
@@ -99,7 +117,8 @@ def test_an_earlier_lockfile_has_the_releases_of_its_revision(story):
 
 @pytest.mark.slow
 def test_a_service_stays_pinned_until_its_tags_are_deleted(story):
-    story.release("api", "1.0.0")
+    story.push("api", "1.0.0")
+    story("promote", f"{story.dev}/api:1.0.0", "--wait", "1m")
     story.tell("1.0.0")
     story("rollback", story.web, "--wait", "1m")
     lock = story.json("stage", "lockfile", story.prod)
@@ -160,7 +179,8 @@ def test_each_state_has_its_reason_and_revision(story):
     piped = story("stage", "show", story.prod)
     assert piped.stdout.split("\n")[0].split() == ["REPOSITORY", "TAG", "DIGEST", "SINCE"]
     assert f"{story.web}:2.1.0 was withdrawn by a rollback (revision 8)" in piped.stderr
-    assert "withdrawn" in "".join(story.at_terminal("stage", "show", story.prod))
+    with Terminal("stage", "show", story.prod, env=story.env) as terminal:
+        assert "withdrawn" in terminal.wait()
     assert f"withdrew {story.web}:15.0.0-alpine" in story("stage", "history", story.prod).stdout
 
 
