@@ -118,6 +118,7 @@ static void print_explanation(const struct cli_client *client, const char *id,
     bool is_plain = strcmp(state, "awaiting_approval") == 0 && !cli_prints_as_released();
 
     cli_line("%s is %s", id, is_plain ? "waiting for approval" : state);
+    cli_promotion_print_items(explanation); /* It has only what a rollback withdraws and deletes. */
     printf("\n");
     cli_promotion_print_gates(explanation);
     /* The explanation of a rejected promotion lacks the person's name. */

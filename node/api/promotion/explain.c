@@ -7,6 +7,7 @@
 #include "node/api/promotion/layers.h"
 #include "node/api/promotion/promotion.h"
 #include "node/api/promotion/visible.h"
+#include "node/api/promotion/withdrawn.h"
 #include "node/content/upkeep/upkeep.h"
 #include "node/core/log_time.h"
 #include "node/core/worker.h"
@@ -46,6 +47,8 @@ enum error promotion_explain(struct api_call *call)
             promotion_add_approvers(call->exchange, call->txn, &promotion, &evaluation,
                                     call->answer);
             layers_explain(call->worker, &evaluation, call->answer);
+            view_add_leaving(&promotion, call->answer);
+            withdrawn_describe(call->exchange, call->txn, &promotion, call->answer);
             promotion_hide_texts(call->exchange, call->txn, &promotion, call->answer);
         }
         promotion_release(&promotion);
