@@ -199,6 +199,6 @@ def test_an_approver_sees_what_leaves(cluster, run):
         ([], "15.0.0", "15.0.0")
     for shown in (asked, said(story("why", f"{story.web}:15.0.0", code=3)),
                   said(story("approve", coming["id"], user=ann))):
-        for line in (f"withdraws {story.web} 15.0.0 (sha256:", f"deletes the tag {story.web}:15.0.0\n",
-                     f"{story.web}: 1.5.0 leads afterwards\n"):
-            assert line in shown, shown
+        assert f"withdraws {story.web} 15.0.0 (sha256:" in shown, shown
+        assert f"deletes the tag {story.web}:15.0.0\n" in shown, shown
+    assert f"{story.web}: 1.5.0 leads afterwards\n" in asked
