@@ -122,17 +122,7 @@ static bool is_item_of(const json_t *item, const struct cli_image *image)
 static bool is_promotion_of(const json_t *promotion, const struct cli_image *image)
 {
     const json_t *items = json_object_get(promotion, "items");
-    const json_t *withdrawn = json_object_get(promotion, "withdrawn");
 
-    for (size_t i = 0; i < json_array_size(withdrawn); i++) {
-        const json_t *release = json_array_get(withdrawn, i);
-
-        if (strcmp(cli_text(release, "digest"), image->digest) == 0 &&
-            (image->repository[0] == '\0' ||
-             strcmp(cli_text(release, "repository"), image->repository) == 0)) {
-            return true;
-        }
-    }
     for (size_t i = 0; i < json_array_size(items); i++) {
         if (is_item_of(json_array_get(items, i), image)) {
             return true;
