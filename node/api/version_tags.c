@@ -47,8 +47,8 @@ json_t *repository_channels_json(const struct tags_view *in, const struct releas
     return channels;
 }
 
-static json_t *image_channels_json(const struct tags_view *in, const struct stage *stage,
-                                   const struct digest *digest)
+json_t *image_channels_json(const struct tags_view *in, const struct stage *stage,
+                            const struct digest *digest)
 {
     struct bytes tags[RELEASE_CHANNELS_MAX];
     size_t n =
@@ -58,20 +58,5 @@ static json_t *image_channels_json(const struct tags_view *in, const struct stag
     for (size_t i = 0; i < n; i++) {
         add_channel(in, tags[i], digest, channels);
     }
-    return channels;
-}
-
-json_t *channels_json(const struct tags_view *in, const struct stage *stage,
-                      const struct digest *only)
-{
-    struct releases releases;
-    json_t *channels;
-
-    if (only != NULL) {
-        return image_channels_json(in, stage, only);
-    }
-    releases_open(in->txn, stage, in->repository, &ENVIRONMENT_NOW, &releases);
-    channels = repository_channels_json(in, &releases);
-    releases_close(&releases);
     return channels;
 }

@@ -14,9 +14,8 @@ struct stage;
 /* [{"tag", "digest", "version"}, ...] for the repository's channels, in the order in which the
  * stage declares them, or else alphabetically. The caller owns the result. */
 json_t *repository_channels_json(const struct tags_view *in, const struct releases *releases);
-/* The same for a caller that has not opened the releases. stage may be NULL. only: just the
- * channels that name this image, which reads much less; NULL: all. */
-json_t *channels_json(const struct tags_view *in, const struct stage *stage,
-                      const struct digest *only);
+/* The same for the channels that name one image, which reads much less. stage may be NULL. */
+json_t *image_channels_json(const struct tags_view *in, const struct stage *stage,
+                            const struct digest *digest);
 
 #endif

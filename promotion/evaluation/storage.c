@@ -193,7 +193,9 @@ void storage_check(struct catalog_txn *txn, const struct promotion *promotion,
 
         tally_item(txn, &rule, &tally);
     }
-    if (tally.lost.n > 0) {
+    if (promotion->n_items == 0) {
+        snprintf(out->text, sizeof out->text, "no image enters the stage");
+    } else if (tally.lost.n > 0) {
         refuse_lost(&tally, out);
     } else if (tally.in_bucket.n > 0) {
         wait_for_fetch(txn, promotion, &tally, out);

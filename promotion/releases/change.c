@@ -1,12 +1,11 @@
 #include "promotion/releases/change.h"
 
-#include "base/memory.h"
 #include "promotion/record/attachment.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 
-#include <stdlib.h>
+#define SHORT_DIGEST_SIZE 19u /* "sha256:" and twelve digits. */
 
 const char *release_change_name(enum release_change change)
 {
@@ -54,12 +53,21 @@ struct release_image release_image_of(const struct releases *releases, const str
         return image;
     }
     release = release_list_find(&releases->list, digest);
-    name = release != NULL && release->version[0] != '\0' ? bytes_of_string(release->version)
-                                                          : releases_version_of(releases, digest);
+    name = releases_version_of(releases, digest);
     image.digest = *digest;
     image.entered_ms = release != NULL ? release->entered_ms : 0;
     tag_copy(image.name, name.size > 0 ? name : name_without_version(releases, digest));
     return image;
+}
+
+void release_image_name(const struct release_image *image, char out[TAG_MAX_SIZE + 1])
+{
+    char digest[DIGEST_TEXT_MAX];
+
+    digest_format(&image->digest, digest);
+    tag_copy(out, image->name[0] != '\0'
+                      ? bytes_of_string(image->name)
+                      : bytes_slice(bytes_of_string(digest), 0, SHORT_DIGEST_SIZE));
 }
 
 struct release_image release_image_of_leader(const struct releases *releases)
@@ -121,17 +129,21 @@ bool releases_open_before(struct catalog_txn *txn, const struct stage *stage, st
     return part.instant.is_now || (stage != NULL && environment_check_kept(txn, &part, NULL) == OK);
 }
 
-/* The list after the promotion, which the caller frees. That of the target stays as it is. */
-static struct release_list *list_after(struct releases *target, const struct promotion *promotion)
+uint64_t release_list_after(struct releases *target, const struct promotion *promotion,
+                            struct release_list *out)
 {
-    struct release_list *after = memory_alloc(sizeof *after), before = target->list;
+    const struct release_list before = target->list;
+    uint64_t time_ms = promotion->state == PROMOTION_COMMITTED ? promotion->committed_ms
+                                                               : UINT64_MAX;
+    struct promotion planned = *promotion;
 
-    (void)releases_advance(target, promotion,
-                           promotion->state == PROMOTION_COMMITTED ? promotion->committed_ms
-                                                                   : UINT64_MAX);
-    *after = target->list;
+    if (planned.id.size == 0) { /* A dry run would be the latest request. */
+        planned.created_ms = time_ms;
+    }
+    (void)releases_advance(target, &planned, time_ms);
+    *out = target->list;
     target->list = before;
-    return after;
+    return time_ms;
 }
 
 /* Keep the higher of two images, so that a downgrade of any tag or line shows. */
@@ -178,7 +190,7 @@ struct release_image release_replaced_by(struct releases *target, const struct p
     struct promotion_item own = *item;
     struct promotion alone = *promotion;
     const struct release *leader;
-    struct release_list *after;
+    struct release_list after;
 
     if (promotion_is(promotion, KIND_SYNC)) {
         return release_image_of(target, &item->root);
@@ -197,9 +209,9 @@ struct release_image release_replaced_by(struct releases *target, const struct p
         alone.items = &own;
         alone.n_items = 1;
     }
-    after = list_after(target, &alone);
-    leader = release_list_leader(after);
-    image = find_ended(target, after, &item->root);
+    (void)release_list_after(target, &alone, &after);
+    leader = release_list_leader(&after);
+    image = find_ended(target, &after, &item->root);
     if (image.digest.algorithm == 0 && release_list_find(&target->list, &item->root) != NULL) {
         image = release_image_of(target, &item->root);
     } else if (image.digest.algorithm == 0 &&
@@ -207,17 +219,16 @@ struct release_image release_replaced_by(struct releases *target, const struct p
                 (leader != NULL && digest_equal(&leader->digest, &item->root)))) {
         image = release_image_of_leader(target);
     }
-    free(after);
     return image;
 }
 
 struct release_image release_leading_after(struct releases *target,
                                            const struct promotion *promotion)
 {
-    struct release_list *after = list_after(target, promotion);
-    const struct release *leader = release_list_leader(after);
-    struct release_image image = release_image_of(target, leader != NULL ? &leader->digest : NULL);
+    const struct release *leader;
+    struct release_list after;
 
-    free(after);
-    return image;
+    (void)release_list_after(target, promotion, &after);
+    leader = release_list_leader(&after);
+    return release_image_of(target, leader != NULL ? &leader->digest : NULL);
 }

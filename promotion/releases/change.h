@@ -30,7 +30,9 @@ const char *release_change_name(enum release_change change);
 
 /* Describe an image of the repository. digest may be NULL for no image. */
 struct release_image release_image_of(const struct releases *releases, const struct digest *digest);
-/* The same for the leading release. */
+/* Writes its name for messages, which is the start of its digest if it has no other. */
+void release_image_name(const struct release_image *image, char out[TAG_MAX_SIZE + 1]);
+/* Like release_image_of(), for the leading release. */
 struct release_image release_image_of_leader(const struct releases *releases);
 
 /* source: the repository from which `after` comes. Images whose versions cannot be compared are in
@@ -47,6 +49,10 @@ enum release_change release_change_of(struct catalog_txn *txn, struct bytes sour
 bool releases_open_before(struct catalog_txn *txn, const struct stage *stage, struct bytes target,
                           const struct promotion *promotion, struct releases *out);
 
+/* Writes the list that the promotion makes of the target's, which stays as it is. Returns the time
+ * at which its releases enter; unless it is committed, that is later than all others. */
+uint64_t release_list_after(struct releases *target, const struct promotion *promotion,
+                            struct release_list *out);
 /* For an item that enters: the image that its tags leave, or else the release that it succeeds or
  * whose lead it takes. There is no image if it is the first, or stands beside the others like a
  * hotfix. target: from releases_open_before(). */

@@ -8,8 +8,7 @@
 #include "store/catalog/content/newest.h"
 #include "store/catalog/content/tags.h"
 
-#define OWN_TAGS_MAX      1000u /* Of one image. */
-#define SHORT_DIGEST_SIZE 19u   /* "sha256:" and twelve digits. */
+#define OWN_TAGS_MAX 1000u /* Of one image. */
 
 struct bytes release_tag_of(struct catalog_txn *txn, struct bytes repository,
                             const struct release *release)
@@ -33,32 +32,6 @@ struct bytes release_tag_of(struct catalog_txn *txn, struct bytes repository,
         }
     }
     return last;
-}
-
-bool release_name(struct catalog_txn *txn, struct bytes repository, const struct release *release,
-                  char out[TAG_MAX_SIZE + 1])
-{
-    char digest[DIGEST_TEXT_MAX];
-    struct bytes tag;
-    unsigned n = 0;
-
-    if (release->version[0] != '\0') {
-        tag_copy(out, bytes_of_string(release->version));
-        return true;
-    }
-    TAG_OF_FOR_EACH (tag, txn, repository, &release->digest) {
-        if (!attachment_tag_is(tag) && !tag_is_channel(NULL, tag, false) &&
-            !tag_has_moved(txn, repository, tag, &release->digest)) {
-            tag_copy(out, tag);
-            return true;
-        }
-        if (++n == RELEASE_TAGS_MAX) {
-            break;
-        }
-    }
-    digest_format(&release->digest, digest);
-    tag_copy(out, bytes_slice(bytes_of_string(digest), 0, SHORT_DIGEST_SIZE));
-    return false;
 }
 
 size_t release_channels_of(struct catalog_txn *txn, const struct stage *stage,

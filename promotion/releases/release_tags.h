@@ -18,11 +18,6 @@ struct stage;
 struct bytes release_tag_of(struct catalog_txn *txn, struct bytes repository,
                             const struct release *release);
 
-/* Writes a name for messages: the release's version, or else a tag that does not move with later
- * releases. If it has neither, this writes the start of its digest and returns false. */
-bool release_name(struct catalog_txn *txn, struct bytes repository, const struct release *release,
-                  char out[TAG_MAX_SIZE + 1]);
-
 /* Writes the channels that point to the image, in alphabetical order, and returns their number.
  * Unlike releases_open(), this reads only the image's own tags. The stage may be NULL. */
 size_t release_channels_of(struct catalog_txn *txn, const struct stage *stage,

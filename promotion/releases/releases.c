@@ -69,9 +69,12 @@ static struct bytes version_among(const struct releases *releases, const struct 
 
 struct bytes releases_version_of(const struct releases *releases, const struct digest *digest)
 {
-    struct own_tags own;
+    const struct release *release = release_list_find(&releases->list, digest);
+    struct own_tags own = {.n = 0};
 
-    read_own_tags(releases, digest, &own);
+    if (release == NULL || release->version[0] == '\0') {
+        read_own_tags(releases, digest, &own);
+    }
     return version_among(releases, digest, &own);
 }
 
@@ -211,7 +214,7 @@ void releases_open_empty(struct catalog_txn *txn, const struct stage *stage,
 void releases_open(struct catalog_txn *txn, const struct stage *stage, struct bytes repository,
                    const struct environment_instant *instant, struct releases *out)
 {
-    struct list_change change;
+    struct list_change change, last;
     bool is_stored = stage != NULL && stage->is_promotion_only &&
                      list_change_find(txn, repository, instant, &change);
 
@@ -220,7 +223,9 @@ void releases_open(struct catalog_txn *txn, const struct stage *stage, struct by
         list_change_read(&change, &out->list);
     }
     /* A stage may have accepted pushes for a while since its last list was stored. */
-    if (!is_stored || instant->is_now) {
+    if (!is_stored || instant->is_now ||
+        (list_change_find(txn, repository, &ENVIRONMENT_NOW, &last) &&
+         last.time_ms == change.time_ms)) {
         replay_tags(out, is_stored ? change.time_ms : 0);
     }
     if (instant->is_now) {

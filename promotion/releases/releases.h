@@ -30,6 +30,10 @@ struct releases {
  * without a stored list, for which it reads the history of all the repository's tags. */
 void releases_open(struct catalog_txn *txn, const struct stage *stage, struct bytes repository,
                    const struct environment_instant *instant, struct releases *out);
+/* Like releases_open(), but the list stays empty. It serves questions about single tags. */
+void releases_open_empty(struct catalog_txn *txn, const struct stage *stage,
+                         struct bytes repository, const struct environment_instant *instant,
+                         struct releases *out);
 void releases_close(struct releases *releases);
 
 enum release_state { RELEASE_CURRENT, RELEASE_REPLACED, RELEASE_WITHDRAWN };
@@ -53,10 +57,6 @@ bool releases_advance(struct releases *releases, const struct promotion *promoti
 
 /* --- for the files of promotion/releases/ ----------------------------------------------------- */
 
-/* Like releases_open(), but the list stays empty. */
-void releases_open_empty(struct catalog_txn *txn, const struct stage *stage,
-                         struct bytes repository, const struct environment_instant *instant,
-                         struct releases *out);
 /* Complete an entry that has its digest and its tags with their earlier images. Returns false if
  * the image had no tag at the instant. */
 bool releases_complete_entry(const struct releases *releases, struct release_entry *entry);

@@ -52,7 +52,7 @@ static uint64_t place_in_time(const struct releases *releases, const struct tag_
     return interval->date.ms > 0 ? interval->date.ms : interval->from_ms;
 }
 
-/* These two add the last move of each tag. They return false if there were too many tags. */
+/* Adds the last move of each tag of today. Returns false if there were too many tags. */
 static bool find_present_tags(struct replay *replay)
 {
     static const struct newest_place start = {0, {NULL, 0}};
@@ -69,7 +69,8 @@ static bool find_present_tags(struct replay *replay)
             return false;
         }
         if (!attachment_tag_is(place.name) &&
-            catalog_tag(releases->txn, releases->repository, place.name, &record) == OK) {
+            catalog_tag(releases->txn, releases->repository, place.name, &record) == OK &&
+            environment_has_reached(&releases->instant, record.time_ms, record.index)) {
             add_move(replay, &(struct move){place.since_ms, place.name, record.digest});
         }
     }
@@ -93,7 +94,8 @@ static void sort_moves(struct replay *replay)
     }
 }
 
-/* All tags are read in any case, so older channels are kept too. */
+/* The same for an earlier instant. All tags are read in any case, so older channels are kept too.
+ */
 static void find_earlier_tags(struct replay *replay)
 {
     const struct releases *releases = replay->releases;
@@ -255,7 +257,7 @@ void replay_tags(struct releases *releases, uint64_t after_ms)
     bool has_declaration = releases->stage != NULL && releases->stage->channels != NULL;
     bool is_whole = true;
 
-    if (releases->instant.is_now) {
+    if (releases->instant.is_now || after_ms > 0) {
         is_whole = find_present_tags(&replay);
     } else {
         find_earlier_tags(&replay);
@@ -268,7 +270,7 @@ void replay_tags(struct releases *releases, uint64_t after_ms)
     sort_moves(&replay);
     enter_moves(&replay);
     free(replay.moves);
-    if (!is_whole) {
+    if (!is_whole && releases->instant.is_now) {
         /* The newest tags may all be those of attachments. */
         releases->list.is_incomplete |= releases->list.n == 0;
         releases->list.is_incomplete |= !has_declaration && !add_channels_without_digits(releases);

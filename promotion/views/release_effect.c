@@ -2,9 +2,11 @@
 
 #include "base/json.h"
 #include "promotion/pipelines/policy_load.h"
+#include "promotion/releases/change.h"
 #include "promotion/releases/list_changes.h"
-#include "promotion/releases/release_tags.h"
 #include "promotion/releases/releases.h"
+
+#include <string.h>
 
 #define NAMED_MAX   3u /* Releases in one part of the sentence. */
 #define SUMMARY_MAX 4096u
@@ -29,25 +31,13 @@ struct effect {
 
 /* --- the lists before and after --------------------------------------------------------------- */
 
-static void predict(struct effect *effect, const struct stage *stage, uint64_t now_ms)
+static void predict(struct effect *effect, const struct stage *stage)
 {
-    struct promotion planned = *effect->promotion;
-    const struct release *latest;
     struct releases releases;
 
     releases_open(effect->txn, stage, effect->repository, &ENVIRONMENT_NOW, &releases);
     effect->before = releases.list;
-    latest = release_list_latest(&releases.list);
-    /* This node's clock may be behind the log's. */
-    effect->time_ms = now_ms;
-    if (latest != NULL && release_arrival_ms(latest) >= now_ms) {
-        effect->time_ms = release_arrival_ms(latest) + 1;
-    }
-    if (planned.id.size == 0) { /* A dry run would be requested now. */
-        planned.created_ms = effect->time_ms;
-    }
-    (void)releases_advance(&releases, &planned, effect->time_ms);
-    effect->after = releases.list;
+    effect->time_ms = release_list_after(&releases, effect->promotion, &effect->after);
     releases_close(&releases);
 }
 
@@ -98,15 +88,22 @@ static const struct promotion_item *item_of(const struct effect *effect, size_t 
 static json_t *release_json(const struct effect *effect, const struct release *release)
 {
     const struct promotion_item *item = item_of(effect, 0, &release->digest);
+    struct release_image image = {.digest = release->digest};
     char name[TAG_MAX_SIZE + 1];
+    struct releases releases;
 
-    if (!release_name(effect->txn, effect->repository, release, name)) {
-        for (size_t i = item != NULL ? item->n_tags : 0; i-- > 0;) {
-            if (!tag_is_channel(NULL, item->tags[i].name, false)) {
-                tag_copy(name, item->tags[i].name);
-            }
+    memcpy(image.name, release->version, sizeof image.name);
+    if (image.name[0] == '\0') {
+        releases_open_empty(effect->txn, NULL, effect->repository, &ENVIRONMENT_NOW, &releases);
+        image = release_image_of(&releases, &release->digest);
+        releases_close(&releases);
+    }
+    for (size_t i = 0; item != NULL && i < item->n_tags && image.name[0] == '\0'; i++) {
+        if (!tag_is_channel(NULL, item->tags[i].name, false)) {
+            tag_copy(image.name, item->tags[i].name);
         }
     }
+    release_image_name(&image, name);
     return json_pack("{s:o, s:s}", "digest", json_of_digest(&release->digest), "name", name);
 }
 
@@ -259,7 +256,7 @@ static bool has_tags_or_is_rollback(const struct promotion *promotion, struct by
 }
 
 json_t *release_effect_json(struct catalog_txn *txn, const struct promotion *promotion,
-                            struct bytes repository, uint64_t now_ms, struct pipeline **pipeline)
+                            struct bytes repository, struct pipeline **pipeline)
 {
     struct effect effect = {txn, promotion, repository};
     const struct release *leader;
@@ -269,7 +266,7 @@ json_t *release_effect_json(struct catalog_txn *txn, const struct promotion *pro
         return NULL;
     }
     if (promotion->state == PROMOTION_OPEN) {
-        predict(&effect, repository_stage(txn, repository, pipeline), now_ms);
+        predict(&effect, repository_stage(txn, repository, pipeline));
     } else if (promotion->state != PROMOTION_COMMITTED || !recall(&effect, pipeline)) {
         return NULL;
     }

@@ -15,10 +15,10 @@ struct pipeline;
 struct promotion;
 
 /* The schema ReleaseEffect of docs/openapi.yaml, which the caller owns. For an open promotion or a
- * dry run, it describes a commit at now_ms. For a committed one, it describes what was recorded.
+ * dry run, it describes a commit now. For a committed one, it describes what was recorded.
  * Returns NULL for a sync, for other closed promotions, and if no change is recorded. *pipeline is
  * loaded if it is needed, as by repository_stage(): start with NULL, and release the last. */
 json_t *release_effect_json(struct catalog_txn *txn, const struct promotion *promotion,
-                            struct bytes repository, uint64_t now_ms, struct pipeline **pipeline);
+                            struct bytes repository, struct pipeline **pipeline);
 
 #endif

@@ -2,8 +2,8 @@
 
 #include "base/json.h"
 #include "base/memory.h"
+#include "promotion/releases/change.h"
 #include "promotion/releases/list_changes.h"
-#include "promotion/releases/release_tags.h"
 #include "promotion/releases/releases.h"
 
 #include <stdlib.h>
@@ -49,9 +49,10 @@ static json_t *state_json(enum release_state state, const char *reason, json_t *
 static json_t *text_about(const struct releases *releases, const char *words,
                           const struct release *release)
 {
+    const struct release_image image = release_image_of(releases, &release->digest);
     char name[TAG_MAX_SIZE + 1];
 
-    (void)release_name(releases->txn, releases->repository, release, name);
+    release_image_name(&image, name);
     return json_sprintf("%s %s", words, name);
 }
 

@@ -3,6 +3,7 @@
 #include "node/api/version_tags.h"
 
 #include "base/json.h"
+#include "promotion/releases/releases.h"
 #include "tests/lib/promotion_fixture.h"
 
 #define SHOP_TEST(name) cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)
@@ -40,12 +41,17 @@ static void expect_channels(struct catalog_fixture *fixture, const struct stage 
                             const struct digest *only, const char *wanted)
 {
     struct catalog_txn txn;
+    const struct tags_view in = {&txn, NULL, text_of(REPOSITORY)};
+    struct releases releases;
     json_t *channels, *channel;
     struct buffer text;
     size_t i;
 
     catalog_read(fixture->catalog, &txn);
-    channels = channels_json(&(struct tags_view){&txn, NULL, text_of(REPOSITORY)}, stage, only);
+    releases_open(&txn, stage, in.repository, &ENVIRONMENT_NOW, &releases);
+    channels = only != NULL ? image_channels_json(&in, stage, only)
+                            : repository_channels_json(&in, &releases);
+    releases_close(&releases);
     catalog_read_end(&txn);
     buffer_init(&text, 1024);
     json_array_foreach(channels, i, channel)

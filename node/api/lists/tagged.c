@@ -74,8 +74,9 @@ static json_t *tag_summary_json(const struct tags_view *in, struct releases *rel
     version_choice_add(&choice, tag);
     version = version_choice_json(&choice);
     /* Where people push, most channels are branches that are long forgotten. */
-    channels = stage != NULL && stage->is_promotion_only ? repository_channels_json(in, releases)
-                                                         : channels_json(in, stage, &record.digest);
+    channels = stage != NULL && stage->is_promotion_only
+                   ? repository_channels_json(in, releases)
+                   : image_channels_json(in, stage, &record.digest);
     return json_pack(
         "{s:o, s:o, s:o, s:o, s:o, s:b, s:o, s:s*}", "tag", json_of_text(tag), "digest",
         json_of_digest(&record.digest), "since", json_of_time(record.time_ms), "by",

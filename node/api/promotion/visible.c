@@ -303,11 +303,9 @@ static void add_linked(const struct exchange *exchange, struct catalog_txn *txn,
 }
 
 /* "releases": what the promotion does in each of its repositories that the caller may see. */
-static void add_effects(struct exchange *exchange, struct catalog_txn *txn,
-                        const struct access_view *access, const struct promotion *promotion,
-                        json_t *document)
+static void add_effects(struct catalog_txn *txn, const struct access_view *access,
+                        const struct promotion *promotion, json_t *document)
 {
-    uint64_t now_ms = agreed_time_ms(exchange_worker(exchange));
     struct pipeline *pipeline = NULL;
     json_t *effects = json_array();
 
@@ -315,7 +313,7 @@ static void add_effects(struct exchange *exchange, struct catalog_txn *txn,
         struct bytes target = promotion->items[i].target;
         json_t *effect = promotion_begins_target(promotion, i) &&
                                  access_view_may(access, SEES_TARGET, target)
-                             ? release_effect_json(txn, promotion, target, now_ms, &pipeline)
+                             ? release_effect_json(txn, promotion, target, &pipeline)
                              : NULL;
 
         if (effect != NULL) {
@@ -360,7 +358,7 @@ json_t *promotion_visible_view(struct exchange *exchange, struct catalog_txn *tx
             add_versions(txn, &access, &promotion->items[i], json_array_get(items, i), moved);
         }
     }
-    add_effects(exchange, txn, &access, promotion, document);
+    add_effects(txn, &access, promotion, document);
     withdrawn_describe(exchange, txn, promotion, document);
     hide_in_summary(&hidden, document);
     hide_texts(&hidden, json_object_get(document, "you"));
