@@ -162,7 +162,7 @@ def an_old_scheme_is_withdrawn(team):
     team.run("image withdraw prod/web:24.11.0 --wait 20s")
     assert team.states() == {"24.10.0": "replaced", "24.11.0": "withdrawn", "1.0.0": "current"}
     assert "withdrawn already" in team.run("image withdraw prod/web:24.11.0")
-    assert "caisson rollback" in team.run("image withdraw prod/web:1.0.0", code=4)
+    assert "caisson rollback" in team.run("image withdraw prod/web:1.0.0", code=2)
 
 
 def a_deleted_version_stays_taken(team):
@@ -172,7 +172,7 @@ def a_deleted_version_stays_taken(team):
     team.run("rollback prod/web --delete-tags --wait 20s")
     assert team.cluster.call(3, f"/v2/prod/{team.name}/web/tags/list").json()["tags"] == ["1.0.0"]
     team.to_test("1.1.1")
-    assert "choose another version" in team.promote("test", "1.1.0", image="1.1.1", code=4)
+    assert "choose another version" in team.promote("test", "1.1.0", image="1.1.1", code=2)
 
 
 def a_service_is_retired(team):

@@ -368,7 +368,7 @@ static void test_waiting__a_later_tag_joins_or_follows_up(void **state)
         /* Builds that come faster than the soak time still arrive. */
         {SOAK, "test web:1.0.0+latest, days 1, test web:1.0.1+latest, days 1, run",
          "committed, web:1.0.1+latest"},
-        {SOAK, "test web:a/latest, test web:b/latest", "superseded, web:latest"},
+        {SOAK, "test web:a/latest, test web:b/latest", "SUPERSEDED, web:latest"},
         /* Another user's tag is that user's request, and later becomes a follow-up. */
         {VERSION, "test web:1.2.4, eve web:1.2.4/latest", "web:1.2.4, web:latest"},
         {VERSION, "test web:1.2.4, eve web:1.2.4/latest, go 0, go 1", "committed, committed"},
