@@ -10,6 +10,7 @@ import caisson
 import command
 import pipelines
 from accounts import new_user
+from api import put_json
 from caisson import wait_until
 
 REVIEW = {"id": "review", "type": "approvals", "rules": [{"min": 1}], "requesterMayApprove": True,
@@ -139,7 +140,7 @@ def variants_are_promoted_together(team):
 def a_major_tag_keeps_its_release_current(team):
     team.to_prod("1.8.0+1.8+1", "1.9.1+1.9+1", "2.0.0+2.0+2")
     assert team.states() == {"1.8.0": "replaced", "1.9.1": "current", "2.0.0": "current"}
-    assert team.data("image list --stage prod --pipeline PIPELINE")["coverage"]["images"] == 2
+    assert team.data("image list --stage prod --pipeline PIPELINE")["totals"]["images"] == 2
 
 
 def retention_keeps_an_undeclared_channel(team):
@@ -179,7 +180,7 @@ def a_service_is_retired(team):
     team.to_prod("1.0.0+stable", "1.1.0+stable")
     assert "--delete-tags" in team.run("image withdraw prod/web", code=64)
     team.run("image withdraw prod/web --delete-tags --wait 20s")
-    assert team.pinned() == [] and team.data("image list --stage prod --pipeline PIPELINE")["coverage"]["images"] == 0
+    assert team.pinned() == [] and team.data("image list --stage prod --pipeline PIPELINE")["totals"]["images"] == 0
     team.run(f"stage report prod --pipeline PIPELINE --since 1d --file {team.cluster.dir}/{team.name}.json")
     assert "withdrawn" in team.attempt("promote --all-from test --pipeline PIPELINE --wait 20s").stdout
     assert team.pinned() == []
@@ -265,7 +266,7 @@ def test_a_rollback_over_more_releases_than_one_promotion_holds(cluster):
     for start in 1, 106:
         items = [{"repo": f"dev/{team.name}/web", "digest": team.push(f"1.0.{n}"), "tags": [f"1.0.{n}"]}
                  for n in range(start, start + 105)]
-        assert pipelines.put_json(cluster, 1, pipelines.PROMOTIONS,
-                                  {"pipeline": team.name, "to": "test", "items": items, "wait": 30}, "POST").status == 200
+        request = {"pipeline": team.name, "to": "test", "items": items, "wait": 30}
+        assert put_json(cluster, 1, pipelines.PROMOTIONS, request, "POST").status == 200
     assert "needs 2 promotions" in team.run("rollback test/web --to-revision 1 --delete-tags --wait 20s")
     assert team.states("test") == {"1.0.0": "current"}

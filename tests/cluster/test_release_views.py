@@ -197,7 +197,7 @@ def test_an_approver_sees_what_leaves(cluster, run):
     coming, = story.cell()["promotions"]
     assert (coming["tags"], coming["withdrawn"][0]["version"], coming["deleted_tags"][0]["tag"]) == \
         ([], "15.0.0", "15.0.0")
-    for shown in (asked, said(story("why", f"{story.web}:15.0.0", code=3)),
+    for shown in (asked, said(story("why", coming["id"], code=3)),
                   said(story("approve", coming["id"], user=ann))):
         assert f"withdraws {story.web} 15.0.0 (sha256:" in shown, shown
         assert f"deletes the tag {story.web}:15.0.0\n" in shown, shown
