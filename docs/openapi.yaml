@@ -6679,6 +6679,10 @@ components:
         releases: {type: array, description: 'What it does in each target repository that the caller may see. This is not part of the plan''s hash', items: {$ref: '#/components/schemas/ReleaseEffect'}}
         withdrawn: {type: array, description: The releases that a rollback takes out of the stage, items: {$ref: '#/components/schemas/ReleaseImage'}}
         deleted_tags: {type: array, description: The tags that a rollback deletes, items: {$ref: '#/components/schemas/ReleaseImage'}}
+        kept_tags:
+          type: array
+          description: For an open or committed rollback, up to 20 tags by which deployment tools can still select a withdrawn release
+          items: {type: object, required: [repository, tag, is_channel]}
         stops: {type: array, description: The open promotions that its withdrawals will stop, items: {type: string}}
         undoes: {type: array, description: The earlier rollbacks whose withdrawals an open rollback ends, items: {type: object, required: [promotion, revision, requester, reason, time]}}
         restores_revision: {type: integer, description: The revision whose releases a rollback restores}

@@ -5,6 +5,7 @@
 #include "base/json.h"
 #include "base/random.h"
 #include "cli/answers.h"
+#include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/progress.h"
@@ -303,6 +304,27 @@ static void follow_linked(const struct cli_client *client, uint64_t wait_ms, jso
     json_decref(promotions);
 }
 
+static void warn_of_kept_tags(const json_t *promotion)
+{
+    const json_t *tags = json_object_get(promotion, "kept_tags");
+
+    (void)fflush(stdout);
+    for (size_t i = 0; i < json_array_size(tags); i++) {
+        const json_t *tag = json_array_get(tags, i);
+        const char *name = CLI_TEXT_OF("%s:%s", cli_text(tag, "repository"), cli_text(tag, "tag"));
+
+        if (json_is_true(json_object_get(tag, "is_channel"))) {
+            cli_note(
+                "warning: %s stays on a withdrawn release: promote another image with that tag",
+                name);
+        } else {
+            cli_note("warning: Flux and Argo CD Image Updater can still select the withdrawn %s. "
+                     "To delete the tag, run: caisson image withdraw %s --delete-tags",
+                     name, name);
+        }
+    }
+}
+
 static int show_end(const struct cli_client *client, const struct cli_reply *reply,
                     uint64_t wait_ms, bool is_dry_run, json_t *results)
 {
@@ -324,6 +346,9 @@ static int show_end(const struct cli_client *client, const struct cli_reply *rep
         cli_linked_print(promotion);
     } else {
         cli_promotion_print(promotion);
+    }
+    if (results == NULL || !is_dry_run) {
+        warn_of_kept_tags(promotion);
     }
     code = cli_promotion_exit(promotion);
     if (is_dry_run && strcmp(cli_text(promotion, "state"), "ready") == 0) {

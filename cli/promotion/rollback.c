@@ -408,16 +408,11 @@ static void show_releases(const json_t *releases)
 
 static void note_consequences(const struct rollback_request *request, const json_t *releases)
 {
-    const json_t *withdrawn = json_object_get(releases, "withdrawn");
-
     cli_rollback_note_stops(json_object_get(releases, "stops"));
     if (json_is_true(json_object_get(releases, "holds_automatic"))) {
         cli_note("automatic promotions to %s will be held until somebody lifts the hold: see "
                  "caisson hold list",
                  given.repository != NULL ? given.repository : request->stage);
-    }
-    if (!given.deletes_tags) {
-        cli_rollback_warn_of_tags(withdrawn);
     }
 }
 

@@ -1,7 +1,6 @@
 #include "cli/promotion/rollback_request.h"
 
 #include "base/text/duration.h"
-#include "base/text/version.h"
 #include "cli/answers.h"
 #include "cli/change.h"
 #include "cli/client.h"
@@ -266,22 +265,5 @@ void cli_rollback_note_stops(const json_t *ids)
     for (size_t i = 0; i < json_array_size(ids); i++) {
         cli_note("the open promotion %s has a release that is withdrawn, and will not commit",
                  json_string_value(json_array_get(ids, i)));
-    }
-}
-
-void cli_rollback_warn_of_tags(const json_t *withdrawn)
-{
-    for (size_t i = 0; i < json_array_size(withdrawn); i++) {
-        const json_t *image = json_array_get(withdrawn, i);
-        struct version version;
-
-        if (version_parse(bytes_of_string(cli_text(image, "version")), &version)) {
-            cli_note(
-                "warning: withdrawn releases keep their tags, so Flux and Argo CD Image Updater "
-                "can still select them. To delete the tags afterwards, run: caisson image "
-                "withdraw %s@%.*s --delete-tags",
-                cli_text(image, "repository"), CLI_DIGEST_SHORT, cli_text(image, "digest"));
-            return;
-        }
     }
 }

@@ -45,8 +45,5 @@ int cli_rollback_try(const struct cli_rollback *rollback, json_t *promotions) MU
 
 /* Print on stderr that these open promotions will stop, if there are any. */
 void cli_rollback_note_stops(const json_t *ids);
-/* Warn that deployment tools can still select a withdrawn version whose tag stays, if one of the
- * releases has a version. withdrawn: [{"repository", "version"}]. */
-void cli_rollback_warn_of_tags(const json_t *withdrawn);
 
 #endif

@@ -9,7 +9,6 @@
 #include "cli/promotion/rollback_request.h"
 #include "cli/promotion/stage_argument.h"
 #include "cli/report.h"
-#include "promotion/releases/release_list.h"
 #include "store/catalog/name.h"
 
 #include <stdio.h>
@@ -70,15 +69,9 @@ static void add_images(struct withdrawing *withdrawing, const json_t *content)
             json_object_set_new(seen, digest, json_true());
             cli_rollback_withdraw(rollback, name, digest);
         }
-        if (!withdrawing->is_retirement && strcmp(digest, withdrawing->image.digest) != 0) {
-            continue;
-        }
-        if (given.deletes_tags) {
+        if (given.deletes_tags &&
+            (withdrawing->is_retirement || strcmp(digest, withdrawing->image.digest) == 0)) {
             cli_rollback_delete_tag(rollback, name, digest, cli_text(tag, "name"));
-        } else if (tag_is_channel(NULL, bytes_of_string(cli_text(tag, "name")), false)) {
-            cli_note("warning: %s:%s still points to this image: promote another image with that "
-                     "tag, or use caisson rollback",
-                     name, cli_text(tag, "name"));
         }
     }
     json_decref(seen);
@@ -147,17 +140,17 @@ static int confirm_and_request(const struct cli_args *args, const struct withdra
          json_is_true(json_object_get(json_array_get(withdrawn, 0), "is_withdrawn")))) {
         cli_note("nothing to withdraw: %s %s", args->items[0],
                  withdrawing->is_retirement ? "has no tags" : "is withdrawn already");
-        if (cli_wants_data() && json_array_size(promotions) > 0) {
-            cli_print_data(json_array_get(promotions, 0));
+        if (cli_wants_data()) {
+            json_t *nothing = json_pack("{s:[], s:[]}", "withdrawn", "deleted_tags");
+
+            cli_print_data(nothing);
+            json_decref(nothing);
         }
     } else {
         if (cli_asks(args)) {
             show_deleted(deleted);
         }
         cli_rollback_note_stops(stops);
-        if (!given.deletes_tags) {
-            cli_rollback_warn_of_tags(withdrawn);
-        }
         code = cli_confirm(args, withdrawing->is_retirement
                                      ? CLI_TEXT_OF("Retire %s, and withdraw its %zu release%s?",
                                                    args->items[0], json_array_size(withdrawn),

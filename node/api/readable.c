@@ -6,6 +6,7 @@
 #include "store/catalog/access/groups.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/content/wanted_copies.h"
+#include "store/catalog/name.h"
 
 /* --- content ---------------------------------------------------------------------------------- */
 
@@ -55,7 +56,9 @@ static void check_grants(void *data, struct bytes through, struct bytes grants)
 
         overlap->is_found |=
             (grant.bits & GRANT_DENIES) == 0 && (grant.bits & overlap->actions) != 0 &&
-            (bytes_starts_with(granted, wanted) || bytes_starts_with(wanted, granted));
+            (wanted.size == overlap->glob.size
+                 ? repository_glob_match(grant.glob, wanted)
+                 : bytes_starts_with(granted, wanted) || bytes_starts_with(wanted, granted));
     }
 }
 

@@ -19,8 +19,8 @@ bool digest_is_readable(const struct exchange *exchange, struct catalog_txn *txn
 bool pattern_is_writable(const struct exchange *exchange, struct catalog_txn *txn,
                          struct bytes glob);
 /* May the caller do anything in a repository whose name matches the glob? True for an empty glob.
- * Compares only the text before the first '*' of both patterns, so it may return true where the
- * rest excludes it. */
+ * Unless the glob is a plain name, this compares only the text before the first '*' of both
+ * patterns, so it may return true where the rest excludes it. */
 bool pattern_is_readable(const struct exchange *exchange, struct catalog_txn *txn,
                          struct bytes glob);
 

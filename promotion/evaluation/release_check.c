@@ -6,6 +6,7 @@
 #include "promotion/policy/stage_sources.h"
 #include "promotion/record/promotion.h"
 #include "promotion/releases/environment.h"
+#include "promotion/releases/kept_tags.h"
 #include "promotion/releases/list_changes.h"
 #include "promotion/releases/withdrawals.h"
 #include "store/catalog/level.h"
@@ -38,18 +39,23 @@ static bool changed_since_preview(struct catalog_txn *txn, const struct promotio
     return true;
 }
 
+/* A dry run has no id, and stands for a request that comes after everything in the log. */
+static bool is_requested_after(const struct promotion *promotion, uint64_t time_ms)
+{
+    return promotion_is(promotion, KIND_PROMOTE) &&
+           (promotion->id.size == 0 || promotion->created_ms > time_ms);
+}
+
 static bool would_lift_withdrawal(struct catalog_txn *txn, const struct promotion *promotion,
                                   const struct promotion_item *item, struct gate_outcome *out)
 {
     const struct withdrawal withdrawal = withdrawal_find(txn, item->target, &item->root);
     char digest[DIGEST_TEXT_MAX];
 
-    /* A dry run has no id, and stands for a request that comes after everything in the log. An
-     * upgrade must not end a request that was still valid after an earlier rollback. */
-    if (!withdrawal_is_in_force(&withdrawal) ||
+    /* An upgrade must not end a request that was still valid after an earlier rollback. */
+    if (!withdrawal_is_in_force(&withdrawal) || is_requested_after(promotion, withdrawal.time_ms) ||
         (promotion_is(promotion, KIND_PROMOTE) &&
-         (promotion->id.size == 0 || promotion->created_ms > withdrawal.time_ms ||
-          withdrawal.time_ms < catalog_level_since(txn, LEVEL_RELEASES)))) {
+         withdrawal.time_ms < catalog_level_since(txn, LEVEL_RELEASES))) {
         return false;
     }
     digest_format(&item->root, digest);
@@ -57,6 +63,25 @@ static bool would_lift_withdrawal(struct catalog_txn *txn, const struct promotio
     snprintf(out->text, sizeof out->text, BYTES_FMT "@%.19s was withdrawn by promotion %s",
              BYTES_ARG(item->target), digest, withdrawal.promotion);
     return true;
+}
+
+/* The image stays in the source after a rollback that only undoes a later tag of it. That tag is
+ * then held back like a withdrawn release, unless somebody has requested it since. */
+static bool has_undone_tag(struct catalog_txn *txn, const struct promotion *promotion,
+                           const struct promotion_item *item, struct gate_outcome *out)
+{
+    for (size_t i = 0; i < item->n_tags; i++) {
+        uint64_t undone_ms = kept_tag_undone_ms(txn, item->source, item->tags[i].name, &item->root);
+
+        if (undone_ms != 0 && !is_requested_after(promotion, undone_ms)) {
+            refuse(out, "to promote it all the same, request a new promotion with caisson promote");
+            snprintf(out->text, sizeof out->text,
+                     "the promotion that set " BYTES_FMT ":" BYTES_FMT " was rolled back",
+                     BYTES_ARG(item->source), BYTES_ARG(item->tags[i].name));
+            return true;
+        }
+    }
+    return false;
 }
 
 bool release_check_fails(struct catalog_txn *txn, const struct promotion *promotion,
@@ -70,7 +95,8 @@ bool release_check_fails(struct catalog_txn *txn, const struct promotion *promot
 
         if (promotion_is(promotion, KIND_ROLLBACK)
                 ? changed_since_preview(txn, promotion, item->target, out)
-                : would_lift_withdrawal(txn, promotion, item, out)) {
+                : would_lift_withdrawal(txn, promotion, item, out) ||
+                      has_undone_tag(txn, promotion, item, out)) {
             return true;
         }
     }

@@ -3,9 +3,9 @@
 
 #include <stdbool.h>
 
-/* The check "releases". A promotion is superseded if a release changed in its target after its
- * user decided: it would bring back an image that was withdrawn since the request, or it is a
- * rollback that would undo a promotion which its preview did not show. */
+/* The check "releases". A promotion is superseded if a release changed after its user decided: it
+ * would bring back an image that was withdrawn since the request, or set a tag that was rolled back
+ * in its source, or it is a rollback that would undo a promotion which its preview did not show. */
 
 struct buffer;
 struct catalog_txn;

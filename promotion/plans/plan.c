@@ -527,6 +527,12 @@ enum error plan_make(struct catalog_txn *txn, const struct pipeline *pipeline,
     size_t i;
 
     PRE(out->n_items == request->n_items + request->n_leaving);
+    if (error != OK && request->n_items == 0 && pipeline_stage(pipeline, request->to) != NULL) {
+        error = fail(why, error,
+                     "stage " BYTES_FMT " has no promotions to withdraw, because images are pushed "
+                     "there: use caisson tag delete",
+                     BYTES_ARG(request->to));
+    }
     out->n_items = request->n_items;
     out->n_leaving = request->n_leaving;
     out->pipeline = request->pipeline;

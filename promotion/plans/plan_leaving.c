@@ -10,7 +10,15 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/level.h"
 
-static enum error resolve_item(struct catalog_txn *txn,
+static bool is_part(struct catalog_txn *txn, struct bytes repository,
+                    const struct manifest_record *manifest, const struct digest *digest)
+{
+    return !image_has_tag(txn, repository, digest) &&
+           (manifest->subject.algorithm != 0 || catalog_is_referred(txn, repository, digest));
+}
+
+/* is_by_name: a user has named the image, and not the preview of a rollback. */
+static enum error resolve_item(struct catalog_txn *txn, bool is_by_name,
                                const struct promotion_request_item *requested,
                                struct promotion_item *item, struct reason *why)
 {
@@ -32,6 +40,12 @@ static enum error resolve_item(struct catalog_txn *txn,
         digest_format(&item->root, digest);
         return fail(why, ERROR_MANIFEST_UNKNOWN, "there is no image %s in " BYTES_FMT, digest,
                     BYTES_ARG(item->source));
+    } else if (is_by_name && is_part(txn, item->source, &manifest, &item->root)) {
+        digest_format(&item->root, digest);
+        return fail(why, ERROR_INVALID,
+                    BYTES_FMT "@%.19s is a platform or an attachment, and no release: specify the "
+                              "image that it belongs to",
+                    BYTES_ARG(item->source), digest);
     }
     /* A tag that names another image at the commit supersedes the rollback. */
     for (item->n_tags = 0; item->n_tags < requested->n_tags; item->n_tags++) {
@@ -61,7 +75,8 @@ enum error plan_leaving_resolve(struct catalog_txn *txn, const struct pipeline *
     }
     out->rollback.restores_ms = instant.time_ms;
     for (size_t i = out->n_items; i < promotion_size(out) && error == OK; i++) {
-        error = resolve_item(txn, &request->items[i], &out->items[i], why);
+        error = resolve_item(txn, out->rollback.hold == ROLLBACK_HOLDS_NONE, &request->items[i],
+                             &out->items[i], why);
     }
     return error;
 }

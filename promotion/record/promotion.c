@@ -71,6 +71,20 @@ bool promotion_begins_target(const struct promotion *promotion, size_t index)
     return first == index;
 }
 
+bool promotion_withdraws(const struct promotion *promotion, struct bytes repository,
+                         const struct digest *digest)
+{
+    for (size_t i = promotion->n_items; i < promotion_size(promotion); i++) {
+        const struct promotion_item *item = &promotion->items[i];
+
+        if (!item->keeps_release && digest_equal(&item->root, digest) &&
+            bytes_equal(item->target, repository)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool rollback_has_terms(const struct rollback_terms *terms)
 {
     return terms->preview_index != 0 || terms->revision != 0 ||

@@ -164,6 +164,9 @@ bool promotion_is(const struct promotion *promotion, enum promotion_kind kind);
 size_t promotion_size(const struct promotion *promotion);
 /* Is this the first of the items with its target? For loops over the promotion's repositories. */
 bool promotion_begins_target(const struct promotion *promotion, size_t index);
+/* Does it withdraw this release? That is not so if it only deletes tags of it. */
+bool promotion_withdraws(const struct promotion *promotion, struct bytes repository,
+                         const struct digest *digest);
 /* Was the requester removed or disabled since the request, or has lost the right to make it? */
 bool promotion_has_lapsed(struct catalog_txn *txn, const struct promotion *promotion);
 

@@ -103,8 +103,7 @@ static bool choose_any(const struct choosing *choosing, struct releases *release
 
         keep_later(choosing, &tag.interval, is_withdrawn ? &withdrawn : &replaced);
     }
-    out->is_withdrawn = replaced.name.size == 0;
-    return take(out->is_withdrawn ? &withdrawn : &replaced, out);
+    return take(replaced.name.size > 0 ? &replaced : &withdrawn, out);
 }
 
 bool lockfile_choose(struct catalog_txn *txn, const struct environment_part *part,
@@ -117,11 +116,14 @@ bool lockfile_choose(struct catalog_txn *txn, const struct environment_part *par
     PRE(part->only.size > 0);
     *out = (struct lockfile_choice){.is_withdrawn = false};
     if (rules->tag.size > 0) {
-        return choose_tagged(&choosing, out);
+        releases_open_empty(txn, part->stage, part->only, &part->instant, &releases);
+        is_found = choose_tagged(&choosing, out);
+    } else {
+        releases_open(txn, part->stage, part->only, &part->instant, &releases);
+        is_found = choose_current(&choosing, &releases.list, out) ||
+                   choose_any(&choosing, &releases, out);
     }
-    releases_open(txn, part->stage, part->only, &part->instant, &releases);
-    is_found = choose_current(&choosing, &releases.list, out) ||
-               choose_any(&choosing, &releases, out);
+    out->is_withdrawn = is_found && releases_state_of(&releases, &out->digest) == RELEASE_WITHDRAWN;
     releases_close(&releases);
     return is_found;
 }

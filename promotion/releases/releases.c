@@ -274,28 +274,59 @@ static bool enter_items(struct releases *releases, const struct promotion *promo
     return has_changed;
 }
 
-/* The release gets back the place that it had, so that the same one leads as then. */
-static void restore_item(struct releases *releases, const struct release_list *then,
-                         const struct promotion_item *item, uint64_t time_ms)
+/* A release that had no successor at the revision, and that the rollback withdraws because it gives
+ * a tag back to this image. NULL: there is none. */
+static const struct release *find_displaced(const struct releases *then,
+                                            const struct promotion *rollback,
+                                            const struct digest *image)
 {
-    const struct release *old = release_list_find(then, &item->root);
+    for (size_t i = 0; i < rollback->n_items; i++) {
+        const struct promotion_item *item = &rollback->items[i];
+        bool is_own = digest_equal(&item->root, image) &&
+                      bytes_equal(item->target, then->repository);
+
+        for (size_t k = 0; k < item->n_tags && is_own; k++) {
+            const struct release *release = release_list_find(&then->list, &item->tags[k].expect);
+
+            if (release != NULL && !release->has_successor &&
+                promotion_withdraws(rollback, item->target, &release->digest)) {
+                return release;
+            }
+        }
+    }
+    return NULL;
+}
+
+/* The release gets back the place that it had, so that the same one leads as then, or else the
+ * place of the release that it displaces. */
+static void restore_item(struct releases *releases, const struct releases *then,
+                         const struct promotion *rollback, const struct promotion_item *item,
+                         uint64_t time_ms)
+{
+    const struct release *old = release_list_find(&then->list, &item->root);
+    const struct release *displaced = find_displaced(then, rollback, &item->root);
     struct release_list *list = &releases->list;
     struct release release;
 
     for (size_t i = 0; i < item->n_tags; i++) {
-        const struct release_channel *channel = release_list_channel(then, item->tags[i].name);
+        const struct release_channel *channel =
+            release_list_channel(&then->list, item->tags[i].name);
 
         release_list_set_channel(list, item->tags[i].name, &item->root,
                                  channel == NULL     ? TAG_PLAIN
                                  : channel->is_major ? TAG_MAJOR
                                                      : TAG_CHANNEL);
     }
-    if (old == NULL) {
+    if (old == NULL && displaced == NULL) {
         release_list_remove(list, &item->root);
         release_list_settle(list);
         return;
     }
-    release = *old;
+    release = displaced != NULL ? *displaced : *old;
+    if (displaced != NULL) {
+        release.digest = item->root;
+        tag_copy(release.version, releases_version_of(then, &item->root));
+    }
     release.restored_ms = time_ms;
     release_list_put(list, &release);
 }
@@ -309,7 +340,7 @@ static void restore_items(struct releases *releases, const struct promotion *rol
     releases_open(releases->txn, releases->stage, releases->repository, &instant, &then);
     for (size_t i = 0; i < rollback->n_items; i++) {
         if (bytes_equal(rollback->items[i].target, releases->repository)) {
-            restore_item(releases, &then.list, &rollback->items[i], time_ms);
+            restore_item(releases, &then, rollback, &rollback->items[i], time_ms);
         }
     }
     releases_close(&then);

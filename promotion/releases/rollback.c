@@ -62,37 +62,73 @@ struct search {
     rollback_visit visit;
     void *data;
     struct digest_set retagged; /* The images that get a tag back. */
-    struct digest_set entered;  /* Those that have entered since, and were considered. */
-    size_t n_withdrawn;
-    bool has_changed; /* A promotion has changed the repository since. */
+    struct digest_set leaving;  /* Those that are withdrawn afterwards. */
+    bool has_changed;           /* A promotion has changed the repository since. */
+    bool has_withdrawn;
+    bool has_heir; /* A release takes the place of one that was current at the revision. */
 };
+
+static bool is_restored_tag(const struct search *search, const struct tag_interval *interval)
+{
+    const struct releases *then = &search->then;
+
+    return !attachment_tag_is(interval->tag) && environment_is_at(interval, &then->instant) &&
+           rollback_effect_of(then->txn, then->stage, then->repository, interval->tag, interval) ==
+               ROLLBACK_RESTORES;
+}
 
 static void find_retagged(struct search *search)
 {
-    const struct releases *then = &search->then;
     struct tag_interval interval;
 
-    INTERVAL_FOR_EACH (interval, then->txn, then->repository, BYTES_NONE) {
-        if (!attachment_tag_is(interval.tag) && environment_is_at(&interval, &then->instant) &&
-            rollback_effect_of(then->txn, then->stage, then->repository, interval.tag, &interval) ==
-                ROLLBACK_RESTORES) {
+    INTERVAL_FOR_EACH (interval, search->then.txn, search->then.repository, BYTES_NONE) {
+        if (is_restored_tag(search, &interval)) {
             search->has_changed = true;
             (void)digest_set_add(&search->retagged, &interval.digest);
         }
     }
 }
 
-static void consider_entered(struct search *search, const struct digest *digest)
+/* Returns false if the release stays, because it gets a tag back. */
+static bool withdraw(struct search *search, const struct digest *digest)
 {
     struct manifest_record manifest;
 
-    search->has_changed = true;
-    if (digest_set_add(&search->entered, digest) && !digest_set_has(&search->retagged, digest) &&
-        release_list_find(&search->then.list, digest) == NULL &&
+    if (digest_set_has(&search->retagged, digest)) {
+        return false;
+    }
+    if (digest_set_add(&search->leaving, digest) &&
         catalog_manifest(search->now.txn, search->now.repository, digest, &manifest) == OK &&
         releases_state_of(&search->now, digest) != RELEASE_WITHDRAWN) {
-        search->n_withdrawn++;
+        search->has_withdrawn = true;
         search->visit(search->data, digest, false);
+    }
+    return true;
+}
+
+static void consider_entered(struct search *search, const struct digest *digest)
+{
+    search->has_changed = true;
+    if (release_list_find(&search->then.list, digest) == NULL) {
+        (void)withdraw(search, digest);
+    }
+}
+
+/* A release that gives a tag back is withdrawn even if it was current at the revision, because
+ * many teams promote a version first and move their channel in a second step. The release that gets
+ * the tag takes its place, which it cannot do if it was withdrawn at the revision. */
+static void consider_restored_tag(struct search *search, const struct tag_interval *interval)
+{
+    struct releases *then = &search->then;
+    struct tag_record now;
+
+    if (catalog_tag(then->txn, then->repository, interval->tag, &now) != OK) {
+        return;
+    }
+    if (release_list_find(&then->list, &now.digest) == NULL) {
+        (void)withdraw(search, &now.digest);
+    } else if (releases_state_of(then, &interval->digest) != RELEASE_WITHDRAWN) {
+        search->has_heir |= withdraw(search, &now.digest);
     }
 }
 
@@ -108,6 +144,8 @@ static void find_withdrawn(struct search *search)
         if (interval.from_promotion.size > 0 && !attachment_tag_is(interval.tag) &&
             !environment_has_reached(&then->instant, interval.from_ms, interval.from_index)) {
             consider_entered(search, &interval.digest);
+        } else if (is_restored_tag(search, &interval)) {
+            consider_restored_tag(search, &interval);
         }
     }
     LIST_CHANGE_FOR_EACH_BACK(change, then->txn, then->repository, UINT64_MAX)
@@ -146,8 +184,9 @@ static size_t find_restored(struct search *search)
                 ? !is_same_release(release, release_list_find(&now->list, &item.root))
                 : releases_state_of(now, &item.root) == RELEASE_WITHDRAWN;
 
-        if (!digest_set_has(&search->retagged, &item.root) &&
-            !image_has_tag(now->txn, now->repository, &item.root)) {
+        if (digest_set_has(&search->leaving, &item.root) ||
+            (!digest_set_has(&search->retagged, &item.root) &&
+             !image_has_tag(now->txn, now->repository, &item.root))) {
             continue;
         }
         n_left++;
@@ -173,7 +212,8 @@ enum error rollback_find_releases(struct catalog_txn *txn, const struct stage *s
     releases_open(txn, stage, repository, &ENVIRONMENT_NOW, &search->now);
     find_retagged(search);
     find_withdrawn(search);
-    if (find_restored(search) == 0 && search->then.list.n > 0 && search->n_withdrawn > 0) {
+    if (find_restored(search) == 0 && search->then.list.n > 0 && search->has_withdrawn &&
+        !search->has_heir) {
         error = fail(why, ERROR_MANIFEST_UNKNOWN,
                      BYTES_FMT
                      " cannot be rolled back, because its releases of that time were "
@@ -182,7 +222,7 @@ enum error rollback_find_releases(struct catalog_txn *txn, const struct stage *s
                      BYTES_ARG(repository));
     }
     digest_set_release(&search->retagged);
-    digest_set_release(&search->entered);
+    digest_set_release(&search->leaving);
     releases_close(&search->then);
     releases_close(&search->now);
     free(search);

@@ -6,6 +6,8 @@
 #include "promotion/record/attachment.h"
 #include "promotion/releases/environment.h"
 #include "promotion/releases/release_list.h"
+#include "store/catalog/content/index_parts.h"
+#include "store/catalog/content/manifests.h"
 #include "store/catalog/content/newest.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/keys.h"
@@ -291,10 +293,47 @@ struct withdrawal withdrawals_find(struct withdrawals *withdrawals, const struct
     return found;
 }
 
+bool withdrawals_next(struct withdrawals *withdrawals, struct digest *digest)
+{
+    struct table_key prefix = key_of_names(withdrawals->repository, BYTES_NONE);
+    struct table_key from =
+        digest->algorithm != 0 ? record_key(withdrawals->repository, digest, UINT64_MAX) : prefix;
+    struct withdrawal record;
+
+    ROW_FOR_EACH (row, table_cursor(withdrawals->txn, TABLE_WITHDRAWALS, table_key_view(&from),
+                                    prefix.size)) {
+        withdrawal_read(row.key, row.value, &record);
+        *digest = record.digest;
+        record = withdrawals_find(withdrawals, digest, &ENVIRONMENT_NOW);
+        if (withdrawal_is_in_force(&record)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void withdrawals_close(struct withdrawals *withdrawals)
 {
     buffer_release(&withdrawals->unrecorded);
     withdrawals->is_read = false;
+}
+
+static void find_withdrawn_index(struct withdrawals *withdrawals, struct withdrawal *found)
+{
+    const struct digest part = found->digest;
+    struct digest index = {0};
+
+    if (!withdrawals->has_records ||
+        !catalog_is_referred(withdrawals->txn, withdrawals->repository, &part) ||
+        image_has_tag(withdrawals->txn, withdrawals->repository, &part)) {
+        return;
+    }
+    while (withdrawals_next(withdrawals, &index)) {
+        if (index_lists(withdrawals->txn, withdrawals->repository, &index, &part)) {
+            *found = withdrawals_find(withdrawals, &index, &ENVIRONMENT_NOW);
+            return;
+        }
+    }
 }
 
 struct withdrawal withdrawal_find(struct catalog_txn *txn, struct bytes repository,
@@ -303,6 +342,9 @@ struct withdrawal withdrawal_find(struct catalog_txn *txn, struct bytes reposito
     struct withdrawals withdrawals = {.txn = txn, .repository = repository};
     struct withdrawal found = withdrawals_find(&withdrawals, digest, &ENVIRONMENT_NOW);
 
+    if (!withdrawal_is_in_force(&found)) {
+        find_withdrawn_index(&withdrawals, &found);
+    }
     withdrawals_close(&withdrawals);
     return found;
 }

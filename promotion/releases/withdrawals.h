@@ -33,7 +33,8 @@ struct withdrawal {
 
 bool withdrawal_is_in_force(const struct withdrawal *withdrawal);
 
-/* The last withdrawal or readmission of the image, as of now. */
+/* The last withdrawal or readmission of the image, as of now. A platform without a tag of its own
+ * is withdrawn with an index that lists it. */
 struct withdrawal withdrawal_find(struct catalog_txn *txn, struct bytes repository,
                                   const struct digest *digest);
 
@@ -49,6 +50,10 @@ struct withdrawals {
 struct withdrawal withdrawals_find(struct withdrawals *withdrawals, const struct digest *digest,
                                    const struct environment_instant *instant);
 void withdrawals_close(struct withdrawals *withdrawals);
+
+/* Advance *digest to the next image of the repository that has a record and is withdrawn now. Start
+ * with all zeros. Returns false at the end. */
+bool withdrawals_next(struct withdrawals *withdrawals, struct digest *digest);
 
 /* In apply: store the record under its own time. */
 void withdrawal_store(struct catalog_txn *txn, struct bytes repository,

@@ -116,6 +116,29 @@ def a_rolled_back_release_stays_out_of_prod(team):
     assert team.under("prod/web:stable") is None
 
 
+def a_channel_that_moved_in_a_second_step_is_rolled_back(team):
+    team.to_prod("1.0.0+stable", "1.1.0+canary")
+    team.promote("test", "stable", image="1.1.0")
+    said = team.run("rollback prod/web --wait 20s")
+    assert "web:canary stays on a withdrawn release" in said and "web:1.1.0 --delete-tags" in said
+    assert team.leader() == "1.0.0" and team.states() == {"1.0.0": "current", "1.1.0": "withdrawn"}
+    assert "although it is withdrawn" in team.run("stage lockfile prod --pipeline PIPELINE --tag canary")
+    assert "warning" not in team.run("image withdraw prod/web:1.1.0 --delete-tags --wait 20s")
+
+
+def a_platform_is_withdrawn_with_its_index(team):
+    team.to_test("1.0.0")
+    platform, repository = team.push("build", image="amd64"), f"dev/{team.name}/web"
+    child = {"mediaType": caisson.MANIFEST, "digest": platform, "size": len(team.cluster.image(team.name + "amd64")[2])}
+    index = json.dumps({"schemaVersion": 2, "mediaType": caisson.INDEX, "manifests": [child]}).encode()
+    assert team.cluster.put_manifest(1, repository, "1.1.0", index, caisson.INDEX).status == 201
+    team.run("promote dev/web:1.1.0 --wait 20s")
+    assert "is a platform" in team.run(f"image withdraw test/web@{platform}", code=64)
+    assert "tag delete" in team.run("image withdraw dev/web:1.1.0", code=64)
+    team.run("rollback test/web --wait 20s")
+    assert "was rolled back in stage test" in team.run(f"promote test/web@{platform} --tag 1.1.0", code=3)
+
+
 def a_backport_stands_beside_the_leader(team):
     assert "stands beside 2.0.0" in team.to_prod("2.0.0+stable", "1.9.1")
     assert team.states() == {"2.0.0": "current", "1.9.1": "current"}
@@ -229,6 +252,8 @@ def quick(story, **settings):
 @pytest.mark.parametrize("story, settings", [
     quick(a_rollback_needs_no_channel),
     quick(a_rolled_back_release_stays_out_of_prod, prod={"gates": [REVIEW]}),
+    slow(a_channel_that_moved_in_a_second_step_is_rolled_back),
+    slow(a_platform_is_withdrawn_with_its_index),
     slow(a_backport_stands_beside_the_leader),
     slow(a_channel_outranks_a_version),
     slow(variants_are_promoted_together),
@@ -257,6 +282,9 @@ def test_a_rollback_of_one_service_holds_only_that_one(cluster):
     team.push("main", image="third"), team.push("main", "pay", "pay")
     wait_until(lambda: team.under("test/pay:main"), 20, "the other service")
     assert team.under("test/web:main") == "first" and team.waiting()[0]["state"] == "blocked"
+    other = new_user(cluster, "pay" + team.name, ["pull", "push"], f"*/{team.name}/pay")
+    assert f"{team.name}/web" in team.run("hold list", auth=developer)
+    assert f"{team.name}/web" not in team.run("hold list", auth=other)
 
 
 @pytest.mark.slow

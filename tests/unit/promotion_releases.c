@@ -2,6 +2,8 @@
  * same histories must get the same answers from stored lists, from the replay of a mixed cluster,
  * and after the migration. promotion_releases_random.c has generated histories. */
 
+#include "promotion/pipelines/policy_load.h"
+#include "promotion/releases/kept_tags.h"
 #include "tests/lib/release_fixture.h"
 
 #include <stdio.h>
@@ -58,6 +60,12 @@ static const struct history {
     {"1.0.0+stable, 1.1.0+stable, <-1, <-2", "*1.1.0 -1.0.0"},
     {"1.0.0+stable, 1.1.0+stable, <-1, 1.1.0/stable, 1.2.0+stable", "*1.2.0"},
     {"1.2.3+1.2, 1.2.4+1.2, <-1", "*1.2.3 -1.2.4"},
+    {"1.0.0+stable, 1.1.0, 1.1.0/stable, <-2", "*1.0.0 -1.1.0"},
+    {"1.0.0+stable, 1.1.0, 1.1.0/stable, <2", "*1.0.0 -1.1.0", true},
+    {"1.0.0+stable, 0.9.1, 1.1.0+next, 1.1.0/stable, <3", "0.9.1 *1.0.0 -1.1.0", true},
+    {"1.0.0+stable, 1.1.0, 1.1.0/stable, <2, <3", "*1.1.0 -1.0.0", true},
+    {"1.2.3+1.2, 1.2.4, 1.2.4/1.2, <2", "*1.2.3 -1.2.4", true},
+    {"1.0.0+stable, 1.1.0, -1.0.0, 1.1.0/stable, <3", "*1.1.0 -1.0.0", true},
     {"9fc0a1b, 0a1b2c3, 9fc0a1b", "*9fc0a1b", true},
     {"9fc0a1b, 0a1b2c3, <1", "*9fc0a1b -0a1b2c3", true},
     {"9fc0a1b, 0a1b2c3, 9fc0a1b, <2", "*0a1b2c3 -9fc0a1b", true},
@@ -307,6 +315,76 @@ static void test_withdrawal__supersedes_what_its_user_has_not_seen(void **state)
     end_story(story);
 }
 
+static void test_rollback__of_a_retag_keeps_the_tag_out_of_the_next_stage(void **state)
+{
+    struct story *story = open_story(SHOP_LEVEL_OWN, "", "");
+    struct catalog_fixture *fixture = &story->fixture;
+    const struct digest *image = named(story, "1.0.0");
+    struct release_result old, retagged;
+
+    (void)state;
+    play(story, "1.0.0+stable, 1.0.1+stable, <1, 1.0.0/1.1.0");
+    old = release_request(fixture, "prod", image, "1.0.0+stable");
+    retagged = release_request(fixture, "prod", image, "1.1.0");
+    play(story, "<3");
+    assert_string_equal(release_commit(fixture, retagged).last.code, "RELEASE_CHANGED");
+    assert_true(release_commit(fixture, old).is_committed);
+    assert_true(release_promote(fixture, "prod", image, "1.1.0").is_committed);
+    end_story(story);
+}
+
+static void add_kept_tag(void *data, struct bytes repository, struct bytes tag, bool is_channel)
+{
+    (void)repository;
+    buffer_print(data, "%s" BYTES_FMT " ", is_channel ? "~" : "", BYTES_ARG(tag));
+}
+
+static void assert_kept_tags(struct story *story, const char *name, const char *tags)
+{
+    struct promotion rollback = shop_load(&story->fixture, name);
+    struct pipeline *pipeline = NULL;
+    struct catalog_txn txn;
+    struct buffer found;
+
+    buffer_init(&found, 1024);
+    catalog_read(story->fixture.catalog, &txn);
+    kept_tags_find(&txn, repository_stage(&txn, release_repository("test"), &pipeline),
+                   release_repository("test"), &rollback, add_kept_tag, &found);
+    catalog_read_end(&txn);
+    assert_string_equal(buffer_string(&found), tags);
+    buffer_release(&found);
+    pipeline_release(pipeline);
+    promotion_release(&rollback);
+}
+
+static void test_rollback__names_the_tags_that_stay_on_withdrawn_releases(void **state)
+{
+    static const char *const cases[][3] = {
+        {"1.0.0+stable, 1.1.0+stable", "<1", "1.1.0 "},
+        {"1.0.0+stable, 1.1.0+stable", "<<1", ""},
+        {"1.0.0, 1.1.0+stable", "<1", "1.1.0 ~stable "},
+        {"9fc0a1b, 0a1b2c3", "<1", ""},
+        {"2.0.0, 1.9.1", "-1.9.1", "1.9.1 "},
+        {"1.0.0, 1.1.0, <1, 1.2.0", "<<3", "1.1.0 "},
+        {"1.0.0, 1.1.0, <1, 1.2.0, 1.3.0", "<<4", ""},
+        {"1.0.0+stable, 1.1.0, 1.1.0/stable", "<<2", "1.1.0 "},
+        {"1.0.0, 1.1.0, <1", "<2", "1.0.0 "},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        struct story *story = open_story(SHOP_LEVEL_OWN, "", "");
+        struct release_result open;
+
+        play(story, cases[i][0]);
+        open = request_step(story, cases[i][1]);
+        assert_kept_tags(story, open.name, cases[i][2]);
+        assert_true(release_commit(&story->fixture, open).is_committed);
+        assert_kept_tags(story, open.name, cases[i][2]);
+        end_story(story);
+    }
+}
+
 static void test_withdrawal__passes_only_the_gates_that_are_not_about_content(void **state)
 {
     struct story *story = open_story(SHOP_LEVEL_OWN, "", "");
@@ -357,6 +435,8 @@ int main(void)
         cmocka_unit_test(test_releases__of_a_revived_request_do_not_replace_later_ones),
         cmocka_unit_test(test_withdrawal__restarts_the_soak_time),
         cmocka_unit_test(test_withdrawal__supersedes_what_its_user_has_not_seen),
+        cmocka_unit_test(test_rollback__of_a_retag_keeps_the_tag_out_of_the_next_stage),
+        cmocka_unit_test(test_rollback__names_the_tags_that_stay_on_withdrawn_releases),
         cmocka_unit_test(test_withdrawal__passes_only_the_gates_that_are_not_about_content),
         cmocka_unit_test(test_withdrawal__frees_short_tags_but_not_versions),
     };

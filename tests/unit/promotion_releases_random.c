@@ -36,6 +36,7 @@ struct image {
 struct snapshot {
     struct digest leader;
     bool is_current[IMAGES_MAX], is_withdrawn[IMAGES_MAX];
+    bool is_line[IMAGES_MAX];     /* It is current and has no successor. */
     uint64_t entered[IMAGES_MAX]; /* The revision in which each last entered; 0: never. */
 };
 
@@ -60,7 +61,7 @@ struct world {
 
 /* How often the cases that matter came up, so that the test cannot pass by avoiding them. */
 static struct {
-    uint64_t stopped, rolled_back, deleted_tags, swept, side_by_side;
+    uint64_t stopped, rolled_back, deleted_tags, swept, side_by_side, displaced;
 } seen;
 
 static unsigned pick(struct world *world, size_t n)
@@ -161,7 +162,10 @@ static struct snapshot *add_revision(struct world *world, size_t stage)
     next->leader = world->after.n > 0 ? release_list_leader(&world->after)->digest
                                       : (struct digest){0};
     for (size_t i = 0; i < world->n_images; i++) {
-        next->is_current[i] = release_list_find(&world->after, &world->images[i].digest) != NULL;
+        const struct release *release = release_list_find(&world->after, &world->images[i].digest);
+
+        next->is_current[i] = release != NULL;
+        next->is_line[i] = release != NULL && !release->has_successor;
     }
     seen.side_by_side += world->after.n > 2;
     return next;
@@ -305,6 +309,36 @@ static bool gets_tag(const struct promotion *rollback, const struct digest *dige
     return false;
 }
 
+static size_t number_of(const struct world *world, const struct digest *digest)
+{
+    size_t i = 0;
+
+    while (i < world->n_images && !digest_equal(&world->images[i].digest, digest)) {
+        i++;
+    }
+    return i;
+}
+
+/* Mark each image that gives a tag back and gets none, and each that takes the place of one. */
+static void find_losers(const struct world *world, const struct snapshot *then,
+                        const struct promotion *rollback, bool *is_loser, bool *is_heir)
+{
+    for (size_t i = 0; i < rollback->n_items; i++) {
+        const struct promotion_item *item = &rollback->items[i];
+        size_t winner = number_of(world, &item->root);
+
+        for (size_t k = 0; k < item->n_tags; k++) {
+            size_t loser = number_of(world, &item->tags[k].expect);
+
+            if (loser < world->n_images && !gets_tag(rollback, &item->tags[k].expect) &&
+                !(then->is_current[loser] && then->is_withdrawn[winner])) {
+                is_loser[loser] = true;
+                is_heir[winner] |= then->is_line[loser];
+            }
+        }
+    }
+}
+
 /* No other image can get a version that the rollback has deleted. */
 static void check_deleted_versions(struct world *world, size_t stage,
                                    const struct promotion *rollback)
@@ -327,7 +361,8 @@ static void check_deleted_versions(struct world *world, size_t stage,
 }
 
 /* A rollback brings back the releases of its revision, as far as retention has left their tags. It
- * withdraws what has entered since, and nothing else. Returns false if there was nothing to do. */
+ * withdraws what has entered since or gives a tag back, and nothing else. Returns false if there
+ * was nothing to do. */
 static bool roll_back(struct world *world, size_t stage, uint64_t revision,
                       enum release_rollback how)
 {
@@ -337,7 +372,7 @@ static bool roll_back(struct world *world, size_t stage, uint64_t revision,
         &world->fixture, release_request_rollback(&world->fixture, stages[stage], revision, how));
     struct promotion rollback;
     struct snapshot *model;
-    bool has_all = true;
+    bool has_all = true, is_loser[IMAGES_MAX] = {false}, is_heir[IMAGES_MAX] = {false};
 
     CHECK_THAT(world, result.is_committed || result.name[0] == '\0');
     if (!result.is_committed) {
@@ -346,26 +381,25 @@ static bool roll_back(struct world *world, size_t stage, uint64_t revision,
     seen.rolled_back++;
     rollback = shop_load(&world->fixture, result.name);
     model = add_revision(world, stage);
+    find_losers(world, then, &rollback, is_loser, is_heir);
     for (size_t i = 0; i < world->n_images; i++) {
         const struct digest *digest = &world->images[i].digest;
         bool is_restored = gets_tag(&rollback, digest) ||
-                           (then->is_current[i] && is_tagged(world, stage, digest));
+                           (then->is_current[i] && !is_loser[i] && is_tagged(world, stage, digest));
 
         has_all &= !then->is_current[i] || is_restored;
-        CHECK_THAT(world, model->is_current[i] == (then->is_current[i] && is_restored));
+        seen.displaced += is_heir[i];
+        CHECK_THAT(world,
+                   model->is_current[i] == ((then->is_current[i] || is_heir[i]) && is_restored));
         if (is_restored ? then->is_withdrawn[i]
-                        : model->entered[i] > revision && !then->is_current[i]) {
+                        : is_loser[i] || (model->entered[i] > revision && !then->is_current[i])) {
             note_withdrawal(world, stage, i);
         } else if (is_restored) {
             model->is_withdrawn[i] = false;
         }
     }
     for (size_t i = 0; i < rollback.n_items; i++) {
-        for (size_t k = 0; k < world->n_images; k++) {
-            if (digest_equal(&rollback.items[i].root, &world->images[k].digest)) {
-                model->entered[k] = world->revision[stage];
-            }
-        }
+        model->entered[number_of(world, &rollback.items[i].root)] = world->revision[stage];
     }
     CHECK_THAT(world, !has_all || digest_equal(&model->leader, &then->leader));
     CHECK_THAT(world, how == ROLL_BACK_AND_DELETE_TAGS || count_tags(world, stage) >= n_tags);
@@ -421,6 +455,15 @@ static void release_and_undo(struct world *world, size_t image)
     }
 }
 
+static void move_channel_and_undo(struct world *world, size_t image)
+{
+    if (promote(world, TEST, image, world->images[image].tags) &&
+        promote(world, TEST, image, channels[pick(world, COUNT(channels))])) {
+        (void)roll_back(world, TEST, world->revision[TEST] - 1,
+                        (enum release_rollback)pick(world, 2));
+    }
+}
+
 static void release_twice(struct world *world, size_t image)
 {
     if (promote(world, TEST, image, world->images[image].tags)) {
@@ -437,7 +480,7 @@ static void take_step(struct world *world)
     uint64_t revision = world->revision[stage];
     char tags[64];
 
-    switch (pick(world, 14)) {
+    switch (pick(world, 15)) {
     case 0:
         release_and_undo(world, build(world));
         break;
@@ -469,6 +512,9 @@ static void take_step(struct world *world)
         break;
     case 10:
         clean_up(world);
+        break;
+    case 11:
+        move_channel_and_undo(world, build(world));
         break;
     default:
         recent = build(world);
@@ -516,7 +562,7 @@ static void test_releases__keep_their_invariants(void **state)
         end_world(world);
     }
     assert_true(seen.stopped > SEEDS && seen.rolled_back > SEEDS && seen.deleted_tags > SEEDS &&
-                seen.swept > SEEDS && seen.side_by_side > SEEDS);
+                seen.swept > SEEDS && seen.side_by_side > SEEDS && seen.displaced > SEEDS);
 }
 
 /* --- the migration ---------------------------------------------------------------------------- */

@@ -153,8 +153,9 @@ static json_t *warnings_json(const struct lock *lock)
 
         if (choice->is_withdrawn) {
             message = json_sprintf(BYTES_FMT ":" BYTES_FMT " is pinned although it is withdrawn, "
-                                             "because no other release has a tag",
-                                   BYTES_ARG(image->repository), BYTES_ARG(choice->tag));
+                                             "because no other release has %s tag",
+                                   BYTES_ARG(image->repository), BYTES_ARG(choice->tag),
+                                   lock->rules.tag.size > 0 ? "this" : "a");
         } else if (choice->leader[0] != '\0') {
             message = json_sprintf(
                 BYTES_FMT ":" BYTES_FMT " is pinned because it entered last, but %s leads",

@@ -9,12 +9,14 @@
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
+#include "promotion/releases/kept_tags.h"
 #include "promotion/releases/withdrawals.h"
 #include "store/catalog/name.h"
 
 #include <stdio.h>
 
 #define IMAGE_NAME_MAX (NAME_MAX_SIZE + DIGEST_TEXT_MAX + 1)
+#define KEPT_TAGS_MAX  20u
 
 json_t *withdrawn_by_json(struct catalog_txn *txn, struct bytes repository,
                           const struct digest *digest)
@@ -150,6 +152,30 @@ static json_t *undoes_json(struct catalog_txn *txn, const struct access_view *ac
     return list;
 }
 
+static void add_kept_tag(void *data, struct bytes repository, struct bytes tag, bool is_channel)
+{
+    if (json_array_size(data) < KEPT_TAGS_MAX) {
+        json_array_append_new(data,
+                              json_pack("{s:o, s:o, s:b}", "repository", json_of_text(repository),
+                                        "tag", json_of_text(tag), "is_channel", (int)is_channel));
+    }
+}
+
+static json_t *kept_tags_json(struct catalog_txn *txn, const struct access_view *access,
+                              const struct stage *stage, const struct promotion *rollback)
+{
+    json_t *tags = json_array();
+
+    for (size_t i = 0; i < promotion_size(rollback) && json_array_size(tags) < KEPT_TAGS_MAX; i++) {
+        const struct promotion_item *item = &rollback->items[i];
+
+        if (promotion_begins_target(rollback, i) && promotion_item_is_visible(access, item)) {
+            kept_tags_find(txn, stage, item->target, rollback, add_kept_tag, tags);
+        }
+    }
+    return tags;
+}
+
 void withdrawn_describe(const struct exchange *exchange, struct catalog_txn *txn,
                         const struct promotion *promotion, json_t *document)
 {
@@ -167,14 +193,18 @@ void withdrawn_describe(const struct exchange *exchange, struct catalog_txn *txn
     for (size_t i = 0; i < json_array_size(withdrawn); i++) {
         describe_release(txn, &access, promotion, json_array_get(withdrawn, i));
     }
-    if (promotion->state != PROMOTION_OPEN) {
+    if (promotion->state == PROMOTION_OPEN) {
+        json_object_set_new(document, "undoes", undoes_json(txn, &access, promotion));
+    } else if (promotion->state != PROMOTION_COMMITTED) {
         return;
     }
-    json_object_set_new(document, "undoes", undoes_json(txn, &access, promotion));
-    if (withdrawn != NULL && policy_load(txn, promotion->pipeline, &pipeline, NULL) == OK) {
+    if (policy_load(txn, promotion->pipeline, &pipeline, NULL) == OK) {
         stage = pipeline_stage(pipeline, promotion->to);
     }
     if (stage != NULL) {
+        json_object_set_new(document, "kept_tags", kept_tags_json(txn, &access, stage, promotion));
+    }
+    if (stage != NULL && withdrawn != NULL && promotion->state == PROMOTION_OPEN) {
         json_object_set_new(document, "stops",
                             withdrawn_stops_json(exchange, txn, pipeline, stage, withdrawn));
     }

@@ -105,9 +105,10 @@ function reasonField() {
 /* Try a request out: returns the plan and gates of the promotion, of which nothing is stored. */
 export async function tryOut(request) {
     const plan = await call('POST', 'promotions', {...request, dry_run: true});
-    const {items, releases, withdrawn, deleted_tags: deleted, stops} = plan;
+    const {items, releases, withdrawn, deleted_tags: deleted, kept_tags: kept, stops} = plan;
 
-    return {items, releases, withdrawn, deleted_tags: deleted, stops, gates: withoutClocks(plan.gates ?? [])};
+    return {items, releases, withdrawn, deleted_tags: deleted, kept_tags: kept, stops,
+        gates: withoutClocks(plan.gates ?? [])};
 }
 
 async function tryWithChanges(request) {

@@ -48,7 +48,8 @@ export function promotionNames({items, withdrawn = [], deleted_tags: deleted = [
  * What a promotion or a dry run withdraws and deletes, and which releases are current afterwards.
  * @param {any} plan
  */
-export function releaseEffects({releases = [], withdrawn = [], deleted_tags: deleted = [], stops = []}) {
+export function releaseEffects(plan) {
+    const {releases = [], withdrawn = [], deleted_tags: deleted = [], kept_tags: kept = [], stops = []} = plan;
     const lines = [
         ...withdrawn.map(({repository: name, digest, version}) => h('li', {class: 'bad'}, 'Withdraws ', code(name), ' ',
             link(imageAddress(name, digest), version ?? short(digest)))),
@@ -56,13 +57,11 @@ export function releaseEffects({releases = [], withdrawn = [], deleted_tags: del
             h('li', {class: 'bad'}, 'Deletes the tag ', code(`${name}:${tag}`))),
         ...releases.map(({repository: name, summary}) => h('li', {}, code(name), `: ${summary}`)),
         ...stops.map((id) => h('li', {class: 'wait'}, 'Stops ', link(address('promotion', id), 'an open promotion'),
-            ' of a withdrawn release'))];
-    const keepsVersion = withdrawn.some(({repository: name, version}) => /^v?\d+(\.|-|$)/.test(version ?? '') &&
-        !deleted.some((one) => one.repository === name && one.tag === version));
+            ' of a withdrawn release')),
+        ...kept.map(({repository: name, tag, is_channel: isChannel}) => h('li', {class: 'wait'}, code(`${name}:${tag}`),
+            ' stays on a withdrawn release', !isChannel && ', so Flux and Argo CD Image Updater can still select it'))];
 
-    return lines.length > 0 && [h('ul', {class: 'effects'}, lines),
-        keepsVersion && h('p', {class: 'after wait'}, 'A withdrawn release keeps its tags unless they are deleted, so ',
-            'Flux and Argo CD Image Updater keep selecting its version if that is the highest.')];
+    return lines.length > 0 && h('ul', {class: 'effects'}, lines);
 }
 
 /**
