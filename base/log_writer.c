@@ -59,8 +59,7 @@ static void write_line(struct bytes line)
     }
 }
 
-/* --- the thread; these are called with the lock, and release it while they write ---------------
- */
+/* --- the thread; these are called with the lock, and release it while they write -------------- */
 
 static void write_first(void)
 {

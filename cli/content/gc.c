@@ -24,7 +24,7 @@
 #define PATH "/api/v1/gc"
 
 static struct {
-    const char *lease, *untagged, *glob;
+    const char *grace, *untagged, *glob;
     const char *audit, *tag_history, *promotions;
     bool is_forced;
 } given;
@@ -281,7 +281,7 @@ static void warn_of_times(struct setting_call *call)
     struct untagged_times times =
         untagged_times(json_object_get(now, "untagged"), given.glob != NULL ? given.glob : "");
 
-    warn_if_shorter(call, "blobs without a manifest", given.lease, cli_text(now, "lease"));
+    warn_if_shorter(call, "blobs without a manifest", given.grace, cli_text(now, "lease"));
     warn_if_shorter(call, "untagged manifests", edit_unset.n > 0 ? times.shortest : given.untagged,
                     times.own != NULL ? times.own : times.longest);
     warn_if_shorter(call, "audit trail entries", given.audit, cli_text(history, "audit"));
@@ -291,7 +291,7 @@ static void warn_of_times(struct setting_call *call)
 }
 
 static const struct edit_member members[] = {
-    {"lease", "lease", &given.lease, .is_fixed = true},
+    {"lease", "lease", &given.grace, .is_fixed = true},
     {"untagged", "untagged", &given.untagged},
     {"repositories", "repositories", &given.glob, .is_fixed = true},
     {"audit", "audit", &given.audit, .is_fixed = true},
@@ -361,7 +361,7 @@ static int run_settings(const struct cli_args *args)
 }
 
 #define OPTIONS                                                                                    \
-    CLI_DURATION_OPTION("--lease", given.lease),                                                   \
+    CLI_DURATION_OPTION("--lease", given.grace),                                                   \
         CLI_DURATION_OPTION("--untagged", given.untagged),                                         \
         CLI_OPTION("--repositories", given.glob), CLI_OPTION("--force", given.is_forced),          \
         CLI_DURATION_OPTION("--audit", given.audit),                                               \

@@ -14,7 +14,7 @@
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/report.h"
-#include "store/catalog/content/pins.h"
+#include "store/catalog/content/leases.h"
 #include "store/catalog/name.h"
 #include "store/catalog/untagged_lifetime.h"
 
@@ -182,7 +182,7 @@ static bool lease(struct sync *sync, const json_t *use, const char *repository, 
     return !is_missing;
 }
 
-/* A pinned digest is what the next node pulls, whatever this one calls the image. Without one, the
+/* A leased digest is what the next node pulls, whatever this one calls the image. Without one, the
  * tag stands in for an id that says nothing here. */
 static void lease_image(struct sync *sync, const json_t *use, const struct cli_image *image,
                         const char *running, bool is_exact)
@@ -346,10 +346,10 @@ static int take_options(const struct cli_args *args)
 
     given.holder = given.holder != NULL ? given.holder : "kubernetes";
     given.lifetime = given.lifetime != NULL ? given.lifetime : "3d";
-    if (!cli_is_plain(given.holder, "/:@", PIN_HOLDER_MAX) ||
-        pin_is_reserved(bytes_of_string(given.holder))) {
+    if (!cli_is_plain(given.holder, "/:@", LEASE_HOLDER_MAX) ||
+        lease_is_reserved(bytes_of_string(given.holder))) {
         return cli_fail(CLI_USAGE, "--holder accepts only letters, digits and '._-/:@', and must "
-                                   "not begin with " PIN_PROMOTION " or " PIN_REVISION);
+                                   "not begin with " LEASE_PROMOTION " or " LEASE_REVISION);
     }
     if (duration_parse(bytes_of_string(given.lifetime), &ms, &why) != OK) {
         return cli_fail(CLI_USAGE, "--for: %s", why.text);

@@ -84,8 +84,7 @@ static const char *address_of(const struct prepare_facts *facts, const struct di
     return facts->addresses[peer - facts->peers];
 }
 
-/* --- rules that several cases share. False: the rule does not apply ----------------------------
- */
+/* --- rules that several cases share. False: the rule does not apply --------------------------- */
 
 static bool waits_for_api(const struct prepare_facts *facts, struct prepare_decision *out)
 {

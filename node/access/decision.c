@@ -15,8 +15,8 @@
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/catalog_read.h"
+#include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/content/pins.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/read_only.h"
 #include "store/catalog/content/rules.h"
@@ -146,11 +146,11 @@ static bool freeze_passes(struct decision *decision)
 
 static bool has_lease(const struct decision *decision)
 {
-    struct pin pin;
+    struct lease lease;
 
-    PIN_FOR_EACH (pin, decision->view->txn, decision->repository, &decision->digest,
-                  decision->now_ms) {
-        if (!pin_is_reserved(pin.holder)) {
+    LEASE_FOR_EACH (lease, decision->view->txn, decision->repository, &decision->digest,
+                    decision->now_ms) {
+        if (!lease_is_reserved(lease.holder)) {
             return true;
         }
     }

@@ -1,7 +1,7 @@
-/* The evictor only chooses; the releaser confirms the objects, asks the log, whose apply has the
- * last word, and removes the files.
+/* The evictor only chooses; the copy trimmer confirms the objects, asks the log, whose apply has
+ * the last word, and removes the files.
  *
- *   tick --too much--> the pool reads the times of a sample --> the releaser has its oldest -->
+ *   tick --too much--> the pool reads the times of a sample --> the copy trimmer has its oldest -->
  * tick
  *
  * A large cache is not sorted as a whole: each round takes the next SAMPLE_MAX blobs, whose digests
@@ -15,7 +15,7 @@
 #include "base/text/byte_size.h"
 #include "node/bucket/bucket.h"
 #include "node/content/content.h"
-#include "node/content/upkeep/releaser.h"
+#include "node/content/upkeep/copy_trimmer.h"
 #include "node/content/upkeep/upkeep.h"
 #include "node/content/uploads.h"
 #include "node/content/wanted_copies.h"
@@ -33,9 +33,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define POLL_MS     250
-#define RELEASER_MS 10 /* Between looks at whether the releaser is done. */
-#define SAMPLE_MAX  ((size_t)10 * RELEASE_BATCH)
+#define POLL_MS    250
+#define TRIMMER_MS 10 /* Between looks at whether the copy trimmer is done. */
+#define SAMPLE_MAX ((size_t)10 * RELEASE_BATCH)
 
 struct candidate {
     struct digest digest;
@@ -152,7 +152,7 @@ static size_t sample_fill(struct cache_evictor *evictor, struct catalog_txn *txn
         struct blob_record blob;
 
         if (catalog_blob(txn, &digest, &blob) == OK &&
-            !releaser_is_delayed(evictor->home->upkeep->releaser, &digest, blob.object)) {
+            !copy_trimmer_is_delayed(evictor->home->upkeep->trimmer, &digest, blob.object)) {
             evictor->sample[evictor->n++] = (struct candidate){.digest = digest, .size = blob.size};
         }
         if (++n == wanted) {
@@ -209,9 +209,9 @@ static void offer_oldest(struct cache_evictor *evictor)
         digests[n] = evictor->sample[n].digest;
         bytes += evictor->sample[n].size;
     }
-    if (n > 0 && releaser_offer(evictor->home->upkeep->releaser, digests, n)) {
+    if (n > 0 && copy_trimmer_offer(evictor->home->upkeep->trimmer, digests, n)) {
         evictor->offered = digests[0];
-        periodic_after(&evictor->job, RELEASER_MS);
+        periodic_after(&evictor->job, TRIMMER_MS);
     } else {
         periodic_after(&evictor->job, POLL_MS);
     }
@@ -258,8 +258,8 @@ static void tick(struct periodic *job)
     if (periodic_is_busy(job)) {
         return; /* The pool continues. */
     }
-    if (evictor->offered.algorithm != 0 && releaser_is_busy(home->upkeep->releaser)) {
-        periodic_after(job, RELEASER_MS);
+    if (evictor->offered.algorithm != 0 && copy_trimmer_is_busy(home->upkeep->trimmer)) {
+        periodic_after(job, TRIMMER_MS);
         return;
     }
     blob_store_keep_read_times(home->content->blobs, has_bucket);

@@ -13,7 +13,7 @@ struct worker;
 struct cache_evictor *cache_evictor_open(struct worker *home);
 /* Call it regularly while there is a bucket; the evictor rests once there is none. */
 void cache_evictor_wake(struct cache_evictor *evictor);
-/* Before the releaser is closed. */
+/* Before the copy trimmer is closed. */
 void cache_evictor_close(struct cache_evictor *evictor, void (*closed_cb)(void *data), void *data);
 
 /* The bytes that this node's cache may have; a witness has none. Any worker. */

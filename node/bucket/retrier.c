@@ -139,7 +139,7 @@ static void move_time(struct retrier *retrier)
     }
     catalog_read(home->catalog, &txn);
     if (catalog_writes_bucket(&txn) &&
-        catalog_log_time(&txn) + bucket_time_ms(IDLE_MAX_MS) < log_time_now(home->log_time)) {
+        catalog_last_stamp(&txn) + bucket_time_ms(IDLE_MAX_MS) < log_time_now(home->log_time)) {
         catalog_count_objects(&txn, &count);
     }
     catalog_read_end(&txn);

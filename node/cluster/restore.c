@@ -143,7 +143,7 @@ enum error cluster_restore_begin(struct cluster_restore *restore, const struct r
         struct catalog_txn txn;
 
         catalog_read(restore->catalog, &txn);
-        blob_store_set_log_time(restore->blobs, catalog_log_time(&txn) + 1);
+        blob_store_set_log_time(restore->blobs, catalog_last_stamp(&txn) + 1);
         catalog_read_end(&txn);
         blob_store_set_log_time(restore->blobs, clock_wall_ms());
     }
@@ -260,7 +260,7 @@ static enum error claim_content(struct cluster_restore *restore, uint64_t *n_mis
 
         catalog_read(restore->catalog, &txn);
         batch_fill(batch, &txn, &after);
-        as_of_ms = catalog_log_time(&txn);
+        as_of_ms = catalog_last_stamp(&txn);
         catalog_read_end(&txn);
         goes_on = batch->n == BATCH;
         if (batch->n > 0) {

@@ -67,7 +67,7 @@ enum error cluster_cas_read(struct catalog_txn *txn, struct cluster_cas *out)
     buffer_init(&out->key, TLS_IDENTITY_MAX);
     buffer_init(&out->all, TLS_IDENTITY_MAX);
     buffer_init(&out->bridges, TLS_IDENTITY_MAX);
-    out->time_ms = catalog_log_time(txn);
+    out->time_ms = catalog_last_stamp(txn);
     out->since = 0;
     if (catalog_cluster(txn, &cluster) != OK) {
         return ERROR_NOT_FOUND;

@@ -40,7 +40,7 @@ static bool find_start(struct arrears *arrears, const struct consensus_status *l
     catalog_read(arrears->worker->catalog, &txn);
     /* Not the catalog's index: the last entry may be no command, as after an election. */
     if (arrears->before_ms == 0 && log->progress.applied_index >= arrears->index) {
-        arrears->before_ms = catalog_log_time(&txn);
+        arrears->before_ms = catalog_last_stamp(&txn);
     }
     catalog_read_end(&txn);
     return arrears->before_ms > 0;

@@ -17,7 +17,7 @@ uint64_t copy_time_begin(struct worker *worker)
     uint64_t time_ms;
 
     catalog_read(worker->catalog, &txn);
-    time_ms = catalog_log_time(&txn);
+    time_ms = catalog_last_stamp(&txn);
     catalog_read_end(&txn);
     blob_store_set_log_time(worker->content->blobs, time_ms);
     return time_ms;

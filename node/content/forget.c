@@ -23,7 +23,7 @@
 #include <stdlib.h>
 
 #define FORGET_TICK_MS 1000
-/* Waiting at most; the oldest ones are then left to the member's sweep. */
+/* Waiting at most; the oldest ones are then left to the member's file deleter. */
 #define FORGET_MAX 1000
 
 struct forgets {

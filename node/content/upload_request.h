@@ -5,7 +5,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/piece.h"
-#include "node/content/lease_keep.h"
+#include "node/content/grace_keep.h"
 #include "node/core/control/control.h"
 
 /* One HTTP request that writes to an upload session. It writes the body to the disk and, on the
@@ -29,7 +29,7 @@ struct upload_request {
     struct session *session;
     struct digest digest; /* Set if the request finishes the upload. */
     struct control_propose propose;
-    struct lease_keep keep;
+    struct grace_keep keep;
     struct control_read read; /* To check the quotas again, once this node has caught up. */
     uint64_t announced;       /* Size of the body by Content-Range; 0: unknown. */
     /* Private. */

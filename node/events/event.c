@@ -15,12 +15,12 @@
 #include "store/catalog/audit/kinds.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/cut_marks.h"
 #include "store/catalog/events/event_log.h"
 #include "store/catalog/events/webhooks.h"
 #include "store/catalog/history_lifetimes.h"
 #include "store/catalog/members.h"
 #include "store/catalog/name.h"
+#include "store/catalog/prune_marks.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -554,7 +554,7 @@ static void type_of(const struct event_record *row, char type[EVENT_TYPE_SIZE])
 
 static bool is_cut(struct catalog_txn *txn, const struct event_record *row)
 {
-    return row->audit > 0 && row->audit <= catalog_cut_mark(txn, HISTORY_AUDIT, BYTES_NONE).n;
+    return row->audit > 0 && row->audit <= catalog_prune_mark(txn, HISTORY_AUDIT, BYTES_NONE).n;
 }
 
 static void spend(struct event_walk *walk, size_t cost)

@@ -10,7 +10,7 @@
 #include "base/memory.h"
 #include "node/bucket/redirect.h"
 #include "node/content/blob_serve.h"
-#include "node/content/lease_keep.h"
+#include "node/content/grace_keep.h"
 #include "node/core/control/control.h"
 #include "node/core/route.h"
 #include "node/core/worker.h"
@@ -68,15 +68,15 @@ static enum error blob_lookup(struct exchange *exchange, const struct digest *di
     return error;
 }
 
-/* A HEAD must extend the blob's lease: clients do not upload blobs that exist. */
+/* A HEAD must extend the blob's grace period: clients do not upload blobs that exist. */
 struct promise {
     struct exchange *exchange;
     struct digest digest;
     struct blob_record record;
-    struct lease_keep keep;
+    struct grace_keep keep;
 };
 
-static void promise_cb(struct lease_keep *keep)
+static void promise_cb(struct grace_keep *keep)
 {
     struct promise *promise = container_of(keep, struct promise, keep);
     struct exchange *exchange = promise->exchange;
@@ -106,7 +106,7 @@ static void answer_blob(struct exchange *exchange, const struct digest *digest,
     if (redirect_start(exchange, digest, record)) {
         return;
     }
-    if (exchange_method(exchange) != HTTP_HEAD_ || !lease_is_short(worker, name, digest)) {
+    if (exchange_method(exchange) != HTTP_HEAD_ || !grace_is_short(worker, name, digest)) {
         blob_serve(exchange, digest, record, false);
         return;
     }
@@ -115,7 +115,7 @@ static void answer_blob(struct exchange *exchange, const struct digest *digest,
     promise->digest = *digest;
     promise->record = *record;
     exchange_hold(exchange);
-    lease_keep_start(worker, &promise->keep, name, digest, promise_cb);
+    grace_keep_start(worker, &promise->keep, name, digest, promise_cb);
 }
 
 static void blob_get_handler(struct exchange *exchange)

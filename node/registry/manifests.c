@@ -5,7 +5,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "node/content/lease_keep.h"
+#include "node/content/grace_keep.h"
 #include "node/content/manifest_load.h"
 #include "node/core/route.h"
 #include "node/core/worker.h"
@@ -43,12 +43,12 @@ struct pull {
     char media_type[256];
     uint64_t size;
     bool is_use; /* Of the image, as retention sees it. */
-    bool is_attachment, looked_again, lease_is_short;
+    bool is_attachment, looked_again, grace_is_short;
     bool wants_stored, lacks_parts; /* node/registry/stored.h */
     struct reason why;              /* Of pullable_find(). */
     struct pullable found;
     struct manifest_load load;
-    struct lease_keep keep;
+    struct grace_keep keep;
 };
 
 /* Call only with a successful answer: errors must not be cached. */
@@ -99,7 +99,7 @@ static void answer_head(struct pull *pull)
 
 /* Answer even without a quorum: nothing is collected then, and clients also send HEAD before
  * pulls. */
-static void head_kept_cb(struct lease_keep *keep)
+static void head_kept_cb(struct grace_keep *keep)
 {
     struct pull *pull = container_of(keep, struct pull, keep);
     struct exchange *exchange = pull->exchange;
@@ -120,9 +120,9 @@ static void answer_found(struct pull *pull)
         return;
     }
     if (exchange_method(exchange) == HTTP_HEAD_) {
-        if (pull->lease_is_short) {
+        if (pull->grace_is_short) {
             exchange_hold(exchange);
-            lease_keep_start(exchange_worker(exchange), &pull->keep,
+            grace_keep_start(exchange_worker(exchange), &pull->keep,
                              exchange_parameter(exchange, "name"), &pull->digest, head_kept_cb);
         } else {
             answer_head(pull);
@@ -161,9 +161,9 @@ static enum error find(struct pull *pull, struct catalog_txn *txn)
                  BYTES_ARG(pull->found.manifest.media_type));
         /* Clients that push an index check its manifests with HEAD, and do not push existing
          * ones. */
-        pull->lease_is_short = !pull->reference.is_tag &&
+        pull->grace_is_short = !pull->reference.is_tag &&
                                exchange_method(pull->exchange) == HTTP_HEAD_ &&
-                               manifest_lease_is_short(exchange_worker(pull->exchange), txn,
+                               manifest_grace_is_short(exchange_worker(pull->exchange), txn,
                                                        repository, &pull->digest);
         pull->lacks_parts = pull->wants_stored && exchange_method(pull->exchange) == HTTP_HEAD_ &&
                             !stored_is_whole(txn, repository, &pull->digest);

@@ -17,14 +17,13 @@
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/cut_marks.h"
 #include "store/catalog/history_lifetimes.h"
 #include "store/catalog/name.h"
+#include "store/catalog/prune_marks.h"
 #include "store/catalog/table.h"
 
-#include <stdlib.h>
-
 #include <jansson.h>
+#include <stdlib.h>
 
 /* Each interval of a tag (store/catalog/content/tags.h) gives an event "created". Its end gives
  * another event, unless the next interval begins at the same moment: the tag was moved then. */
@@ -187,13 +186,13 @@ static void set_link(const struct listing *listing)
 static void write_page(struct exchange *exchange)
 {
     struct listing *listing = exchange_data(exchange);
-    struct cut_mark mark;
+    struct prune_mark mark;
     json_t *index;
 
     listing->list = json_array();
     catalog_read(exchange_worker(exchange)->catalog, &listing->txn);
     add_events(listing, exchange_parameter(exchange, "tag"));
-    mark = catalog_cut_mark(&listing->txn, HISTORY_TAGS, listing->repository);
+    mark = catalog_prune_mark(&listing->txn, HISTORY_TAGS, listing->repository);
     catalog_set_index(exchange, &listing->txn);
     catalog_read_end(&listing->txn);
     if (listing->has_more) {

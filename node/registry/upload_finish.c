@@ -18,7 +18,7 @@
 #include "node/content/copies.h"
 #include "node/content/copy_time.h"
 #include "node/content/fetch_call.h"
-#include "node/content/lease_keep.h"
+#include "node/content/grace_keep.h"
 #include "node/content/relay.h"
 #include "node/content/small_content.h"
 #include "node/content/upload_request.h"
@@ -249,13 +249,13 @@ static bool finish_is_known(struct worker *worker, const struct session *session
            holders_are_enough(worker, bytes_of_string(session->repository), live, n_others + 1);
 }
 
-static void finish_kept_cb(struct lease_keep *keep)
+static void finish_kept_cb(struct grace_keep *keep)
 {
     finish_copies(container_of(keep, struct upload_request, keep));
 }
 
 /* Unused content may be collected while its copies are made, and the entry would then be refused,
- * so renew its lease first. */
+ * so renew its grace period first. */
 static void finish_stored(struct upload_request *request)
 {
     struct bytes name = exchange_parameter(request->exchange, "name");
@@ -263,8 +263,8 @@ static void finish_stored(struct upload_request *request)
     if (is_repair(request)) { /* It must not keep content that nobody needs. */
         request->session->size = session_size(request->session);
         store_copies(request);
-    } else if (content_lease_is_short(request->worker, name, &request->digest)) {
-        lease_keep_start(request->worker, &request->keep, BYTES_NONE, &request->digest,
+    } else if (content_grace_is_short(request->worker, name, &request->digest)) {
+        grace_keep_start(request->worker, &request->keep, BYTES_NONE, &request->digest,
                          finish_kept_cb);
     } else {
         finish_copies(request);

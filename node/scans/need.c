@@ -10,8 +10,8 @@
 #include "promotion/policy/policy.h"
 #include "promotion/policy/stage_sources.h"
 #include "store/catalog/content/image_cursor.h"
+#include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/content/pins.h"
 #include "store/catalog/content/pulls.h"
 #include "store/catalog/content/rules.h"
 #include "store/catalog/content/tags.h"
@@ -213,10 +213,10 @@ static enum scan_reason use_of(const struct scan_context *context, struct bytes 
                                enum scan_reason of_tags, const struct digest *digest)
 {
     uint64_t pulled_ms;
-    struct pin pin;
+    struct lease lease;
 
-    PIN_FOR_EACH (pin, context->txn, repository, digest, context->now_ms) {
-        if (!pin_is_reserved(pin.holder)) {
+    LEASE_FOR_EACH (lease, context->txn, repository, digest, context->now_ms) {
+        if (!lease_is_reserved(lease.holder)) {
             return SCAN_REASON_PRODUCTION;
         }
     }

@@ -63,8 +63,7 @@ struct scan_desk {
 struct scan_roster *scan_roster_open(const struct scanner_record *scanner, uint64_t now_ms);
 void scan_roster_close(struct scan_roster *roster);
 
-/* --- following the catalog; a size_t is the work done, in manifests ----------------------------
- */
+/* --- following the catalog; a size_t is the work done, in manifests --------------------------- */
 
 /* Changes were missed, or settings have changed. */
 void scan_roster_want_survey(struct scan_roster *roster);

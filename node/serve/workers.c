@@ -24,16 +24,17 @@
 #include "node/content/filer.h"
 #include "node/content/repair.h"
 #include "node/content/upkeep/collector.h"
-#include "node/content/upkeep/cutter.h"
+#include "node/content/upkeep/copy_trimmer.h"
+#include "node/content/upkeep/file_deleter.h"
+#include "node/content/upkeep/history_pruner.h"
 #include "node/content/upkeep/prover.h"
 #include "node/content/upkeep/recheck.h"
-#include "node/content/upkeep/releaser.h"
 #include "node/content/upkeep/reporter.h"
-#include "node/content/upkeep/retainer.h"
+#include "node/content/upkeep/retention_job.h"
 #include "node/content/upkeep/scrub.h"
-#include "node/content/upkeep/sweep.h"
 #include "node/content/upkeep/upkeep.h"
 #include "node/content/uploads.h"
+#include "node/core/clock_job.h"
 #include "node/core/config.h"
 #include "node/core/control/site_link.h"
 #include "node/core/log_time.h"
@@ -63,8 +64,8 @@
 /* The worker threads, and the tasks of worker 0. These close one after the other:
  *
  *   survey --> lookout --> readiness --> site link --> remotes --> cold --> bucket --> recheck -->
- *   releaser --> prover --> sweep --> retainer --> collector --> scrub --> filer --> repair -->
- *   mirrors --> promoter --> acme --> fence --> uploads */
+ *   copy trimmer --> prover --> file deleter --> retention job --> collector --> scrub --> filer
+ * --> repair --> mirrors --> promoter --> acme --> fence --> uploads */
 
 #define AUTHORITIES_MAX 64u /* Connections for each worker. */
 
@@ -98,15 +99,16 @@ static void open_collection(struct node *node)
     const struct collector_options collector = {.worker = &node->workers[0],
                                                 .interval_ms = node->config->collect_interval_ms,
                                                 .rate = node->config->collect_rate};
-    const struct sweep_options sweep = {.worker = &node->workers[0],
-                                        .interval_ms = node->config->collect_interval_ms,
-                                        .quarantine_days = node->config->quarantine_days};
+    const struct file_deleter_options deleter = {.worker = &node->workers[0],
+                                                 .interval_ms = node->config->collect_interval_ms,
+                                                 .quarantine_days = node->config->quarantine_days};
 
     log_time_init(&node->log_time);
+    node->upkeep.clock = clock_job_open(&node->workers[0]);
     collector_open(&collector, &node->upkeep.collector);
-    sweep_open(&sweep, &node->upkeep.sweep);
-    node->upkeep.retainer = retainer_open(&node->workers[0]);
-    node->upkeep.cutter = cutter_open(&node->workers[0]);
+    file_deleter_open(&deleter, &node->upkeep.deleter);
+    node->upkeep.retention = retention_job_open(&node->workers[0]);
+    node->upkeep.pruner = history_pruner_open(&node->workers[0]);
 }
 
 static void open_remotes(struct node *node)
@@ -149,7 +151,7 @@ static void open_tasks(struct node *node)
     node->acme = acme_open(&node->workers[0]);
     issuers_watch_start(node->issuers, &node->workers[0]);
     node->upkeep.recheck = recheck_open(&node->workers[0], node->directories);
-    node->upkeep.releaser = releaser_open(&node->workers[0], node->repair);
+    node->upkeep.trimmer = copy_trimmer_open(&node->workers[0], node->repair);
     node->upkeep.prover = prover_open(&node->workers[0], node->repair);
     node->upkeep.readiness = readiness_open(&node->workers[0]);
     node->upkeep.lookout = lookout_open(&node->workers[0]);
@@ -350,42 +352,49 @@ static void scrub_closed_cb(void *data)
     filer_close(worker->node->filer, filer_closed_cb, worker);
 }
 
-static void collector_closed_cb(void *data)
+static void clock_job_closed_cb(void *data)
 {
     struct worker *worker = data;
 
     scrub_close(worker->node->upkeep.scrub, scrub_closed_cb, worker);
 }
 
-static void retainer_closed_cb(void *data)
+static void collector_closed_cb(void *data)
+{
+    struct worker *worker = data;
+
+    clock_job_close(worker->node->upkeep.clock, clock_job_closed_cb, worker);
+}
+
+static void retention_job_closed_cb(void *data)
 {
     struct worker *worker = data;
 
     collector_close(worker->node->upkeep.collector, collector_closed_cb, worker);
 }
 
-static void cutter_closed_cb(void *data)
+static void history_pruner_closed_cb(void *data)
 {
     struct worker *worker = data;
 
-    retainer_close(worker->node->upkeep.retainer, retainer_closed_cb, worker);
+    retention_job_close(worker->node->upkeep.retention, retention_job_closed_cb, worker);
 }
 
-static void sweep_closed_cb(void *data)
+static void file_deleter_closed_cb(void *data)
 {
     struct worker *worker = data;
 
-    cutter_close(worker->node->upkeep.cutter, cutter_closed_cb, worker);
+    history_pruner_close(worker->node->upkeep.pruner, history_pruner_closed_cb, worker);
 }
 
 static void prover_closed_cb(void *data)
 {
     struct worker *worker = data;
 
-    sweep_close(worker->node->upkeep.sweep, sweep_closed_cb, worker);
+    file_deleter_close(worker->node->upkeep.deleter, file_deleter_closed_cb, worker);
 }
 
-static void releaser_closed_cb(void *data)
+static void copy_trimmer_closed_cb(void *data)
 {
     struct worker *worker = data;
 
@@ -396,7 +405,7 @@ static void recheck_closed_cb(void *data)
 {
     struct worker *worker = data;
 
-    releaser_close(worker->node->upkeep.releaser, releaser_closed_cb, worker);
+    copy_trimmer_close(worker->node->upkeep.trimmer, copy_trimmer_closed_cb, worker);
 }
 
 static void reporter_closed_cb(void *data)

@@ -83,7 +83,7 @@ void automatic_begin(const struct command_context *context, const struct pipelin
 
         if (stage->is_automatic &&
             !goes_on(is_there ? pipeline_stage(before, stage_name) : NULL, stage)) {
-            set_mark(context->txn, name, stage_name, context->time_ms);
+            set_mark(context->txn, name, stage_name, context->stamp_ms);
         }
     }
     pipeline_release(before);

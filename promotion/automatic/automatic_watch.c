@@ -520,7 +520,7 @@ static void begin_search(struct automatic_watch *watch, struct catalog_txn *txn)
         forget_stages(watch);
         json_object_clear(watch->changed);
         /* This search does not depend on the list of changes, so it may be ahead of it. */
-        watch->known_ms = catalog_log_time(txn);
+        watch->known_ms = catalog_last_stamp(txn);
         watch->state = SEARCH_POLICIES;
     } else {
         watch->names = watch->changed;

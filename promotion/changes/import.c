@@ -24,10 +24,10 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/rules.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/cut_marks.h"
 #include "store/catalog/history_lifetimes.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/prune_marks.h"
 #include "store/catalog/table.h"
 #include "store/catalog/virtuals/virtuals.h"
 
@@ -104,7 +104,7 @@ static enum error check_target(struct import *import, struct reason *why)
     }
     if (table_first_key(tag_interval_cursor(import->context->txn, import->target, BYTES_NONE),
                         &first) ||
-        catalog_cut_mark(import->context->txn, HISTORY_TAGS, import->target).n > 0) {
+        catalog_prune_mark(import->context->txn, HISTORY_TAGS, import->target).n > 0) {
         return fail(
             why, ERROR_EXISTS,
             "%.*s has already had images: after the first import, it accepts only promotions",
@@ -273,7 +273,7 @@ static void save(struct import *import)
     record->committer = context->actor;
     record->reason = bytes_of_string(import->text);
     record->state = PROMOTION_COMMITTED;
-    record->created_ms = record->updated_ms = record->committed_ms = context->time_ms;
+    record->created_ms = record->updated_ms = record->committed_ms = context->stamp_ms;
     record->policy_revision = import->pipeline->revision;
     record->plans = 1;
     add_approvals(import);
@@ -312,7 +312,7 @@ static enum error prepare(struct import *import, struct reason *why)
     error = error != OK ? error : check_content(import, why);
     return error != OK
                ? error
-               : stage_admit(context->txn, import->stage, &import->record, context->time_ms, why);
+               : stage_admit(context->txn, import->stage, &import->record, context->stamp_ms, why);
 }
 
 static bool concerns(const void *data, const struct stage *stage)

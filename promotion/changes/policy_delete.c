@@ -18,7 +18,7 @@
 #include "promotion/record/promotion.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
-#include "store/catalog/content/pins.h"
+#include "store/catalog/content/leases.h"
 #include "store/catalog/content/rules.h"
 #include "store/catalog/untagged_lifetime.h"
 
@@ -27,8 +27,8 @@
 /* pipeline.delete: the name. */
 
 #define CANCELLED_BECAUSE "its pipeline was deleted"
-/* So that one command stays short. Further pins end when somebody deletes their images. */
-#define UNPINNED_MAX 20000u
+/* So that one command stays short. Further leases end when somebody deletes their images. */
+#define LEASES_DELETED_MAX 20000u
 
 void command_pipeline_delete(struct buffer *out, const struct command_id *id, struct bytes actor,
                              struct bytes name)
@@ -72,7 +72,7 @@ static bool is_free(const struct command_context *context, struct bytes name,
     if (outcome->error != OK) {
         return false;
     }
-    HOLD_FOR_EACH (hold, context->txn, context->time_ms) {
+    HOLD_FOR_EACH (hold, context->txn, context->stamp_ms) {
         if (concerns(&hold, pipeline)) {
             (void)outcome_fail(
                 outcome, ERROR_CONFLICT,
@@ -86,50 +86,50 @@ static bool is_free(const struct command_context *context, struct bytes name,
     return outcome->error == OK;
 }
 
-/* Append the pins that keep images for rollbacks of the pipeline's stages, packed. */
+/* Append the leases that keep images for rollbacks of the pipeline's stages, packed. */
 static size_t find_revisions(const struct command_context *context, struct bytes name,
                              struct buffer *out)
 {
     struct write_rule rule;
-    struct pin pin;
+    struct lease lease;
     size_t n = 0;
 
-    PIN_FOR_EACH (pin, context->txn, BYTES_NONE, NULL, context->time_ms) {
-        if (!bytes_starts_with(pin.holder, BYTES_LITERAL(PIN_REVISION))) {
+    LEASE_FOR_EACH (lease, context->txn, BYTES_NONE, NULL, context->stamp_ms) {
+        if (!bytes_starts_with(lease.holder, BYTES_LITERAL(LEASE_REVISION))) {
             continue;
         }
-        catalog_write_rule(context->txn, pin.repository, &rule);
+        catalog_write_rule(context->txn, lease.repository, &rule);
         if (!bytes_equal(rule.pipeline, name)) {
             continue;
         }
-        pack_string(out, pin.repository);
-        pack_digest(out, &pin.digest);
-        pack_string(out, pin.holder);
-        if (++n == UNPINNED_MAX) {
+        pack_string(out, lease.repository);
+        pack_digest(out, &lease.digest);
+        pack_string(out, lease.holder);
+        if (++n == LEASES_DELETED_MAX) {
             break;
         }
     }
     return n;
 }
 
-/* Only the next promotion ends such a pin, so retention would keep these images for ever. */
-static void unpin_revisions(const struct command_context *context, struct bytes name)
+/* Only the next promotion ends such a lease, so retention would keep these images for ever. */
+static void delete_revision_leases(const struct command_context *context, struct bytes name)
 {
-    struct buffer pins;
+    struct buffer leases;
     struct unpacker in;
     size_t n;
 
-    buffer_init(&pins, SIZE_MAX / 8);
-    n = find_revisions(context, name, &pins);
-    unpack_start(&in, buffer_view(&pins));
+    buffer_init(&leases, SIZE_MAX / 8);
+    n = find_revisions(context, name, &leases);
+    unpack_start(&in, buffer_view(&leases));
     for (; n > 0; n--) {
-        struct pin pin = {.repository = unpack_string(&in, pins.size)};
+        struct lease lease = {.repository = unpack_string(&in, leases.size)};
 
-        unpack_digest(&in, &pin.digest);
-        pin.holder = unpack_string(&in, pins.size);
-        (void)catalog_unpin(context->txn, &pin);
+        unpack_digest(&in, &lease.digest);
+        lease.holder = unpack_string(&in, leases.size);
+        (void)catalog_lease_delete(context->txn, &lease);
     }
-    buffer_release(&pins);
+    buffer_release(&leases);
 }
 
 static void cancel_promotions(const struct command_context *context, struct bytes name)
@@ -159,7 +159,7 @@ static void cancel_promotions(const struct command_context *context, struct byte
 static void carry_out(const struct command_context *context, const struct policy_record *record)
 {
     cancel_promotions(context, record->name);
-    unpin_revisions(context, record->name);
+    delete_revision_leases(context, record->name);
     policy_change_drop(context->txn, record->name);
     pending_changes_drop(context->txn, record->name);
     stage_receipts_configure(context, record->name, NULL);

@@ -253,8 +253,8 @@ void stage_rename_apply(const struct command_context *context, const struct pipe
         has_renamed = has_renamed || is_renamed(&succession, i);
     }
     if (has_renamed) {
-        move_revisions(&succession, context->time_ms);
-        move_holds(&succession, context->time_ms);
+        move_revisions(&succession, context->stamp_ms);
+        move_holds(&succession, context->stamp_ms);
         move_open_promotions(&succession);
     }
     pipeline_release(before);
@@ -285,7 +285,7 @@ static void warn_of_end(const struct succession *succession, size_t i, json_t *w
                     ? ", or upgrade all nodes before you rename a stage"
                     : ""));
     }
-    HOLD_FOR_EACH (hold, succession->txn, catalog_log_time(succession->txn)) {
+    HOLD_FOR_EACH (hold, succession->txn, catalog_last_stamp(succession->txn)) {
         if (names_stage(succession, &hold, i)) {
             json_array_append_new(warnings,
                                   json_sprintf("stage %s of pipeline %s has an active %s, which "

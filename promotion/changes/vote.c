@@ -301,7 +301,7 @@ static bool resume(const struct command_context *context, const struct pending_c
     buffer_append(&vote->memory, value); /* The people are needed after tables have changed. */
     policy_change_read(buffer_view(&vote->memory), &stored);
     if (!digest_equal(&stored.revision, &pending->revision) ||
-        context->time_ms >= stored.until_ms || policy_change_has_lapsed(context->txn, &stored)) {
+        context->stamp_ms >= stored.until_ms || policy_change_has_lapsed(context->txn, &stored)) {
         return false;
     }
     stored.subject = vote->change.subject;
@@ -319,7 +319,7 @@ static void save(const struct command_context *context, const struct tally *tall
     pack_uint(&document, tally->pending->kind);
     pack_bin(&document, tally->pending->body);
     pack_bin(&document, buffer_view(&tally->pipelines));
-    if (drop_ended(context->txn, BYTES_NONE, context->time_ms) >= PENDING_CHANGES_MAX ||
+    if (drop_ended(context->txn, BYTES_NONE, context->stamp_ms) >= PENDING_CHANGES_MAX ||
         buffer_status(&document) != OK || buffer_status(&tally->pipelines) != OK) {
         (void)outcome_fail(tally->outcome, ERROR_TOO_LARGE,
                            "too many changes are waiting for approval: approve or reject some "
@@ -367,7 +367,7 @@ bool vote_passes(const struct command_context *context, const struct pending_cha
                                     .subject = bytes_of_string(pending->subject),
                                     .author = context->actor,
                                     .rights = context->rights,
-                                    .time_ms = context->time_ms,
+                                    .time_ms = context->stamp_ms,
                                     .until_ms = UINT64_MAX}};
     if (catalog_level(context->txn) < LEVEL_GUARANTEES) {
         return true;

@@ -5,7 +5,7 @@
 #include "promotion/policy/repository_map.h"
 #include "promotion/record/item_tags.h"
 #include "promotion/releases/succession.h"
-#include "store/catalog/content/pins.h"
+#include "store/catalog/content/leases.h"
 #include "store/catalog/content/read_only.h"
 #include "store/catalog/level.h"
 #include "store/catalog/untagged_lifetime.h"
@@ -91,17 +91,17 @@ static bool goes_before(const struct order *order, const struct promotion *a,
 
 /* --- the rivals of a promotion ---------------------------------------------------------------- */
 
-/* An open promotion pins its images in their source repositories. So this finds it without reading
- * the open promotions of all other repositories. */
-static void add_pinning(struct catalog_txn *txn, struct bytes repository, struct buffer *ids)
+/* An open promotion leases its images in their source repositories. So this finds it without
+ * reading the open promotions of all other repositories. */
+static void add_lease_holders(struct catalog_txn *txn, struct bytes repository, struct buffer *ids)
 {
-    const struct bytes prefix = BYTES_LITERAL(PIN_PROMOTION);
-    struct pin pin;
+    const struct bytes prefix = BYTES_LITERAL(LEASE_PROMOTION);
+    struct lease lease;
 
-    PIN_FOR_EACH (pin, txn, repository, NULL, 0) {
-        if (pin.holder.size == prefix.size + PROMOTION_ID_SIZE &&
-            bytes_starts_with(pin.holder, prefix)) {
-            buffer_append(ids, bytes_slice(pin.holder, prefix.size, pin.holder.size));
+    LEASE_FOR_EACH (lease, txn, repository, NULL, 0) {
+        if (lease.holder.size == prefix.size + PROMOTION_ID_SIZE &&
+            bytes_starts_with(lease.holder, prefix)) {
+            buffer_append(ids, bytes_slice(lease.holder, prefix.size, lease.holder.size));
         }
     }
 }
@@ -127,11 +127,11 @@ static void find_neighbours(const struct order *order, const struct promotion *p
         if (!promotion_begins_target(promotion, i)) {
             continue;
         }
-        add_pinning(order->txn, target, ids);
+        add_lease_holders(order->txn, target, ids);
         buffer_clear(&source);
         if (repository_pattern_map(&stage->repos, &stage->from->repos, target, &source, &why) ==
             OK) {
-            add_pinning(order->txn, buffer_view(&source), ids);
+            add_lease_holders(order->txn, buffer_view(&source), ids);
         }
     }
     buffer_release(&source);

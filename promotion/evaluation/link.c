@@ -14,8 +14,8 @@
 #include "promotion/record/promotion.h"
 #include "promotion/releases/recording.h"
 #include "store/catalog/command.h"
+#include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/content/pins.h"
 #include "store/catalog/content/read_only.h"
 #include "store/catalog/content/tag_expiries.h"
 #include "store/catalog/content/tags.h"
@@ -104,7 +104,7 @@ static void link_item(const struct command_context *context, const struct promot
                                    item->source);
         }
         if ((entry->roles & (CLOSURE_CONFIG | CLOSURE_LAYER)) != 0) {
-            catalog_force_link(context->txn, item->target, &entry->digest, context->time_ms);
+            catalog_force_link(context->txn, item->target, &entry->digest, context->stamp_ms);
         }
     }
     for (i = 0; i < item->closure.n_tags; i++) {
@@ -169,7 +169,7 @@ enum error stage_enter(const struct command_context *context, const struct stage
                        const struct promotion *promotion, struct reason *why)
 {
     struct command_context acting = *context;
-    enum error error = stage_admit(context->txn, stage, promotion, context->time_ms, why);
+    enum error error = stage_admit(context->txn, stage, promotion, context->stamp_ms, why);
 
     acting.promotion = promotion->id;
     for (size_t i = 0; i < promotion_size(promotion) && error == OK; i++) {

@@ -254,7 +254,7 @@ static enum error bring_theirs(const struct merging *merging, struct reason *why
                                    merging->target);
         }
         if ((entry->roles & (CLOSURE_CONFIG | CLOSURE_LAYER)) != 0) {
-            catalog_force_link(context->txn, merging->source, &entry->digest, context->time_ms);
+            catalog_force_link(context->txn, merging->source, &entry->digest, context->stamp_ms);
         }
     }
     closure_release(&closure);
@@ -298,7 +298,7 @@ static void merge(const struct merging *merging, const struct promotion *promoti
                            "attachment.merge: the manifest is not what both stages have");
         return;
     }
-    if (merge_admit(context->txn, promotion, &wanted, context->time_ms, &why) != OK ||
+    if (merge_admit(context->txn, promotion, &wanted, context->stamp_ms, &why) != OK ||
         bring_theirs(merging, &why) != OK) {
         (void)outcome_fail(outcome, ERROR_CONFLICT, "%s", why.text);
         return;

@@ -258,7 +258,7 @@ static void keep_answer(struct answering *answering, const struct webhook_settin
     snprintf(gate, sizeof gate, "%.*s", BYTES_ARG(answering->gate));
     is_known = webhook_find(context->txn, answering->promotion->id, gate, &before) == OK &&
                digest_equal(&before.plan_hash, &answer->plan_hash);
-    if (is_known && before.until_ms != 0 && before.until_ms <= context->time_ms) {
+    if (is_known && before.until_ms != 0 && before.until_ms <= context->stamp_ms) {
         if (before.state == WEBHOOK_ASKED) {
             (void)outcome_fail(
                 answering->outcome, ERROR_CONFLICT,
@@ -271,8 +271,8 @@ static void keep_answer(struct answering *answering, const struct webhook_settin
         return;
     }
     was_failed = is_known && before.state == WEBHOOK_FAILED;
-    answer->until_ms = end_of(settings, answer->state, context->time_ms);
-    answer->round_ms = is_decision(answer->state) ? context->time_ms
+    answer->until_ms = end_of(settings, answer->state, context->stamp_ms);
+    answer->round_ms = is_decision(answer->state) ? context->stamp_ms
                        : is_known                 ? before.round_ms
                                                   : 0;
     if (answer->state != WEBHOOK_FAILED || !was_failed) {
@@ -280,7 +280,7 @@ static void keep_answer(struct answering *answering, const struct webhook_settin
     }
     webhook_save(context->txn, answering->promotion->id, answering->gate, answer);
     /* This wakes up the watch of open promotions. */
-    answering->promotion->updated_ms = context->time_ms;
+    answering->promotion->updated_ms = context->stamp_ms;
     promotion_save(context->txn, answering->promotion);
     apply_answer(answering->outcome, answering->promotion->id, OK, "", "", false);
 }

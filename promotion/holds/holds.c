@@ -29,7 +29,7 @@ void apply_collect_after_holds(const struct command_context *context, struct unp
     struct hold hold;
 
     buffer_init(&ids, SIZE_MAX / 8);
-    HOLD_FOR_EACH (hold, context->txn, context->time_ms) {
+    HOLD_FOR_EACH (hold, context->txn, context->stamp_ms) {
         if (hold.kind == HOLD_QUARANTINE && (!hold.has_platforms || hold.unread.size > 0)) {
             buffer_append(&ids, hold.id);
         }
@@ -93,7 +93,7 @@ static void take_out_ended(const struct command_context *context)
 
     TABLE_FOR_EACH (row, context->txn, TABLE_HOLDS) {
         hold_read(row.key, row.value, &hold);
-        if (hold_has_ended(&hold, context->time_ms)) {
+        if (hold_has_ended(&hold, context->stamp_ms)) {
             memcpy(ids[n++], row.key.data, PROMOTION_ID_SIZE);
         }
         if (n == sizeof ids / sizeof ids[0]) {
@@ -108,7 +108,7 @@ static void take_out_ended(const struct command_context *context)
 static void save_hold(const struct command_context *context, struct hold *hold)
 {
     hold->actor = context->actor;
-    hold->time_ms = context->time_ms;
+    hold->time_ms = context->stamp_ms;
     hold_write(context->txn, hold);
     hold_store_platforms(context->txn, hold->id);
     audit_append(context, opened_names[hold->kind], hold->pipeline, BYTES_NONE, hold_details(hold));
@@ -127,7 +127,7 @@ void hold_automatic(const struct command_context *context, const struct promotio
         table_count(context->txn, TABLE_HOLDS) < HOLDS_MAX / 2) {
         repository = rollback->items[0].target;
     }
-    HOLD_FOR_EACH (hold, context->txn, context->time_ms) {
+    HOLD_FOR_EACH (hold, context->txn, context->stamp_ms) {
         if (hold.kind == HOLD_AUTOMATIC && bytes_equal(hold.pipeline, rollback->pipeline) &&
             bytes_equal(hold.stage, rollback->to) &&
             (hold.repositories.size == 0 || bytes_equal(hold.repositories, repository))) {

@@ -235,7 +235,7 @@ static enum error find_freezes(const struct command_context *context, const stru
                     "in its override setting",
                     stage->name);
     }
-    request->n_freezes = holds_find_freezes(context->txn, promotion, context->time_ms,
+    request->n_freezes = holds_find_freezes(context->txn, promotion, context->stamp_ms,
                                             request->freezes, EXEMPTION_FREEZES_MAX);
     if (request->n_freezes == 0) {
         return fail(why, ERROR_NOT_ELIGIBLE,
@@ -336,7 +336,7 @@ static void save_request(const struct command_context *context, struct promotion
             return;
         }
     }
-    promotion->updated_ms = context->time_ms;
+    promotion->updated_ms = context->stamp_ms;
     promotion_save(context->txn, promotion);
     for (size_t i = first; i < end; i++) {
         audit_append(context, "override.given", promotion->pipeline, promotion->id,
@@ -367,7 +367,7 @@ static void give(const struct command_context *context, struct promotion *promot
         pipeline_release(pipeline);
         return;
     }
-    override->until_ms = context->time_ms +
+    override->until_ms = context->stamp_ms +
                          (ttl_ms == 0 || ttl_ms > stage->override_ms ? stage->override_ms : ttl_ms);
     error = override_check(context->txn, stage, promotion, context->actor, &why);
     if (error == OK) {
@@ -390,7 +390,7 @@ static void give(const struct command_context *context, struct promotion *promot
 void apply_promotion_override(const struct command_context *context, struct unpacker *body,
                               struct outcome *outcome)
 {
-    struct request request = {.override = {.actor = context->actor, .time_ms = context->time_ms}};
+    struct request request = {.override = {.actor = context->actor, .time_ms = context->stamp_ms}};
     struct override *override = &request.override;
     struct promotion promotion;
     size_t n = unpack_array(body);

@@ -99,13 +99,13 @@ static enum error enter(const struct command_context *context, const struct pipe
 
     /* Before anything changes, so that the gates see what they have just decided on. */
     if (catalog_level(context->txn) >= LEVEL_VERIFIED) {
-        scans = scan_evidence_of(context->txn, stage, promotion, context->time_ms);
+        scans = scan_evidence_of(context->txn, stage, promotion, context->stamp_ms);
     }
     error = stage_enter(context, stage, promotion, why);
     if (error == OK) {
         release_count(context, pipeline, promotion);
         status_keep_checks(context->txn, pipeline_stage(pipeline, promotion->to), promotion,
-                           context->time_ms);
+                           context->stamp_ms);
         kept_scans_save(context->txn, promotion->id, scans);
     }
     json_decref(scans);
@@ -122,7 +122,7 @@ static void save_committed(const struct command_context *context, struct promoti
     promotion->code = promotion->text = BYTES_LITERAL("");
     promotion->stage_revision = promotion_stage_advance(context->txn, promotion);
     promotion->commit_index = context->index;
-    promotion->committed_ms = promotion->updated_ms = context->time_ms;
+    promotion->committed_ms = promotion->updated_ms = context->stamp_ms;
     promotion->committer = context->actor;
     gates = keep_gates(context, promotion, evaluation);
     FAILPOINT("promotion.before_save");
@@ -204,7 +204,7 @@ static void refuse(const struct command_context *context, struct promotion *prom
 
     promotion->code = bytes_of_string(evaluation->code);
     promotion->text = bytes_of_string(text);
-    promotion->updated_ms = context->time_ms;
+    promotion->updated_ms = context->stamp_ms;
     if (is_news || evaluation->verdict == VERDICT_CHANGED) {
         char plan[DIGEST_TEXT_MAX];
 
@@ -272,7 +272,7 @@ static void commit_open(const struct command_context *context, struct promotion 
     if (storage_code_is_note(promotion->code)) {
         promotion->code = promotion->text = BYTES_LITERAL("");
     }
-    evaluate_stored(context->txn, promotion, context->time_ms, &evaluation);
+    evaluate_stored(context->txn, promotion, context->stamp_ms, &evaluation);
     if (evaluation.reservation != RESERVATION_KEEP) {
         change_reservations(context, promotion, &evaluation, outcome);
         return;

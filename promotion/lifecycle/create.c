@@ -262,7 +262,7 @@ enum error apply_open(const struct command_context *context, const struct pipeli
     if (error != OK) {
         return error;
     }
-    promotion->created_ms = promotion->updated_ms = context->time_ms;
+    promotion->created_ms = promotion->updated_ms = context->stamp_ms;
     promotion->plans = 1;
     if (promotion->n_items > 0) {
         candidate_of(pipeline, promotion, &candidate);

@@ -78,8 +78,8 @@ static void accept(const struct decision *decision)
                               .comment = decision->comment,
                               .is_approval = decision->is_approval,
                               .plan_hash = decision->plan_hash,
-                              .time_ms = context->time_ms};
-    promotion->updated_ms = context->time_ms;
+                              .time_ms = context->stamp_ms};
+    promotion->updated_ms = context->stamp_ms;
     if (!decision->is_approval) {
         promotion->state = PROMOTION_REJECTED;
         promotion->code = BYTES_LITERAL("REJECTED");
@@ -161,7 +161,7 @@ void apply_promotion_cancel(const struct command_context *context, struct unpack
         return;
     }
     if (bytes_equal(context->actor, promotion.requester) ||
-        gates_may_approve(context->txn, &promotion, context->actor, context->time_ms)) {
+        gates_may_approve(context->txn, &promotion, context->actor, context->stamp_ms)) {
         apply_cancel(context, &promotion, reason);
         apply_answer(outcome, promotion.id, OK, "", "", false);
     } else {

@@ -86,7 +86,7 @@ static void find_succeeded(const struct command_context *context, const struct s
                 releases_open(context->txn, stage, repository, &ENVIRONMENT_NOW, &releases);
                 is_open = true;
             }
-            if (succession_would_succeed(&releases, commit, waiting, item, context->time_ms)) {
+            if (succession_would_succeed(&releases, commit, waiting, item, context->stamp_ms)) {
                 displaced->fates[k] = FATE_REPLACED;
             }
         }

@@ -17,7 +17,7 @@ static uint64_t arrival_ms(const struct command_context *context, const struct s
 {
     const struct stage *earlier[STAGES_MAX];
     size_t n = stage_list_earlier(last, earlier);
-    uint64_t first_ms = context->time_ms;
+    uint64_t first_ms = context->stamp_ms;
     struct manifest_record manifest;
     struct buffer name;
     struct reason why;
@@ -55,7 +55,7 @@ void release_count(const struct command_context *context, const struct pipeline 
         return;
     }
     for (size_t i = 0; i < promotion->n_items; i++) {
-        uint64_t ms = context->time_ms - arrival_ms(context, stage, &promotion->items[i]);
+        uint64_t ms = context->stamp_ms - arrival_ms(context, stage, &promotion->items[i]);
 
         lead_ms = ms < lead_ms ? ms : lead_ms;
     }

@@ -28,8 +28,8 @@ bool replan_repeat_version(struct catalog_txn *txn, const struct stage *stage,
            item_add_tag(item, &tag);
 }
 
-/* A record that ends gives up its pins and its reservations, including those of the items that the
- * new plan no longer has. */
+/* A record that ends gives up its leases and its reservations, including those of the items that
+ * the new plan no longer has. */
 static void end_old_plan(struct catalog_txn *txn, struct bytes id)
 {
     struct promotion old;
@@ -53,7 +53,7 @@ void replan_save(const struct command_context *context, const struct pipeline *p
     candidate_keep(context, promotion->pipeline, &candidate);
     candidate_release(&candidate);
     promotion->plans++;
-    promotion->updated_ms = context->time_ms;
+    promotion->updated_ms = context->stamp_ms;
     promotion->code = promotion->text = BYTES_LITERAL("");
     promotion_save(context->txn, promotion);
     digest_format(&promotion->plan_hash, plan);

@@ -179,7 +179,7 @@ void supersede_one(const struct command_context *context, struct bytes id,
     other.state = PROMOTION_SUPERSEDED;
     other.code = BYTES_LITERAL("SUPERSEDED");
     other.text = bytes_of_string(text);
-    other.updated_ms = context->time_ms;
+    other.updated_ms = context->stamp_ms;
     promotion_save(context->txn, &other);
     audit_append(context, "promotion.superseded", other.pipeline, other.id,
                  json_pack("{s:s, s:s%}", "code", "SUPERSEDED", "by", by->id.data, by->id.size));

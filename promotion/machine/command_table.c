@@ -47,8 +47,8 @@ const struct command_row promotion_commands[] = {
     {COMMAND_ATTACHMENT_MERGE, "attachment.merge", apply_attachment_merge},
     {COMMAND_CANDIDATE_PUT, "candidate.put", apply_candidate_put},
     {COMMAND_STAGE_IMPORT, "stage.import", apply_stage_import, LEVEL_REMOTES},
-    {COMMAND_TAGS_SWEEP, "tags.sweep", apply_tags_sweep, LEVEL_OPERATIONS},
-    {COMMAND_HISTORY_CUT, "history.cut", apply_history_cut, LEVEL_GUARANTEES},
+    {COMMAND_RETENTION_BATCH, "tags.sweep", apply_retention_batch, LEVEL_OPERATIONS},
+    {COMMAND_HISTORY_PRUNE, "history.cut", apply_history_prune, LEVEL_GUARANTEES},
     {COMMAND_PROMOTION_AWAIT, "promotion.await", apply_promotion_await, LEVEL_GUARANTEES},
     {COMMAND_STAGE_RECEIPT, "stage.receipt", apply_stage_receipt, LEVEL_GUARANTEES},
     /* These replace the rows of store/, which knows no votes. */

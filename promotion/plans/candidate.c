@@ -146,7 +146,7 @@ void candidate_keep(const struct command_context *context, struct bytes pipeline
     pack_array(&value, 4);
     pack_string(&value, candidate->name);
     pack_string(&value, context->actor);
-    pack_uint(&value, context->time_ms);
+    pack_uint(&value, context->stamp_ms);
     pack_items(&value, candidate);
     CHECK(buffer_status(&value) == OK);
     table_put(context->txn, TABLE_CANDIDATES, table_key_view(&key), buffer_view(&value));

@@ -127,7 +127,7 @@ uint64_t policy_save(const struct command_context *context, const struct pipelin
     pack_uint(&record, number);
     pack_digest(&record, &pipeline->revision);
     pack_string(&record, buffer_view(&document));
-    pack_uint(&record, context->time_ms);
+    pack_uint(&record, context->stamp_ms);
     pack_uint(&record, context->index);
     pack_string(&record, context->actor);
     CHECK(buffer_status(&record) == OK);

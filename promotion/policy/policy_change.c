@@ -129,7 +129,7 @@ bool policy_change_agree(const struct command_context *context, struct policy_ch
     }
     change->n_people += place == change->n_people;
     change->people[place] = context->actor;
-    change->agreed_ms[place] = context->time_ms;
+    change->agreed_ms[place] = context->stamp_ms;
     return true;
 }
 

@@ -10,8 +10,8 @@
 #include "promotion/record/receipted.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/content.h"
+#include "store/catalog/content/grace.h"
 #include "store/catalog/content/holders.h"
-#include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/placement.h"
@@ -120,8 +120,8 @@ static bool store(const struct command_context *context, struct bytes repository
         }
         if (i != RECEIPT_MANIFEST) {
             blob_register(context->txn, &piece->digest, piece->facts.size,
-                          placement_slot_of_digest(&piece->digest), &claim, context->time_ms);
-            catalog_force_link(context->txn, repository, &piece->digest, context->time_ms);
+                          placement_slot_of_digest(&piece->digest), &claim, context->stamp_ms);
+            catalog_force_link(context->txn, repository, &piece->digest, context->stamp_ms);
         }
     }
     if (!catalog_force_put(context, repository, &pieces[RECEIPT_MANIFEST], outcome)) {

@@ -103,7 +103,7 @@ bool stage_receipt_is_wanted(const struct command_context *context,
     RECEIPTED_PART_FOR_EACH (part, image) {
         if (digest_equal(&part, subject)) {
             return image->is_active && receipt_of(context->txn, image, subject).algorithm == 0 &&
-                   judge(context->txn, image, context->time_ms) == IMAGE_ADMITTED;
+                   judge(context->txn, image, context->stamp_ms) == IMAGE_ADMITTED;
         }
     }
     return false;
@@ -155,7 +155,7 @@ void stage_receipts_settle(const struct command_context *context, const struct d
     if (!receipted_image_load(context->txn, id, &image)) {
         return;
     }
-    standing = judge(context->txn, &image, context->time_ms);
+    standing = judge(context->txn, &image, context->stamp_ms);
     if (standing == IMAGE_ADMITTED) {
         if (!image.is_active) {
             image.is_active = true;
@@ -381,7 +381,7 @@ void stage_receipts_configure(const struct command_context *context, struct byte
                                         .name = bytes_of_string(stage->name),
                                         .pattern = stage->repos.text,
                                         .receipts = stage->receipts,
-                                        .since_ms = context->time_ms};
+                                        .since_ms = context->stamp_ms};
         now->unsearched = promotion_stage_revision(context->txn, name, now->name) + 1;
         if (find_same(context->txn, pipeline, stage, &old)) {
             now->since_ms = old.since_ms;

@@ -76,7 +76,7 @@ void apply_cancel(const struct command_context *context, struct promotion *promo
     promotion->state = PROMOTION_CANCELLED;
     promotion->code = BYTES_LITERAL("CANCELLED");
     promotion->text = reason;
-    promotion->updated_ms = context->time_ms;
+    promotion->updated_ms = context->stamp_ms;
     promotion_save(context->txn, promotion);
     audit_append(context, "promotion.cancelled", promotion->pipeline, promotion->id,
                  json_pack("{s:o}", "reason", text != NULL ? text : json_null()));

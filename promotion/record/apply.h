@@ -40,10 +40,10 @@ void apply_stage_import(const struct command_context *context, struct unpacker *
                         struct outcome *outcome);
 void apply_stage_receipt(const struct command_context *context, struct unpacker *body,
                          struct outcome *outcome);
-void apply_tags_sweep(const struct command_context *context, struct unpacker *body,
-                      struct outcome *outcome);
-void apply_history_cut(const struct command_context *context, struct unpacker *body,
-                       struct outcome *outcome);
+void apply_retention_batch(const struct command_context *context, struct unpacker *body,
+                           struct outcome *outcome);
+void apply_history_prune(const struct command_context *context, struct unpacker *body,
+                         struct outcome *outcome);
 void apply_promotion_override(const struct command_context *context, struct unpacker *body,
                               struct outcome *outcome);
 void apply_copies_bad(const struct command_context *context, struct unpacker *body,

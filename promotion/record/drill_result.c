@@ -227,7 +227,7 @@ void apply_drill_result(const struct command_context *context, struct unpacker *
                         struct outcome *outcome)
 {
     struct drill_record record = {
-        .time_ms = context->time_ms, .index = context->index, .actor = context->actor};
+        .time_ms = context->stamp_ms, .index = context->index, .actor = context->actor};
     struct drill_record old;
     struct reason why = {""};
     json_t *document = NULL;

@@ -198,8 +198,8 @@ static enum error make_room(struct catalog_txn *txn, const struct finding_place 
 
 static void forget_old(const struct command_context *context)
 {
-    uint64_t before_ms = context->time_ms > FINDING_KEPT_MS ? context->time_ms - FINDING_KEPT_MS
-                                                            : 0;
+    uint64_t before_ms = context->stamp_ms > FINDING_KEPT_MS ? context->stamp_ms - FINDING_KEPT_MS
+                                                             : 0;
     struct catalog_txn *txn = context->txn;
     struct table_key age;
 
@@ -250,13 +250,13 @@ static void save_record(const struct command_context *context, const struct find
     forget_old(context);
     buffer_init(&value, FINDING_SIZE_MAX * 2);
     pack_array(&value, 4);
-    pack_uint(&value, context->time_ms);
+    pack_uint(&value, context->stamp_ms);
     pack_uint(&value, finding->verifier_revision);
     buffer_append(&value, finding->facts);
     buffer_append(&value, finding->refusals);
     CHECK(buffer_status(&value) == OK);
     table_put(context->txn, TABLE_EVIDENCE, key, buffer_view(&value));
-    age_key(context->time_ms, key, &age);
+    age_key(context->stamp_ms, key, &age);
     table_put(context->txn, TABLE_EVIDENCE_AGES, table_key_view(&age), BYTES_LITERAL("-"));
     buffer_release(&value);
     if (finding->verifier_revision > finding_newest_verifier(context->txn)) {

@@ -83,8 +83,7 @@ size_t holds_find_freezes(struct catalog_txn *txn, const struct promotion *promo
 bool hold_allows_pull(struct catalog_txn *txn, struct bytes repository, const struct digest *digest,
                       const struct manifest_record *manifest, uint64_t now_ms, struct hold *out);
 
-/* --- for promotion/holds/holds.c
- * -------------------------------------------------------------------- */
+/* --- for promotion/holds/holds.c -------------------------------------------------------------- */
 
 void hold_pack_scope(struct buffer *out, const struct hold *hold);
 void hold_unpack_scope(struct unpacker *in, struct hold *hold);

@@ -10,7 +10,7 @@
 #include "store/catalog/access/auth_context.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/command.h"
-#include "store/catalog/content/pins.h"
+#include "store/catalog/content/leases.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/name.h"
@@ -468,23 +468,23 @@ enum error promotion_load(struct catalog_txn *txn, struct bytes id, struct promo
 }
 
 /* Keep the images of an open promotion in its source repositories, even if they lose their tags. */
-static void pin_items(struct catalog_txn *txn, const struct promotion *promotion)
+static void lease_items(struct catalog_txn *txn, const struct promotion *promotion)
 {
-    char holder[sizeof PIN_PROMOTION + PROMOTION_ID_SIZE];
+    char holder[sizeof LEASE_PROMOTION + PROMOTION_ID_SIZE];
     size_t i;
 
-    snprintf(holder, sizeof holder, PIN_PROMOTION BYTES_FMT, BYTES_ARG(promotion->id));
+    snprintf(holder, sizeof holder, LEASE_PROMOTION BYTES_FMT, BYTES_ARG(promotion->id));
     for (i = 0; i < promotion_size(promotion); i++) {
-        const struct pin pin = {.repository = promotion->items[i].source,
-                                .holder = bytes_of_string(holder),
-                                .digest = promotion->items[i].root,
-                                .time_ms = promotion->created_ms,
-                                .actor = promotion->requester};
+        const struct lease lease = {.repository = promotion->items[i].source,
+                                    .holder = bytes_of_string(holder),
+                                    .digest = promotion->items[i].root,
+                                    .time_ms = promotion->created_ms,
+                                    .actor = promotion->requester};
 
         if (promotion->state == PROMOTION_OPEN) {
-            catalog_pin(txn, &pin);
+            catalog_lease_put(txn, &lease);
         } else {
-            (void)catalog_unpin(txn, &pin);
+            (void)catalog_lease_delete(txn, &lease);
         }
     }
 }
@@ -508,7 +508,7 @@ void promotion_save(struct catalog_txn *txn, const struct promotion *promotion)
         (void)table_delete(txn, TABLE_AWAITED, promotion->id); /* promotion/lifecycle/awaited.c */
         copies_end_reservations(txn, promotion->id);           /* promotion/evaluation/storage.h */
     }
-    pin_items(txn, promotion);
+    lease_items(txn, promotion);
 }
 
 void promotion_delete(struct catalog_txn *txn, const struct promotion *promotion)

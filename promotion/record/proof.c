@@ -219,7 +219,7 @@ static void ask_store(const struct command_context *context, const struct proof 
     pack_bin(&value, proof->challenge);
     pack_digest(&value, &proof->root);
     pack_digest(&value, &closure->hash);
-    pack_uint(&value, context->time_ms);
+    pack_uint(&value, context->stamp_ms);
     pack_uint(&value, closure->bytes);
     pack_uint(&value, closure->n);
     pack_bin(&value, buffer_view(&digests));
@@ -327,7 +327,7 @@ static void statement_store(const struct command_context *context, struct bytes 
 
     buffer_init(&value, 2 * PROOF_STATEMENT_MAX);
     pack_array(&value, 3);
-    pack_uint(&value, context->time_ms);
+    pack_uint(&value, context->stamp_ms);
     pack_string(&value, document);
     pack_bin(&value, signature);
     CHECK(buffer_status(&value) == OK);
@@ -343,7 +343,7 @@ static void copies_note(const struct command_context *context, const struct proo
     proof_digests(proof, digests);
     for (size_t i = 0; i < proof->n; i++) {
         if ((bits[i / 8] & (0x80 >> (i % 8))) != 0) {
-            catalog_note_proof(context->txn, &digests[i], member, context->time_ms);
+            catalog_note_proof(context->txn, &digests[i], member, context->stamp_ms);
         }
     }
     free(digests);

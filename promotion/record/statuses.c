@@ -145,7 +145,7 @@ static void save_status(const struct command_context *context, const struct dige
     pack_uint(&value, status->state);
     pack_string(&value, status->url);
     pack_string(&value, status->description);
-    pack_uint(&value, context->time_ms);
+    pack_uint(&value, context->stamp_ms);
     pack_uint(&value, status->until_ms);
     CHECK(buffer_status(&value) == OK);
     table_put(context->txn, TABLE_STATUSES, table_key_view(&key), buffer_view(&value));
@@ -181,7 +181,7 @@ void apply_status_put(const struct command_context *context, struct unpacker *bo
         return;
     }
     status.state = (enum status_state)state;
-    status.until_ms = ttl_ms > 0 ? context->time_ms + ttl_ms : 0;
+    status.until_ms = ttl_ms > 0 ? context->stamp_ms + ttl_ms : 0;
     save_status(context, &digest, &status, outcome);
     if (outcome->error == OK) {
         digest_format(&digest, text);

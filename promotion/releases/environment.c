@@ -10,8 +10,8 @@
 #include "promotion/record/promotion.h"
 #include "promotion/record/revisions.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/cut_marks.h"
 #include "store/catalog/history_lifetimes.h"
+#include "store/catalog/prune_marks.h"
 #include "store/catalog/remotes/remotes.h"
 #include "store/catalog/table.h"
 
@@ -68,7 +68,8 @@ static bool is_reached(struct catalog_txn *txn, struct bytes id,
 }
 
 /* May something that was cut have ended after the instant? */
-static bool is_before_cut(const struct environment_instant *instant, const struct cut_mark *mark)
+static bool is_before_prune_mark(const struct environment_instant *instant,
+                                 const struct prune_mark *mark)
 {
     return !environment_has_reached(instant, mark->time_ms, mark->index);
 }
@@ -78,7 +79,7 @@ uint64_t environment_revision(struct catalog_txn *txn, const struct pipeline *pi
 {
     struct bytes name = bytes_of_string(pipeline->name), to = bytes_of_string(stage->name), id;
     uint64_t revision = promotion_stage_revision(txn, name, to), least = 0;
-    const struct cut_mark mark = catalog_cut_mark(txn, HISTORY_PROMOTIONS, BYTES_NONE);
+    const struct prune_mark mark = catalog_prune_mark(txn, HISTORY_PROMOTIONS, BYTES_NONE);
 
     while (!instant->is_now && least < revision) {
         uint64_t middle = revision - (revision - least) / 2;
@@ -91,7 +92,7 @@ uint64_t environment_revision(struct catalog_txn *txn, const struct pipeline *pi
         }
     }
     /* The search ends at the last of the revisions that were cut between two others. */
-    if (revision > 0 && is_before_cut(instant, &mark) &&
+    if (revision > 0 && is_before_prune_mark(instant, &mark) &&
         promotion_of_revision(txn, name, to, revision, &id) != OK) {
         return ENVIRONMENT_REVISION_UNKNOWN;
     }
@@ -104,13 +105,14 @@ enum error environment_check_kept(struct catalog_txn *txn, const struct environm
     struct bytes repository, capture;
     char time[CLOCK_TEXT_MAX];
     uint64_t complete_ms = 0;
-    struct cut_mark mark;
+    struct prune_mark mark;
 
     if (part->instant.is_now) {
         return OK;
     }
-    TAG_CUT_FOR_EACH (repository, mark, txn) {
-        if (mark.time_ms > complete_ms && is_before_cut(&part->instant, &mark) &&
+    TAG_PRUNE_FOR_EACH(repository, mark, txn)
+    {
+        if (mark.time_ms > complete_ms && is_before_prune_mark(&part->instant, &mark) &&
             (part->only.size > 0
                  ? bytes_equal(repository, part->only)
                  : repository_pattern_match(&part->stage->repos, repository, &capture))) {
@@ -221,10 +223,10 @@ bool environment_had_tag(struct catalog_txn *txn, struct bytes repository, struc
 bool environment_lost_tag(struct catalog_txn *txn, struct bytes repository, struct bytes tag,
                           const struct environment_instant *instant)
 {
-    const struct cut_mark mark = catalog_cut_mark(txn, HISTORY_TAGS, repository);
+    const struct prune_mark mark = catalog_prune_mark(txn, HISTORY_TAGS, repository);
     struct tag_interval first;
 
-    if (is_before_cut(instant, &mark)) {
+    if (is_before_prune_mark(instant, &mark)) {
         INTERVAL_FOR_EACH (first, txn, repository, tag) {
             return environment_has_reached(instant, first.from_ms, first.from_index);
         }

@@ -144,12 +144,12 @@ static void pack_list(struct buffer *out, const struct release_list *list)
 void list_change_store(const struct command_context *context, struct bytes repository,
                        const struct release_list *list, uint64_t preview_index, bool is_follow_up)
 {
-    struct table_key key = change_key_of(repository, context->time_ms);
+    struct table_key key = change_key_of(repository, context->stamp_ms);
     struct list_change previous = {.time_ms = 0};
     struct buffer value;
 
     (void)list_change_find(context->txn, repository, &ENVIRONMENT_NOW, &previous);
-    PRE(previous.time_ms < context->time_ms);
+    PRE(previous.time_ms < context->stamp_ms);
     buffer_init(&value, RECORD_MAX);
     pack_array(&value, 6);
     pack_uint(&value, context->index);
@@ -163,8 +163,8 @@ void list_change_store(const struct command_context *context, struct bytes repos
     buffer_release(&value);
 }
 
-bool list_change_may_be_cut(struct catalog_txn *txn, struct bytes key, struct bytes value,
-                            uint64_t before_ms)
+bool list_change_may_be_pruned(struct catalog_txn *txn, struct bytes key, struct bytes value,
+                               uint64_t before_ms)
 {
     struct list_change change, next;
     enum promotion_kind kind;

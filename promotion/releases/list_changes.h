@@ -43,7 +43,7 @@ void list_change_store(const struct command_context *context, struct bytes repos
 
 /* For a record of TABLE_RELEASE_LISTS: true if it is older than before_ms, is not the last of its
  * repository, and its promotion was cut from the history. */
-bool list_change_may_be_cut(struct catalog_txn *txn, struct bytes key, struct bytes value,
-                            uint64_t before_ms);
+bool list_change_may_be_pruned(struct catalog_txn *txn, struct bytes key, struct bytes value,
+                               uint64_t before_ms);
 
 #endif

@@ -17,7 +17,7 @@ static void store_state(const struct release_recording *recording, const struct 
                         enum withdrawal_state state)
 {
     const struct command_context *context = recording->context;
-    struct withdrawal withdrawal = {*digest, state, context->time_ms, context->index, ""};
+    struct withdrawal withdrawal = {*digest, state, context->stamp_ms, context->index, ""};
 
     snprintf(withdrawal.promotion, sizeof withdrawal.promotion, BYTES_FMT,
              BYTES_ARG(context->promotion));
@@ -95,7 +95,7 @@ static void record_items(struct release_recording *recording)
 static void record_implied(const struct release_recording *recording)
 {
     const struct promotion *rollback = recording->promotion;
-    uint64_t now_ms = recording->context->time_ms;
+    uint64_t now_ms = recording->context->stamp_ms;
 
     for (size_t i = 0; i < rollback->n_items; i++) {
         const struct promotion_item *item = &rollback->items[i];
@@ -152,9 +152,9 @@ static void advance(struct release_recording *recording)
         last = only_entered_at(&releases->list, change.time_ms);
         before = last != NULL ? *last : before;
     }
-    recording->has_changed = releases_advance(releases, recording->promotion, context->time_ms);
+    recording->has_changed = releases_advance(releases, recording->promotion, context->stamp_ms);
     recording->is_follow_up =
-        last != NULL && follows_up(&before, only_entered_at(&releases->list, context->time_ms));
+        last != NULL && follows_up(&before, only_entered_at(&releases->list, context->stamp_ms));
 }
 
 void release_recording_begin(const struct command_context *context, const struct stage *stage,

@@ -17,8 +17,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The retainer acts as "retention/RULE", or as "retention" for tags that expire. */
-static bool was_swept(const struct tag_interval *interval)
+/* The retention job acts as "retention/RULE", or as "retention" for tags that expire. */
+static bool was_removed_by_retention(const struct tag_interval *interval)
 {
     return bytes_equal_string(interval->to_actor, "retention") ||
            bytes_starts_with(interval->to_actor, BYTES_LITERAL("retention/"));
@@ -45,7 +45,8 @@ enum rollback_effect rollback_effect_of(struct catalog_txn *txn, const struct st
     if (catalog_manifest(txn, repository, &then->digest, &manifest) != OK) {
         return has_tag && was_moved ? ROLLBACK_FAILS : ROLLBACK_LEAVES;
     }
-    if (!was_moved && (then->from_promotion.size == 0 || (!has_tag && was_swept(then)))) {
+    if (!was_moved &&
+        (then->from_promotion.size == 0 || (!has_tag && was_removed_by_retention(then)))) {
         return ROLLBACK_LEAVES;
     }
     if (stage_tag_check(txn, stage, &item, tag, &code, &why) != OK) {

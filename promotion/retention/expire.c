@@ -72,7 +72,7 @@ void apply_manifest_expire(const struct command_context *context, struct unpacke
 
     unpack_array_of(body, 2);
     by_ms = unpack_uint(body);
-    by_ms = by_ms < context->time_ms ? by_ms : context->time_ms;
+    by_ms = by_ms < context->stamp_ms ? by_ms : context->stamp_ms;
     n = unpack_array(body);
     for (size_t i = 0; i < n && i < EXPIRE_MAX && unpack_status(body) == OK; i++) {
         struct content_name name;

@@ -17,8 +17,8 @@
 #include "promotion/retention/declared_images.h"
 #include "promotion/retention/explain.h"
 #include "store/catalog/content/image_cursor.h"
+#include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/content/pins.h"
 #include "store/catalog/content/read_only.h"
 #include "store/catalog/content/rules.h"
 #include "store/catalog/content/tags.h"
@@ -33,12 +33,12 @@
 
 /* Repositories with the same image to search for those of later stages. */
 #define USERS_MAX 1000u
-/* Pins of a repository to search for indexes, and manifests in these. */
-#define PINS_MAX  10000u
-#define PARTS_MAX 10000u
+/* Leases of a repository to search for indexes, and manifests in these. */
+#define LEASES_MAX 10000u
+#define PARTS_MAX  10000u
 /* Below LEVEL_VERIFIED, the references of manifests are searched only down to these depths. */
-#define PIN_DEPTH_BEFORE  0u
-#define HOLD_DEPTH_BEFORE 1u
+#define LEASE_DEPTH_BEFORE 0u
+#define HOLD_DEPTH_BEFORE  1u
 
 /* --- the repository --------------------------------------------------------------------------- */
 
@@ -92,7 +92,7 @@ void protection_open(struct catalog_txn *txn, struct bytes repository, uint64_t 
                                .repository = repository,
                                .now_ms = now_ms,
                                .revisions_ms = UINT64_MAX,
-                               .has_pins = table_count(txn, TABLE_PINS) > 0,
+                               .has_leases = table_count(txn, TABLE_LEASES) > 0,
                                .has_holds = table_count(txn, TABLE_HOLDS) > 0,
                                .is_read_only = catalog_is_read_only(txn, repository, NULL)};
     catalog_write_rule(txn, repository, &rule);
@@ -126,45 +126,45 @@ void protection_close(struct protection *protection)
 
 /* --- leases and open promotions --------------------------------------------------------------- */
 
-/* The reason that the manifest's first pin gives. */
-static enum protection_reason first_pin(const struct protection *protection,
-                                        const struct digest *digest, struct reason *why)
+/* The reason that the manifest's first lease gives. */
+static enum protection_reason first_lease(const struct protection *protection,
+                                          const struct digest *digest, struct reason *why)
 {
-    struct pin pin;
+    struct lease lease;
 
-    PIN_FOR_EACH (pin, protection->txn, protection->repository, digest, protection->now_ms) {
-        if (bytes_starts_with(pin.holder, BYTES_LITERAL(PIN_PROMOTION))) {
+    LEASE_FOR_EACH (lease, protection->txn, protection->repository, digest, protection->now_ms) {
+        if (bytes_starts_with(lease.holder, BYTES_LITERAL(LEASE_PROMOTION))) {
             explain(why, "a promotion of it is open");
             return PROTECTION_PROMOTION;
         }
-        if (bytes_starts_with(pin.holder, BYTES_LITERAL(PIN_REVISION))) {
+        if (bytes_starts_with(lease.holder, BYTES_LITERAL(LEASE_REVISION))) {
             explain(why, "the stage can be rolled back to it");
             return PROTECTION_REVISION;
         }
-        explain(why, BYTES_FMT " has a lease on it", BYTES_ARG(pin.holder));
+        explain(why, BYTES_FMT " has a lease on it", BYTES_ARG(lease.holder));
         return PROTECTION_LEASE;
     }
     return PROTECTION_NONE;
 }
 
 /* A lease names the digest of the index or of one platform's image. */
-static enum protection_reason find_pin(const struct protection *protection,
-                                       const struct digest *digest, struct reason *why)
+static enum protection_reason find_lease(const struct protection *protection,
+                                         const struct digest *digest, struct reason *why)
 {
     enum protection_reason reason;
     struct image_cursor cursor;
     struct reference reference;
 
-    if (!protection->has_pins) {
+    if (!protection->has_leases) {
         return PROTECTION_NONE;
     }
-    reason = first_pin(protection, digest, why);
+    reason = first_lease(protection, digest, why);
     image_cursor_open(&cursor, protection->txn, protection->repository, digest, 0);
-    image_cursor_keep_old_limit(&cursor, PIN_DEPTH_BEFORE);
+    image_cursor_keep_old_limit(&cursor, LEASE_DEPTH_BEFORE);
     while (reason == PROTECTION_NONE && image_cursor_next(&cursor)) {
         REFERENCE_FOR_EACH (reference, &cursor.at->record) {
             if (reason == PROTECTION_NONE && reference.kind == REFERENCE_MANIFEST) {
-                reason = first_pin(protection, &reference.digest, why);
+                reason = first_lease(protection, &reference.digest, why);
             }
         }
     }
@@ -187,7 +187,7 @@ static void add_parts(struct protection *protection, const struct digest *index)
     struct reference reference;
 
     image_cursor_open(&cursor, protection->txn, protection->repository, index, 0);
-    image_cursor_keep_old_limit(&cursor, PIN_DEPTH_BEFORE);
+    image_cursor_keep_old_limit(&cursor, LEASE_DEPTH_BEFORE);
     while (image_cursor_next(&cursor)) {
         REFERENCE_FOR_EACH (reference, &cursor.at->record) {
             const struct part part = {reference.digest, *index};
@@ -204,18 +204,18 @@ static void add_parts(struct protection *protection, const struct digest *index)
 
 static void gather_parts(struct protection *protection)
 {
-    struct digest last = {0}; /* Pins are in the order of their manifests. */
+    struct digest last = {0}; /* Leases are in the order of their manifests. */
     size_t n_seen = 0;
-    struct pin pin;
+    struct lease lease;
 
     protection->has_parts = protection->has_all_parts = true;
     buffer_init(&protection->parts, PARTS_MAX * sizeof(struct part));
-    PIN_FOR_EACH (pin, protection->txn, protection->repository, NULL, protection->now_ms) {
-        if (!digest_equal(&pin.digest, &last)) {
-            last = pin.digest;
+    LEASE_FOR_EACH (lease, protection->txn, protection->repository, NULL, protection->now_ms) {
+        if (!digest_equal(&lease.digest, &last)) {
+            last = lease.digest;
             add_parts(protection, &last);
         }
-        if (buffer_status(&protection->parts) != OK || ++n_seen == PINS_MAX) {
+        if (buffer_status(&protection->parts) != OK || ++n_seen == LEASES_MAX) {
             protection->has_all_parts = false;
             break;
         }
@@ -227,12 +227,12 @@ static void gather_parts(struct protection *protection)
 }
 
 /* A lease on an index covers the images of all its platforms. */
-static enum protection_reason find_index_pin(struct protection *protection,
-                                             const struct digest *digest, struct reason *why)
+static enum protection_reason find_index_lease(struct protection *protection,
+                                               const struct digest *digest, struct reason *why)
 {
     const struct part wanted = {.digest = *digest}, *found = NULL;
 
-    if (!protection->has_pins ||
+    if (!protection->has_leases ||
         !catalog_is_referred(protection->txn, protection->repository, digest)) {
         return PROTECTION_NONE;
     }
@@ -244,7 +244,7 @@ static enum protection_reason find_index_pin(struct protection *protection,
                         sizeof wanted, digest_compare);
     }
     if (found != NULL) {
-        return first_pin(protection, &found->index, why);
+        return first_lease(protection, &found->index, why);
     }
     if (!protection->has_all_parts) {
         explain(why,
@@ -435,8 +435,8 @@ enum protection_reason protection_find(struct protection *protection, struct byt
     if (catalog_manifest(protection->txn, protection->repository, digest, &manifest) != OK) {
         return PROTECTION_NONE;
     }
-    reason = find_pin(protection, digest, why);
-    reason = reason != PROTECTION_NONE ? reason : find_index_pin(protection, digest, why);
+    reason = find_lease(protection, digest, why);
+    reason = reason != PROTECTION_NONE ? reason : find_index_lease(protection, digest, why);
     if (reason != PROTECTION_NONE) {
         return reason;
     }

@@ -18,7 +18,7 @@ struct stage;
 
 enum protection_reason {
     PROTECTION_NONE,      /* None: the rules decide. */
-    PROTECTION_LEASE,     /* It runs somewhere, or is pinned. */
+    PROTECTION_LEASE,     /* It has a lease, usually because it runs somewhere. */
     PROTECTION_PROMOTION, /* A promotion of it is open. */
     PROTECTION_STAGE,     /* A later stage has it, or its own stage still uses it. */
     PROTECTION_REVISION,  /* Its stage can be rolled back to it. */
@@ -37,9 +37,9 @@ struct protection {
     struct digest_set revisions; /* The releases that its stage can be rolled back to. */
     /* The same for promotions before LEVEL_RELEASES: the tags that were set since then. */
     uint64_t revisions_ms;
-    bool has_pins, has_holds, is_read_only;
+    bool has_leases, has_holds, is_read_only;
     bool is_unsure; /* Its pipeline cannot be read. */
-    /* The manifests in pinned indexes, gathered when the first tag needs them. */
+    /* The manifests in leased indexes, gathered when the first tag needs them. */
     struct buffer parts;
     bool has_parts, has_all_parts;
     /* The images that the charts of its stage declare, gathered in the same way. */

@@ -37,7 +37,7 @@ static struct table_key key_in(uint64_t period, struct bytes name)
 /* Each row that is written removes up to two that count no more. */
 static void store(const struct command_context *context, struct table_key key, struct bytes value)
 {
-    uint64_t period = context->time_ms / PERIOD_MS;
+    uint64_t period = context->stamp_ms / PERIOD_MS;
     struct bytes all = BYTES_LITERAL("v\0");
 
     table_put(context->txn, TABLE_PROMOTIONS, table_key_view(&key), value);
@@ -66,7 +66,7 @@ static void load(const struct command_context *context, struct table_key key, st
 void scan_marks_open(const struct command_context *context, struct bytes repository,
                      struct scan_marks *out)
 {
-    uint64_t period = context->time_ms / PERIOD_MS;
+    uint64_t period = context->stamp_ms / PERIOD_MS;
 
     out->repository = repository;
     load(context, key_in(period, repository), &out->current);
@@ -109,7 +109,7 @@ void scan_marks_close(const struct command_context *context, struct scan_marks *
                       bool is_changed)
 {
     if (is_changed) {
-        store(context, key_in(context->time_ms / PERIOD_MS, marks->repository),
+        store(context, key_in(context->stamp_ms / PERIOD_MS, marks->repository),
               buffer_view(&marks->current));
     }
     buffer_release(&marks->current);
@@ -118,8 +118,8 @@ void scan_marks_close(const struct command_context *context, struct scan_marks *
 
 size_t scan_marks_take_singles(const struct command_context *context, size_t wanted)
 {
-    struct table_key key = key_in(context->time_ms / PERIOD_MS, BYTES_LITERAL("#singles"));
-    uint64_t day = context->time_ms / DAY_MS, used = 0;
+    struct table_key key = key_in(context->stamp_ms / PERIOD_MS, BYTES_LITERAL("#singles"));
+    uint64_t day = context->stamp_ms / DAY_MS, used = 0;
     struct buffer packed;
     struct bytes value;
 
@@ -154,7 +154,7 @@ static struct table_key stage_key(uint64_t period, const struct write_rule *rule
 bool scan_stage_is_marked(const struct command_context *context, const struct write_rule *rule,
                           struct bytes name)
 {
-    uint64_t period = context->time_ms / PERIOD_MS;
+    uint64_t period = context->stamp_ms / PERIOD_MS;
     struct table_key now = stage_key(period, rule, name), last = stage_key(period - 1, rule, name);
     struct bytes value;
 
@@ -165,5 +165,5 @@ bool scan_stage_is_marked(const struct command_context *context, const struct wr
 void scan_stage_mark(const struct command_context *context, const struct write_rule *rule,
                      struct bytes name)
 {
-    store(context, stage_key(context->time_ms / PERIOD_MS, rule, name), BYTES_NONE);
+    store(context, stage_key(context->stamp_ms / PERIOD_MS, rule, name), BYTES_NONE);
 }

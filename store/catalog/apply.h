@@ -15,6 +15,7 @@ struct unpacker;
                       struct outcome *outcome)
 
 APPLY(cluster_create);
+APPLY(clock_check);
 APPLY(member_put);
 APPLY(member_remove);
 APPLY(member_update);
@@ -57,14 +58,14 @@ APPLY(read_only_delete);
 APPLY(quota_put);
 APPLY(quota_delete);
 APPLY(collect);
-APPLY(lease_renew);
+APPLY(grace_renew);
 APPLY(drop_unknown);
 APPLY(collection_put);
 APPLY(untagged_lifetime_put);
 APPLY(untagged_lifetime_delete);
 APPLY(history_lifetimes_put);
-APPLY(pin_put);
-APPLY(pin_delete);
+APPLY(lease_put);
+APPLY(lease_delete);
 APPLY(token_key_put);
 APPLY(key_put);
 APPLY(key_delete);

@@ -46,7 +46,7 @@ uint64_t catalog_txn_index(struct catalog_txn *txn)
     return local.applied_index;
 }
 
-uint64_t catalog_log_time(struct catalog_txn *txn)
+uint64_t catalog_last_stamp(struct catalog_txn *txn)
 {
     struct unpacker in;
     struct bytes value;

@@ -54,8 +54,8 @@ struct table_cursor repository_rows(struct catalog_txn *txn, enum table table,
 struct bytes catalog_next_repository(struct catalog_txn *txn, struct bytes last,
                                      struct bytes prefix);
 
-/* The time of the newest command in this view. */
-uint64_t catalog_log_time(struct catalog_txn *txn);
+/* The stamp of the newest command in this view (store/catalog/stamps.h). */
+uint64_t catalog_last_stamp(struct catalog_txn *txn);
 
 /* The number of records in a node's catalog, for a command that runs beside the node or while it is
  * stopped. Only reads the file. */

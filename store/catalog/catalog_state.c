@@ -81,7 +81,7 @@ void catalog_load_state(struct catalog *catalog)
         unpack_array_of(&in, 4);
         catalog->state.index = unpack_uint(&in);
         catalog->state.term = unpack_uint(&in);
-        catalog->state.time_ms = unpack_uint(&in);
+        catalog->state.stamp_ms = unpack_uint(&in);
         catalog->state.next_sequence = unpack_uint(&in);
         if (unpack_end(&in) != OK) {
             fail_stop("the metadata database in %s is damaged: record \"state\"",

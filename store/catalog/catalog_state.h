@@ -25,7 +25,7 @@ struct table_file;
  * hash. */
 struct apply_state {
     uint64_t index, term;   /* Of the last entry with commands. */
-    uint64_t time_ms;       /* Given to the last command. */
+    uint64_t stamp_ms;      /* Given to the last command. */
     uint64_t next_sequence; /* Of stored results: TABLE_COMMAND_ORDER's key. */
 };
 

@@ -37,7 +37,7 @@ static struct digest manifest_of(enum table table, struct bytes key)
     struct digest digest = {0};
 
     if (table == TABLE_REPOSITORY_MANIFESTS || table == TABLE_TAGS_BY_DIGEST ||
-        table == TABLE_PINS) {
+        table == TABLE_LEASES) {
         (void)key_take_name(&key);
         key_take_digest(&key, &digest);
     }
@@ -142,7 +142,7 @@ void changes_publish(struct catalog *catalog)
     }
     pthread_mutex_lock(&catalog->lock);
     start = changes->end;
-    publish(changes, catalog->state.time_ms);
+    publish(changes, catalog->state.stamp_ms);
     tell_listeners(changes, start);
     pthread_mutex_unlock(&catalog->lock);
 }

@@ -25,7 +25,8 @@ struct change {
     uint64_t key;  /* change_key() of it. */
     /* Time of the last command in its entry. All changes up to that time have been visited too. */
     uint64_t time_ms;
-    /* The manifest, if the record is one of a repository, its tag or its pin; else algorithm 0. */
+    /* The manifest, if the record is one of a repository, its tag or its lease; else algorithm 0.
+     */
     struct digest manifest;
 };
 

@@ -118,15 +118,15 @@ struct unpacker;
     X(COMMAND_SETTINGS_BUNDLE, 78, "settings.bundle")                                              \
     X(COMMAND_ACME_PUT, 79, "acme.put")                                                            \
     X(COMMAND_COLLECT, 50, "gc.collect")                                                           \
-    X(COMMAND_LEASE_RENEW, 51, "lease.renew")                                                      \
+    X(COMMAND_GRACE_RENEW, 51, "lease.renew")                                                      \
     X(COMMAND_DROP_UNKNOWN, 52, "gc.unknown")                                                      \
     X(COMMAND_COLLECTION_PUT, 53, "gc.settings")                                                   \
     X(COMMAND_HISTORY_LIFETIMES_PUT, 172, "history.settings")                                      \
     X(COMMAND_MANIFEST_EXPIRE, 54, "manifest.expire")                                              \
     X(COMMAND_UNTAGGED_LIFETIME_PUT, 55, "retention.put")                                          \
     X(COMMAND_UNTAGGED_LIFETIME_DELETE, 56, "retention.delete")                                    \
-    X(COMMAND_PIN_PUT, 57, "pin.put")                                                              \
-    X(COMMAND_PIN_DELETE, 58, "pin.delete")                                                        \
+    X(COMMAND_LEASE_PUT, 57, "pin.put")                                                            \
+    X(COMMAND_LEASE_DELETE, 58, "pin.delete")                                                      \
     X(COMMAND_BACKUP_PUT, 59, "backup.put")                                                        \
     X(COMMAND_BLOB_RELEASE, 60, "blob.release")                                                    \
     X(COMMAND_PROOF_ASK, 61, "proof.ask")                                                          \
@@ -201,8 +201,10 @@ struct unpacker;
     X(COMMAND_STAGE_IMPORT, 164, "stage.import")                                                   \
     X(COMMAND_STAGE_RECEIPT, 165, "stage.receipt")                                                 \
     X(COMMAND_RELEASES_MIGRATE, 166, "releases.migrate")                                           \
-    X(COMMAND_HISTORY_CUT, 173, "history.cut")                                                     \
-    X(COMMAND_TAGS_SWEEP, 170, "tags.sweep")
+    X(COMMAND_CLOCK_CHECK, 39, "clock.check")                                                      \
+    X(COMMAND_LEASE_SYNC, 49, "lease.sync")                                                        \
+    X(COMMAND_HISTORY_PRUNE, 173, "history.cut")                                                   \
+    X(COMMAND_RETENTION_BATCH, 170, "tags.sweep")
 
 enum command_kind {
 #define X(id, number, name) id = (number),
@@ -214,7 +216,8 @@ enum command_kind {
 struct command_context {
     struct catalog_txn *txn;
     uint64_t index;
-    uint64_t time_ms; /* In milliseconds. It increases strictly from one command to the next. */
+    uint64_t now_ms;   /* The time of day, for deadlines. It follows a clock that is set back. */
+    uint64_t stamp_ms; /* Records when and in which order things happen (store/catalog/stamps.h). */
     struct bytes actor;
     struct bytes request; /* The id of the client's request, for logs, or empty. */
     struct bytes from;    /* The client's IP address; empty: unknown, or no client. */

@@ -6,8 +6,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* How long the catalog keeps the three parts of its history. promotion/retention/cut.h removes what
- * is older. */
+/* How long the catalog keeps the three parts of its history. promotion/retention/prune.h removes
+ * what is older. */
 
 struct catalog_txn;
 struct command_id;

@@ -284,7 +284,7 @@ static void level_raise(const struct command_context *context)
         if (level >= LEVEL_CLIENTS) {
             struct table_key key = since_key(level);
 
-            number_put(txn, TABLE_META, table_key_view(&key), context->time_ms);
+            number_put(txn, TABLE_META, table_key_view(&key), context->stamp_ms);
         }
         if (level == LEVEL_OPERATIONS && table_count(txn, TABLE_TAGS) > 0) {
             table_put(txn, TABLE_META, TAG_ORDER_KEY, BYTES_NONE);

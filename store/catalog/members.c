@@ -186,7 +186,7 @@ void member_leave(const struct command_context *context, uint64_t id)
     buffer_init(&value, 256);
     pack_array(&value, 2);
     pack_string(&value, member.name);
-    pack_uint(&value, context->time_ms);
+    pack_uint(&value, context->stamp_ms);
     CHECK(buffer_status(&value) == OK);
     table_put(context->txn, TABLE_RETIRED_MEMBERS, table_key_view(&key), buffer_view(&value));
     buffer_release(&value);

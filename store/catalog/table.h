@@ -57,8 +57,8 @@ struct unpacker;
     X(TABLE_SETTINGS, "settings")                                                                  \
     X(TABLE_USAGE, "usage")                                                                        \
     X(TABLE_QUOTAS, "quotas")                                                                      \
-    X(TABLE_LEASES, "leases")                                                                      \
-    X(TABLE_LEASE_ENDS, "lease-ends")                                                              \
+    X(TABLE_GRACE_PERIODS, "leases")                                                               \
+    X(TABLE_GRACE_ENDS, "lease-ends")                                                              \
     X(TABLE_USES, "uses")                                                                          \
     X(TABLE_DROPS, "drops")                                                                        \
     X(TABLE_DROP_ORDER, "drop-order")                                                              \
@@ -69,7 +69,7 @@ struct unpacker;
     X(TABLE_USERS_OF, "users-of")                                                                  \
     X(TABLE_CANDIDATES, "candidates")                                                              \
     X(TABLE_UNTAGGED, "untagged")                                                                  \
-    X(TABLE_PINS, "pins")                                                                          \
+    X(TABLE_LEASES, "pins")                                                                        \
     X(TABLE_TOKEN_KEYS, "token-keys")                                                              \
     X(TABLE_REVISIONS, "revisions")                                                                \
     X(TABLE_FORMER_ACCOUNTS, "former-accounts")                                                    \
@@ -136,7 +136,8 @@ struct unpacker;
     X(TABLE_SITES, "sites")                                                                        \
     X(TABLE_RELEASE_LISTS, "release-lists")                                                        \
     X(TABLE_WITHDRAWALS, "withdrawals")                                                            \
-    X(TABLE_DELETED_VERSIONS, "deleted-versions")
+    X(TABLE_DELETED_VERSIONS, "deleted-versions")                                                  \
+    X(TABLE_LEASE_HOLDERS, "lease-holders")
 
 enum table {
 #define X(id, name) id,

@@ -9,8 +9,8 @@
  * setting, a manifest stays while
  *   - an index in its repository names it,
  *   - its subject exists (signatures and SBOMs stay as long as their subject),
- *   - it is pinned: it runs somewhere, or has an open promotion,
- *   - its lease runs: a push or a HEAD has confirmed that it exists. */
+ *   - it is leased: it runs somewhere, or has an open promotion,
+ *   - its grace period runs: a push or a HEAD has confirmed that it exists. */
 
 #define LIFETIME_MIN_MS 1000u
 #define LIFETIME_MAX_MS (3650ull * 24 * 3600 * 1000)
@@ -21,8 +21,8 @@ enum keep_reason {
     KEEP_REASON_TAG,
     KEEP_REASON_INDEX,
     KEEP_REASON_SUBJECT,
-    KEEP_REASON_PIN,
     KEEP_REASON_LEASE,
+    KEEP_REASON_GRACE,
     KEEP_REASON_SETTING, /* The repository's setting for untagged manifests, or a rule's time to
                             undo. */
     KEEP_REASON_REMOTE,  /* The remote that has cached it. */
@@ -32,16 +32,16 @@ struct keep_verdict {
     uint64_t until_ms; /* 0: no known end. */
 };
 
-/* --- pins ------------------------------------------------------------------------------------- */
+/* --- leases ----------------------------------------------------------------------------------- */
 
-#define PIN_HOLDER_MAX 160
-/* Prefix of the holders of open promotions: such a pin ends with its promotion, and does not
+#define LEASE_HOLDER_MAX 160
+/* Prefix of the holders of open promotions: such a lease ends with its promotion, and does not
  * prevent a deletion. */
-#define PIN_PROMOTION "promotion/"
-/* The same for earlier revisions of a tag: PIN_REVISION and the tag. */
-#define PIN_REVISION "revision/"
+#define LEASE_PROMOTION "promotion/"
+/* The same for earlier revisions of a tag: LEASE_REVISION and the tag. */
+#define LEASE_REVISION "revision/"
 
-struct pin {
+struct lease {
     struct bytes repository, holder; /* "cluster/prod-eu", "promotion/..." */
     struct digest digest;
     uint64_t until_ms; /* 0: until it is removed. */

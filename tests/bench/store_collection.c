@@ -14,7 +14,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/collection.h"
-#include "store/catalog/content/leases.h"
+#include "store/catalog/content/grace.h"
 #include "store/catalog/machine/catalog.h"
 #include "store/catalog/placement.h"
 #include "store/catalog/repositories/blob_commands.h"
@@ -133,7 +133,7 @@ static void collect(struct load *load, uint64_t n)
     uint64_t *times = memory_zero(entries * sizeof *times), begin = clock_monotonic_ns(), blobs = 0;
     struct collect_result result = {0};
 
-    load->time_ms += 2ull * LEASE_DEFAULT_MS;
+    load->time_ms += 2ull * GRACE_DEFAULT_MS;
     do {
         struct command_id id = next_id(load);
         struct buffer command;
@@ -142,7 +142,7 @@ static void collect(struct load *load, uint64_t n)
         command_collect(&command, &id, BYTES_LITERAL("caisson"), UINT64_MAX, BATCH);
         times[used++] = apply(load, &command, 1, &result);
         blobs += result.blobs;
-    } while (result.leases == BATCH && used < entries);
+    } while (result.graces == BATCH && used < entries);
     printf("collected %" PRIu64 " blobs in %.2f s\n", blobs, seconds_since(begin));
     qsort(times, used, sizeof *times, compare);
     printf(

@@ -145,7 +145,7 @@ static void fuzz_blob(struct fuzz *fuzz, struct buffer *out, const struct comman
     }
 }
 
-/* Short leases, so that some expire. */
+/* Short grace periods, so that some expire. */
 static void fuzz_collection(struct fuzz *fuzz, struct buffer *out, const struct command_id *id)
 {
     struct digest digests[] = {fuzz_digest(fuzz), fuzz_digest(fuzz)};
@@ -157,7 +157,7 @@ static void fuzz_collection(struct fuzz *fuzz, struct buffer *out, const struct 
         command_collection_put(out, id, text_of("admin"), &setting);
         return;
     case 1:
-        command_lease_renew(out, id, text_of("ci"), names, 2);
+        command_grace_renew(out, id, text_of("ci"), names, 2);
         return;
     case 2:
         command_drop_unknown(out, id, text_of("node/1"), digests, 2);
@@ -172,10 +172,10 @@ static void fuzz_retention(struct fuzz *fuzz, struct buffer *out, const struct c
 {
     static const char *const globs[] = {"", "dev/**", "prod"};
     struct bytes glob = text_of(globs[fuzz_number(fuzz, 3)]);
-    const struct pin pin = {.repository = fuzz_repository(fuzz),
-                            .holder = text_of("cluster/eu"),
-                            .digest = fuzz_digest(fuzz),
-                            .until_ms = fuzz_number(fuzz, 2) * fuzz_number(fuzz, 400000)};
+    const struct lease lease = {.repository = fuzz_repository(fuzz),
+                                .holder = text_of("cluster/eu"),
+                                .digest = fuzz_digest(fuzz),
+                                .until_ms = fuzz_number(fuzz, 2) * fuzz_number(fuzz, 400000)};
 
     switch (fuzz_number(fuzz, 5)) {
     case 0:
@@ -185,7 +185,7 @@ static void fuzz_retention(struct fuzz *fuzz, struct buffer *out, const struct c
         command_untagged_lifetime_delete(out, id, text_of("admin"), glob);
         return;
     case 2:
-        command_pin_delete(out, id, text_of("cd"), &pin);
+        command_lease_delete(out, id, text_of("cd"), &lease);
         return;
     case 3:
         command_history_lifetimes_put(
@@ -194,7 +194,7 @@ static void fuzz_retention(struct fuzz *fuzz, struct buffer *out, const struct c
                 {fuzz_number(fuzz, 3) * HISTORY_LIFETIME_MIN_MS, HISTORY_UNCHANGED}});
         return;
     default:
-        command_pin_put(out, id, text_of("cd"), &pin);
+        command_lease_put(out, id, text_of("cd"), &lease);
         return;
     }
 }

@@ -6,8 +6,8 @@
 #include "store/catalog/changes.h"
 #include "store/catalog/content/renames.h"
 #include "store/catalog/events/event_log.h"
-#include "tests/lib/cut_fixture.h"
 #include "tests/lib/mirror_fixture.h"
+#include "tests/lib/prune_fixture.h"
 #include "tests/lib/remote_fixture.h"
 
 #define DEV        "dev/shop/web"
@@ -160,7 +160,7 @@ static void test_event__a_cut_trail_is_told(void **state)
     (void)fixture_image(fixture, DEV, "a", "1");
     fixture->time_ms += 3 * MONTH_MS;
     assert_int_equal(keep_history(fixture, MONTH_MS, HISTORY_UNCHANGED, HISTORY_UNCHANGED), OK);
-    assert_true(cut_all(fixture) > 0);
+    assert_true(prune_all(fixture) > 0);
     expect(fixture, start, NULL, "dev/**", "events.dropped 2;image.tagged " DEV ":1;");
     expect(fixture, start, "image.*", NULL, "image.tagged " DEV ":1;");
 }

@@ -6,7 +6,7 @@
 #include "node/scans/roster.h"
 #include "promotion/scans/scan_wanted.h"
 #include "store/catalog/content/content.h"
-#include "store/catalog/content/pins.h"
+#include "store/catalog/content/leases.h"
 #include "store/catalog/content/pulls.h"
 #include "store/catalog/scans/scan_commands.h"
 #include "tests/lib/registry_scan_fixture.h"
@@ -100,9 +100,9 @@ static void finish(struct digest digest)
 
 static void lease(const char *repository, const struct digest *digest)
 {
-    APPLY(command_pin_put, &(struct pin){.repository = text_of(repository),
-                                         .holder = text_of("eu"),
-                                         .digest = *digest});
+    APPLY(command_lease_put, &(struct lease){.repository = text_of(repository),
+                                             .holder = text_of("eu"),
+                                             .digest = *digest});
 }
 
 static void want(const struct digest *digest, uint64_t since_ms, uint64_t database_from_ms)

@@ -35,7 +35,7 @@ static void except_apply(const struct command_context *context, struct unpacker 
                                                             .vulnerability = text_of("CVE-1"),
                                                             .repositories = text_of(PROD),
                                                             .reason = text_of("not reachable"),
-                                                            .until_ms = context->time_ms + HOUR_MS,
+                                                            .until_ms = context->stamp_ms + HOUR_MS,
                                                             .author = text_of("ann")});
 }
 

@@ -13,7 +13,7 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/level.h"
 #include "tests/lib/promotion_fixture.h"
-#include "tests/lib/sweep_fixture.h"
+#include "tests/lib/retention_fixture.h"
 
 /* Filling a promotion-only repository with what it had in another registry. */
 

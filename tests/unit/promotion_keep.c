@@ -1,6 +1,6 @@
 #include "base/pack.h"
 #include "store/catalog/content/artifact_kind.h"
-#include "tests/lib/sweep_fixture.h"
+#include "tests/lib/retention_fixture.h"
 
 #include <string.h>
 
@@ -18,7 +18,7 @@ static void check_rule(struct catalog_fixture *fixture, struct retention_rule ke
         push(fixture, tag + (tag[0] == '!'));
     }
     put_rule(fixture, "rule", "dev/**", "*", keep);
-    (void)sweep_all(fixture);
+    (void)retention_run(fixture);
     for (const char *at = list; sscanf(at, "%128s%n", tag, &used) == 1; at += used) {
         if (has_tag(fixture, WEB, tag + (tag[0] == '!')) == (tag[0] == '!')) {
             fail_msg("wrong about %s", tag);
@@ -76,7 +76,7 @@ static void test_versions__without_a_release_the_newest_take_their_place(void **
 static void test_versions__the_proof_is_checked(void **state)
 {
     struct catalog_fixture *fixture = *state;
-    struct sweep_plan plan = {.repository_size = 0};
+    struct retention_plan plan = {.repository_size = 0};
     static struct found_tags found;
 
     push(fixture, "1.0.0");
@@ -87,19 +87,19 @@ static void test_versions__the_proof_is_checked(void **state)
     assert_true(look(fixture, &plan, &found));
     assert_int_equal(found.n, 2);
     assert_int_equal(delete_tag(fixture, WEB, "2.0.0"), OK);
-    assert_int_equal(sweep_found(fixture, &plan, &found), 0);
-    sweep_plan_release(&plan);
+    assert_int_equal(retention_found(fixture, &plan, &found), 0);
+    retention_plan_release(&plan);
 }
 
 /* Three series of 1,000 do not fit in one entry. */
 static void test_versions__a_long_proof_takes_several_entries(void **state)
 {
-    static const struct sweep_tag tags[] = {{.name = {(const uint8_t *)"0.0.0-a", 7}},
-                                            {.name = {(const uint8_t *)"0.0.0-b", 7}},
-                                            {.name = {(const uint8_t *)"0.0.1-a", 7}},
-                                            {.name = {(const uint8_t *)"0.0.0-c", 7}}};
-    struct sweep_plan plan = {.bounds.versions.wanted = KEEP_COUNT_MAX};
-    struct sweep sweep = {.tags = tags, .n_tags = 4};
+    static const struct retention_tag tags[] = {{.name = {(const uint8_t *)"0.0.0-a", 7}},
+                                                {.name = {(const uint8_t *)"0.0.0-b", 7}},
+                                                {.name = {(const uint8_t *)"0.0.1-a", 7}},
+                                                {.name = {(const uint8_t *)"0.0.0-c", 7}}};
+    struct retention_plan plan = {.bounds.versions.wanted = KEEP_COUNT_MAX};
+    struct retention_batch batch = {.tags = tags, .n_tags = 4};
     char tag[32];
 
     (void)state;
@@ -108,10 +108,10 @@ static void test_versions__a_long_proof_takes_several_entries(void **state)
         version_ranks_add(&plan.bounds.versions, text_of(tag), i);
     }
     version_ranks_finish(&plan.bounds.versions);
-    sweep_plan_prove(&plan, &sweep);
-    assert_int_equal(sweep.n_tags, 3);
-    assert_int_equal(sweep.n_versions, SWEEP_VERSIONS_MAX);
-    sweep_plan_release(&plan);
+    retention_plan_prove(&plan, &batch);
+    assert_int_equal(batch.n_tags, 3);
+    assert_int_equal(batch.n_versions, RETENTION_VERSIONS_MAX);
+    retention_plan_release(&plan);
 }
 
 static void test_images__an_image_counts_once(void **state)
@@ -119,7 +119,7 @@ static void test_images__an_image_counts_once(void **state)
     static const char *const tags[][2] = {{"a", "a1"}, {"b", "b1"}, {"b", "b2"}, {"c", "c1"},
                                           {"c", "c2"}, {"c", "c3"}, {"a", "a2"}};
     struct catalog_fixture *fixture = *state;
-    struct sweep_plan plan = {.repository_size = 0};
+    struct retention_plan plan = {.repository_size = 0};
     static struct found_tags found;
 
     for (size_t i = 0; i < sizeof tags / sizeof *tags; i++) {
@@ -132,9 +132,9 @@ static void test_images__an_image_counts_once(void **state)
     assert_string_equal(found.names[0], "b1");
     assert_string_equal(found.names[1], "b2");
     fixture_image(fixture, WEB, "b", "b3"); /* After the leader has looked. */
-    assert_int_equal(sweep_found(fixture, &plan, &found), 0);
-    sweep_plan_release(&plan);
-    assert_int_equal(sweep_all(fixture), 3);
+    assert_int_equal(retention_found(fixture, &plan, &found), 0);
+    retention_plan_release(&plan);
+    assert_int_equal(retention_run(fixture), 3);
     assert_true(has_tag(fixture, WEB, "a1") && has_tag(fixture, WEB, "b1"));
 }
 
@@ -186,17 +186,17 @@ static void test_kinds__a_rule_sees_only_its_own(void **state)
     push_artifact(fixture, "chart1", ARTIFACT_CHART);
     push_artifact(fixture, "chart2", ARTIFACT_CHART);
     assert_int_equal(put_kind(fixture, "images", "image", one), OK);
-    assert_int_equal(sweep_all(fixture), 1);
+    assert_int_equal(retention_run(fixture), 1);
     assert_false(has_tag(fixture, WEB, "image1"));
     assert_int_equal(put_kind(fixture, "wasm", "application/wasm", one), OK);
-    assert_int_equal(sweep_all(fixture), 1);
+    assert_int_equal(retention_run(fixture), 1);
     assert_false(has_tag(fixture, WEB, "wasm1"));
 
     /* With the same patterns, a kind wins over the name. */
     put_rule(fixture, "all", "dev/**", "*", one);
     assert_int_equal(
         put_kind(fixture, "charts", "chart", (struct retention_rule){.keeps_all = true}), OK);
-    assert_int_equal(sweep_all(fixture), 0);
+    assert_int_equal(retention_run(fixture), 0);
 }
 
 /* Members of the earlier version take the commit id for the highest version, and all must agree. */
@@ -204,18 +204,18 @@ static void test_level_6__apply_judges_as_before(void **state)
 {
     struct catalog_fixture fixture;
     const struct bytes proof = text_of("4815162");
-    struct sweep_tag release = {.name = text_of("1.2.0")};
-    struct sweep sweep = {.repository = text_of(WEB),
-                          .rule = text_of("rule"),
-                          .by_ms = UINT64_MAX,
-                          .versions = &proof,
-                          .n_versions = 1,
-                          .tags = &release,
-                          .n_tags = 1};
+    struct retention_tag release = {.name = text_of("1.2.0")};
+    struct retention_batch batch = {.repository = text_of(WEB),
+                                    .rule = text_of("rule"),
+                                    .by_ms = UINT64_MAX,
+                                    .versions = &proof,
+                                    .n_versions = 1,
+                                    .tags = &release,
+                                    .n_tags = 1};
 
     (void)state;
     for (unsigned level = LEVEL_OPERATIONS; level <= LEVEL_GUARANTEES; level++) {
-        struct sweep_plan plan = {.repository_size = 0};
+        struct retention_plan plan = {.repository_size = 0};
         static struct found_tags found;
         struct buffer command;
         struct command_id id;
@@ -226,11 +226,11 @@ static void test_level_6__apply_judges_as_before(void **state)
         put_rule(&fixture, "rule", "dev/**", "*", (struct retention_rule){.versions = 1});
         assert_true(look(&fixture, &plan, &found));
         assert_string_equal(found.names[0], "4815162"); /* Our leader spares the release. */
-        sweep.changed_ms = plan.changed_ms;
-        sweep_plan_release(&plan);
+        batch.changed_ms = plan.changed_ms;
+        retention_plan_release(&plan);
         command = fixture_command();
         id = fixture_id(&fixture);
-        command_tags_sweep(&command, &id, text_of("retention"), &sweep);
+        command_retention_batch(&command, &id, text_of("retention"), &batch);
         assert_int_equal(fixture_apply(&fixture, &command), OK);
         assert_int_equal(has_tag(&fixture, WEB, "1.2.0"), level == LEVEL_GUARANTEES);
         assert_int_equal(put_kind(&fixture, "charts", "chart", VERSIONS(1)),
@@ -242,18 +242,18 @@ static void test_level_6__apply_judges_as_before(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        SWEEP_TEST(test_versions__commit_ids_and_dates_push_no_release_out),
-        SWEEP_TEST(test_versions__pre_releases_push_no_release_out),
-        SWEEP_TEST(test_versions__a_release_counts_once),
-        SWEEP_TEST(test_versions__each_series_has_its_own),
-        SWEEP_TEST(test_versions__snapshots_go_by_time),
-        SWEEP_TEST(test_versions__what_may_be_a_release_stays),
-        SWEEP_TEST(test_versions__alone_and_without_a_release_remove_nothing),
-        SWEEP_TEST(test_versions__without_a_release_the_newest_take_their_place),
-        SWEEP_TEST(test_versions__the_proof_is_checked),
+        RETENTION_TEST(test_versions__commit_ids_and_dates_push_no_release_out),
+        RETENTION_TEST(test_versions__pre_releases_push_no_release_out),
+        RETENTION_TEST(test_versions__a_release_counts_once),
+        RETENTION_TEST(test_versions__each_series_has_its_own),
+        RETENTION_TEST(test_versions__snapshots_go_by_time),
+        RETENTION_TEST(test_versions__what_may_be_a_release_stays),
+        RETENTION_TEST(test_versions__alone_and_without_a_release_remove_nothing),
+        RETENTION_TEST(test_versions__without_a_release_the_newest_take_their_place),
+        RETENTION_TEST(test_versions__the_proof_is_checked),
         cmocka_unit_test(test_versions__a_long_proof_takes_several_entries),
-        SWEEP_TEST(test_images__an_image_counts_once),
-        SWEEP_TEST(test_kinds__a_rule_sees_only_its_own),
+        RETENTION_TEST(test_images__an_image_counts_once),
+        RETENTION_TEST(test_kinds__a_rule_sees_only_its_own),
         cmocka_unit_test(test_level_6__apply_judges_as_before),
     };
 

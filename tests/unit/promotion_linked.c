@@ -7,8 +7,8 @@
 #include "promotion/plans/linked.h"
 #include "promotion/views/linked_view.h"
 #include "store/catalog/content/collection.h"
-#include "tests/lib/cut_fixture.h"
 #include "tests/lib/promotion_fixture.h"
+#include "tests/lib/prune_fixture.h"
 
 #define DEV "dev/shop/web"
 
@@ -171,7 +171,7 @@ static void test_linked__a_key_is_spent_once_the_history_lacks_a_part(void **sta
     fixture->time_ms += MONTH_MS - HOUR_MS;
     command_collect(&command, &id, text_of("caisson"), UINT64_MAX, COLLECT_MAX);
     assert_int_equal(fixture_apply(fixture, &command), OK);
-    assert_true(cut_all(fixture) > 0);
+    assert_true(prune_all(fixture) > 0);
     assert_int_equal(shop_state(fixture, "E"), PROMOTION_REJECTED);
     assert_int_equal(ask(fixture, "F", "V", "key", NULL).error, ERROR_IDEMPOTENCY);
 }

@@ -2,7 +2,7 @@
 
 #include "promotion/record/image_walk.h"
 #include "tests/lib/nested_fixture.h"
-#include "tests/lib/sweep_fixture.h"
+#include "tests/lib/retention_fixture.h"
 
 static void raise_level(struct catalog_fixture *fixture, unsigned level)
 {
@@ -132,7 +132,7 @@ static bool is_kept(unsigned level, unsigned depth, enum guard guard)
     } else {
         lease(&fixture, &digest, 0);
     }
-    n_removed = sweep_all(&fixture);
+    n_removed = retention_run(&fixture);
     fixture_end(&fixture);
     return n_removed == 0;
 }

@@ -6,7 +6,7 @@
 #include "promotion/changes/policy_delete.h"
 #include "store/catalog/content/read_only.h"
 #include "store/catalog/content/renames.h"
-#include "tests/lib/sweep_fixture.h"
+#include "tests/lib/retention_fixture.h"
 
 #include <stdio.h>
 
@@ -20,10 +20,10 @@ static void test_protection__what_runs(void **state)
     push(fixture, "stopped");
     keep_one(fixture);
     lease(fixture, &runs, fixture->time_ms + DAY_MS);
-    assert_int_equal(sweep_all(fixture), 1);
+    assert_int_equal(retention_run(fixture), 1);
     assert_true(has_tag(fixture, WEB, "runs"));
     fixture->time_ms += 2 * DAY_MS;
-    assert_int_equal(sweep_all(fixture), 1);
+    assert_int_equal(retention_run(fixture), 1);
 }
 
 /* With the tag "all"; returns its platform. */
@@ -52,7 +52,7 @@ static void test_protection__an_index_of_which_a_platform_runs(void **state)
 
     keep_one(fixture);
     lease(fixture, &platform, 0);
-    assert_int_equal(sweep_all(fixture), 0);
+    assert_int_equal(retention_run(fixture), 0);
     assert_true(has_tag(fixture, WEB, "all"));
 }
 
@@ -68,11 +68,11 @@ static void test_protection__a_platform_of_which_the_index_runs(void **state)
     keep_one(fixture);
     assert_int_equal(fixture_tag(fixture, WEB, "all", &index), OK);
     lease(fixture, &index, fixture->time_ms + DAY_MS);
-    assert_int_equal(sweep_all(fixture), 1);
+    assert_int_equal(retention_run(fixture), 1);
     assert_false(has_tag(fixture, WEB, "other"));
     assert_true(has_tag(fixture, WEB, "all-amd64"));
     fixture->time_ms += 2 * DAY_MS;
-    assert_int_equal(sweep_all(fixture), 2);
+    assert_int_equal(retention_run(fixture), 2);
 }
 
 static void test_protection__what_a_later_stage_has(void **state)
@@ -86,7 +86,7 @@ static void test_protection__what_a_later_stage_has(void **state)
     push(fixture, "neither");
     assert_int_equal(shop_commit(fixture, "A").status, OK);
     keep_one(fixture);
-    assert_int_equal(sweep_all(fixture), 1);
+    assert_int_equal(retention_run(fixture), 1);
     assert_true(has_tag(fixture, WEB, "promoted"));
     assert_true(has_tag(fixture, WEB, "waits")); /* Its promotion is open. */
     assert_true(has_tag(fixture, "test/shop/web", "promoted"));
@@ -108,7 +108,7 @@ static void test_protection__what_a_later_stage_has_since_an_earlier_name(void *
     command_repository_rename(&command, &id, text_of("admin"), text_of(WEB), text_of(NEW_WEB), 0,
                               NULL);
     assert_int_equal(fixture_apply(fixture, &command), OK);
-    assert_int_equal(sweep_all(fixture), 0);
+    assert_int_equal(retention_run(fixture), 0);
     assert_true(has_tag(fixture, NEW_WEB, "promoted"));
 }
 
@@ -139,21 +139,21 @@ static void test_protection__what_a_stage_can_be_rolled_back_to(void **state)
         assert_int_equal(shop_commit(fixture, others[i]).status, OK);
     }
     put_rule(fixture, "all", "**", "*", keep);
-    assert_int_equal(sweep_all(fixture), 0); /* It does not name the stage. */
+    assert_int_equal(retention_run(fixture), 0); /* It does not name the stage. */
     assert_int_equal(put_rule_of(fixture, "stage", "prod/**", "*", "prod", &keep), OK);
-    assert_int_equal(sweep_all(fixture), 2);
+    assert_int_equal(retention_run(fixture), 2);
     assert_false(has_tag(fixture, "prod/shop/web", "1.1"));
     assert_true(has_tag(fixture, "prod/shop/web", "1.2"));
     assert_true(has_tag(fixture, "prod/shop/web", "1.3"));
 }
 
-static uint64_t count_pins(struct catalog_fixture *fixture)
+static uint64_t count_leases(struct catalog_fixture *fixture)
 {
     struct catalog_txn txn;
     uint64_t n;
 
     catalog_read(fixture->catalog, &txn);
-    n = table_count(&txn, TABLE_PINS);
+    n = table_count(&txn, TABLE_LEASES);
     catalog_read_end(&txn);
     return n;
 }
@@ -184,9 +184,9 @@ static void test_protection__no_rollback_in_a_deleted_pipeline(void **state)
     }
     lease(fixture, &image, 0);
     delete_pipeline(fixture, "other");
-    assert_int_equal(count_pins(fixture), 3);
+    assert_int_equal(count_leases(fixture), 3);
     delete_pipeline(fixture, "shop");
-    assert_int_equal(count_pins(fixture), 1); /* The lease. */
+    assert_int_equal(count_leases(fixture), 1); /* The lease. */
 }
 
 #define HAS_STABLE                                                                                 \
@@ -209,7 +209,7 @@ static void test_protection__a_channel_and_its_image(void **state)
         assert_int_equal(shop_commit(fixture, tags[i]).status, OK);
     }
     assert_int_equal(put_rule_of(fixture, "stage", "prod/**", "*", "prod", &keep), OK);
-    assert_int_equal(sweep_all(fixture), 1);
+    assert_int_equal(retention_run(fixture), 1);
     assert_true(has_tag(fixture, "prod/shop/web", "stable"));
     assert_true(has_tag(fixture, "prod/shop/web", "1.0"));
     assert_false(has_tag(fixture, "prod/shop/web", "1.1"));
@@ -223,13 +223,13 @@ static void test_protection__what_is_under_a_hold(void **state)
     push(fixture, "good");
     keep_one(fixture);
     put_hold(fixture, "Q", (struct hold){.kind = HOLD_QUARANTINE, .digest = bad});
-    assert_int_equal(sweep_all(fixture), 1);
+    assert_int_equal(retention_run(fixture), 1);
     assert_true(has_tag(fixture, WEB, "bad"));
     push(fixture, "newer");
     put_hold(fixture, "F", (struct hold){.kind = HOLD_FREEZE, .repositories = text_of("dev/**")});
-    assert_int_equal(sweep_all(fixture), 0);
+    assert_int_equal(retention_run(fixture), 0);
     fixture->time_ms += 2 * DAY_MS;
-    assert_int_equal(sweep_all(fixture), 2);
+    assert_int_equal(retention_run(fixture), 2);
 }
 
 static void test_protection__an_index_with_a_layer_under_a_hold(void **state)
@@ -240,9 +240,9 @@ static void test_protection__an_index_with_a_layer_under_a_hold(void **state)
     keep_one(fixture);
     put_hold(fixture, "Q",
              (struct hold){.kind = HOLD_QUARANTINE, .digest = digest_of_text("layer of platform")});
-    assert_int_equal(sweep_all(fixture), 0);
+    assert_int_equal(retention_run(fixture), 0);
     fixture->time_ms += 2 * DAY_MS;
-    assert_int_equal(sweep_all(fixture), 1);
+    assert_int_equal(retention_run(fixture), 1);
 }
 
 static void test_protection__what_is_in_a_read_only_repository(void **state)
@@ -257,13 +257,13 @@ static void test_protection__what_is_in_a_read_only_repository(void **state)
     id = fixture_id(fixture);
     command_read_only_put(&command, &id, text_of("admin"), text_of("dev/**"), text_of(""));
     assert_int_equal(fixture_apply(fixture, &command), OK);
-    assert_int_equal(sweep_all(fixture), 0);
+    assert_int_equal(retention_run(fixture), 0);
     assert_true(has_tag(fixture, WEB, "old"));
     command = fixture_command();
     id = fixture_id(fixture);
     command_read_only_delete(&command, &id, text_of("admin"), text_of("dev/**"));
     assert_int_equal(fixture_apply(fixture, &command), OK);
-    assert_int_equal(sweep_all(fixture), 1);
+    assert_int_equal(retention_run(fixture), 1);
 }
 
 static void test_protection__signatures_with_their_image(void **state)
@@ -276,25 +276,25 @@ static void test_protection__signatures_with_their_image(void **state)
     snprintf(tag, sizeof tag, "sha256-%s.sig", text + strlen("sha256:"));
     fixture_image(fixture, WEB, "signature", tag);
     put_rule(fixture, "strict", "**", "*", (struct retention_rule){.newest = 1});
-    assert_int_equal(sweep_all(fixture), 0);
+    assert_int_equal(retention_run(fixture), 0);
     assert_true(has_tag(fixture, WEB, tag));
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        SWEEP_TEST(test_protection__what_runs),
-        SWEEP_TEST(test_protection__an_index_of_which_a_platform_runs),
-        SWEEP_TEST(test_protection__a_platform_of_which_the_index_runs),
-        SWEEP_TEST(test_protection__what_a_later_stage_has),
-        SWEEP_TEST(test_protection__what_a_later_stage_has_since_an_earlier_name),
-        SWEEP_TEST(test_protection__what_a_stage_can_be_rolled_back_to),
-        SWEEP_TEST(test_protection__no_rollback_in_a_deleted_pipeline),
-        SWEEP_TEST(test_protection__a_channel_and_its_image),
-        SWEEP_TEST(test_protection__what_is_under_a_hold),
-        SWEEP_TEST(test_protection__an_index_with_a_layer_under_a_hold),
-        SWEEP_TEST(test_protection__what_is_in_a_read_only_repository),
-        SWEEP_TEST(test_protection__signatures_with_their_image),
+        RETENTION_TEST(test_protection__what_runs),
+        RETENTION_TEST(test_protection__an_index_of_which_a_platform_runs),
+        RETENTION_TEST(test_protection__a_platform_of_which_the_index_runs),
+        RETENTION_TEST(test_protection__what_a_later_stage_has),
+        RETENTION_TEST(test_protection__what_a_later_stage_has_since_an_earlier_name),
+        RETENTION_TEST(test_protection__what_a_stage_can_be_rolled_back_to),
+        RETENTION_TEST(test_protection__no_rollback_in_a_deleted_pipeline),
+        RETENTION_TEST(test_protection__a_channel_and_its_image),
+        RETENTION_TEST(test_protection__what_is_under_a_hold),
+        RETENTION_TEST(test_protection__an_index_with_a_layer_under_a_hold),
+        RETENTION_TEST(test_protection__what_is_in_a_read_only_repository),
+        RETENTION_TEST(test_protection__signatures_with_their_image),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

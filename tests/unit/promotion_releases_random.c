@@ -3,10 +3,10 @@
  * step. A failure names its seed and step. */
 
 #include "promotion/lifecycle/release_migration.h"
-#include "tests/lib/cut_fixture.h"
 #include "tests/lib/keep_fixture.h"
+#include "tests/lib/prune_fixture.h"
 #include "tests/lib/release_fixture.h"
-#include "tests/lib/sweep_fixture.h"
+#include "tests/lib/retention_fixture.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -61,7 +61,7 @@ struct world {
 
 /* How often the cases that matter came up, so that the test cannot pass by avoiding them. */
 static struct {
-    uint64_t stopped, rolled_back, deleted_tags, swept, side_by_side, displaced;
+    uint64_t stopped, rolled_back, deleted_tags, removed, side_by_side, displaced;
 } seen;
 
 static unsigned pick(struct world *world, size_t n)
@@ -436,8 +436,8 @@ static void clean_up(struct world *world)
         before[i % STAGES][i / STAGES] = image_under(world, i % STAGES, channels[i / STAGES]);
     }
     world->fixture.time_ms += 2 * MONTH_MS;
-    seen.swept += sweep_all(&world->fixture);
-    (void)cut_all(&world->fixture);
+    seen.removed += retention_run(&world->fixture);
+    (void)prune_all(&world->fixture);
     for (size_t i = 0; i < STAGES * COUNT(channels); i++) {
         struct digest after = image_under(world, i % STAGES, channels[i / STAGES]);
 
@@ -562,7 +562,7 @@ static void test_releases__keep_their_invariants(void **state)
         end_world(world);
     }
     assert_true(seen.stopped > SEEDS && seen.rolled_back > SEEDS && seen.deleted_tags > SEEDS &&
-                seen.swept > SEEDS && seen.side_by_side > SEEDS && seen.displaced > SEEDS);
+                seen.removed > SEEDS && seen.side_by_side > SEEDS && seen.displaced > SEEDS);
 }
 
 /* --- the migration ---------------------------------------------------------------------------- */

@@ -257,7 +257,7 @@ static void test_rollback__revisions_are_kept(void **state)
     assert_int_equal(catalog_keep_verdict(&txn, prod, &third, fixture->time_ms + HOUR_MS).reason,
                      KEEP_REASON_TAG);
     assert_int_equal(catalog_keep_verdict(&txn, prod, &second, fixture->time_ms + HOUR_MS).reason,
-                     KEEP_REASON_PIN);
+                     KEEP_REASON_LEASE);
     assert_int_equal(
         catalog_keep_verdict(&txn, prod, &first, fixture->time_ms + 2 * HOUR_MS).reason,
         KEEP_REASON_NONE);

@@ -18,7 +18,7 @@
 #include "tests/lib/keep_fixture.h"
 #include "tests/lib/nested_fixture.h"
 #include "tests/lib/promotion_fixture.h"
-#include "tests/lib/sweep_fixture.h"
+#include "tests/lib/retention_fixture.h"
 #include "tests/lib/virtual_fixture.h"
 
 /* Which images have the receipts of a stage. The tests play the leader. */
@@ -451,7 +451,7 @@ static void test_receipts__outlast_retention_and_caches(void **state)
     assert_int_equal(put_rule_of(fixture, "all", "receipts/**", "*", NULL, &strict), OK);
     assert_int_equal(put_rule_of(fixture, "prod", "receipts/**", "*", "prod", &strict), OK);
     fixture->time_ms += 1000 * HOUR_MS;
-    assert_int_equal(sweep_all(fixture), 0);
+    assert_int_equal(retention_run(fixture), 0);
     command = fixture_command();
     id = fixture_id(fixture);
     command_manifest_expire(&command, &id, text_of("caisson"), UINT64_MAX, &name, 1);

@@ -15,7 +15,7 @@
 #include "store/catalog/level.h"
 #include "store/catalog/retention/retention_rules.h"
 #include "store/catalog/scans/exceptions.h"
-#include "tests/lib/cut_fixture.h"
+#include "tests/lib/prune_fixture.h"
 
 #include <stdio.h>
 

@@ -2,7 +2,7 @@
 #include "promotion/evaluation/evaluate.h"
 #include "promotion/lifecycle/supersede.h"
 #include "store/catalog/audit/trail.h"
-#include "store/catalog/content/pins.h"
+#include "store/catalog/content/leases.h"
 #include "tests/lib/promotion_fixture.h"
 
 /* Promotions that wait beside each other: which of them join, go first, lose items or end.
@@ -301,11 +301,11 @@ static size_t count_left_out(struct world *world, const char *code)
 }
 
 /* An image is kept for an open promotion exactly while that promotion has it. */
-static void check_pins(struct world *world)
+static void check_leases(struct world *world)
 {
-    size_t n_items = 0, n_pins = 0;
+    size_t n_items = 0, n_leases = 0;
     struct catalog_txn txn;
-    struct pin pin;
+    struct lease lease;
 
     for (size_t n = 0; n < world->n; n++) {
         struct promotion promotion = shop_load(&world->fixture, world->ids[n]);
@@ -314,11 +314,11 @@ static void check_pins(struct world *world)
         promotion_release(&promotion);
     }
     catalog_read(world->fixture.catalog, &txn);
-    PIN_FOR_EACH (pin, &txn, BYTES_NONE, NULL, 0) {
-        n_pins += bytes_starts_with(pin.holder, BYTES_LITERAL(PIN_PROMOTION));
+    LEASE_FOR_EACH (lease, &txn, BYTES_NONE, NULL, 0) {
+        n_leases += bytes_starts_with(lease.holder, BYTES_LITERAL(LEASE_PROMOTION));
     }
     catalog_read_end(&txn);
-    assert_int_equal(n_pins, n_items);
+    assert_int_equal(n_leases, n_items);
 }
 
 static void check_answer(struct world *world, const char *story, const char *answer)
@@ -331,7 +331,7 @@ static void check_answer(struct world *world, const char *story, const char *ans
         fail_msg("%s\n  gives    %s\n  expected %s", story, buffer_string(&text), answer);
     }
     buffer_release(&text);
-    check_pins(world);
+    check_leases(world);
 }
 
 struct story {
@@ -627,7 +627,7 @@ static void play(uint64_t seed)
         if (draw(&seed, 3) == 0) {
             approve_and_run(&world, draw(&seed, (unsigned)world.n));
         }
-        check_pins(&world);
+        check_leases(&world);
     }
     for (size_t i = world.n; i-- > 0;) {
         approve_and_run(&world, i);

@@ -14,7 +14,7 @@
 #include "store/catalog/access/users.h"
 #include "store/catalog/cached/evictions.h"
 #include "store/catalog/content/collection.h"
-#include "store/catalog/content/pins.h"
+#include "store/catalog/content/leases.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/settings.h"
 #include "store/catalog/content/untagged.h"
@@ -365,14 +365,14 @@ static void test_groups__only_new_mappings_are_told(void **state)
 static struct buffer lease_command(struct catalog_fixture *fixture, const struct digest *digest,
                                    uint64_t until_ms, bool is_end)
 {
-    const struct pin pin = {.repository = text_of("dev/web"),
-                            .holder = text_of("cluster/eu"),
-                            .digest = *digest,
-                            .until_ms = until_ms};
+    const struct lease lease = {.repository = text_of("dev/web"),
+                                .holder = text_of("cluster/eu"),
+                                .digest = *digest,
+                                .until_ms = until_ms};
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
 
-    (is_end ? command_pin_delete : command_pin_put)(&command, &id, text_of("ann"), &pin);
+    (is_end ? command_lease_delete : command_lease_put)(&command, &id, text_of("ann"), &lease);
     return command;
 }
 

@@ -109,7 +109,7 @@ static void time_apply(const struct command_context *context, struct unpacker *b
                        struct outcome *outcome)
 {
     unpack_skip(body);
-    pack_uint(&outcome->body, context->time_ms);
+    pack_uint(&outcome->body, context->stamp_ms);
 }
 
 static const struct command_row test_rows[] = {{TEST_COUNT, "test.count", count_apply},
@@ -333,7 +333,7 @@ static void test_apply__garbage_is_refused(void **state)
         assert_int_equal(fixture_apply(&fixture, &command), ERROR_INVALID);
     }
     /* A sound envelope around a wrong body, for every kind. */
-    fixture_set_level(&fixture, LEVEL_VERIFIED);
+    fixture_set_level(&fixture, LEVEL_RELEASES);
     for (i = 0; i < catalog_commands_n; i++) {
         id.bytes[1] = (uint8_t)i;
         command = fixture_command();

@@ -1,4 +1,4 @@
-/* What is collected and when: gc.collect, leases, drops, and claims that came too late. */
+/* What is collected and when: gc.collect, grace periods, drops, and claims that came too late. */
 
 #include "base/bytes.h"
 #include "base/digest.h"
@@ -7,22 +7,22 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/collection.h"
 #include "store/catalog/content/content.h"
+#include "store/catalog/content/grace.h"
+#include "store/catalog/content/grace_watch.h"
 #include "store/catalog/content/holders.h"
-#include "store/catalog/content/lease_watch.h"
-#include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/repositories/blob_commands.h"
 #include "store/catalog/repositories/manifest_commands.h"
 #include "store/catalog/table.h"
 #include "tests/lib/catalog_fixture.h"
 
-#define LEASE_MS 10000u
+#define GRACE_MS 10000u
 /* What a grant lasts: half as long again. */
-#define GRANT_MS (LEASE_MS + LEASE_MS / 2)
+#define GRANT_MS (GRACE_MS + GRACE_MS / 2)
 
 static void begin(struct catalog_fixture *fixture)
 {
-    const struct collection_setting setting = {LEASE_MS};
+    const struct collection_setting setting = {GRACE_MS};
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
 
@@ -76,12 +76,12 @@ static bool renew(struct catalog_fixture *fixture, const char *repository, const
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
 
-    command_lease_renew(&command, &id, text_of("ci"), &name, 1);
+    command_grace_renew(&command, &id, text_of("ci"), &name, 1);
     assert_int_equal(fixture_apply(fixture, &command), OK);
-    return !lease_renew_missed(fixture->result.body);
+    return !grace_renew_missed(fixture->result.body);
 }
 
-/* A finished upload without a manifest goes when its lease is over, and not before. */
+/* A finished upload without a manifest goes when its grace period is over, and not before. */
 static void test_upload_without_manifest(void **state)
 {
     struct catalog_fixture fixture;
@@ -92,10 +92,10 @@ static void test_upload_without_manifest(void **state)
     fixture_init(&fixture);
     begin(&fixture);
     assert_int_equal(fixture_blob(&fixture, "dev/a", "layer"), OK);
-    collected = collect(&fixture, LEASE_MS);
-    assert_int_equal(collected.leases, 0);
+    collected = collect(&fixture, GRACE_MS);
+    assert_int_equal(collected.graces, 0);
     assert_true(has_blob(&fixture, "layer"));
-    collected = collect(&fixture, GRANT_MS - LEASE_MS);
+    collected = collect(&fixture, GRANT_MS - GRACE_MS);
     assert_int_equal(collected.links, 1);
     assert_int_equal(collected.blobs, 1);
     assert_int_equal(collected.bytes, strlen("layer"));
@@ -104,7 +104,8 @@ static void test_upload_without_manifest(void **state)
     fixture_release(&fixture);
 }
 
-/* What a manifest names stays for ever; after its deletion for a lease, then all of it goes. */
+/* What a manifest names stays for ever; after its deletion for a grace period, then all of it goes.
+ */
 static void test_image(void **state)
 {
     struct catalog_fixture fixture;
@@ -116,9 +117,9 @@ static void test_image(void **state)
     fixture_init(&fixture);
     begin(&fixture);
     image = fixture_image(&fixture, "dev/a", "image", "v1");
-    assert_int_equal(collect(&fixture, 100 * GRANT_MS).leases, 0);
+    assert_int_equal(collect(&fixture, 100 * GRANT_MS).graces, 0);
     assert_int_equal(fixture_delete_manifest(&fixture, "dev/a", &image), OK);
-    assert_int_equal(collect(&fixture, LEASE_MS).leases, 0);
+    assert_int_equal(collect(&fixture, GRACE_MS).graces, 0);
     collected = collect(&fixture, GRANT_MS);
     assert_int_equal(collected.blobs, 3);
     assert_false(has_blob(&fixture, "image"));
@@ -139,7 +140,7 @@ static void test_manifest_pushed_as_blob(void **state)
     assert_int_equal(fixture_blob(&fixture, "dev/a", "image"), OK);
     image = fixture_image(&fixture, "dev/a", "image", "v1");
     assert_int_equal(fixture_delete_manifest(&fixture, "dev/a", &image), OK);
-    assert_int_equal(collect(&fixture, LEASE_MS).leases, 0);
+    assert_int_equal(collect(&fixture, GRACE_MS).graces, 0);
     assert_int_equal(collect(&fixture, GRANT_MS).blobs, 3);
     assert_false(has_blob(&fixture, "image"));
     fixture_release(&fixture);
@@ -196,7 +197,7 @@ static void test_shared_layer(void **state)
     fixture_release(&fixture);
 }
 
-/* HEAD said yes: from then on it is there for another lease. */
+/* HEAD said yes: from then on it is there for another grace period. */
 static void test_renewal(void **state)
 {
     struct digest layer = digest_of_text("layer");
@@ -208,13 +209,13 @@ static void test_renewal(void **state)
     begin(&fixture);
     assert_int_equal(fixture_blob(&fixture, "dev/a", "layer"), OK);
     catalog_read(fixture.catalog, &txn);
-    assert_false(catalog_lease_is_short(&txn, text_of("dev/a"), &layer, fixture.time_ms));
+    assert_false(catalog_grace_is_short(&txn, text_of("dev/a"), &layer, fixture.time_ms));
     assert_true(
-        catalog_lease_is_short(&txn, text_of("dev/a"), &layer, fixture.time_ms + GRANT_MS - 1));
+        catalog_grace_is_short(&txn, text_of("dev/a"), &layer, fixture.time_ms + GRANT_MS - 1));
     catalog_read_end(&txn);
     fixture.time_ms += GRANT_MS - 100;
     assert_true(renew(&fixture, "dev/a", "layer"));
-    assert_int_equal(collect(&fixture, LEASE_MS).leases, 0);
+    assert_int_equal(collect(&fixture, GRACE_MS).graces, 0);
     assert_int_equal(collect(&fixture, GRANT_MS).blobs, 1);
     /* Nothing comes back by a renewal. */
     assert_false(renew(&fixture, "dev/a", "layer"));
@@ -313,69 +314,69 @@ static void test_unknown(void **state)
 #define LOOK_MS 500u
 
 /* Looks until then, with an entry before each, at a log that is ahead by jump_ms. */
-static uint64_t watch_until(struct lease_watch *watch, uint64_t from_ms, uint64_t end_ms,
+static uint64_t watch_until(struct grace_watch *watch, uint64_t from_ms, uint64_t end_ms,
                             uint64_t jump_ms)
 {
     for (; from_ms <= end_ms; from_ms += LOOK_MS) {
-        lease_watch_poll(watch, from_ms, LOG_MS + jump_ms + from_ms, LOG_MS + jump_ms + from_ms,
-                         LEASE_MS);
+        grace_watch_poll(watch, from_ms, LOG_MS + jump_ms + from_ms, LOG_MS + jump_ms + from_ms,
+                         GRACE_MS);
     }
-    return lease_watch_end(watch, end_ms);
+    return grace_watch_end(watch, end_ms);
 }
 
 /* A member that was just started vouches for nothing that was promised before; one that saw the log
- * for a lease does, whoever led. */
+ * for a grace period does, whoever led. */
 static void test_watch_of_a_start(void **state)
 {
-    struct lease_watch watch = {0};
+    struct grace_watch watch = {0};
     uint64_t begin_ms = 1000;
 
     (void)state;
-    assert_int_equal(watch_until(&watch, begin_ms, begin_ms + LEASE_MS - LOOK_MS, 0), 0);
-    assert_int_equal(lease_watch_wait(&watch, begin_ms + LEASE_MS - LOOK_MS, LEASE_MS, LOG_MS),
+    assert_int_equal(watch_until(&watch, begin_ms, begin_ms + GRACE_MS - LOOK_MS, 0), 0);
+    assert_int_equal(grace_watch_wait(&watch, begin_ms + GRACE_MS - LOOK_MS, GRACE_MS, LOG_MS),
                      LOOK_MS);
-    assert_int_equal(watch_until(&watch, begin_ms + LEASE_MS, begin_ms + LEASE_MS, 0),
-                     LOG_MS + begin_ms + LEASE_MS);
-    assert_int_equal(lease_watch_wait(&watch, begin_ms + LEASE_MS, LEASE_MS, LOG_MS), 0);
+    assert_int_equal(watch_until(&watch, begin_ms + GRACE_MS, begin_ms + GRACE_MS, 0),
+                     LOG_MS + begin_ms + GRACE_MS);
+    assert_int_equal(grace_watch_wait(&watch, begin_ms + GRACE_MS, GRACE_MS, LOG_MS), 0);
 }
 
-/* The log's time jumps by a day: all leases end at once by it. None is taken that began less than a
- * lease ago; then, with no jump after it, the new time holds. */
+/* The log's time jumps by a day: all grace periods end at once by it. None is taken that began less
+ * than a grace period ago; then, with no jump after it, the new time holds. */
 static void test_watch_of_a_jump(void **state)
 {
-    struct lease_watch watch = {0};
-    uint64_t jump_ms = 1000 + 10 * LEASE_MS, granted_ms = jump_ms - LOOK_MS, now_ms, end_ms;
+    struct grace_watch watch = {0};
+    uint64_t jump_ms = 1000 + 10 * GRACE_MS, granted_ms = jump_ms - LOOK_MS, now_ms, end_ms;
 
     (void)state;
     assert_int_equal(watch_until(&watch, 1000, granted_ms, 0), LOG_MS + granted_ms);
-    for (now_ms = jump_ms; now_ms < granted_ms + LEASE_MS; now_ms += LOOK_MS) {
+    for (now_ms = jump_ms; now_ms < granted_ms + GRACE_MS; now_ms += LOOK_MS) {
         end_ms = watch_until(&watch, now_ms, now_ms, JUMP_MS);
         assert_true(end_ms < LOG_MS + granted_ms + GRANT_MS);
         /* How long it says that it will take is how long it takes. */
-        assert_in_range(now_ms + lease_watch_wait(&watch, now_ms, LEASE_MS, LOG_MS + JUMP_MS),
-                        granted_ms + LEASE_MS, jump_ms + GRANT_MS + LOOK_MS);
+        assert_in_range(now_ms + grace_watch_wait(&watch, now_ms, GRACE_MS, LOG_MS + JUMP_MS),
+                        granted_ms + GRACE_MS, jump_ms + GRANT_MS + LOOK_MS);
     }
     end_ms = watch_until(&watch, now_ms, jump_ms + GRANT_MS + LOOK_MS, JUMP_MS);
     assert_int_equal(end_ms, LOG_MS + JUMP_MS + jump_ms + GRANT_MS + LOOK_MS);
 }
 
-/* Nothing is written for a day, and the next entry is of another time: a lease that began in the
- * same look counts by the time from before. */
+/* Nothing is written for a day, and the next entry is of another time: a grace period that began in
+ * the same look counts by the time from before. */
 static void test_watch_of_a_quiet_log(void **state)
 {
-    struct lease_watch watch = {0};
-    uint64_t now_ms, last_ms = 1000 + 2 * LEASE_MS, end_ms = last_ms + 10 * LEASE_MS;
+    struct grace_watch watch = {0};
+    uint64_t now_ms, last_ms = 1000 + 2 * GRACE_MS, end_ms = last_ms + 10 * GRACE_MS;
 
     (void)state;
     (void)watch_until(&watch, 1000, last_ms, 0);
     for (now_ms = last_ms; now_ms < end_ms; now_ms += LOOK_MS) {
-        lease_watch_poll(&watch, now_ms, LOG_MS + last_ms, LOG_MS + now_ms, LEASE_MS);
-        assert_int_equal(lease_watch_end(&watch, now_ms), LOG_MS + now_ms);
+        grace_watch_poll(&watch, now_ms, LOG_MS + last_ms, LOG_MS + now_ms, GRACE_MS);
+        assert_int_equal(grace_watch_end(&watch, now_ms), LOG_MS + now_ms);
     }
     assert_int_equal(watch_until(&watch, end_ms, end_ms, JUMP_MS), LOG_MS + end_ms);
 }
 
-/* Leases that the proposer does not vouch for stay, whatever the entry's time says. */
+/* Grace periods that the proposer does not vouch for stay, whatever the entry's time says. */
 static void test_collect_by(void **state)
 {
     struct catalog_fixture fixture;

@@ -6,8 +6,8 @@
 #include "base/error.h"
 #include "store/catalog/content/collection.h"
 #include "store/catalog/content/deleted.h"
+#include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/content/pins.h"
 #include "store/catalog/content/renames.h"
 #include "store/catalog/content/tag_expiries.h"
 #include "store/catalog/level.h"
@@ -104,7 +104,7 @@ static void test_undelete__as_long_as_anybody_has_the_content(void **state)
     image = fixture_image(&fixture, WEB, "image", "1.0");
     fixture_image(&fixture, OTHER, "image", "1.0");
     assert_int_equal(fixture_delete_manifest(&fixture, WEB, &image), OK);
-    fixture.time_ms += 3 * LEASE_DEFAULT_MS;
+    fixture.time_ms += 3 * GRACE_DEFAULT_MS;
     collect(&fixture);
     assert_int_equal(undelete(&fixture, WEB, "", &image), OK);
     assert_int_equal(fixture_manifest(&fixture, WEB, &image), OK);
@@ -112,9 +112,9 @@ static void test_undelete__as_long_as_anybody_has_the_content(void **state)
     assert_int_equal(fixture_delete_manifest(&fixture, WEB, &image), OK);
     assert_int_equal(fixture_delete_manifest(&fixture, OTHER, &image), OK);
     assert_int_equal(count_deleted(&fixture), 2);
-    fixture.time_ms += 3 * LEASE_DEFAULT_MS;
+    fixture.time_ms += 3 * GRACE_DEFAULT_MS;
     collect(&fixture);
-    fixture.time_ms += 3 * LEASE_DEFAULT_MS;
+    fixture.time_ms += 3 * GRACE_DEFAULT_MS;
     collect(&fixture);
     assert_int_equal(count_deleted(&fixture), 0);
     assert_int_equal(undelete(&fixture, WEB, "", &image), ERROR_MANIFEST_UNKNOWN);
@@ -240,20 +240,20 @@ static void test_end__belongs_to_the_tag_and_its_image(void **state)
 
 static void test_end__is_lifted_by_a_lease(void **state)
 {
-    struct pin pin = {.repository = text_of(WEB), .holder = text_of("cluster/eu")};
+    struct lease lease = {.repository = text_of(WEB), .holder = text_of("cluster/eu")};
     struct catalog_fixture fixture;
     struct buffer command;
     struct command_id id;
 
     (void)state;
     begin(&fixture);
-    pin.digest = fixture_image(&fixture, WEB, "image", "pr-1");
+    lease.digest = fixture_image(&fixture, WEB, "image", "pr-1");
     fixture_image(&fixture, WEB, "other", "pr-2");
     assert_int_equal(expire_tag(&fixture, WEB, "pr-1", NULL, 5000), OK);
     assert_int_equal(expire_tag(&fixture, WEB, "pr-2", NULL, 5000), OK);
     command = fixture_command();
     id = fixture_id(&fixture);
-    command_pin_put(&command, &id, text_of("cd"), &pin);
+    command_lease_put(&command, &id, text_of("cd"), &lease);
     assert_int_equal(fixture_apply(&fixture, &command), OK);
     assert_int_equal(end_of(&fixture, WEB, "pr-1"), 0);
     assert_int_not_equal(end_of(&fixture, WEB, "pr-2"), 0);

@@ -10,7 +10,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/holders.h"
-#include "store/catalog/content/pins.h"
+#include "store/catalog/content/leases.h"
 #include "store/catalog/content/pulls.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/remotes/remotes.h"
@@ -43,14 +43,14 @@ static struct evict_result evict(struct catalog_fixture *fixture, const struct e
     return result;
 }
 
-static void pin(struct catalog_fixture *fixture, const struct digest *digest)
+static void lease(struct catalog_fixture *fixture, const struct digest *digest)
 {
-    const struct pin lease = {
+    const struct lease lease = {
         .repository = text_of(WEB), .digest = *digest, .holder = text_of("cluster/prod")};
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
 
-    command_pin_put(&command, &id, text_of("ops"), &lease);
+    command_lease_put(&command, &id, text_of("ops"), &lease);
     assert_int_equal(fixture_apply(fixture, &command), OK);
 }
 
@@ -179,7 +179,7 @@ static void test_evict__skips_what_is_in_use(void **state)
     remote_fixture_init(&fixture);
     run = cache_one(&fixture, WEB, "run", "1");
     pulled = cache_one(&fixture, WEB, "pulled", "2");
-    pin(&fixture, &run);
+    lease(&fixture, &run);
     /* Pulled after the leader chose it. */
     memcpy(chosen.name, WEB, strlen(WEB));
     chosen.digest = pulled;
@@ -405,7 +405,7 @@ static void test_quota__what_stays_is_no_room(void **state)
         assert_int_equal(cache_parts(&fixture, WEB, &parts[i]), OK);
     }
     assert_int_equal(room_for(&fixture, 40), OK);
-    pin(&fixture, &index); /* With its platform, layer and signature: 15 bytes. */
+    lease(&fixture, &index); /* With its platform, layer and signature: 15 bytes. */
     assert_int_equal(room_for(&fixture, 25), OK);
     assert_int_equal(room_for(&fixture, 26), ERROR_DENIED);
     command = fixture_command();
@@ -432,7 +432,7 @@ static void test_quota__a_push_that_never_fits_evicts_nothing(void **state)
         fixture_set_level(&fixture, level);
         fill_with_small_images(&fixture);
         leased = cache_one(&fixture, WEB, "more than the quota allows", NULL);
-        pin(&fixture, &leased);
+        lease(&fixture, &leased);
         set_quota(&fixture, "**", 40);
         assert_int_equal(fixture_blob(&fixture, "dev/web", "mine"),
                          is_old ? ERROR_CANCELED : ERROR_DENIED);

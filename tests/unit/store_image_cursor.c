@@ -4,7 +4,7 @@
 #include "store/catalog/cached/freeable.h"
 #include "store/catalog/content/deleted.h"
 #include "store/catalog/content/image_cursor.h"
-#include "store/catalog/content/pins.h"
+#include "store/catalog/content/leases.h"
 #include "tests/lib/nested_fixture.h"
 #include "tests/lib/remote_fixture.h"
 
@@ -271,7 +271,7 @@ static void test_eviction__takes_a_deep_image_whole_and_no_other(void **state)
 /* The room in a repository with a leased chain, and 5 bytes that may be evicted. */
 static uint64_t room_beside_lease(unsigned level, unsigned depth)
 {
-    const struct pin lease = {
+    const struct lease lease = {
         .repository = text_of(CACHED), .digest = nested_digest(depth), .holder = text_of("prod")};
     struct buffer command = fixture_command();
     struct catalog_fixture fixture;
@@ -285,7 +285,7 @@ static uint64_t room_beside_lease(unsigned level, unsigned depth)
                      OK);
     fixture_set_level(&fixture, level);
     id = fixture_id(&fixture);
-    command_pin_put(&command, &id, text_of("ops"), &lease);
+    command_lease_put(&command, &id, text_of("ops"), &lease);
     assert_int_equal(fixture_apply(&fixture, &command), OK);
     catalog_read(fixture.catalog, &txn);
     room = freeable_usage(&txn, text_of("**"), NULL, fixture.time_ms);

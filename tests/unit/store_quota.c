@@ -269,8 +269,8 @@ static void expect_unnamed(struct catalog_fixture *fixture, const char *reposito
     assert_int_equal(quota_of(fixture, "**").used.unnamed, bytes);
 }
 
-/* The sums follow each lease, and a quota that is set later begins with them. What was pushed
- * before the level counts until it is pushed again. */
+/* The sums follow each grace period, and a quota that is set later begins with them. What was
+ * pushed before the level counts until it is pushed again. */
 static void test_quota__unnamed_bytes_are_counted_with_the_leases(void **state)
 {
     struct catalog_fixture fixture;
@@ -365,7 +365,7 @@ static void test_quota__many_references_of_a_manifest_are_summed(void **state)
     fixture_end(&fixture);
 }
 
-/* Content that no repository has any more has a lease, too, which is not of the pattern. */
+/* Content that no repository has any more has a grace period, too, which is not of the pattern. */
 static void test_quota__of_all_repositories(void **state)
 {
     struct catalog_fixture fixture;

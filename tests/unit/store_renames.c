@@ -9,9 +9,9 @@
 #include "store/catalog/content/deleted.h"
 #include "store/catalog/content/history_move.h"
 #include "store/catalog/content/holders.h"
+#include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/newest.h"
-#include "store/catalog/content/pins.h"
 #include "store/catalog/content/pulls.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/renames.h"
@@ -26,22 +26,22 @@
 #define OLD "dev/web"
 #define NEW "team/site"
 
-#define TEST_PIN  ((enum command_kind)900)
-#define TEST_HOLD ((enum command_kind)901)
+#define TEST_LEASE ((enum command_kind)900)
+#define TEST_HOLD  ((enum command_kind)901)
 
 /* An open promotion needs "one". */
-static void pin_apply(const struct command_context *context, struct unpacker *body,
-                      struct outcome *outcome)
+static void lease_apply(const struct command_context *context, struct unpacker *body,
+                        struct outcome *outcome)
 {
-    const struct pin pin = {.repository = text_of(OLD),
-                            .digest = digest_of_text("one"),
-                            .holder = text_of(PIN_PROMOTION "7"),
-                            .time_ms = context->time_ms,
-                            .actor = context->actor};
+    const struct lease lease = {.repository = text_of(OLD),
+                                .digest = digest_of_text("one"),
+                                .holder = text_of(LEASE_PROMOTION "7"),
+                                .time_ms = context->stamp_ms,
+                                .actor = context->actor};
 
     (void)outcome;
     (void)unpack_nil(body);
-    catalog_pin(context->txn, &pin);
+    catalog_lease_put(context->txn, &lease);
 }
 
 /* Something is frozen. */
@@ -53,7 +53,7 @@ static void hold_apply(const struct command_context *context, struct unpacker *b
     table_put(context->txn, TABLE_HOLDS, text_of("7"), text_of("a freeze"));
 }
 
-static const struct command_row test_rows[] = {{TEST_PIN, "test.pin", pin_apply},
+static const struct command_row test_rows[] = {{TEST_LEASE, "test.pin", lease_apply},
                                                {TEST_HOLD, "test.hold", hold_apply}};
 
 static void start(struct catalog_fixture *fixture)
@@ -309,7 +309,7 @@ static void test_rename__refuses_what_would_do_harm(void **state)
     assert_int_equal(used_by(&fixture, OLD), 28); /* Nothing was done. */
     command = fixture_command();
     id = fixture_id(&fixture);
-    command_begin(&command, TEST_PIN, &id, text_of("manager"));
+    command_begin(&command, TEST_LEASE, &id, text_of("manager"));
     pack_nil(&command);
     assert_int_equal(fixture_apply(&fixture, &command), OK);
     assert_int_equal(rename_to(&fixture, OLD, "dev/site", 0), ERROR_BUSY);

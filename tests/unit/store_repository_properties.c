@@ -115,7 +115,7 @@ static void check_counts(struct catalog_fixture *fixture)
     assert_int_equal(table_count(&txn, TABLE_USERS_OF), users);
     assert_int_equal(table_count(&txn, TABLE_TAGS_BY_DIGEST), table_count(&txn, TABLE_TAGS));
     assert_int_equal(table_count(&txn, TABLE_TAG_ORDER), table_count(&txn, TABLE_TAGS));
-    assert_int_equal(table_count(&txn, TABLE_LEASES), table_count(&txn, TABLE_LEASE_ENDS));
+    assert_int_equal(table_count(&txn, TABLE_GRACE_PERIODS), table_count(&txn, TABLE_GRACE_ENDS));
     catalog_read_end(&txn);
 }
 

@@ -51,9 +51,9 @@ static void promote_apply(const struct command_context *context, struct unpacker
     (void)outcome;
     unpack_skip(body);
     promotion.promotion = text_of("promotion-7");
-    catalog_force_link(context->txn, text_of("prod/shop/web"), &config, context->time_ms);
-    catalog_force_link(context->txn, text_of("prod/shop/web"), &layer, context->time_ms);
-    catalog_force_link(context->txn, text_of("prod/shop/web"), &foreign, context->time_ms);
+    catalog_force_link(context->txn, text_of("prod/shop/web"), &config, context->stamp_ms);
+    catalog_force_link(context->txn, text_of("prod/shop/web"), &layer, context->stamp_ms);
+    catalog_force_link(context->txn, text_of("prod/shop/web"), &foreign, context->stamp_ms);
     catalog_force_manifest(context->txn, text_of("prod/shop/web"), &digest, &promotion,
                            text_of("dev/shop/web"));
     catalog_force_tag(context->txn, text_of("prod/shop/web"), text_of("v1"), &digest, &promotion);

@@ -124,7 +124,7 @@ static uint64_t count(enum table table)
     return n;
 }
 
-/* Is the content there after all leases have ended? */
+/* Is the content there after all grace periods have ended? */
 static bool outlasts_collection(const char *content)
 {
     struct digest digest = digest_of_text(content);
@@ -132,7 +132,7 @@ static bool outlasts_collection(const char *content)
     struct catalog_txn txn;
     bool is_there;
 
-    fixture.time_ms += 3 * LEASE_DEFAULT_MS;
+    fixture.time_ms += 3 * GRACE_DEFAULT_MS;
     assert_int_equal(APPLY(command_collect, UINT64_MAX, COLLECT_MAX), OK);
     catalog_read(fixture.catalog, &txn);
     is_there = catalog_blob(&txn, &digest, &blob) == OK;

@@ -111,7 +111,7 @@ static void report(struct catalog_fixture *fixture, uint64_t member)
     report_as(fixture, member, true, fixture->time_ms);
 }
 
-/* The link goes after one lease, the content after the next. */
+/* The link goes after one grace period, the content after the next. */
 static void collect_all(struct catalog_fixture *fixture)
 {
     for (int i = 0; i < 2; i++) {

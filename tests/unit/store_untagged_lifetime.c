@@ -7,8 +7,8 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/collection.h"
+#include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/content/pins.h"
 #include "store/catalog/content/untagged.h"
 #include "store/catalog/machine/catalog.h"
 #include "store/catalog/name.h"
@@ -20,7 +20,7 @@
 #include <dlfcn.h>
 #include <lmdb.h>
 
-#define KEPT_MS (2u * LEASE_DEFAULT_MS)
+#define KEPT_MS (2u * GRACE_DEFAULT_MS)
 #define REPO    "dev/a"
 
 static void keep_untagged(struct catalog_fixture *fixture, const char *glob, uint64_t kept_ms)
@@ -100,7 +100,7 @@ static void test_a_push_is_good_for_a_lease(void **state)
     fixture_init(&fixture);
     keep_untagged(&fixture, "", LIFETIME_MIN_MS);
     image = fixture_image(&fixture, REPO, "image", NULL);
-    fixture.time_ms += LEASE_DEFAULT_MS - 1;
+    fixture.time_ms += GRACE_DEFAULT_MS - 1;
     assert_int_equal(reason(&fixture, &image), KEEP_REASON_SETTING);
     fixture.time_ms += 1;
     assert_int_equal(reason(&fixture, &image), KEEP_REASON_NONE);
@@ -138,43 +138,44 @@ static void test_relatives(void **state)
     fixture_release(&fixture);
 }
 
-static enum error pin(struct catalog_fixture *fixture, const struct digest *digest,
-                      const char *holder, uint64_t until_ms, bool is_end)
+static enum error put_lease(struct catalog_fixture *fixture, const struct digest *digest,
+                            const char *holder, uint64_t until_ms, bool is_end)
 {
-    const struct pin pin = {.repository = text_of(REPO),
-                            .holder = text_of(holder),
-                            .digest = *digest,
-                            .until_ms = until_ms};
+    const struct lease lease = {.repository = text_of(REPO),
+                                .holder = text_of(holder),
+                                .digest = *digest,
+                                .until_ms = until_ms};
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
 
     if (is_end) {
-        command_pin_delete(&command, &id, text_of("cd"), &pin);
+        command_lease_delete(&command, &id, text_of("cd"), &lease);
     } else {
-        command_pin_put(&command, &id, text_of("cd"), &pin);
+        command_lease_put(&command, &id, text_of("cd"), &lease);
     }
     return fixture_apply(fixture, &command);
 }
 
-static enum error extend(struct catalog_fixture *fixture, const struct pin *lease, uint64_t *end_ms)
+static enum error extend(struct catalog_fixture *fixture, const struct lease *lease,
+                         uint64_t *end_ms)
 {
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
     struct catalog_txn txn;
     enum error error;
 
-    command_pin_extend(&command, &id, text_of("job"), lease);
+    command_lease_extend(&command, &id, text_of("job"), lease);
     error = fixture_apply(fixture, &command);
     catalog_read(fixture->catalog, &txn);
-    *end_ms = catalog_pin_end(&txn, lease);
+    *end_ms = catalog_lease_end(&txn, lease);
     catalog_read_end(&txn);
     return error;
 }
 
 /* A longer lease may have come between the request's read and its command. */
-static void test_pins__an_extension_never_shortens(void **state)
+static void test_leases__an_extension_never_shortens(void **state)
 {
-    struct pin lease = {.repository = text_of(REPO), .holder = text_of("cluster/eu")};
+    struct lease lease = {.repository = text_of(REPO), .holder = text_of("cluster/eu")};
     struct catalog_fixture fixture;
     uint64_t end_ms;
 
@@ -186,14 +187,14 @@ static void test_pins__an_extension_never_shortens(void **state)
     fixture_set_level(&fixture, LEVEL_GUARANTEES);
     assert_int_equal(extend(&fixture, &lease, &end_ms), OK);
     assert_int_equal(end_ms, lease.until_ms);
-    assert_int_equal(pin(&fixture, &lease.digest, "cluster/eu", 0, false), OK);
+    assert_int_equal(put_lease(&fixture, &lease.digest, "cluster/eu", 0, false), OK);
     assert_int_equal(extend(&fixture, &lease, &end_ms), OK);
     assert_int_equal(end_ms, UINT64_MAX);
     fixture_release(&fixture);
 }
 
 /* Somebody runs it: it stays until he says so or his time is over, and cannot be deleted. */
-static void test_pins(void **state)
+static void test_leases(void **state)
 {
     struct digest nothing = digest_of_text("nothing");
     struct catalog_fixture fixture;
@@ -204,18 +205,19 @@ static void test_pins(void **state)
     fixture_init(&fixture);
     keep_untagged(&fixture, "", KEPT_MS);
     image = fixture_image(&fixture, REPO, "image", NULL);
-    assert_int_equal(pin(&fixture, &nothing, "cluster/eu", 0, false), ERROR_MANIFEST_UNKNOWN);
-    assert_int_equal(pin(&fixture, &image, "promotion/1", 0, false), ERROR_INVALID);
-    assert_int_equal(pin(&fixture, &image, "a b", 0, false), ERROR_INVALID);
-    assert_int_equal(pin(&fixture, &image, "cluster/eu", 5, false), ERROR_INVALID);
-    assert_int_equal(pin(&fixture, &image, "cluster/eu", fixture.time_ms + 3 * KEPT_MS, false), OK);
-    assert_int_equal(pin(&fixture, &image, "cluster/us", 0, false), OK);
+    assert_int_equal(put_lease(&fixture, &nothing, "cluster/eu", 0, false), ERROR_MANIFEST_UNKNOWN);
+    assert_int_equal(put_lease(&fixture, &image, "promotion/1", 0, false), ERROR_INVALID);
+    assert_int_equal(put_lease(&fixture, &image, "a b", 0, false), ERROR_INVALID);
+    assert_int_equal(put_lease(&fixture, &image, "cluster/eu", 5, false), ERROR_INVALID);
+    assert_int_equal(
+        put_lease(&fixture, &image, "cluster/eu", fixture.time_ms + 3 * KEPT_MS, false), OK);
+    assert_int_equal(put_lease(&fixture, &image, "cluster/us", 0, false), OK);
     fixture.time_ms += 2 * KEPT_MS;
-    assert_int_equal(reason(&fixture, &image), KEEP_REASON_PIN);
+    assert_int_equal(reason(&fixture, &image), KEEP_REASON_LEASE);
     assert_int_equal(fixture_delete_manifest(&fixture, REPO, &image), ERROR_DENIED);
-    assert_int_equal(pin(&fixture, &image, "cluster/us", 0, true), OK);
-    assert_int_equal(pin(&fixture, &image, "cluster/us", 0, true), ERROR_NOT_FOUND);
-    assert_int_equal(reason(&fixture, &image), KEEP_REASON_PIN);
+    assert_int_equal(put_lease(&fixture, &image, "cluster/us", 0, true), OK);
+    assert_int_equal(put_lease(&fixture, &image, "cluster/us", 0, true), ERROR_NOT_FOUND);
+    assert_int_equal(reason(&fixture, &image), KEEP_REASON_LEASE);
     fixture.time_ms += KEPT_MS;
     assert_int_equal(reason(&fixture, &image), KEEP_REASON_NONE);
     assert_int_equal(fixture_delete_manifest(&fixture, REPO, &image), OK);
@@ -235,14 +237,14 @@ static void test_another_media_type(void **state)
     fixture_init(&fixture);
     keep_untagged(&fixture, "", KEPT_MS);
     image = fixture_image(&fixture, REPO, "image", "v1");
-    assert_int_equal(pin(&fixture, &image, "cluster/eu", 0, false), OK);
+    assert_int_equal(put_lease(&fixture, &image, "cluster/eu", 0, false), OK);
     put = fixture_put_of(REPO, "image");
     put.media_type = text_of(INDEX_TYPE);
     assert_int_equal(fixture_put(&fixture, &put), OK);
     fixture.time_ms += 10 * KEPT_MS;
     assert_int_equal(reason(&fixture, &image), KEEP_REASON_TAG);
     assert_int_equal(tag_delete(&fixture, "v1"), OK);
-    assert_int_equal(reason(&fixture, &image), KEEP_REASON_PIN);
+    assert_int_equal(reason(&fixture, &image), KEEP_REASON_LEASE);
     fixture_hash(&fixture, hash);
     fixture_release(&fixture);
 }
@@ -280,19 +282,19 @@ static void apply_revision(const struct command_context *context, struct unpacke
     (void)outcome;
 }
 
-/* Pins of other holders and of other tags: [how many]. */
+/* Leases of other holders and of other tags: [how many]. */
 static void apply_others(const struct command_context *context, struct unpacker *body,
                          struct outcome *outcome)
 {
     uint64_t n = unpack_uint(body);
 
     for (uint64_t i = 0; i < n; i++) {
-        struct pin pin = {.repository = text_of(REPO),
-                          .holder = text_of(i % 2 == 0 ? "cluster/eu" : PIN_REVISION "v10"),
-                          .time_ms = context->time_ms};
+        struct lease lease = {.repository = text_of(REPO),
+                              .holder = text_of(i % 2 == 0 ? "cluster/eu" : LEASE_REVISION "v10"),
+                              .time_ms = context->stamp_ms};
 
-        digest_of(DIGEST_SHA256, bytes_of(&i, sizeof i), &pin.digest);
-        catalog_pin(context->txn, &pin);
+        digest_of(DIGEST_SHA256, bytes_of(&i, sizeof i), &lease.digest);
+        catalog_lease_put(context->txn, &lease);
     }
     (void)outcome;
 }
@@ -324,14 +326,14 @@ static unsigned kept(struct catalog_fixture *fixture)
     struct catalog_txn txn;
     unsigned images = 0;
     struct digest digest;
-    struct pin pin;
+    struct lease lease;
 
     catalog_read(fixture->catalog, &txn);
-    PIN_FOR_EACH (pin, &txn, text_of(REPO), NULL, fixture->time_ms) {
-        for (uint64_t image = 0; bytes_equal(pin.holder, text_of(PIN_REVISION "v1")) && image < 8;
-             image++) {
+    LEASE_FOR_EACH (lease, &txn, text_of(REPO), NULL, fixture->time_ms) {
+        for (uint64_t image = 0;
+             bytes_equal(lease.holder, text_of(LEASE_REVISION "v1")) && image < 8; image++) {
             digest_of(DIGEST_SHA256, bytes_of(&image, sizeof image), &digest);
-            if (digest_equal(&digest, &pin.digest)) {
+            if (digest_equal(&digest, &lease.digest)) {
                 images |= 1u << image;
             }
         }
@@ -340,7 +342,7 @@ static unsigned kept(struct catalog_fixture *fixture)
     return images;
 }
 
-/* The last ones stay; what comes again counts as new. However much else is pinned in the
+/* The last ones stay; what comes again counts as new. However much else is leased in the
  * repository, an entry only goes through the tag's own. */
 static void test_revisions(void **state)
 {
@@ -380,8 +382,8 @@ int main(void)
         cmocka_unit_test(test_pushed_again),
         cmocka_unit_test(test_a_push_is_good_for_a_lease),
         cmocka_unit_test(test_relatives),
-        cmocka_unit_test(test_pins),
-        cmocka_unit_test(test_pins__an_extension_never_shortens),
+        cmocka_unit_test(test_leases),
+        cmocka_unit_test(test_leases__an_extension_never_shortens),
         cmocka_unit_test(test_another_media_type),
         cmocka_unit_test(test_revisions),
     };

@@ -90,8 +90,7 @@ bool sign_on_is_scope_refused(struct bytes error, bool is_plain);
  * NULL: a login on another device has none. */
 void sign_on_accept(struct sign_on *login, const json_t *tokens, const char *nonce,
                     void (*next)(struct sign_on *login));
-/* --- steps of the two flows, which `caisson issuer test` takes, too -----------------------------
- */
+/* --- steps of the two flows, which `caisson issuer test` takes, too --------------------------- */
 
 /* Add the random texts of a new login to its note, which must also get "callback", our URL. */
 void sign_on_make_secrets(json_t *note);

@@ -324,10 +324,10 @@ static void collection_metrics(const struct cluster_view *view, struct buffer *o
            "Time when the last backup without the bucket's content expires; 0 if none.",
            view->collection.partial_backup.good_until_ms / 1000);
     metric(out, "caisson_removed_files_total", "counter",
-           "Files of collected blobs that this node removed.", view->sweep.files);
-    metric(out, "caisson_removed_bytes_total", "counter", "Their bytes.", view->sweep.bytes);
+           "Files of collected blobs that this node removed.", view->deleter.files);
+    metric(out, "caisson_removed_bytes_total", "counter", "Their bytes.", view->deleter.bytes);
     metric(out, "caisson_unknown_files_total", "counter",
-           "Orphaned files found on this node's disk.", view->sweep.unknown);
+           "Orphaned files found on this node's disk.", view->deleter.unknown);
 }
 
 static void history_metrics(const struct cluster_view *view, struct buffer *out)

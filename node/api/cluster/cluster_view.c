@@ -10,7 +10,7 @@
 #include "node/content/content.h"
 #include "node/content/repair.h"
 #include "node/content/upkeep/collector.h"
-#include "node/content/upkeep/sweep.h"
+#include "node/content/upkeep/file_deleter.h"
 #include "node/content/upkeep/upkeep.h"
 #include "node/content/uploads.h"
 #include "node/core/control/control.h"
@@ -19,7 +19,7 @@
 #include "node/core/self.h"
 #include "node/core/worker.h"
 #include "promotion/record/receipted.h"
-#include "promotion/retention/cut.h"
+#include "promotion/retention/prune.h"
 #include "raft/consensus.h"
 #include "store/blobs/blob_store.h"
 #include "store/catalog/backup/backups.h"
@@ -296,7 +296,7 @@ void cluster_view_take(struct worker *worker, struct cluster_view *view)
         repair_status(worker->content->repair, &view->repair);
     }
     collector_status(worker->upkeep->collector, &view->collector);
-    sweep_status(worker->upkeep->sweep, &view->sweep);
+    file_deleter_status(worker->upkeep->deleter, &view->deleter);
     catalog_read(worker->catalog, &txn);
     view->catalog_index = catalog_txn_index(&txn);
     catalog_txn_hash(&txn, view->state_hash);

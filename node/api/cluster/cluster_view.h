@@ -7,7 +7,7 @@
 #include "node/api/cluster/verdict.h"
 #include "node/content/repair.h"
 #include "node/content/upkeep/collector.h"
-#include "node/content/upkeep/sweep.h"
+#include "node/content/upkeep/file_deleter.h"
 #include "raft/consensus.h"
 #include "store/blobs/blob_store.h"
 #include "store/catalog/backup/backups.h"
@@ -92,7 +92,7 @@ struct cluster_view {
     uint64_t receipts_pending; /* Images that wait for the receipts of their stage. */
     uint64_t last_event;
     struct collection_view collection;
-    struct sweep_status sweep;
+    struct file_deleter_status deleter;
     uint64_t quarantined; /* Corrupt copies found on this node since its start. */
     struct blob_store_space space;
     uint64_t resident_bytes;

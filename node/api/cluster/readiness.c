@@ -94,8 +94,7 @@ static void publish(struct readiness *readiness, enum stage stage, const char *m
     uv_mutex_unlock(&readiness->lock);
 }
 
-/* --- the stages; each returns the time until its next look -------------------------------------
- */
+/* --- the stages; each returns the time until its next look ------------------------------------ */
 
 static uint64_t look_at_reach(struct readiness *readiness, const struct consensus_status *log)
 {

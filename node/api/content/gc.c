@@ -7,7 +7,7 @@
 #include "node/api/at_leader.h"
 #include "node/api/operation.h"
 #include "node/content/upkeep/collector.h"
-#include "node/content/upkeep/sweep.h"
+#include "node/content/upkeep/file_deleter.h"
 #include "node/content/upkeep/upkeep.h"
 #include "node/core/control/control.h"
 #include "node/core/log_time.h"
@@ -51,7 +51,7 @@ static json_t *settings_json(struct catalog_txn *txn)
                               json_pack("{s:o, s:o}", "repositories", json_of_text_or_null(glob),
                                         "untagged", duration_json(kept_ms)));
     }
-    return json_pack("{s:o, s:o, s:o}", "lease", duration_json(setting.lease_ms), "untagged",
+    return json_pack("{s:o, s:o, s:o}", "lease", duration_json(setting.grace_ms), "untagged",
                      untagged, "history", gc_history_json(catalog_history_lifetimes(txn)));
 }
 
@@ -59,13 +59,13 @@ static json_t *gc_json(struct worker *worker)
 {
     struct collector_status leader;
     struct consensus_status log;
-    struct sweep_status files;
+    struct file_deleter_status files;
     struct catalog_txn txn;
     json_t *settings, *due;
 
     control_status(worker->control, &log);
     collector_status(worker->upkeep->collector, &leader);
-    sweep_status(worker->upkeep->sweep, &files);
+    file_deleter_status(worker->upkeep->deleter, &files);
     catalog_read(worker->catalog, &txn);
     settings = settings_json(&txn);
     due = gc_preview_json(&txn, log_time_now(worker->log_time), 0);

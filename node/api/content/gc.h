@@ -46,8 +46,8 @@ enum error gc_untagged_delete(struct api_call *call) MUST_USE;
 /* {"audit": "365d", "tag_history": "forever", ...}; the caller owns it. */
 json_t *gc_history_json(struct history_lifetimes lifetimes);
 /* For files of settings (node/api/config/kinds.h). */
-json_t *gc_leases_export(struct catalog_txn *txn);
-enum error gc_lease_put(struct api_call *call) MUST_USE;
+json_t *gc_grace_export(struct catalog_txn *txn);
+enum error gc_grace_put(struct api_call *call) MUST_USE;
 json_t *gc_untagged_export(struct catalog_txn *txn);
 enum error gc_untagged_put(struct api_call *call) MUST_USE;
 json_t *gc_history_export(struct catalog_txn *txn);

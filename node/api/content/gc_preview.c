@@ -1,4 +1,4 @@
-/* The content that a collection would remove now: reads leases and untagged manifests from a
+/* The content that a collection would remove now: reads grace periods and untagged manifests from a
  * snapshot, like apply. */
 
 #include "node/api/content/gc.h"
@@ -9,8 +9,8 @@
 #include "base/json.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/collection.h"
+#include "store/catalog/content/grace.h"
 #include "store/catalog/content/holders.h"
-#include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/untagged.h"
 #include "store/catalog/table.h"
@@ -18,7 +18,7 @@
 
 #include <jansson.h>
 
-/* The most leases and manifests that one request examines. */
+/* The most grace periods and manifests that one request examines. */
 #define EXAMINED_MAX 10000u
 
 struct preview {
@@ -40,30 +40,31 @@ static void preview_row(struct preview *preview, const char *what, struct bytes 
     }
 }
 
-/* Like gc.collect: content goes with its last link, or with a lease of its own that ends later. */
-static void preview_lease(struct preview *preview, const struct lease *lease)
+/* Like gc.collect: content goes with its last link, or with a grace period of its own that ends
+ * later. */
+static void preview_grace(struct preview *preview, const struct grace *grace)
 {
     char text[DIGEST_TEXT_MAX];
     struct blob_record blob;
     json_int_t gone;
 
-    if (catalog_blob(preview->txn, &lease->digest, &blob) != OK) {
+    if (catalog_blob(preview->txn, &grace->digest, &blob) != OK) {
         return;
     }
-    digest_format(&lease->digest, text);
+    digest_format(&grace->digest, text);
     gone = json_integer_value(json_object_get(preview->seen, text));
-    if (lease->repository.size > 0 &&
-        catalog_link(preview->txn, lease->repository, &lease->digest) == OK) {
+    if (grace->repository.size > 0 &&
+        catalog_link(preview->txn, grace->repository, &grace->digest) == OK) {
         json_object_set_new(preview->seen, text, json_integer(++gone));
         preview->links++;
     }
-    if ((uint64_t)gone == catalog_uses(preview->txn, &lease->digest) &&
-        catalog_lease_until(preview->txn, BYTES_NONE, &lease->digest) <= preview->now_ms) {
+    if ((uint64_t)gone == catalog_uses(preview->txn, &grace->digest) &&
+        catalog_grace_until(preview->txn, BYTES_NONE, &grace->digest) <= preview->now_ms) {
         /* List each digest once. */
         json_object_set_new(preview->seen, text, json_integer(gone + 1));
         preview->blobs++;
         preview->bytes += blob.size;
-        preview_row(preview, "blob", lease->repository, &lease->digest, blob.size);
+        preview_row(preview, "blob", grace->repository, &grace->digest, blob.size);
     }
 }
 
@@ -92,13 +93,14 @@ json_t *gc_preview_json(struct catalog_txn *txn, uint64_t now_ms, size_t rows_ma
                               .rows_max = rows_max,
                               .rows = json_array(),
                               .seen = json_object()};
-    struct lease lease;
+    struct grace grace;
 
-    LEASE_FOR_EACH (lease, txn) {
-        if (lease.until_ms > now_ms || ++preview.examined > EXAMINED_MAX) {
+    GRACE_FOR_EACH(grace, txn)
+    {
+        if (grace.until_ms > now_ms || ++preview.examined > EXAMINED_MAX) {
             break;
         }
-        preview_lease(&preview, &lease);
+        preview_grace(&preview, &grace);
     }
     if (catalog_has_untagged_lifetime(txn)) {
         preview_untagged(&preview);

@@ -1,6 +1,6 @@
-/* How long the collection leaves content alone: the lease on new blobs, the lifetime of manifests
- * without a tag, and those of the history. One route sets any one; in files, they are three
- * kinds. */
+/* How long the collection leaves content alone: the grace period on new blobs, the lifetime of
+ * manifests without a tag, and those of the history. One route sets any one; in files, they are
+ * three kinds. */
 
 #include "base/bytes.h"
 #include "base/error.h"
@@ -29,7 +29,7 @@ static enum error read_lifetime(struct api_call *call, const char *place, const 
                : document_duration(call->body, place, key, ms, call->why);
 }
 
-static enum error write_lease(struct api_call *call, const char *place, uint64_t ms)
+static enum error write_grace(struct api_call *call, const char *place, uint64_t ms)
 {
     struct reason warning = {""};
     enum error error;
@@ -42,7 +42,7 @@ static enum error write_lease(struct api_call *call, const char *place, uint64_t
     error = json_body_check_force(call, place, &warning, "gc update");
     if (error == OK) {
         command_collection_put(call->command, call->id, call->actor,
-                               &(struct collection_setting){.lease_ms = ms});
+                               &(struct collection_setting){.grace_ms = ms});
     }
     return error;
 }
@@ -110,8 +110,8 @@ enum error gc_settings_put(struct api_call *call)
         "lease", "untagged", "repositories", "audit", "tag_history", "promotions", NULL};
     static const char place[] = "the garbage collection settings";
     struct bytes glob = BYTES_NONE;
-    uint64_t lease_ms = 0, kept_ms;
-    enum error untagged, lease, error = json_body_check_forcible(call, place, allowed);
+    uint64_t grace_ms = 0, kept_ms;
+    enum error untagged, grace, error = json_body_check_forcible(call, place, allowed);
 
     error = error != OK ? error : repositories_read(call, place, &glob);
     if (error != OK) {
@@ -121,19 +121,19 @@ enum error gc_settings_put(struct api_call *call)
         return put_history(call, place);
     }
     untagged = read_lifetime(call, place, "untagged", &kept_ms);
-    lease = document_duration(call->body, place, "lease", &lease_ms, call->why);
+    grace = document_duration(call->body, place, "lease", &grace_ms, call->why);
     if ((untagged != OK && untagged != ERROR_NOT_FOUND) ||
-        (lease != OK && lease != ERROR_NOT_FOUND)) {
+        (grace != OK && grace != ERROR_NOT_FOUND)) {
         return ERROR_INVALID;
     }
-    if ((untagged == OK) == (lease == OK) || (lease == OK && glob.size > 0)) {
+    if ((untagged == OK) == (grace == OK) || (grace == OK && glob.size > 0)) {
         return fail(call->why, ERROR_INVALID,
                     "specify lease (\"1h\", for the whole cluster) or untagged (\"30d\" or "
                     "\"forever\", for the cluster or for repositories such as dev/**), or audit, "
                     "tag_history or promotions (\"365d\" or \"forever\")");
     }
     call->answer = json_incref(call->body);
-    return lease == OK ? write_lease(call, place, lease_ms)
+    return grace == OK ? write_grace(call, place, grace_ms)
                        : write_lifetime(call, place, glob, kept_ms);
 }
 
@@ -158,15 +158,15 @@ static json_t *exact_json(uint64_t ms)
     return json_string(ms == 0 ? GC_FOREVER : text);
 }
 
-json_t *gc_leases_export(struct catalog_txn *txn)
+json_t *gc_grace_export(struct catalog_txn *txn)
 {
     struct collection_setting setting;
 
     catalog_collection_setting(txn, &setting);
-    return json_pack("[{s:o}]", "lease", exact_json(setting.lease_ms));
+    return json_pack("[{s:o}]", "lease", exact_json(setting.grace_ms));
 }
 
-enum error gc_lease_put(struct api_call *call)
+enum error gc_grace_put(struct api_call *call)
 {
     static const char *const allowed[] = {"lease", NULL};
     static const char place[] = "the lease";
@@ -177,7 +177,7 @@ enum error gc_lease_put(struct api_call *call)
     if (error == ERROR_NOT_FOUND) {
         return fail(call->why, ERROR_INVALID, "%s: it must be a duration such as 1h", place);
     }
-    return error != OK ? error : write_lease(call, place, ms);
+    return error != OK ? error : write_grace(call, place, ms);
 }
 
 json_t *gc_untagged_export(struct catalog_txn *txn)

@@ -14,10 +14,10 @@
 #include "node/http/handler/naming.h"
 #include "promotion/record/kept_scans.h"
 #include "store/catalog/catalog_read.h"
+#include "store/catalog/content/grace.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/content/pins.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/untagged.h"
 #include "store/catalog/content/wanted_copies.h"
@@ -92,7 +92,7 @@ static void why_blob(struct why *why)
         why_naming(why);
         why_add(why, "blob", "manifests", 0);
     } else {
-        why_add(why, "blob", "lease", catalog_lease_until(why->txn, why->repository, &why->digest));
+        why_add(why, "blob", "lease", catalog_grace_until(why->txn, why->repository, &why->digest));
     }
 }
 
@@ -110,12 +110,12 @@ static void why_tags(struct why *why)
     }
 }
 
-static void why_pins(struct why *why)
+static void why_leases(struct why *why)
 {
-    struct pin pin;
+    struct lease lease;
 
-    PIN_FOR_EACH (pin, why->txn, why->repository, &why->digest, why->now_ms) {
-        json_array_append_new(why->names, json_of_text(pin.holder));
+    LEASE_FOR_EACH (lease, why->txn, why->repository, &why->digest, why->now_ms) {
+        json_array_append_new(why->names, json_of_text(lease.holder));
         if (has_enough_names(why)) {
             return;
         }
@@ -128,8 +128,8 @@ static void why_manifest(struct why *why)
                                           [KEEP_REASON_TAG] = "tags",
                                           [KEEP_REASON_INDEX] = "an index",
                                           [KEEP_REASON_SUBJECT] = "its subject",
-                                          [KEEP_REASON_PIN] = "leases",
-                                          [KEEP_REASON_LEASE] = "lease",
+                                          [KEEP_REASON_LEASE] = "leases",
+                                          [KEEP_REASON_GRACE] = "lease",
                                           [KEEP_REASON_SETTING] = "setting for untagged manifests",
                                           [KEEP_REASON_REMOTE] = "the remote that has cached it"};
     struct keep_verdict verdict =
@@ -138,8 +138,8 @@ static void why_manifest(struct why *why)
     why->names = json_array();
     if (verdict.reason == KEEP_REASON_TAG) {
         why_tags(why);
-    } else if (verdict.reason == KEEP_REASON_PIN) {
-        why_pins(why);
+    } else if (verdict.reason == KEEP_REASON_LEASE) {
+        why_leases(why);
     } else if (verdict.reason == KEEP_REASON_INDEX) {
         why_naming(why);
     }
@@ -183,7 +183,7 @@ static json_t *why_scans(const struct why *why, bool *is_complete)
 
 static json_t *why_json(struct why *why)
 {
-    uint64_t until_ms = catalog_lease_until(why->txn, BYTES_NONE, &why->digest);
+    uint64_t until_ms = catalog_grace_until(why->txn, BYTES_NONE, &why->digest);
     struct manifest_record manifest;
     struct bytes name;
     json_t *scans = NULL, *receipts = NULL;

@@ -1,5 +1,6 @@
 /* Leases on running images: they keep the manifest, whatever happens to its tags. */
 
+#include "store/catalog/content/leases.h"
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
@@ -17,7 +18,6 @@
 #include "node/http/remote_name.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/content/pins.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
@@ -48,27 +48,27 @@ static enum error refuse_end(struct api_call *call, struct bytes repository)
                 BYTES_ARG(repository));
 }
 
-static json_t *pin_json(const struct pin *pin)
+static json_t *lease_json(const struct lease *lease)
 {
-    return json_pack("{s:o, s:o, s:o, s:o}", "repository", json_of_text(pin->repository), "digest",
-                     json_of_digest(&pin->digest), "holder", json_of_text(pin->holder), "until",
-                     json_of_time(pin->until_ms));
+    return json_pack("{s:o, s:o, s:o, s:o}", "repository", json_of_text(lease->repository),
+                     "digest", json_of_digest(&lease->digest), "holder",
+                     json_of_text(lease->holder), "until", json_of_time(lease->until_ms));
 }
 
 /* The name of a position is "DIGEST/HOLDER". */
-#define POSITION_MAX (DIGEST_TEXT_MAX + PIN_HOLDER_MAX)
+#define POSITION_MAX (DIGEST_TEXT_MAX + LEASE_HOLDER_MAX)
 
 /* False: the position is malformed. */
-static bool pin_of(const struct list_position *position, struct pin *out)
+static bool lease_of(const struct list_position *position, struct lease *out)
 {
     ptrdiff_t slash = bytes_find(position->name, '/');
 
-    *out = (struct pin){.repository = position->repository};
+    *out = (struct lease){.repository = position->repository};
     if (slash < 0) {
         return position->repository.size == 0;
     }
     out->holder = bytes_slice(position->name, (size_t)slash + 1, position->name.size);
-    return out->holder.size <= PIN_HOLDER_MAX &&
+    return out->holder.size <= LEASE_HOLDER_MAX &&
            digest_parse(bytes_slice(position->name, 0, (size_t)slash), &out->digest) == OK;
 }
 
@@ -77,14 +77,14 @@ static enum error leases_list(struct api_call *call)
     struct bytes repository = api_query(call, "repository");
     struct access_view access;
     struct list_page page;
-    struct pin after, pin;
+    struct lease after, lease;
     json_t *list;
     enum error error = list_page_begin(call, UINT64_MAX, POSITION_MAX, &page);
 
     if (error != OK) {
         return error;
     }
-    if (!pin_of(&page.after, &after)) {
+    if (!lease_of(&page.after, &after)) {
         return list_page_invalid(call);
     }
     if (repository.size > 0 && !repository_name_is_valid(repository)) {
@@ -93,19 +93,20 @@ static enum error leases_list(struct api_call *call)
     repository = exchange_repository(call->exchange, repository);
     exchange_view_access(call->exchange, call->txn, &access);
     list = json_array();
-    PIN_FOR_EACH_AFTER (pin, call->txn, repository, &after, agreed_time_ms(call->worker)) {
+    LEASE_FOR_EACH_AFTER(lease, call->txn, repository, &after, agreed_time_ms(call->worker))
+    {
         char digest[DIGEST_TEXT_MAX], name[POSITION_MAX + 1];
 
-        if (!access_view_may(&access, ACTION_PULL, pin.repository)) {
+        if (!access_view_may(&access, ACTION_PULL, lease.repository)) {
             continue;
         }
-        digest_format(&pin.digest, digest);
-        snprintf(name, sizeof name, "%s/" BYTES_FMT, digest, BYTES_ARG(pin.holder));
+        digest_format(&lease.digest, digest);
+        snprintf(name, sizeof name, "%s/" BYTES_FMT, digest, BYTES_ARG(lease.holder));
         if (!list_page_take(&page,
-                            &(struct list_position){0, pin.repository, bytes_of_string(name)})) {
+                            &(struct list_position){0, lease.repository, bytes_of_string(name)})) {
             break;
         }
-        json_array_append_new(list, pin_json(&pin));
+        json_array_append_new(list, lease_json(&lease));
     }
     list_page_end(call, &page, json_pack("{s:o}", "leases", list));
     return OK;
@@ -144,19 +145,19 @@ static enum error read_request(const json_t *body, struct request *out, struct r
 
 /* A runtime knows the image by the name used for the pull, which may be an old name of the
  * repository, or one in a virtual repository. A tag can stand for the digest. */
-static enum error pin_check(struct api_call *call, struct pin *pin, struct bytes digest,
-                            struct bytes tag)
+static enum error lease_check(struct api_call *call, struct lease *lease, struct bytes digest,
+                              struct bytes tag)
 {
     bool names_image = tag.size > 0 ? digest.size == 0 && tag_is_valid(tag)
-                                    : digest_parse(digest, &pin->digest) == OK;
+                                    : digest_parse(digest, &lease->digest) == OK;
 
-    pin->repository = exchange_repository(call->exchange, pin->repository);
-    if (!repository_name_is_valid(pin->repository) || !names_image || pin->holder.size == 0 ||
-        pin->holder.size > PIN_HOLDER_MAX) {
+    lease->repository = exchange_repository(call->exchange, lease->repository);
+    if (!repository_name_is_valid(lease->repository) || !names_image || lease->holder.size == 0 ||
+        lease->holder.size > LEASE_HOLDER_MAX) {
         return fail(call->why, ERROR_INVALID,
                     "a lease needs repository, digest (of a manifest) and holder (who runs it, at "
                     "most %d bytes)",
-                    PIN_HOLDER_MAX);
+                    LEASE_HOLDER_MAX);
     }
     return OK;
 }
@@ -172,10 +173,10 @@ static enum error check_right(struct api_call *call, struct bytes repository)
 }
 
 /* Extending in apply leaves no moment in which a longer lease of somebody else could be lost. */
-static void extend(struct api_call *call, const struct pin *pin)
+static void extend(struct api_call *call, const struct lease *lease)
 {
-    (catalog_level(call->txn) >= LEVEL_GUARANTEES ? command_pin_extend : command_pin_put)(
-        call->command, call->id, call->actor, pin);
+    (catalog_level(call->txn) >= LEVEL_GUARANTEES ? command_lease_extend : command_lease_put)(
+        call->command, call->id, call->actor, lease);
 }
 
 /* --- an image as a runtime names it ----------------------------------------------------------- */
@@ -206,9 +207,9 @@ static bool find_digest(struct catalog_txn *txn, struct bytes repository, struct
     return newest.algorithm != 0;
 }
 
-/* By digest, a pull gets an image from any member of a virtual repository. True: pin is in the
+/* By digest, a pull gets an image from any member of a virtual repository. True: lease is in the
  * member whose name is now in `member`. */
-static bool find_in_members(struct api_call *call, struct bytes named, struct pin *pin,
+static bool find_in_members(struct api_call *call, struct bytes named, struct lease *lease,
                             struct buffer *member)
 {
     struct virtual_record record;
@@ -222,56 +223,58 @@ static bool find_in_members(struct api_call *call, struct bytes named, struct pi
         virtual_repository(call->txn, &record.members[i], name, member);
         if (buffer_status(member) == OK &&
             exchange_may_in(call->exchange, call->txn, ACTION_LEASE, buffer_view(member)) &&
-            find_digest(call->txn, buffer_view(member), &pin->digest)) {
-            pin->repository = buffer_view(member);
+            find_digest(call->txn, buffer_view(member), &lease->digest)) {
+            lease->repository = buffer_view(member);
             return true;
         }
     }
     return false;
 }
 
-static bool find_image(struct api_call *call, const struct request *request, struct pin *pin,
+static bool find_image(struct api_call *call, const struct request *request, struct lease *lease,
                        struct buffer *member)
 {
     struct tag_record tag;
 
     if (request->tag[0] == '\0') {
-        return find_digest(call->txn, pin->repository, &pin->digest) ||
-               find_in_members(call, bytes_of_string(request->repository), pin, member);
+        return find_digest(call->txn, lease->repository, &lease->digest) ||
+               find_in_members(call, bytes_of_string(request->repository), lease, member);
     }
-    if (catalog_tag(call->txn, pin->repository, bytes_of_string(request->tag), &tag) != OK) {
+    if (catalog_tag(call->txn, lease->repository, bytes_of_string(request->tag), &tag) != OK) {
         return false;
     }
-    pin->digest = tag.digest;
+    lease->digest = tag.digest;
     return true;
 }
 
 /* Write only if the lease is missing or half over, so that frequent runs leave the log alone. */
-static void sync_found(struct api_call *call, const struct request *request, struct pin *pin)
+static void sync_found(struct api_call *call, const struct request *request, struct lease *lease)
 {
-    uint64_t now_ms = pin->until_ms - request->for_ms, end_ms = catalog_pin_end(call->txn, pin);
+    uint64_t now_ms = lease->until_ms - request->for_ms,
+             end_ms = catalog_lease_end(call->txn, lease);
     const char *result = end_ms > now_ms ? "renewed" : "taken";
 
     if (end_ms > now_ms + request->for_ms / 2) {
         result = "unchanged";
-        pin->until_ms = end_ms == UINT64_MAX ? 0 : end_ms;
+        lease->until_ms = end_ms == UINT64_MAX ? 0 : end_ms;
     } else if (!request->is_preview) {
-        extend(call, pin);
+        extend(call, lease);
     }
-    call->answer = pin_json(pin);
+    call->answer = lease_json(lease);
     json_object_set_new(call->answer, "result", json_string(result));
 }
 
-static enum error sync_image(struct api_call *call, const struct request *request, struct pin *pin)
+static enum error sync_image(struct api_call *call, const struct request *request,
+                             struct lease *lease)
 {
     struct remote_record remote;
     struct buffer member;
     enum error error = OK;
 
     buffer_init(&member, NAME_MAX_SIZE);
-    if (find_image(call, request, pin, &member)) {
-        sync_found(call, request, pin);
-    } else if (remote_of_repository(call->txn, pin->repository, &remote)) {
+    if (find_image(call, request, lease, &member)) {
+        sync_found(call, request, lease);
+    } else if (remote_of_repository(call->txn, lease->repository, &remote)) {
         call->answer = json_pack("{s:s}", "result", "uncached");
     } else {
         error =
@@ -283,58 +286,59 @@ static enum error sync_image(struct api_call *call, const struct request *reques
 
 /* --- changes ---------------------------------------------------------------------------------- */
 
-static enum error put_exactly(struct api_call *call, const struct pin *pin)
+static enum error put_exactly(struct api_call *call, const struct lease *lease)
 {
     enum error error =
-        image_digest_check(call->exchange, call->txn, pin->repository, &pin->digest, call->why);
+        image_digest_check(call->exchange, call->txn, lease->repository, &lease->digest, call->why);
 
     if (error != OK) {
         return error;
     }
-    if (may_end(call, pin->repository)) {
-        command_pin_put(call->command, call->id, call->actor, pin);
-    } else if (pin->until_ms == 0 || pin->until_ms >= catalog_pin_end(call->txn, pin)) {
-        extend(call, pin);
+    if (may_end(call, lease->repository)) {
+        command_lease_put(call->command, call->id, call->actor, lease);
+    } else if (lease->until_ms == 0 || lease->until_ms >= catalog_lease_end(call->txn, lease)) {
+        extend(call, lease);
     } else {
-        return refuse_end(call, pin->repository);
+        return refuse_end(call, lease->repository);
     }
-    call->answer = pin_json(pin);
+    call->answer = lease_json(lease);
     return OK;
 }
 
 static enum error lease_put(struct api_call *call)
 {
     struct request request;
-    struct pin pin;
+    struct lease lease;
     enum error error = read_request(call->body, &request, call->why);
 
     if (error != OK) {
         return error;
     }
-    pin = (struct pin){
+    lease = (struct lease){
         .repository = bytes_of_string(request.repository),
         .holder = bytes_of_string(request.holder),
         .until_ms = request.for_ms == 0 ? 0 : agreed_time_ms(call->worker) + request.for_ms};
-    error = pin_check(call, &pin, bytes_of_string(request.digest), bytes_of_string(request.tag));
-    error = error != OK ? error : check_right(call, pin.repository);
+    error =
+        lease_check(call, &lease, bytes_of_string(request.digest), bytes_of_string(request.tag));
+    error = error != OK ? error : check_right(call, lease.repository);
     if (error != OK) {
         return error;
     }
-    return request.is_sync ? sync_image(call, &request, &pin) : put_exactly(call, &pin);
+    return request.is_sync ? sync_image(call, &request, &lease) : put_exactly(call, &lease);
 }
 
 static enum error lease_delete(struct api_call *call)
 {
-    struct pin pin = {.repository = api_query(call, "repository"),
-                      .holder = api_query(call, "holder")};
-    enum error error = pin_check(call, &pin, api_query(call, "digest"), BYTES_NONE);
+    struct lease lease = {.repository = api_query(call, "repository"),
+                          .holder = api_query(call, "holder")};
+    enum error error = lease_check(call, &lease, api_query(call, "digest"), BYTES_NONE);
 
-    error = error != OK ? error : check_right(call, pin.repository);
-    if (error == OK && !may_end(call, pin.repository)) {
-        error = refuse_end(call, pin.repository);
+    error = error != OK ? error : check_right(call, lease.repository);
+    if (error == OK && !may_end(call, lease.repository)) {
+        error = refuse_end(call, lease.repository);
     }
     if (error == OK) {
-        command_pin_delete(call->command, call->id, call->actor, &pin);
+        command_lease_delete(call->command, call->id, call->actor, &lease);
     }
     return error;
 }

@@ -396,7 +396,7 @@ static json_t *index_json(struct api_call *call, struct bytes folder, bool may_a
         return NULL;
     }
     return json_pack("{s:s, s:o, s:o}", "apiVersion", "v1", "generated",
-                     json_of_time(catalog_log_time(call->txn)), "entries", entries);
+                     json_of_time(catalog_last_stamp(call->txn)), "entries", entries);
 }
 
 /* The route has resolved the folder as if it were a repository's name. That is right only for the

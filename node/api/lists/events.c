@@ -57,7 +57,7 @@ static const unsigned char kinds[TABLE_N] = {[TABLE_PROMOTIONS] = 1 + ABOUT_PROM
                                              [TABLE_SCANS] = 1 + ABOUT_SCANS,
                                              [TABLE_SCANNERS] = 1 + ABOUT_SCANS,
                                              [TABLE_EXCEPTIONS] = 1 + ABOUT_SCANS,
-                                             [TABLE_PINS] = 1 + ABOUT_LEASES,
+                                             [TABLE_LEASES] = 1 + ABOUT_LEASES,
                                              [TABLE_MEMBERS] = 1 + ABOUT_MEMBERS,
                                              [TABLE_MEMBER_LEVELS] = 1 + ABOUT_MEMBERS,
                                              [TABLE_SITES] = 1 + ABOUT_MEMBERS,

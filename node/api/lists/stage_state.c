@@ -19,8 +19,8 @@
 #include "promotion/releases/releases.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
+#include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/content/pins.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/untagged_lifetime.h"
 
@@ -74,7 +74,7 @@ static void find_current(const struct walking *walking, struct current_images *o
     struct catalog_txn *txn = walking->step->txn;
     struct releases releases;
     struct digest highest;
-    struct pin pin;
+    struct lease lease;
 
     forget_current(out);
     snprintf(out->repository, sizeof out->repository, BYTES_FMT, BYTES_ARG(walking->repository));
@@ -91,9 +91,9 @@ static void find_current(const struct walking *walking, struct current_images *o
     }
     out->is_incomplete = releases.list.is_incomplete;
     releases_close(&releases);
-    PIN_FOR_EACH (pin, txn, walking->repository, NULL, walking->now_ms) {
-        if (!pin_is_reserved(pin.holder)) {
-            add_current(out, &pin.digest);
+    LEASE_FOR_EACH (lease, txn, walking->repository, NULL, walking->now_ms) {
+        if (!lease_is_reserved(lease.holder)) {
+            add_current(out, &lease.digest);
         }
     }
     sort_current(out);

@@ -155,7 +155,7 @@ static void start_if_due(struct stage_verifier *verifier)
     uint64_t policies = catalog_last_change(catalog, TABLE_PIPELINES);
     uint64_t content = catalog_last_change(catalog, TABLE_MANIFESTS) +
                        catalog_last_change(catalog, TABLE_TAGS) +
-                       catalog_last_change(catalog, TABLE_PINS);
+                       catalog_last_change(catalog, TABLE_LEASES);
     bool repeats = now_ms >= verifier->repeats_ms;
     bool has_news = verifier->has_gates && content != verifier->content &&
                     now_ms >= verifier->rested_ms;

@@ -12,9 +12,9 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/newest.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/cut_marks.h"
 #include "store/catalog/history_lifetimes.h"
 #include "store/catalog/name.h"
+#include "store/catalog/prune_marks.h"
 
 #include <jansson.h>
 
@@ -40,7 +40,7 @@ static json_t *interval_json(const struct api_call *call, const struct tags_view
 
 enum error tag_history_add(struct api_call *call, struct bytes tag, const struct page *page)
 {
-    struct cut_mark cut = catalog_cut_mark(call->txn, HISTORY_TAGS, call->name);
+    struct prune_mark cut = catalog_prune_mark(call->txn, HISTORY_TAGS, call->name);
     struct access_view access;
     const struct tags_view in = {call->txn, &access, call->name};
     struct newest_place after, later = {0, tag}; /* The interval after the current one. */

@@ -14,9 +14,9 @@
 #include "promotion/releases/releases.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/content/artifact_kind.h"
+#include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/newest.h"
-#include "store/catalog/content/pins.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/wanted_copies.h"
 
@@ -164,14 +164,14 @@ json_t *image_tags_json(struct catalog_txn *txn, struct bytes repository,
 void image_holders_add(struct catalog_txn *txn, struct bytes repository,
                        const struct digest *digest, uint64_t now_ms, json_t *list)
 {
-    struct pin pin;
+    struct lease lease;
 
-    PIN_FOR_EACH (pin, txn, repository, digest, now_ms) {
+    LEASE_FOR_EACH (lease, txn, repository, digest, now_ms) {
         if (json_array_size(list) >= LEASES_MAX) {
             break;
         }
-        if (!pin_is_reserved(pin.holder)) {
-            json_array_append_new(list, json_of_text(pin.holder));
+        if (!lease_is_reserved(lease.holder)) {
+            json_array_append_new(list, json_of_text(lease.holder));
         }
     }
 }

@@ -18,10 +18,10 @@
 #include "store/catalog/access/users.h"
 #include "store/catalog/audit/kinds.h"
 #include "store/catalog/audit/trail.h"
-#include "store/catalog/cut_marks.h"
 #include "store/catalog/history_lifetimes.h"
 #include "store/catalog/name.h"
 #include "store/catalog/origins.h"
+#include "store/catalog/prune_marks.h"
 #include "store/catalog/table.h"
 
 #include <arpa/inet.h>
@@ -414,7 +414,7 @@ static enum error read_order(struct api_call *call, struct listing *listing)
 static enum error read_cut(struct api_call *call, const struct listing *listing, uint64_t after,
                            json_t **out)
 {
-    const struct cut_mark mark = catalog_cut_mark(call->txn, HISTORY_AUDIT, BYTES_NONE);
+    const struct prune_mark mark = catalog_prune_mark(call->txn, HISTORY_AUDIT, BYTES_NONE);
     struct audit_record first;
 
     *out = NULL;

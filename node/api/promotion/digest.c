@@ -19,8 +19,8 @@
 #include "promotion/views/release_states.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/content/holders.h"
+#include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/content/pins.h"
 #include "store/catalog/content/rules.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/wanted_copies.h"
@@ -154,18 +154,18 @@ static void add_origin(json_t *origins, struct bytes packed)
 
 static void add_leases_on(struct about *about, struct bytes repository, const struct digest *digest)
 {
-    struct pin pin;
+    struct lease lease;
 
-    PIN_FOR_EACH (pin, about->txn, repository, digest, about->now_ms) {
+    LEASE_FOR_EACH (lease, about->txn, repository, digest, about->now_ms) {
         if (json_array_size(about->leases) == LEASES_MAX) {
             return;
         }
-        if (!pin_is_reserved(pin.holder)) {
+        if (!lease_is_reserved(lease.holder)) {
             json_array_append_new(about->leases, json_pack("{s:o, s:o, s:o, s:o}", "repository",
                                                            json_of_text(repository), "digest",
                                                            json_of_digest(digest), "holder",
-                                                           json_of_text(pin.holder), "until",
-                                                           json_of_time(pin.until_ms)));
+                                                           json_of_text(lease.holder), "until",
+                                                           json_of_time(lease.until_ms)));
         }
     }
 }

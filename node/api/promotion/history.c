@@ -13,9 +13,9 @@
 #include "promotion/record/revisions.h"
 #include "promotion/releases/environment.h"
 #include "promotion/releases/list_changes.h"
-#include "store/catalog/cut_marks.h"
 #include "store/catalog/history_lifetimes.h"
 #include "store/catalog/name.h"
+#include "store/catalog/prune_marks.h"
 #include "store/catalog/table.h"
 
 #include <jansson.h>
@@ -98,7 +98,7 @@ static json_t *history_json(struct api_call *call, const char *pipeline, const c
                             uint64_t before, uint64_t n)
 {
     struct bytes name = bytes_of_string(pipeline), to = bytes_of_string(stage);
-    const struct cut_mark mark = catalog_cut_mark(call->txn, HISTORY_PROMOTIONS, BYTES_NONE);
+    const struct prune_mark mark = catalog_prune_mark(call->txn, HISTORY_PROMOTIONS, BYTES_NONE);
     uint64_t revision =
         promotion_revision_before(call->txn, name, to, before > 0 ? before : UINT64_MAX);
     size_t size = 0, size_max = list_size_max(call->exchange);

@@ -25,13 +25,13 @@
 #include "promotion/record/revisions.h"
 #include "promotion/record/signing_key.h"
 #include "store/catalog/catalog_read.h"
-#include "store/catalog/cut_marks.h"
 #include "store/catalog/history_lifetimes.h"
+#include "store/catalog/prune_marks.h"
 
 /* A page ends after this much work, which is counted in bytes of JSON. */
 #define PAGE_WORK   ((size_t)256 * 1024)
 #define HIDDEN_WORK 256u /* For each image of a release that is left out. */
-#define CUT_WORK    32u
+#define PRUNE_WORK  32u
 
 #define CURSOR_MAX    4096u
 #define CURSOR_DOMAIN "caisson stage report cursor\n"
@@ -83,7 +83,7 @@ static uint64_t last_revision_before(struct api_call *call, struct bytes pipelin
 /* Revisions that were cut belong to the report, as a gap, unless they are certainly older. */
 static uint64_t first_revision_since(struct api_call *call, struct bytes pipeline, uint64_t time_ms)
 {
-    const struct cut_mark mark = catalog_cut_mark(call->txn, HISTORY_PROMOTIONS, BYTES_NONE);
+    const struct prune_mark mark = catalog_prune_mark(call->txn, HISTORY_PROMOTIONS, BYTES_NONE);
     uint64_t next = last_revision_before(call, pipeline, time_ms) + 1;
 
     return mark.time_ms < time_ms
@@ -147,8 +147,7 @@ static enum error position_begin(struct api_call *call, struct bytes pipeline,
     return OK;
 }
 
-/* --- cursors: the signature of a position, and then the position, in hex -----------------------
- */
+/* --- cursors: the signature of a position, and then the position, in hex ---------------------- */
 
 static json_t *cursor_of(const json_t *position, const struct signing_key *key)
 {
@@ -245,7 +244,7 @@ static void add_revision(struct page *page, json_int_t revision)
             OK ||
         promotion_load(call->txn, id, &promotion) != OK) {
         add_gap(page, revision, "cut");
-        page->work += CUT_WORK;
+        page->work += PRUNE_WORK;
         return;
     }
     /* As with a receipt, a part of a release could pass for all of it. */

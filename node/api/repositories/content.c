@@ -65,7 +65,7 @@ static void write_push(struct api_call *call, const struct manifest_record *mani
     put->artifact_type = manifest->artifact_type;
     put->annotations = manifest->annotations;
     put->subject = manifest->subject;
-    put->as_of_ms = catalog_log_time(call->txn);
+    put->as_of_ms = catalog_last_stamp(call->txn);
     put->allow_missing = call->worker->self->config->allow_sparse;
     command_manifest_put(call->command, call->id, call->actor, put);
     put->references = NULL;
@@ -164,7 +164,7 @@ static enum error image_delete(struct api_call *call)
         return error;
     }
     if (call->result == NULL) {
-        deletion->since_ms = catalog_log_time(call->txn) + 1;
+        deletion->since_ms = catalog_last_stamp(call->txn) + 1;
         deletion->sum = (struct removal_result){
             catalog_count_tags(call->txn, call->name, &digest, SIZE_MAX), 1, true};
     }
@@ -180,7 +180,7 @@ static enum error repository_delete(struct api_call *call)
     bool is_searching;
 
     if (call->result == NULL) {
-        deletion->since_ms = catalog_log_time(call->txn) + 1;
+        deletion->since_ms = catalog_last_stamp(call->txn) + 1;
         deletion->until_ms = clock_monotonic_ms() + REMOVAL_MS;
     } else if (removal_result_read(call->result->body, &last) != OK) {
         return fail(call->why, ERROR_INVALID, "the result of repository.delete does not decode");

@@ -7,11 +7,11 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/memory.h"
-#include "promotion/retention/sweep_plan.h"
+#include "promotion/retention/retention_plan.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/content.h"
+#include "store/catalog/content/grace.h"
 #include "store/catalog/content/image_cursor.h"
-#include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/table.h"
@@ -38,7 +38,7 @@ struct losses {
 struct search {
     struct preview *preview;
     struct catalog_txn *txn;
-    struct sweep_plan plan;
+    struct retention_plan plan;
     uint8_t name[NAME_MAX_SIZE]; /* The repository of the fields below. */
     size_t name_size;
     struct losses tags;  /* The digest of each removed tag. */
@@ -161,7 +161,7 @@ static void count_bytes(struct search *search)
 
 static void enter_repository(struct search *search)
 {
-    const struct sweep_plan *plan = &search->plan;
+    const struct retention_plan *plan = &search->plan;
 
     if (!bytes_equal(repository_of(search), bytes_of(plan->repository, plan->repository_size))) {
         count_bytes(search);
@@ -255,12 +255,12 @@ void preview_run(struct catalog *catalog, struct preview *preview)
     search->plan.draft = preview->draft;
     search->plan.unranked_cb = unranked_cb;
     if (!is_first_page(preview)) {
-        sweep_plan_seek(&search->plan, after->repository, after->number, after->name);
+        retention_plan_seek(&search->plan, after->repository, after->number, after->name);
     }
     catalog_read(catalog, &txn);
     while (has_more && (is_first_page(preview) || !search->is_full)) {
-        has_more =
-            sweep_plan_next(&txn, preview->now_ms, preview->only, &search->plan, tag_visit, search);
+        has_more = retention_plan_next(&txn, preview->now_ms, preview->only, &search->plan,
+                                       tag_visit, search);
         if (clock_monotonic_ms() - begun_ms >= PREVIEW_READ_MS) {
             catalog_read_end(&txn);
             catalog_read(catalog, &txn);
@@ -272,7 +272,7 @@ void preview_run(struct catalog *catalog, struct preview *preview)
     preview->last = search->is_full && search->last_row != NULL ? json_incref(search->last_row)
                                                                 : json_null();
     json_decref(search->last_row);
-    sweep_plan_release(&search->plan);
+    retention_plan_release(&search->plan);
     free(search->tags.items);
     free(search->parts.items);
     free(search);

@@ -22,7 +22,7 @@ struct preview {
     uint64_t now_ms;
     struct bytes only;                  /* Name of the only rule to apply; empty: all rules. */
     const struct retention_rule *draft; /* A rule to take as if it had been put; may be NULL. */
-    struct list_position after;         /* Its number: of a rule, as for sweep_plan_seek(). */
+    struct list_position after;         /* Its number: of a rule, as for retention_plan_seek(). */
     uint64_t rows_max;
     /* Results; preview_release() frees them. */
     json_t *rows; /* [{"repository", "tag", "retention", "is_unranked"}] */

@@ -12,7 +12,7 @@
 #include "base/memory.h"
 #include "base/pack.h"
 #include "node/api/retention/preview.h"
-#include "promotion/retention/sweep_plan.h"
+#include "promotion/retention/retention_plan.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/name.h"
@@ -32,7 +32,7 @@ struct batch {
     uint64_t now_ms;
     struct removals results[RETENTION_RULES_MAX];
     struct table_key repository;
-    struct sweep_plan plan;
+    struct retention_plan plan;
     struct removals *found; /* Where the current judgment adds its tags. */
     struct catalog_txn txn;
     uint64_t begun_ms;
@@ -110,8 +110,8 @@ static void judge(struct batch *batch, const struct retention_rule *draft, struc
 {
     batch->plan.draft = draft;
     batch->found = out;
-    sweep_plan_repository(&batch->txn, batch->now_ms, table_key_view(&batch->repository),
-                          &batch->plan, tag_visit, batch);
+    retention_plan_repository(&batch->txn, batch->now_ms, table_key_view(&batch->repository),
+                              &batch->plan, tag_visit, batch);
     read_renew(batch);
 }
 
@@ -184,7 +184,7 @@ json_t *preview_batch_run(struct catalog *catalog, const struct retention_rule *
                                         : json_pack("{s:I, s:o}", "tags", (json_int_t)result->tags,
                                                     "remove", result->rows));
     }
-    sweep_plan_release(&batch->plan);
+    retention_plan_release(&batch->plan);
     free(batch);
     return list;
 }

@@ -12,7 +12,7 @@
 #include "node/api/retention/preview.h"
 #include "node/api/retention/preview_batch.h"
 #include "node/api/retention/rule_body.h"
-#include "node/content/upkeep/retainer.h"
+#include "node/content/upkeep/retention_job.h"
 #include "node/content/upkeep/upkeep.h"
 #include "node/core/worker.h"
 #include "node/http/background.h"
@@ -20,7 +20,7 @@
 #include "node/http/handler/at_leader.h"
 #include "node/http/remote_name.h"
 #include "node/http/response.h"
-#include "promotion/retention/sweep_plan.h"
+#include "promotion/retention/retention_plan.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/deleted.h"
@@ -199,7 +199,7 @@ static void search_done(struct exchange *exchange)
 
 static void search_start(struct api_call *call, void (*run)(struct exchange *exchange))
 {
-    preview_of(call->exchange)->now_ms = retainer_time(call->worker->upkeep->retainer);
+    preview_of(call->exchange)->now_ms = retention_job_time(call->worker->upkeep->retention);
     exchange_in_background(call->exchange, run, search_done);
 }
 
@@ -374,7 +374,7 @@ static void batch_start(struct api_call *call)
 {
     struct batching *batching = call->state;
 
-    batching->now_ms = retainer_time(call->worker->upkeep->retainer);
+    batching->now_ms = retention_job_time(call->worker->upkeep->retention);
     exchange_in_background(call->exchange, batch_run, batch_done);
 }
 
@@ -383,7 +383,7 @@ static void batch_start(struct api_call *call)
 static void post_run(struct exchange *exchange)
 {
     if (!goes_to_leader(exchange)) {
-        uint64_t run = retainer_start(exchange_worker(exchange)->upkeep->retainer);
+        uint64_t run = retention_job_start(exchange_worker(exchange)->upkeep->retention);
 
         exchange_answer_json(exchange, 202, json_pack("{s:I}", "run", (json_int_t)run));
     }
@@ -391,10 +391,10 @@ static void post_run(struct exchange *exchange)
 
 static void get_runs(struct exchange *exchange)
 {
-    struct retainer_status status;
+    struct retention_job_status status;
 
     if (!goes_to_leader(exchange)) {
-        retainer_status(exchange_worker(exchange)->upkeep->retainer, &status);
+        retention_job_status(exchange_worker(exchange)->upkeep->retention, &status);
         exchange_answer_json(exchange, 200,
                              json_pack("{s:I, s:I}", "done", (json_int_t)status.done, "removed",
                                        (json_int_t)status.removed));
@@ -406,7 +406,7 @@ static void get_runs(struct exchange *exchange)
 struct explanation {
     struct bytes repository, tag;
     uint64_t now_ms;
-    struct sweep_reason answer;
+    struct retention_reason answer;
     enum error error;
 };
 
@@ -450,8 +450,8 @@ static void explain_run(struct exchange *exchange)
     struct catalog_txn txn;
 
     catalog_read(exchange_worker(exchange)->catalog, &txn);
-    explanation->error = sweep_explain(&txn, explanation->repository, explanation->tag,
-                                       explanation->now_ms, &explanation->answer);
+    explanation->error = retention_explain(&txn, explanation->repository, explanation->tag,
+                                           explanation->now_ms, &explanation->answer);
     if (explanation->error != OK) {
         explain_removal(&txn, explanation);
     }
@@ -461,8 +461,8 @@ static void explain_run(struct exchange *exchange)
 static void explain_done(struct exchange *exchange)
 {
     struct explanation *explanation = api_call_of(exchange)->state;
-    const struct sweep_reason *answer = &explanation->answer;
-    struct retainer *retainer = exchange_worker(exchange)->upkeep->retainer;
+    const struct retention_reason *answer = &explanation->answer;
+    struct retention_job *retention = exchange_worker(exchange)->upkeep->retention;
 
     if (explanation->error != OK) {
         exchange_fail(exchange, explanation->error, &answer->why);
@@ -475,7 +475,7 @@ static void explain_done(struct exchange *exchange)
                       answer->rule[0] != '\0' ? json_string(answer->rule) : json_null(), "why",
                       answer->why.text, "until", json_of_time(answer->until_ms), "ends",
                       json_of_time(answer->end_ms), "waits_until",
-                      json_of_time(retainer_waits_until(retainer))));
+                      json_of_time(retention_job_waits_until(retention))));
     }
 }
 
@@ -496,7 +496,7 @@ static void explain_start(struct api_call *call)
 {
     struct explanation *explanation = call->state;
 
-    explanation->now_ms = retainer_time(call->worker->upkeep->retainer);
+    explanation->now_ms = retention_job_time(call->worker->upkeep->retention);
     exchange_in_background(call->exchange, explain_run, explain_done);
 }
 

@@ -19,9 +19,9 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/untagged.h"
-#include "store/catalog/cut_marks.h"
 #include "store/catalog/history_lifetimes.h"
 #include "store/catalog/name.h"
+#include "store/catalog/prune_marks.h"
 #include "store/catalog/table.h"
 
 #define ROWS_MAX 10000u /* Without ?n=. */
@@ -303,7 +303,7 @@ static enum error undelete(struct api_call *call)
     }
     if (text.size > 0 ? digest_parse(text, &digest) != OK
                       : !find_digest(call->txn, repository, tag, &digest)) {
-        bool was_cut = catalog_cut_mark(call->txn, HISTORY_TAGS, repository).n > 0;
+        bool was_cut = catalog_prune_mark(call->txn, HISTORY_TAGS, repository).n > 0;
 
         return fail(call->why, ERROR_MANIFEST_UNKNOWN, BYTES_FMT " never had a tag " BYTES_FMT "%s",
                     BYTES_ARG(repository), BYTES_ARG(tag),

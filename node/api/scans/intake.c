@@ -472,8 +472,7 @@ static void result_answer(struct api_call *call)
                          json_pack("{s:o}", "findings", json_of_digest(&state->result.findings)));
 }
 
-/* --- the same findings as before ----------------------------------------------------------------
- */
+/* --- the same findings as before -------------------------------------------------------------- */
 
 static enum error same_write(struct api_call *call)
 {

@@ -341,7 +341,7 @@ static enum error read_request(struct api_call *call, struct request *out)
     if (!repository_name_is_valid(out->repository) || digest_parse(digest, &out->digest) != OK) {
         return fail(call->why, ERROR_INVALID, "a scan needs the repository and digest of an image");
     }
-    out->since_ms = catalog_log_time(call->txn);
+    out->since_ms = catalog_last_stamp(call->txn);
     if (since.size > 0 && clock_parse(since, &out->since_ms) != OK) {
         return fail(call->why, ERROR_INVALID, "since must be a value from an earlier response");
     }

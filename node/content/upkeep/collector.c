@@ -8,8 +8,8 @@
  *     ^               |
  *     +---- fewer ----+    (then unreferenced manifests, as long as there are any)
  *
- * Ended leases are due, and so are untagged manifests that nothing refers to. A walk finds these,
- * and continues where it stopped. A failed proposal counts as one that collected nothing. */
+ * Ended grace periods are due, and so are untagged manifests that nothing refers to. A walk finds
+ * these, and continues where it stopped. A failed proposal counts as one that collected nothing. */
 
 #include "node/content/upkeep/collector.h"
 
@@ -20,7 +20,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/pack.h"
-#include "node/content/upkeep/retainer.h"
+#include "node/content/upkeep/retention_job.h"
 #include "node/content/upkeep/upkeep.h"
 #include "node/core/control/control.h"
 #include "node/core/log_time.h"
@@ -34,19 +34,20 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/collection.h"
 #include "store/catalog/content/content.h"
-#include "store/catalog/content/lease_watch.h"
-#include "store/catalog/content/leases.h"
+#include "store/catalog/content/grace.h"
+#include "store/catalog/content/grace_watch.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/retired.h"
 #include "store/catalog/content/untagged.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 
-/* Leases per entry: while it is applied, all other commands wait. */
+/* Grace periods per entry: while it is applied, all other commands wait. */
 #define COLLECT_BATCH     32u
 #define CLOCK_MS          500u  /* A new entry's time is noticed within this. */
 #define UNTAGGED_SCAN_MAX 1000u /* Manifests examined in one turn of the loop. */
@@ -59,12 +60,12 @@ struct collector {
     uint64_t interval_ms, rate, next_ms;
     struct periodic job;
     struct control_propose propose;
-    struct lease_watch leases;
+    struct grace_watch graces;
     struct collect_result run; /* Since it was idle. */
     struct table_key untagged; /* The last one examined. */
     uint64_t expired;          /* Manifests expired since it was idle. */
     uint64_t asked_ms;         /* The log's time at the newest request to collect now. */
-    bool is_wanted;            /* A lease that had ended by then is left. */
+    bool is_wanted;            /* A grace period that had ended by then is left. */
     uv_mutex_t lock;           /* Guards the fields below. */
     bool is_asked;
     struct collector_status status;
@@ -90,8 +91,8 @@ static void run_over(struct collector *collector)
     }
     collector->run = (struct collect_result){0};
     collector->expired = 0;
-    /* A request stands until the lease watch confirms the leases that were due then: it is a little
-     * behind, and after a start far behind. */
+    /* A request stands until the grace period watch confirms the grace periods that were due then:
+     * it is a little behind, and after a start far behind. */
     if (collector->is_wanted && wait_ms > CLOCK_MS) {
         wait_ms = CLOCK_MS;
     }
@@ -122,13 +123,13 @@ static void proposed_cb(struct control_propose *request, enum error error,
     if (!periodic_end(&collector->job)) {
         return;
     }
-    if (result.leases == COLLECT_BATCH) {
+    if (result.graces == COLLECT_BATCH) {
         collector->next_ms = clock_monotonic_ms() + COLLECT_BATCH * 1000 / collector->rate;
         collector_poll(collector);
     } else if (!may_collect(collector) ||
-               /* Do this now: on a busy registry, a lease is due at every check. */
+               /* Do this now: on a busy registry, a grace period is due at every check. */
                !collector_expire(collector,
-                                 lease_watch_end(&collector->leases, clock_monotonic_ms()))) {
+                                 grace_watch_end(&collector->graces, clock_monotonic_ms()))) {
         run_over(collector);
     }
 }
@@ -157,7 +158,7 @@ static size_t find_expired(struct catalog_txn *txn, uint64_t by_ms, uint64_t saf
     struct untagged each;
 
     UNTAGGED_FOR_EACH (each, txn, table_key_view(place)) {
-        /* Images retired by a rule can be restored for days, not just for a lease. */
+        /* Images retired by a rule can be restored for days, not just for a grace period. */
         bool is_retired = retired_until(txn, each.repository, &each.digest) != 0;
         uint64_t now_ms = is_retired && safe_ms < by_ms ? safe_ms : by_ms;
 
@@ -204,7 +205,7 @@ static void expired_cb(struct control_propose *request, enum error error,
 static bool collector_expire(struct collector *collector, uint64_t by_ms)
 {
     struct catalog_txn txn;
-    uint64_t safe_ms = retainer_time(collector->worker->upkeep->retainer);
+    uint64_t safe_ms = retention_job_time(collector->worker->upkeep->retention);
     struct content_name names[COLLECT_BATCH];
     struct command_id id;
     size_t n = 0;
@@ -236,27 +237,28 @@ struct due {
     uint64_t now_ms, first_ms, n;
 };
 
-/* Count the leases that are over at due->now_ms, and note the end of the first of all. */
+/* Count the grace periods that are over at due->now_ms, and note the end of the first of all. */
 static void count_due(struct catalog_txn *txn, struct due *due)
 {
-    struct lease lease;
+    struct grace grace;
 
-    LEASE_FOR_EACH (lease, txn) {
+    GRACE_FOR_EACH(grace, txn)
+    {
         if (due->n == 0) {
-            due->first_ms = lease.until_ms;
+            due->first_ms = grace.until_ms;
         }
-        if (lease.until_ms > due->now_ms || ++due->n == COLLECTOR_DUE_MAX) {
+        if (grace.until_ms > due->now_ms || ++due->n == COLLECTOR_DUE_MAX) {
             return;
         }
     }
 }
 
 /* Publish this node's status. For the cluster, all nodes show the leader's. */
-static void publish_status(struct collector *collector, const struct due *due, uint64_t lease_ms)
+static void publish_status(struct collector *collector, const struct due *due, uint64_t grace_ms)
 {
     uint64_t waits_ms = due->n == 0 ? 0
-                                    : lease_watch_wait(&collector->leases, clock_monotonic_ms(),
-                                                       lease_ms, due->first_ms);
+                                    : grace_watch_wait(&collector->graces, clock_monotonic_ms(),
+                                                       grace_ms, due->first_ms);
 
     /* The watch is always a check or two behind. */
     waits_ms = waits_ms > 2ull * CLOCK_MS ? waits_ms : 0;
@@ -279,29 +281,27 @@ static bool take_asked(struct collector *collector)
     return is_asked;
 }
 
-/* Returns the time up to which this node would collect ended leases. *is_due: there are some. */
+/* Returns the time up to which this node would collect ended grace periods. *is_due: there are
+ * some. */
 static uint64_t poll_due(struct collector *collector, bool *is_due)
 {
     struct collection_setting setting;
     struct due due = {.first_ms = UINT64_MAX};
-    struct consensus_status status;
     struct catalog_txn txn;
     uint64_t log_ms, end_ms;
     bool is_held_up;
 
-    control_status(collector->worker->control, &status);
     catalog_read(collector->worker->catalog, &txn);
-    log_ms = catalog_log_time(&txn);
-    log_time_tell(collector->worker->log_time, log_ms, status.clock_offset_ms);
-    due.now_ms = agreed_time_ms(collector->worker);
+    log_ms = catalog_last_stamp(&txn);
+    due.now_ms = stamp_now(&txn, agreed_time_ms(collector->worker));
     catalog_collection_setting(&txn, &setting);
     count_due(&txn, &due);
     is_held_up = catalog_backups_until(&txn, due.now_ms) > 0;
     catalog_read_end(&txn);
-    lease_watch_poll(&collector->leases, clock_monotonic_ms(), log_ms, due.now_ms,
-                     setting.lease_ms);
-    end_ms = lease_watch_end(&collector->leases, clock_monotonic_ms());
-    publish_status(collector, &due, setting.lease_ms);
+    grace_watch_poll(&collector->graces, clock_monotonic_ms(), log_ms, due.now_ms,
+                     setting.grace_ms);
+    end_ms = grace_watch_end(&collector->graces, clock_monotonic_ms());
+    publish_status(collector, &due, setting.grace_ms);
     if (take_asked(collector)) {
         collector->asked_ms = due.now_ms;
         collector->next_ms = clock_monotonic_ms();

@@ -87,7 +87,7 @@ static void take_stored(struct reporter *reporter, struct catalog_txn *txn)
 {
     uint64_t bytes = catalog_stored_bytes(txn), before = 0;
 
-    (void)statistics_stored_by(txn, &statistics_days, catalog_log_time(txn) / statistics_days.ms,
+    (void)statistics_stored_by(txn, &statistics_days, catalog_last_stamp(txn) / statistics_days.ms,
                                &before);
     if (bytes != before) {
         reporter->sums[reporter->n_sums++].figure =

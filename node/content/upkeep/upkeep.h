@@ -5,37 +5,39 @@
  * worker->upkeep (node/core/worker.h); node/serve/workers.c opens and closes its members. */
 
 struct buffer;
+struct clock_job;
 struct collector;
-struct cutter;
+struct history_pruner;
 struct event_sender;
 struct lookout;
 struct prover;
 struct readiness;
 struct recheck;
-struct releaser;
+struct copy_trimmer;
 struct reporter;
-struct retainer;
+struct retention_job;
 struct scan_queue;
 struct scrub;
 struct stage_survey;
-struct sweep;
+struct file_deleter;
 struct worker;
 
 struct upkeep {
-    struct scrub *scrub;         /* Verifies all content: node/content/upkeep/scrub.h. */
-    struct collector *collector; /* Garbage collection: node/content/upkeep/collector.h. */
-    struct sweep *sweep;         /* Removes collected files: node/content/upkeep/sweep.h. */
-    struct retainer *retainer;   /* Retention rules: node/content/upkeep/retainer.h. */
-    struct cutter *cutter;       /* Cuts old history: node/content/upkeep/cutter.h. */
-    struct releaser *releaser;   /* Gives up surplus copies: node/content/upkeep/releaser.h. */
-    struct recheck *recheck;     /* People of directories: node/content/upkeep/recheck.h. */
-    struct prover *prover;       /* Signs proofs of copies: node/content/upkeep/prover.h. */
-    struct reporter *reporter;   /* Statistics: node/content/upkeep/reporter.h. */
-    struct event_sender *sender; /* Calls webhooks: node/events/sender.h. */
-    struct scan_queue *scans;    /* What is scanned next: node/scans/queue.h. */
-    struct readiness *readiness; /* For /readyz: node/api/cluster/readiness.h. */
-    struct lookout *lookout;     /* Reports for the verdict: node/api/cluster/lookout.h. */
-    struct stage_survey *survey; /* Gauges of stages: node/api/lists/stage_state_metrics.h. */
+    struct clock_job *clock;      /* The agreed time: node/core/clock_job.h. */
+    struct scrub *scrub;          /* Verifies all content: node/content/upkeep/scrub.h. */
+    struct collector *collector;  /* Garbage collection: node/content/upkeep/collector.h. */
+    struct file_deleter *deleter; /* Removes collected files: node/content/upkeep/file_deleter.h. */
+    struct retention_job *retention; /* Retention rules: node/content/upkeep/retention_job.h. */
+    struct history_pruner *pruner;   /* Prunes history: node/content/upkeep/history_pruner.h. */
+    struct copy_trimmer *trimmer; /* Gives up surplus copies: node/content/upkeep/copy_trimmer.h. */
+    struct recheck *recheck;      /* People of directories: node/content/upkeep/recheck.h. */
+    struct prover *prover;        /* Signs proofs of copies: node/content/upkeep/prover.h. */
+    struct reporter *reporter;    /* Statistics: node/content/upkeep/reporter.h. */
+    struct event_sender *sender;  /* Calls webhooks: node/events/sender.h. */
+    struct scan_queue *scans;     /* What is scanned next: node/scans/queue.h. */
+    struct readiness *readiness;  /* For /readyz: node/api/cluster/readiness.h. */
+    struct lookout *lookout;      /* Reports for the verdict: node/api/cluster/lookout.h. */
+    struct stage_survey *survey;  /* Gauges of stages: node/api/lists/stage_state_metrics.h. */
     /* Its stage_metrics(), since /metrics is in a folder below that one. */
     void (*survey_metrics)(struct worker *worker, struct buffer *out);
 };

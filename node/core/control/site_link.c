@@ -67,8 +67,7 @@ static void publish(struct site_link *link, int64_t at_ms)
     control_note_current(link->worker->control, (uint64_t)(now_ms() - at_ms));
 }
 
-/* --- the file: {"member", "index", "time_ms"} --------------------------------------------------
- */
+/* --- the file: {"member", "index", "time_ms"} ------------------------------------------------- */
 
 /* The id of the member makes the proof of a predecessor in the same directory void. So does a time
  * in the future, because the clock was set back by an unknown amount. */

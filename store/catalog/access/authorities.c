@@ -201,7 +201,7 @@ static void replace(const struct command_context *context, const struct cluster_
     pack_array(&former, 3);
     pack_string(&former, present->ca_certificate);
     pack_string(&former, bridge);
-    pack_uint(&former, context->time_ms);
+    pack_uint(&former, context->stamp_ms);
     CHECK(buffer_status(&former) == OK);
     seal_secret_keep(context->txn);
     cluster_store(context->txn, next);

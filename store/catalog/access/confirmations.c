@@ -101,7 +101,7 @@ static void record_change(const struct command_context *context, struct bytes ke
         return;
     }
     if (news->event == CONFIRMATION_GIVEN || news->event == CONFIRMATION_RENEWED) {
-        record.confirmed_ms = context->time_ms;
+        record.confirmed_ms = context->stamp_ms;
         record.revision = context->index;
     }
     if (news->token.size > 0 || news->event == CONFIRMATION_LOST) {

@@ -58,7 +58,7 @@ void group_store(const struct command_context *context, const struct group_recor
     pack_array(&value, 3);
     pack_bin(&value, group->grants);
     pack_bin(&value, group->members);
-    pack_uint(&value, context->time_ms);
+    pack_uint(&value, context->stamp_ms);
     CHECK(buffer_status(&value) == OK);
     table_put(context->txn, TABLE_GROUPS, group->name, buffer_view(&value));
     buffer_release(&value);

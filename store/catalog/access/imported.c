@@ -108,7 +108,7 @@ void apply_user_rehash(const struct command_context *context, struct unpacker *b
     user.bindings = old.bindings;
     user.person = old.person;
     if (user_fields_check(&user, LEVEL_CLIENTS, outcome)) {
-        then.time_ms = old.revision; /* The password is the same, so tokens stay valid. */
+        then.stamp_ms = old.revision; /* The password is the same, so tokens stay valid. */
         user_store(&then, &user);
     }
 }

@@ -231,7 +231,7 @@ static void key_store(struct catalog_txn *txn, const struct login_key *key)
 void apply_key_put(const struct command_context *context, struct unpacker *body,
                    struct outcome *outcome)
 {
-    struct login_key key = {.made_ms = context->time_ms}, old;
+    struct login_key key = {.made_ms = context->stamp_ms}, old;
     struct buffer name;
     struct bytes label;
     uint64_t life_ms;
@@ -245,7 +245,7 @@ void apply_key_put(const struct command_context *context, struct unpacker *body,
     if (!body_check(body, outcome) || !key_check(context->txn, &key, label, life_ms, outcome)) {
         return;
     }
-    key.ends_ms = context->time_ms + life_ms;
+    key.ends_ms = context->stamp_ms + life_ms;
     buffer_init(&name, KEY_NAME_MAX);
     buffer_append(&name, key.owner);
     buffer_append_byte(&name, '@');
@@ -255,7 +255,7 @@ void apply_key_put(const struct command_context *context, struct unpacker *body,
     if (catalog_key_named(context->txn, key.name, &old) == OK) {
         key_remove(context->txn, key.name);
     }
-    if (remove_ended(context->txn, key.owner, context->time_ms) < KEYS_MAX) {
+    if (remove_ended(context->txn, key.owner, context->stamp_ms) < KEYS_MAX) {
         key_store(context->txn, &key);
     } else {
         (void)outcome_fail(outcome, ERROR_DENIED,

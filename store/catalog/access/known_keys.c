@@ -51,7 +51,7 @@ static void keep(const struct command_context *context, struct bytes name, struc
     buffer_init(&value, 512);
     pack_array(&value, 3);
     pack_bin(&value, key);
-    pack_uint(&value, context->time_ms);
+    pack_uint(&value, context->stamp_ms);
     pack_string(&value, context->actor);
     CHECK(buffer_status(&value) == OK);
     table_put(context->txn, TABLE_KNOWN_KEYS, name, buffer_view(&value));

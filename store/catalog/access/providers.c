@@ -118,7 +118,7 @@ static bool name_check(struct bytes name, struct outcome *outcome)
 void apply_provider_put(const struct command_context *context, struct unpacker *body,
                         struct outcome *outcome)
 {
-    struct identity_provider provider = {.revision = context->time_ms}, old;
+    struct identity_provider provider = {.revision = context->stamp_ms}, old;
 
     unpack_array_of(body, 5);
     provider.name = unpack_string(body, PROVIDER_NAME_MAX);
@@ -129,7 +129,7 @@ void apply_provider_put(const struct command_context *context, struct unpacker *
     if (!body_check(body, outcome) || !name_check(provider.name, outcome)) {
         return;
     }
-    provider.keys_ms = provider.keys.size > 0 ? context->time_ms : 0;
+    provider.keys_ms = provider.keys.size > 0 ? context->stamp_ms : 0;
     if (catalog_provider(context->txn, provider.name, &old) == OK) {
         if (old.kind != provider.kind) {
             (void)outcome_fail(outcome, ERROR_CONFLICT, "%s named " BYTES_FMT " already exists",
@@ -220,7 +220,7 @@ void apply_provider_keys(const struct command_context *context, struct unpacker 
     }
     if (provider.revision == revision && provider.kind == PROVIDER_ISSUER) {
         provider.keys = keys;
-        provider.keys_ms = context->time_ms;
+        provider.keys_ms = context->stamp_ms;
         provider_store(context->txn, &provider);
     }
 }
@@ -257,7 +257,7 @@ void apply_provider_state(const struct command_context *context, struct unpacker
         return;
     }
     provider.silent_ms = state == PROVIDER_ANSWERS            ? 0
-                         : provider.state == PROVIDER_ANSWERS ? context->time_ms
+                         : provider.state == PROVIDER_ANSWERS ? context->stamp_ms
                                                               : provider.silent_ms;
     provider.state = (enum provider_state)state;
     provider_store(context->txn, &provider);

@@ -194,7 +194,7 @@ void command_robot_put(struct buffer *out, const struct command_id *id, struct b
 void apply_robot_put(const struct command_context *context, struct unpacker *body,
                      struct outcome *outcome)
 {
-    struct robot_key key = {.made_ms = context->time_ms};
+    struct robot_key key = {.made_ms = context->stamp_ms};
     struct user_fields robot;
     struct user_record old;
     uint64_t life_ms;
@@ -219,7 +219,7 @@ void apply_robot_put(const struct command_context *context, struct unpacker *bod
         return;
     }
     key.owner = robot.name;
-    key.ends_ms = context->time_ms + life_ms;
+    key.ends_ms = context->stamp_ms + life_ms;
     if (user_store_new(context, &robot, outcome)) {
         key_store(context->txn, &key);
         table_put(context->txn, TABLE_ROBOTS, robot.name, key.hash);
@@ -277,7 +277,7 @@ static size_t drop_oldest(const struct command_context *context, struct kept_key
     for (i = 1; i < n; i++) {
         first = keys[i].ends_ms < keys[first].ends_ms ? i : first;
     }
-    if (keys[first].ends_ms > context->time_ms) {
+    if (keys[first].ends_ms > context->stamp_ms) {
         return n;
     }
     CHECK(table_delete(context->txn, TABLE_ROBOT_KEYS,
@@ -301,8 +301,8 @@ static void rotate(const struct command_context *context, struct robot_key *key,
                                 .ends_ms = keys[i].ends_ms};
 
         memcpy(hashes + i * ROBOT_KEY_HASH_SIZE, keys[i].hash, ROBOT_KEY_HASH_SIZE);
-        if (old.ends_ms > context->time_ms + overlap_ms) {
-            old.ends_ms = context->time_ms + overlap_ms;
+        if (old.ends_ms > context->stamp_ms + overlap_ms) {
+            old.ends_ms = context->stamp_ms + overlap_ms;
             key_store(context->txn, &old);
         }
     }
@@ -315,7 +315,7 @@ static void rotate(const struct command_context *context, struct robot_key *key,
 void apply_robot_rotate(const struct command_context *context, struct unpacker *body,
                         struct outcome *outcome)
 {
-    struct robot_key key = {.made_ms = context->time_ms};
+    struct robot_key key = {.made_ms = context->stamp_ms};
     struct kept_key keys[ROBOT_KEYS_MAX];
     uint64_t life_ms, overlap_ms;
     size_t n;
@@ -337,7 +337,7 @@ void apply_robot_rotate(const struct command_context *context, struct unpacker *
     }
     life_ms = life_ms > 0 ? life_ms : keys[n - 1].ends_ms - keys[n - 1].made_ms;
     overlap_ms = overlap_ms < ROBOT_KEY_LIFE_MAX ? overlap_ms : ROBOT_KEY_LIFE_MAX;
-    key.ends_ms = context->time_ms + life_ms;
+    key.ends_ms = context->stamp_ms + life_ms;
     n = drop_oldest(context, keys, n);
     if (n == ROBOT_KEYS_MAX) {
         (void)outcome_fail(outcome, ERROR_CONFLICT,

@@ -33,8 +33,8 @@ void command_session_end(struct buffer *out, const struct command_id *id, struct
 static void remove_old(const struct command_context *context)
 {
     /* Sessions that began earlier have ended by themselves. An id begins with that time. */
-    uint64_t before_ms = context->time_ms > SESSION_MOST_MS ? context->time_ms - SESSION_MOST_MS
-                                                            : 0;
+    uint64_t before_ms = context->stamp_ms > SESSION_MOST_MS ? context->stamp_ms - SESSION_MOST_MS
+                                                             : 0;
     struct table_key id;
 
     for (size_t n = 0; n < REMOVED_MAX; n++) {

@@ -84,7 +84,7 @@ void apply_token_key_put(const struct command_context *context, struct unpacker 
                            TOKEN_KEY_SIZE);
         return;
     }
-    if (old.newest_ms != 0 && context->time_ms - old.newest_ms < TOKEN_KEY_MS) {
+    if (old.newest_ms != 0 && context->stamp_ms - old.newest_ms < TOKEN_KEY_MS) {
         return;
     }
     if (old.oldest_ms != old.newest_ms) {
@@ -96,7 +96,7 @@ void apply_token_key_put(const struct command_context *context, struct unpacker 
     pack_bin(&value, private_key);
     pack_bin(&value, public_key);
     CHECK(buffer_status(&value) == OK);
-    key = key_of_time(context->time_ms);
+    key = key_of_time(context->stamp_ms);
     table_put(context->txn, TABLE_TOKEN_KEYS, table_key_view(&key), buffer_view(&value));
     buffer_release(&value);
 }

@@ -150,7 +150,7 @@ static void record_store(const struct command_context *context, const struct use
     pack_bin(&value, user->salt);
     pack_bin(&value, user->hash);
     pack_bin(&value, user->bindings);
-    pack_uint(&value, context->time_ms);
+    pack_uint(&value, context->stamp_ms);
     pack_string(&value, user->person);
     if (has_since) {
         pack_uint(&value, since_ms);
@@ -166,11 +166,11 @@ static void record_store(const struct command_context *context, const struct use
 void user_store(const struct command_context *context, const struct user_fields *user)
 {
     bool forgets_import = has_password(user); /* Check now: it may be borrowed. */
-    struct user_record old = {.since_ms = context->time_ms};
+    struct user_record old = {.since_ms = context->stamp_ms};
     struct account_move move;
 
     if (catalog_user(context->txn, user->name, &old) != OK) {
-        old = (struct user_record){.since_ms = context->time_ms};
+        old = (struct user_record){.since_ms = context->stamp_ms};
     }
     move = account_move_of(user->name, old.person, user->person);
     record_store(context, user, old.since_ms, old.is_blocked);

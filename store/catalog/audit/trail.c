@@ -7,11 +7,11 @@
 #include "base/json.h"
 #include "base/pack.h"
 #include "store/catalog/command.h"
-#include "store/catalog/cut_marks.h"
 #include "store/catalog/events/event_log.h"
 #include "store/catalog/history_lifetimes.h"
 #include "store/catalog/level.h"
 #include "store/catalog/origins.h"
+#include "store/catalog/prune_marks.h"
 #include "store/catalog/table.h"
 
 /* TABLE_AUDIT: number -> [number, time_ms, index, actor, kind, pipeline, subject, details,
@@ -29,9 +29,9 @@ static struct table_key audit_key(uint64_t number)
     return key;
 }
 
-static uint64_t count_cut(struct catalog_txn *txn)
+static uint64_t count_pruned(struct catalog_txn *txn)
 {
-    return catalog_cut_mark(txn, HISTORY_AUDIT, BYTES_NONE).n;
+    return catalog_prune_mark(txn, HISTORY_AUDIT, BYTES_NONE).n;
 }
 
 static struct digest digest_of_record(struct catalog_txn *txn, uint64_t number)
@@ -74,7 +74,7 @@ static void append(const struct command_context *context, const char *kind, stru
 {
     bool has_from = catalog_level(context->txn) >= LEVEL_CLIENTS;
     bool has_origin = has_from && context->origin.size > 0;
-    uint64_t number = count_cut(context->txn) + table_count(context->txn, TABLE_AUDIT) + 1;
+    uint64_t number = count_pruned(context->txn) + table_count(context->txn, TABLE_AUDIT) + 1;
     struct digest previous = digest_of_record(context->txn, number - 1);
     struct table_key key = audit_key(number);
     struct buffer record;
@@ -82,7 +82,7 @@ static void append(const struct command_context *context, const char *kind, stru
     buffer_init(&record, AUDIT_RECORD_MAX);
     pack_array(&record, has_from ? AUDIT_FIELDS + has_origin : AUDIT_FIELDS_FIRST);
     pack_uint(&record, number);
-    pack_uint(&record, context->time_ms);
+    pack_uint(&record, context->stamp_ms);
     pack_uint(&record, context->index);
     pack_string(&record, context->actor);
     pack_text(&record, kind);
@@ -190,7 +190,7 @@ static uint64_t time_of_record(struct catalog_txn *txn, uint64_t number)
 
 uint64_t audit_last_before(struct catalog_txn *txn, uint64_t time_ms)
 {
-    uint64_t before = count_cut(txn), after = before + table_count(txn, TABLE_AUDIT) + 1;
+    uint64_t before = count_pruned(txn), after = before + table_count(txn, TABLE_AUDIT) + 1;
 
     while (after - before > 1) { /* Record `before` is older than time_ms, record `after` is not. */
         uint64_t middle = before + (after - before) / 2;
@@ -206,17 +206,18 @@ uint64_t audit_last_before(struct catalog_txn *txn, uint64_t time_ms)
 
 /* --- cutting ---------------------------------------------------------------------------------- */
 
-bool audit_can_cut(struct catalog_txn *txn, uint64_t before_ms)
+bool audit_can_prune(struct catalog_txn *txn, uint64_t before_ms)
 {
-    return table_count(txn, TABLE_AUDIT) > 1 && time_of_record(txn, count_cut(txn) + 1) < before_ms;
+    return table_count(txn, TABLE_AUDIT) > 1 &&
+           time_of_record(txn, count_pruned(txn) + 1) < before_ms;
 }
 
-void audit_cut_oldest(struct catalog_txn *txn)
+void audit_prune_oldest(struct catalog_txn *txn)
 {
-    uint64_t number = count_cut(txn) + 1;
+    uint64_t number = count_pruned(txn) + 1;
     struct table_key key = audit_key(number);
 
-    cut_mark_add(txn, HISTORY_AUDIT, BYTES_NONE,
-                 (struct cut_mark){.n = 1, .time_ms = time_of_record(txn, number)});
+    prune_mark_add(txn, HISTORY_AUDIT, BYTES_NONE,
+                   (struct prune_mark){.n = 1, .time_ms = time_of_record(txn, number)});
     CHECK(table_delete(txn, TABLE_AUDIT, table_key_view(&key)) == OK);
 }

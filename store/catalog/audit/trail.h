@@ -11,8 +11,8 @@
  * refusal, commit and change of policy has one record, and so does each change in
  * store/catalog/audit/changes/changes.h. The command itself writes the record, in the same log
  * entry. Records are numbered from 1 without a gap and never change; each contains the SHA-256 of
- * the previous one. The oldest may have been cut: their mark (store/catalog/cut_marks.h) has the
- * number of the last of them, and the first record that is left has its SHA-256. */
+ * the previous one. The oldest may have been pruned: their mark (store/catalog/prune_marks.h) has
+ * the number of the last of them, and the first record that is left has its SHA-256. */
 
 struct catalog_txn;
 struct command_context;
@@ -59,8 +59,8 @@ uint64_t audit_last_before(struct catalog_txn *txn, uint64_t time_ms);
 
 /* Is the oldest record from before this time? The newest always stays: the next is chained to
  * it. */
-bool audit_can_cut(struct catalog_txn *txn, uint64_t before_ms);
-/* In apply, after audit_can_cut(). */
-void audit_cut_oldest(struct catalog_txn *txn);
+bool audit_can_prune(struct catalog_txn *txn, uint64_t before_ms);
+/* In apply, after audit_can_prune(). */
+void audit_prune_oldest(struct catalog_txn *txn);
 
 #endif

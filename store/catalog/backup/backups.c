@@ -137,13 +137,13 @@ void backups_forget(struct catalog_txn *txn)
 static void backup_store(const struct command_context *context, struct bytes name, uint64_t for_ms)
 {
     struct backup_record old;
-    bool goes_on = catalog_backup(context->txn, name, context->time_ms, &old) == OK;
+    bool goes_on = catalog_backup(context->txn, name, context->stamp_ms, &old) == OK;
     struct buffer value;
 
     buffer_init(&value, 64 + ACTOR_MAX);
     pack_array(&value, 3);
-    pack_uint(&value, goes_on ? old.began_ms : context->time_ms);
-    pack_uint(&value, context->time_ms + for_ms);
+    pack_uint(&value, goes_on ? old.began_ms : context->stamp_ms);
+    pack_uint(&value, context->stamp_ms + for_ms);
     pack_string(&value, goes_on ? old.actor : context->actor);
     CHECK(buffer_status(&value) == OK);
     table_put(context->txn, TABLE_BACKUPS, name, buffer_view(&value));
@@ -171,15 +171,15 @@ void apply_backup_put(const struct command_context *context, struct unpacker *bo
                            "pause garbage collection for at most an hour at a time");
         return;
     }
-    forget_over(context->txn, context->time_ms); /* Abandoned ones. */
+    forget_over(context->txn, context->stamp_ms); /* Abandoned ones. */
     if (for_ms == 0) {
         (void)table_delete(context->txn, TABLE_BACKUPS, name);
         if (is_complete) {
-            number_put(context->txn, TABLE_META, LAST_KEY, context->time_ms);
+            number_put(context->txn, TABLE_META, LAST_KEY, context->stamp_ms);
         }
         return;
     }
-    if (catalog_backup(context->txn, name, context->time_ms, &old) != OK &&
+    if (catalog_backup(context->txn, name, context->stamp_ms, &old) != OK &&
         table_count(context->txn, TABLE_BACKUPS) >= BACKUPS_MAX) {
         (void)outcome_fail(outcome, ERROR_TOO_LARGE,
                            "%u backups are already running: wait until one finishes", BACKUPS_MAX);
@@ -211,11 +211,11 @@ void apply_backup_partial(const struct command_context *context, struct unpacker
     keep_deleted_ms = unpack_uint(body);
     /* A backup that is not running has been ended by an earlier try, or its age is unknown. */
     if (!body_check(body, outcome) ||
-        catalog_backup(context->txn, name, context->time_ms, &backup) != OK) {
+        catalog_backup(context->txn, name, context->stamp_ms, &backup) != OK) {
         return;
     }
     number_put(context->txn, TABLE_META, PARTIAL_BEGAN_KEY, backup.began_ms);
-    number_put(context->txn, TABLE_META, PARTIAL_ENDED_KEY, context->time_ms);
+    number_put(context->txn, TABLE_META, PARTIAL_ENDED_KEY, context->stamp_ms);
     number_put(context->txn, TABLE_META, PARTIAL_KEEP_KEY, keep_deleted_ms);
     CHECK(table_delete(context->txn, TABLE_BACKUPS, name) == OK);
 }

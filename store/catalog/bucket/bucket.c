@@ -244,7 +244,7 @@ void apply_bucket_put(const struct command_context *context, struct unpacker *bo
         partial_backup_shorten(txn, new.keep_deleted_ms);
     }
     if (outcome->error == OK && moves) {
-        abandon_all(txn, context->time_ms);
+        abandon_all(txn, context->stamp_ms);
     }
 }
 

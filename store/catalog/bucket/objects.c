@@ -83,7 +83,7 @@ bool object_write_is_due(struct catalog_txn *txn, const struct digest *digest)
     struct blob_record blob;
 
     return catalog_blob(txn, digest, &blob) == OK &&
-           catalog_rewrite_due_ms(txn, digest, &blob) <= catalog_log_time(txn);
+           catalog_rewrite_due_ms(txn, digest, &blob) <= catalog_last_stamp(txn);
 }
 
 /* --- commands on names: [member, [digest, number, ...]] --------------------------------------- */
@@ -123,7 +123,7 @@ struct step {
 static void names_apply(const struct command_context *context, struct unpacker *body,
                         struct outcome *outcome, void (*take)(const struct step *step))
 {
-    struct step step = {context->txn, context->time_ms};
+    struct step step = {context->txn, context->stamp_ms};
     size_t n;
 
     unpack_array_of(body, 2);
@@ -288,8 +288,7 @@ void command_bucket_gone(struct buffer *out, const struct command_id *id, uint64
     names_command(out, COMMAND_BUCKET_GONE, id, member, names, n);
 }
 
-/* --- bucket.unreadable: [digest, number, fault] ------------------------------------------------
- */
+/* --- bucket.unreadable: [digest, number, fault] ----------------------------------------------- */
 
 void command_bucket_unreadable(struct buffer *out, const struct command_id *id, uint64_t member,
                                const struct object_name *name, const struct object_fault *fault)
@@ -304,7 +303,7 @@ void command_bucket_unreadable(struct buffer *out, const struct command_id *id, 
 void apply_bucket_unreadable(const struct command_context *context, struct unpacker *body,
                              struct outcome *outcome)
 {
-    struct unreadable_object object = {.since_ms = context->time_ms};
+    struct unreadable_object object = {.since_ms = context->stamp_ms};
     struct object_name *name = &object.name;
     struct catalog_txn *txn = context->txn;
     struct blob_record blob;
@@ -425,7 +424,7 @@ void apply_bucket_adopt(const struct command_context *context, struct unpacker *
     if (catalog_blob(txn, &digest, &blob) != OK) {
         blob = (struct blob_record){.size = size};
         blob_register(txn, &digest, size, placement_slot_of_digest(&digest), &no_claim,
-                      context->time_ms);
+                      context->stamp_ms);
     }
     if (blob.size != size) {
         (void)outcome_fail(outcome, ERROR_INVALID, "the content has %llu bytes, not %llu",
@@ -433,7 +432,7 @@ void apply_bucket_adopt(const struct command_context *context, struct unpacker *
         return;
     }
     if (catalog_blob_is_lost(txn, &blob)) {
-        object_retire(txn, &digest, &blob, context->time_ms);
+        object_retire(txn, &digest, &blob, context->stamp_ms);
         if (catalog_level(txn) >= LEVEL_VERIFIED) { /* It is in use again. */
             object_unbury(txn, &(struct object_name){digest, OBJECT_ADOPTED});
         }
@@ -441,6 +440,6 @@ void apply_bucket_adopt(const struct command_context *context, struct unpacker *
         note_adoption(txn);
     }
     if (write_quorum_check(txn, repository, &digest, &no_claim, outcome)) {
-        link_make(txn, repository, &digest, context->time_ms);
+        link_make(txn, repository, &digest, context->stamp_ms);
     }
 }

@@ -118,7 +118,7 @@ static void block(const struct command_context *context, const struct remote_dro
 
     buffer_init(&value, 1024);
     pack_array(&value, 3);
-    pack_uint(&value, context->time_ms);
+    pack_uint(&value, context->stamp_ms);
     pack_string(&value, context->actor);
     pack_string(&value, drop->why);
     CHECK(buffer_status(&value) == OK);

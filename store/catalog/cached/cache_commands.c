@@ -43,7 +43,7 @@ static bool cache_begin(const struct command_context *context, struct bytes glob
         (void)outcome_fail(outcome, ERROR_DENIED, "the limit of %u caches is reached", CACHES_MAX);
         return false;
     }
-    number_put(context->txn, TABLE_CACHES, glob, context->time_ms);
+    number_put(context->txn, TABLE_CACHES, glob, context->stamp_ms);
     if (!caches_enqueue(context->txn, glob)) {
         (void)outcome_fail(
             outcome, ERROR_DENIED,

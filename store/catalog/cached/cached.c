@@ -13,8 +13,8 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/content.h"
+#include "store/catalog/content/grace.h"
 #include "store/catalog/content/holders.h"
-#include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/pulls.h"
 #include "store/catalog/content/tags.h"
@@ -259,7 +259,7 @@ static void manifest_take_in(const struct acting *acting, struct unpacker *in,
     if (unpack_status(in) == OK && is_allowed(acting, &made.digest, outcome) &&
         write_quorum_check(context->txn, acting->repository, &made.digest, &claim, outcome) &&
         catalog_force_put(context, acting->repository, &made, outcome)) {
-        pull_note(context->txn, acting->repository, &made.digest, context->time_ms);
+        pull_note(context->txn, acting->repository, &made.digest, context->stamp_ms);
     }
 }
 
@@ -308,9 +308,9 @@ static void blob_take_in(const struct acting *acting, struct cached_claim *cache
         return;
     }
     blob_register(txn, &cached->digest, cached->size, placement_slot_of_digest(&cached->digest),
-                  &cached->claim, acting->context.time_ms);
+                  &cached->claim, acting->context.stamp_ms);
     if (catalog_link(txn, acting->repository, &cached->digest) != OK) {
-        link_make(txn, acting->repository, &cached->digest, acting->context.time_ms);
+        link_make(txn, acting->repository, &cached->digest, acting->context.stamp_ms);
     }
 }
 
@@ -432,7 +432,7 @@ static void tag_lose(const struct acting *acting, struct bytes tag, uint64_t gon
             CHECK(error == OK);
         }
     } else if (catalog_tag_gone(txn, acting->repository, tag) == 0) {
-        gone_ms = gone_ms < acting->context.time_ms ? gone_ms : acting->context.time_ms;
+        gone_ms = gone_ms < acting->context.stamp_ms ? gone_ms : acting->context.stamp_ms;
         number_put(txn, TABLE_GONE_TAGS, table_key_view(&key), gone_ms);
     }
 }

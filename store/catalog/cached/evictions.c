@@ -21,11 +21,11 @@
 #include "store/catalog/content/collection.h"
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/evictable.h"
+#include "store/catalog/content/grace.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/image_cursor.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/content/pins.h"
 #include "store/catalog/content/pulls.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/tags.h"
@@ -65,7 +65,7 @@ static bool may_go(struct catalog_txn *txn, struct bytes repository, const struc
     struct manifest_record manifest, subject;
     struct digest named;
     struct bytes tag;
-    struct pin pin;
+    struct lease lease;
 
     *has_name = false;
     if (catalog_manifest(txn, repository, digest, &manifest) != OK ||
@@ -84,7 +84,7 @@ static bool may_go(struct catalog_txn *txn, struct bytes repository, const struc
             return false; /* The tag attaches it to an existing manifest. */
         }
     }
-    PIN_FOR_EACH (pin, txn, repository, digest, now_ms) {
+    LEASE_FOR_EACH (lease, txn, repository, digest, now_ms) {
         return false;
     }
     return true;
@@ -268,8 +268,8 @@ void link_take_out(const struct command_context *context, struct bytes repositor
     gone->blobs++;
     gone->bytes += blob.size;
     if (link_remove(context->txn, repository, digest) &&
-        catalog_lease_until(context->txn, BYTES_NONE, digest) <= context->time_ms) {
-        blob_drop(context->txn, digest, context->time_ms);
+        catalog_grace_until(context->txn, BYTES_NONE, digest) <= context->stamp_ms) {
+        blob_drop(context->txn, digest, context->stamp_ms);
     }
 }
 
@@ -306,7 +306,8 @@ static bool goes_along(const struct taking *taking, const struct wanted *wanted)
     const struct command_context *context = taking->context;
     bool has_name;
 
-    return may_go(context->txn, taking->repository, &wanted->digest, context->time_ms, &has_name) &&
+    return may_go(context->txn, taking->repository, &wanted->digest, context->stamp_ms,
+                  &has_name) &&
            !has_name &&
            (wanted->is_attached || catalog_last_pull(context->txn, taking->repository,
                                                      &wanted->digest) <= taking->pulled_ms);
@@ -380,7 +381,7 @@ static bool make_room(const struct command_context *context, struct bytes glob,
                       const struct usage *wanted, uint64_t preferred, bool *is_short)
 {
     bool is_cache = catalog_has_cache(context->txn, glob);
-    const struct eviction_goal goal = {.before_ms = context->time_ms, .now_ms = context->time_ms};
+    const struct eviction_goal goal = {.before_ms = context->stamp_ms, .now_ms = context->stamp_ms};
     struct choosing choosing = {
         .txn = context->txn, .goal = &goal, .glob = glob, .max = EVICT_IMAGES_MAX};
     struct command_context acting = *context;
@@ -512,7 +513,7 @@ void apply_remote_evict(const struct command_context *context, struct unpacker *
         if (unpack_status(body) == OK && gone.manifests + gone.blobs < REMOTE_DELETE_MAX &&
             digest.algorithm != 0 && repository_is_evictable(context->txn, repository) &&
             catalog_last_pull(context->txn, repository, &digest) <= pulled_ms &&
-            may_go(context->txn, repository, &digest, context->time_ms, &has_name) &&
+            may_go(context->txn, repository, &digest, context->stamp_ms, &has_name) &&
             (!has_name || !is_frozen(context->txn, repository))) {
             image_take_out(context, repository, &digest, &gone);
         }

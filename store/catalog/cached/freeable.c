@@ -12,8 +12,8 @@
 #include "store/catalog/content/evictable.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/image_cursor.h"
+#include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/content/pins.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/level.h"
 #include "store/catalog/matching.h"
@@ -117,10 +117,10 @@ static struct usage staying_usage(struct catalog_txn *txn, struct bytes reposito
                                   const struct arrival *arrival, uint64_t now_ms)
 {
     struct staying staying = {.txn = txn, .repository = repository};
-    struct pin pin;
+    struct lease lease;
 
-    PIN_FOR_EACH (pin, txn, repository, NULL, now_ms) {
-        keep_manifest(&staying, &pin.digest);
+    LEASE_FOR_EACH (lease, txn, repository, NULL, now_ms) {
+        keep_manifest(&staying, &lease.digest);
     }
     keep_tagged(&staying);
     if (staying.has_manifests) {
@@ -173,7 +173,7 @@ bool breach_can_be_repaired(const struct command_context *context,
         return false;
     }
     room = catalog_level(context->txn) >= LEVEL_GUARANTEES
-               ? freeable_usage(context->txn, glob, NULL, context->time_ms)
+               ? freeable_usage(context->txn, glob, NULL, context->stamp_ms)
                : evictable_usage(context->txn, glob);
     return room.bytes >= breach->short_bytes && room.tags >= breach->short_tags;
 }

@@ -25,7 +25,7 @@ void history_tidy(const struct command_context *context, struct bytes repository
     struct remote_record remote;
     struct bytes value;
 
-    if (context->time_ms < HISTORY_KEPT_MS ||
+    if (context->stamp_ms < HISTORY_KEPT_MS ||
         !remote_of_repository(context->txn, repository, &remote)) {
         return;
     }
@@ -37,7 +37,7 @@ void history_tidy(const struct command_context *context, struct bytes repository
         from.size = value.size;
     }
     if (tag_intervals_forget(context->txn, table_key_view(&prefix),
-                             context->time_ms - HISTORY_KEPT_MS, LOOKED_AT, &from)) {
+                             context->stamp_ms - HISTORY_KEPT_MS, LOOKED_AT, &from)) {
         (void)table_delete(context->txn, TABLE_META, table_key_view(&cursor));
     } else {
         table_put(context->txn, TABLE_META, table_key_view(&cursor), table_key_view(&from));

@@ -4,7 +4,7 @@
 #include "store/catalog/cached/freeable.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/collection.h"
-#include "store/catalog/content/leases.h"
+#include "store/catalog/content/grace.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/matching.h"
@@ -37,7 +37,7 @@ static enum error check_unnamed(struct catalog_txn *txn, uint64_t size, struct b
                 " hold %llu bytes, most of which no manifest references. That content is removed "
                 "automatically, which frees space within %llu minutes",
                 BYTES_ARG(glob), (unsigned long long)quota->used.bytes,
-                (unsigned long long)(setting.lease_ms / 40000 + 1));
+                (unsigned long long)(setting.grace_ms / 40000 + 1));
 }
 
 static enum error check_quotas(struct catalog_txn *txn, const struct addition *addition,
@@ -106,7 +106,7 @@ static uint64_t named_bytes(struct catalog_txn *txn, struct bytes repository,
             k++;
         }
         if (k == i) {
-            bytes += lease_unnamed(txn, repository, digest);
+            bytes += grace_unnamed(txn, repository, digest);
         }
     }
     return bytes;

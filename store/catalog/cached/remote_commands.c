@@ -163,7 +163,7 @@ static void put(const struct command_context *context, struct remote_record *rem
 void apply_remote_put(const struct command_context *context, struct unpacker *body,
                       struct outcome *outcome)
 {
-    struct remote_record remote = {.revision = context->time_ms,
+    struct remote_record remote = {.revision = context->stamp_ms,
                                    .frozen_by = BYTES_LITERAL(""),
                                    .frozen_why = BYTES_LITERAL("")};
 
@@ -338,7 +338,7 @@ void apply_remote_freeze(const struct command_context *context, struct unpacker 
         return;
     }
     if (is_frozen && remote.frozen_ms == 0) {
-        remote.frozen_ms = context->time_ms;
+        remote.frozen_ms = context->stamp_ms;
     } else if (!is_frozen) {
         remote.frozen_ms = 0;
     }

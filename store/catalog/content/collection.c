@@ -12,15 +12,15 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/content.h"
+#include "store/catalog/content/grace.h"
 #include "store/catalog/content/holders.h"
-#include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/table.h"
 
-/* TABLE_COLLECTION: "cluster" -> [lease_ms]; "collected" -> struct collected, as an array. */
+/* TABLE_COLLECTION: "cluster" -> [grace_ms]; "collected" -> struct collected, as an array. */
 #define CLUSTER_KEY   BYTES_LITERAL("cluster")
 #define COLLECTED_KEY BYTES_LITERAL("collected")
-#define LEASE_MAX_MS  (3650ull * 24 * 3600 * 1000)
+#define GRACE_MAX_MS  (3650ull * 24 * 3600 * 1000)
 
 /* --- reading ---------------------------------------------------------------------------------- */
 
@@ -29,31 +29,31 @@ void catalog_collection_setting(struct catalog_txn *txn, struct collection_setti
     struct unpacker in;
     struct bytes value;
 
-    *out = (struct collection_setting){LEASE_DEFAULT_MS};
+    *out = (struct collection_setting){GRACE_DEFAULT_MS};
     if (table_get(txn, TABLE_COLLECTION, CLUSTER_KEY, &value) != OK) {
         return;
     }
     unpack_start(&in, value);
     unpack_array_of(&in, 1);
-    out->lease_ms = unpack_uint(&in);
+    out->grace_ms = unpack_uint(&in);
     record_check(&in, TABLE_COLLECTION);
 }
 
-bool catalog_lease_is_short(struct catalog_txn *txn, struct bytes repository,
+bool catalog_grace_is_short(struct catalog_txn *txn, struct bytes repository,
                             const struct digest *digest, uint64_t now_ms)
 {
     struct collection_setting setting;
-    uint64_t until_ms = catalog_lease_until(txn, repository, digest);
+    uint64_t until_ms = catalog_grace_until(txn, repository, digest);
 
     catalog_collection_setting(txn, &setting);
     if (until_ms == 0) {
         /* In this view, a manifest keeps it. */
-        return now_ms > catalog_log_time(txn) + setting.lease_ms / 2;
+        return now_ms > catalog_last_stamp(txn) + setting.grace_ms / 2;
     }
-    return until_ms < now_ms + setting.lease_ms;
+    return until_ms < now_ms + setting.grace_ms;
 }
 
-bool content_needs_lease(struct catalog_txn *txn, struct bytes repository,
+bool content_needs_grace(struct catalog_txn *txn, struct bytes repository,
                          const struct digest *digest, uint64_t now_ms)
 {
     struct collection_setting setting;
@@ -63,11 +63,11 @@ bool content_needs_lease(struct catalog_txn *txn, struct bytes repository,
         return false; /* Nothing to lose. */
     }
     if (catalog_link(txn, repository, digest) == OK &&
-        !catalog_lease_is_short(txn, repository, digest, now_ms)) {
+        !catalog_grace_is_short(txn, repository, digest, now_ms)) {
         return false;
     }
     catalog_collection_setting(txn, &setting);
-    return catalog_lease_until(txn, BYTES_NONE, digest) < now_ms + setting.lease_ms;
+    return catalog_grace_until(txn, BYTES_NONE, digest) < now_ms + setting.grace_ms;
 }
 
 /* --- the last collection ---------------------------------------------------------------------- */
@@ -98,13 +98,13 @@ void collected_add(const struct command_context *context, const struct collected
     struct buffer value;
 
     catalog_collected(context->txn, &all);
-    if (context->time_ms - all.ended_ms > COLLECTION_PAUSE_MS) {
-        all = (struct collected){.began_ms = context->time_ms};
+    if (context->stamp_ms - all.ended_ms > COLLECTION_PAUSE_MS) {
+        all = (struct collected){.began_ms = context->stamp_ms};
     }
     buffer_init(&value, 64);
     pack_array(&value, 6);
     pack_uint(&value, all.began_ms);
-    pack_uint(&value, context->time_ms);
+    pack_uint(&value, context->stamp_ms);
     pack_uint(&value, all.manifests + more->manifests);
     pack_uint(&value, all.links + more->links);
     pack_uint(&value, all.blobs + more->blobs);
@@ -114,7 +114,7 @@ void collected_add(const struct command_context *context, const struct collected
     buffer_release(&value);
 }
 
-/* --- gc.collect: [by_ms, max] -> [leases, links, blobs, bytes] -------------------------------- */
+/* --- gc.collect: [by_ms, max] -> [grace periods, links, blobs, bytes] ------------------------- */
 
 void command_collect(struct buffer *out, const struct command_id *id, struct bytes actor,
                      uint64_t by_ms, uint64_t max)
@@ -131,7 +131,7 @@ enum error collect_result_read(struct bytes body, struct collect_result *out)
 
     unpack_start(&in, body);
     unpack_array_of(&in, 4);
-    out->leases = unpack_uint(&in);
+    out->graces = unpack_uint(&in);
     out->links = unpack_uint(&in);
     out->blobs = unpack_uint(&in);
     out->bytes = unpack_uint(&in);
@@ -148,32 +148,32 @@ static void content_collect(const struct command_context *context, const struct 
     }
     collected->blobs++;
     collected->bytes += blob.size;
-    blob_drop(context->txn, digest, context->time_ms);
+    blob_drop(context->txn, digest, context->stamp_ms);
 }
 
-/* Handle the end of a lease: of a link, of the content itself (empty name), or of a manifest, which
- * is not linked and expires by other rules. The content is dropped with its last link, unless its
- * own lease is still running. */
-static void lease_collect(const struct command_context *context, uint64_t by_ms,
-                          const struct lease_due *due, struct collect_result *collected)
+/* Handle the end of a grace period: of a link, of the content itself (empty name), or of a
+ * manifest, which is not linked and expires by other rules. The content is dropped with its last
+ * link, unless its own grace period is still running. */
+static void grace_collect(const struct command_context *context, uint64_t by_ms,
+                          const struct grace_due *due, struct collect_result *collected)
 {
     struct catalog_txn *txn = context->txn;
     struct bytes repository = bytes_of(due->name, due->name_size);
 
-    collected->leases++;
+    collected->graces++;
     if (repository.size > 0 && catalog_link(txn, repository, &due->digest) != OK) {
-        lease_end(txn, repository, &due->digest);
+        grace_end(txn, repository, &due->digest);
         return;
     }
     if (repository.size > 0) {
-        bool is_kept = catalog_lease_until(txn, BYTES_NONE, &due->digest) > by_ms;
+        bool is_kept = catalog_grace_until(txn, BYTES_NONE, &due->digest) > by_ms;
 
         collected->links++;
         if (!link_remove(txn, repository, &due->digest) || is_kept) {
             return;
         }
     } else {
-        lease_end(txn, BYTES_NONE, &due->digest);
+        grace_end(txn, BYTES_NONE, &due->digest);
     }
     content_collect(context, &due->digest, collected);
 }
@@ -182,7 +182,7 @@ void apply_collect(const struct command_context *context, struct unpacker *body,
                    struct outcome *outcome)
 {
     struct collect_result collected = {0};
-    struct lease_due due;
+    struct grace_due due;
     uint64_t by_ms, max;
 
     unpack_array_of(body, 2);
@@ -196,21 +196,21 @@ void apply_collect(const struct command_context *context, struct unpacker *body,
                            COLLECT_MAX);
         return;
     }
-    by_ms = by_ms < context->time_ms ? by_ms : context->time_ms;
-    if (catalog_backups_until(context->txn, context->time_ms) > 0) {
+    by_ms = by_ms < context->stamp_ms ? by_ms : context->stamp_ms;
+    if (catalog_backups_until(context->txn, context->stamp_ms) > 0) {
         max = 0; /* A running backup may still need the content. */
     }
-    while (collected.leases < max && lease_first_due(context->txn, by_ms, &due)) {
-        lease_collect(context, by_ms, &due, &collected);
+    while (collected.graces < max && grace_first_due(context->txn, by_ms, &due)) {
+        grace_collect(context, by_ms, &due, &collected);
     }
     if (collected.links + collected.blobs > 0) {
         collected_add(context, &(struct collected){.links = collected.links,
                                                    .blobs = collected.blobs,
                                                    .bytes = collected.bytes});
     }
-    drops_forget(context->txn, context->time_ms, 2 * max);
+    drops_forget(context->txn, context->stamp_ms, 2 * max);
     pack_array(&outcome->body, 4);
-    pack_uint(&outcome->body, collected.leases);
+    pack_uint(&outcome->body, collected.graces);
     pack_uint(&outcome->body, collected.links);
     pack_uint(&outcome->body, collected.blobs);
     pack_uint(&outcome->body, collected.bytes);
@@ -218,16 +218,17 @@ void apply_collect(const struct command_context *context, struct unpacker *body,
 
 /* --- lease.renew: [[repository, digest], ...] -> how many are gone ---------------------------- */
 
-void command_lease_renew(struct buffer *out, const struct command_id *id, struct bytes actor,
+void command_grace_renew(struct buffer *out, const struct command_id *id, struct bytes actor,
                          const struct content_name *names, size_t n)
 {
-    PRE(n <= LEASE_RENEW_MAX);
-    command_begin(out, COMMAND_LEASE_RENEW, id, actor);
+    PRE(n <= GRACE_RENEW_MAX);
+    command_begin(out, COMMAND_GRACE_RENEW, id, actor);
     content_names_pack(out, names, n);
 }
 
-/* May the lease be renewed? A link without a lease is kept by a manifest. A manifest that another
- * one refers to gets no lease, because the end of that lease would remove a link that is needed. */
+/* May the grace period be renewed? A link without a grace period is kept by a manifest. A manifest
+ * that another one refers to gets no grace period, because the end of that grace period would
+ * remove a link that is needed. */
 static bool may_renew(struct catalog_txn *txn, struct bytes repository, const struct digest *digest)
 {
     struct manifest_record manifest;
@@ -236,7 +237,7 @@ static bool may_renew(struct catalog_txn *txn, struct bytes repository, const st
     if (repository.size == 0) {
         return catalog_blob(txn, digest, &blob) == OK;
     }
-    return catalog_lease_until(txn, repository, digest) != 0 ||
+    return catalog_grace_until(txn, repository, digest) != 0 ||
            (reference_count(txn, repository, digest) == 0 &&
             catalog_manifest(txn, repository, digest, &manifest) == OK);
 }
@@ -253,7 +254,7 @@ static bool is_there(struct catalog_txn *txn, struct bytes repository, const str
            catalog_manifest(txn, repository, digest, &manifest) == OK;
 }
 
-bool lease_renew_missed(struct bytes body)
+bool grace_renew_missed(struct bytes body)
 {
     struct unpacker in;
     uint64_t n_gone;
@@ -263,20 +264,20 @@ bool lease_renew_missed(struct bytes body)
     return unpack_end(&in) != OK || n_gone > 0;
 }
 
-void apply_lease_renew(const struct command_context *context, struct unpacker *body,
+void apply_grace_renew(const struct command_context *context, struct unpacker *body,
                        struct outcome *outcome)
 {
     size_t n = unpack_array(body);
     uint64_t n_gone = 0;
 
-    for (size_t i = 0; i < n && i < LEASE_RENEW_MAX && unpack_status(body) == OK; i++) {
+    for (size_t i = 0; i < n && i < GRACE_RENEW_MAX && unpack_status(body) == OK; i++) {
         struct content_name name;
 
         if (!content_name_unpack(body, &name)) {
             continue;
         }
         if (may_renew(context->txn, name.repository, &name.digest)) {
-            lease_grant(context->txn, name.repository, &name.digest, context->time_ms);
+            grace_grant(context->txn, name.repository, &name.digest, context->stamp_ms);
         }
         n_gone += !is_there(context->txn, name.repository, &name.digest);
     }
@@ -310,41 +311,41 @@ void apply_drop_unknown(const struct command_context *context, struct unpacker *
         unpack_digest(body, &digest);
         if (unpack_status(body) == OK && digest.algorithm != 0 &&
             catalog_blob(context->txn, &digest, &blob) != OK) {
-            drop_note(context->txn, &digest, context->time_ms);
+            drop_note(context->txn, &digest, context->stamp_ms);
         }
     }
     (void)body_check(body, outcome);
 }
 
-/* --- gc.settings: [lease_ms] ------------------------------------------------------------------ */
+/* --- gc.settings: [grace_ms] ------------------------------------------------------------------ */
 
 void command_collection_put(struct buffer *out, const struct command_id *id, struct bytes actor,
                             const struct collection_setting *setting)
 {
     command_begin(out, COMMAND_COLLECTION_PUT, id, actor);
     pack_array(out, 1);
-    pack_uint(out, setting->lease_ms);
+    pack_uint(out, setting->grace_ms);
 }
 
 void apply_collection_put(const struct command_context *context, struct unpacker *body,
                           struct outcome *outcome)
 {
     struct buffer value;
-    uint64_t lease_ms;
+    uint64_t grace_ms;
 
     unpack_array_of(body, 1);
-    lease_ms = unpack_uint(body);
+    grace_ms = unpack_uint(body);
     if (!body_check(body, outcome)) {
         return;
     }
-    if (lease_ms < LEASE_MIN_MS || lease_ms > LEASE_MAX_MS) {
+    if (grace_ms < GRACE_MIN_MS || grace_ms > GRACE_MAX_MS) {
         (void)outcome_fail(outcome, ERROR_INVALID,
                            "a lease must last between one second and ten years");
         return;
     }
     buffer_init(&value, 32);
     pack_array(&value, 1);
-    pack_uint(&value, lease_ms);
+    pack_uint(&value, grace_ms);
     CHECK(buffer_status(&value) == OK);
     table_put(context->txn, TABLE_COLLECTION, CLUSTER_KEY, buffer_view(&value));
     buffer_release(&value);

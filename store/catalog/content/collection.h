@@ -8,44 +8,45 @@
 /* Collection removes unused content. Only apply decides, by the log's state and the entry's time
  * (docs/decisions/0019-collection.md).
  *
- *   a link that no manifest of its repository needs  --its lease ends--> removed
- *   content that no repository uses                  --its lease ends--> dropped
+ *   a link that no manifest of its repository needs  --its grace period ends--> removed
+ *   content that no repository uses                  --its grace period ends--> dropped
  *
- * gc.collect handles ended leases from the front of their queue; it names no digests, so it cannot
- * be out of date. Dropped content loses its record, and its digest enters the list of drops with
- * the entry's time. Each node removes its file if that has an earlier mark (store/blobs/marks.h): a
- * file that was written or claimed later belongs to the next generation. Likewise, a command that
- * names holders gives the time of their claim, and is refused if the content was dropped since. */
+ * gc.collect handles ended grace periods from the front of their queue; it names no digests, so it
+ * cannot be out of date. Dropped content loses its record, and its digest enters the list of drops
+ * with the entry's time. Each node removes its file if that has an earlier mark
+ * (store/blobs/marks.h): a file that was written or claimed later belongs to the next generation.
+ * Likewise, a command that names holders gives the time of their claim, and is refused if the
+ * content was dropped since. */
 
 struct catalog_txn;
 struct command_context;
 struct command_id;
 struct content_name;
 
-/* A lease lasts at least this long after a push, a mount or a successful HEAD. */
-#define LEASE_DEFAULT_MS (3600u * 1000)
-#define LEASE_MIN_MS     1000u
+/* A grace period lasts at least this long after a push, a mount or a successful HEAD. */
+#define GRACE_DEFAULT_MS (3600u * 1000)
+#define GRACE_MIN_MS     1000u
 /* How long drops are listed, in the log's time. A node that was away for longer finds the leftover
  * files when it walks its disk. */
 #define DROPS_KEPT_MS   (24u * 3600 * 1000)
 #define COLLECT_MAX     1000u
-#define LEASE_RENEW_MAX 1000u
+#define GRACE_RENEW_MAX 1000u
 
 struct collection_setting {
-    uint64_t lease_ms;
+    uint64_t grace_ms;
 };
 
 void catalog_collection_setting(struct catalog_txn *txn, struct collection_setting *out);
 
-/* Before a client is told that the repository has the blob: must its lease be renewed first?
+/* Before a client is told that the repository has the blob: must its grace period be renewed first?
  * now_ms: the log's time, as far as the caller knows it. Always true if this view is older than
- * half a lease: a member that was cut off or paused may have missed a deletion. */
-bool catalog_lease_is_short(struct catalog_txn *txn, struct bytes repository,
+ * half a grace period: a member that was cut off or paused may have missed a deletion. */
+bool catalog_grace_is_short(struct catalog_txn *txn, struct bytes repository,
                             const struct digest *digest, uint64_t now_ms);
 
-/* Before content is pushed to the repository again: could it be collected within a lease, so that
- * its own lease should be renewed first? */
-bool content_needs_lease(struct catalog_txn *txn, struct bytes repository,
+/* Before content is pushed to the repository again: could it be collected within a grace period, so
+ * that its own grace period should be renewed first? */
+bool content_needs_grace(struct catalog_txn *txn, struct bytes repository,
                          const struct digest *digest, uint64_t now_ms);
 
 /* A drop of content. */
@@ -54,30 +55,30 @@ struct drop {
     struct digest digest;
 };
 
-/* A lease; repository empty: the content's own. */
-struct lease {
+/* A grace period; repository empty: the content's own. */
+struct grace {
     struct bytes repository;
     struct digest digest;
     uint64_t until_ms;
 };
 
-/* Finds the leases that are certainly over. Leases end by the log's time, which jumps when clocks
- * are set. So every member, leader or not, compares that time with its own monotonic clock. It
- * takes the largest lag of the log's time during the last lease length, and confirms only leases
- * that are over even with that lag. After a start it confirms nothing for one lease length; after a
- * jump, no more than before for one and a half. */
-#define LEASE_WATCH_PERIODS 3u
-struct lease_watch {
+/* Finds the grace periods that are certainly over. Grace periods end by the log's time, which jumps
+ * when clocks are set. So every member, leader or not, compares that time with its own monotonic
+ * clock. It takes the largest lag of the log's time during the last grace period, and confirms only
+ * grace periods that are over even with that lag. After a start it confirms nothing for one grace
+ * period; after a jump, no more than before for one and a half. */
+#define GRACE_WATCH_PERIODS 3u
+struct grace_watch {
     /* Private; zeros: not begun. */
     /* The log's time minus the monotonic clock: for a new entry at the last call, and the smallest
-     * value of each period of at least half a lease, newest first. */
-    int64_t offset_ms, least_ms[LEASE_WATCH_PERIODS];
+     * value of each period of at least half a grace period, newest first. */
+    int64_t offset_ms, least_ms[GRACE_WATCH_PERIODS];
     uint64_t since_ms, log_ms;
 };
 
 /* The result of a gc.collect: the body that its command returns. */
 struct collect_result {
-    uint64_t leases; /* Ended ones. */
+    uint64_t graces; /* Ended ones. */
     uint64_t links;  /* Removed from repositories. */
     uint64_t blobs, bytes;
 };
@@ -94,15 +95,15 @@ void catalog_collected(struct catalog_txn *txn, struct collected *out);
 /* In apply: add to the last collection. The times are the entry's. */
 void collected_add(const struct command_context *context, const struct collected *more);
 
-/* Collect at most max (up to COLLECT_MAX) leases that ended by by_ms. */
+/* Collect at most max (up to COLLECT_MAX) grace periods that ended by by_ms. */
 void command_collect(struct buffer *out, const struct command_id *id, struct bytes actor,
                      uint64_t by_ms, uint64_t max);
-/* Renew leases: of links that no manifest needs, and (repository empty) of content. Names that are
- * kept by other means, or do not exist, are skipped. */
-void command_lease_renew(struct buffer *out, const struct command_id *id, struct bytes actor,
+/* Renew grace periods: of links that no manifest needs, and (repository empty) of content. Names
+ * that are kept by other means, or do not exist, are skipped. */
+void command_grace_renew(struct buffer *out, const struct command_id *id, struct bytes actor,
                          const struct content_name *names, size_t n);
 /* From the result of lease.renew: had any of the names already been collected? */
-bool lease_renew_missed(struct bytes body);
+bool grace_renew_missed(struct bytes body);
 /* List digests as dropped: a node has files of them, but the catalog does not know them. */
 void command_drop_unknown(struct buffer *out, const struct command_id *id, struct bytes actor,
                           const struct digest *digests, size_t n);

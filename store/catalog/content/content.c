@@ -6,8 +6,8 @@
 #include "base/pack.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
+#include "store/catalog/content/grace.h"
 #include "store/catalog/content/holders.h"
-#include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/renames.h"
@@ -125,7 +125,7 @@ void repository_end(struct catalog_txn *txn, struct bytes repository)
     struct table_key key = key_of_name(repository);
 
     if (catalog_level(txn) >= LEVEL_CLIENTS && catalog_repository_is_empty(txn, repository)) {
-        owners_see_end(txn, repository, command_time(txn));
+        owners_see_end(txn, repository, command_stamp(txn));
         (void)table_delete(txn, TABLE_REPOSITORIES, table_key_view(&key));
         repository_pulls_move(txn, table_key_view(&key), BYTES_NONE);
     }
@@ -159,7 +159,7 @@ void link_make(struct catalog_txn *txn, struct bytes repository, const struct di
     table_put(txn, TABLE_LINKS, table_key_view(&key), buffer_view(&value));
     buffer_release(&value);
     if (reference_count(txn, repository, digest) == 0) {
-        lease_grant(txn, repository, digest, time_ms);
+        grace_grant(txn, repository, digest, time_ms);
     }
 }
 
@@ -170,7 +170,7 @@ bool link_remove(struct catalog_txn *txn, struct bytes repository, const struct 
 
     CHECK(error == OK);
     usage_add(txn, repository, -(int64_t)content_size(txn, digest), 0);
-    lease_end(txn, repository, digest);
+    grace_end(txn, repository, digest);
     copies_user_remove(txn, repository, digest);
     repository_end(txn, repository);
     return content_unref(txn, digest);
@@ -204,12 +204,12 @@ void reference_count_add(struct catalog_txn *txn, struct bytes repository,
         CHECK(error == OK);
         if (catalog_link(txn, repository, digest) == OK ||
             catalog_manifest(txn, repository, digest, &child) == OK) {
-            lease_grant(txn, repository, digest, command_time(txn));
+            grace_grant(txn, repository, digest, command_stamp(txn));
         }
         return;
     }
     if (count == 1 && change > 0) {
-        lease_end(txn, repository, digest);
+        grace_end(txn, repository, digest);
     }
     number_put(txn, TABLE_REFERENCE_COUNTS, table_key_view(&key), count);
 }

@@ -186,7 +186,7 @@ void deleted_note(const struct command_context *context, struct bytes repository
     buffer_init(&value, RECORD_SIZE);
     pack_array(&value, 7);
     pack_string(&value, manifest.media_type);
-    pack_uint(&value, context->time_ms);
+    pack_uint(&value, context->stamp_ms);
     pack_string(&value, context->actor);
     pack_string(&value, manifest.pusher);
     pack_bin(&value, manifest.origin);
@@ -304,7 +304,8 @@ static bool restore_reference(const struct restoring *restoring, const struct re
                restore(&deeper, &reference->digest);
     }
     /* The repository had it, so it may have it again, even if only others have it now. */
-    catalog_force_link(txn, restoring->repository, &reference->digest, restoring->context->time_ms);
+    catalog_force_link(txn, restoring->repository, &reference->digest,
+                       restoring->context->stamp_ms);
     if (catalog_link(txn, restoring->repository, &reference->digest) == OK) {
         return true;
     }
@@ -374,7 +375,7 @@ static bool restore(const struct restoring *restoring, const struct digest *dige
     if (restoring->outcome->error == OK) {
         facts.pusher = deleted.pusher;
         facts.origin = deleted.origin;
-        manifest_make(context->txn, restoring->repository, digest, &facts, context->time_ms);
+        manifest_make(context->txn, restoring->repository, digest, &facts, context->stamp_ms);
         (void)table_delete(context->txn, TABLE_DELETED, table_key_view(&key));
     }
     buffer_release(&references);

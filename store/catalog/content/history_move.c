@@ -10,9 +10,9 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/deleted.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/cut_marks.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/name.h"
+#include "store/catalog/prune_marks.h"
 #include "store/catalog/table.h"
 
 #define MOVE_KEY  BYTES_LITERAL("history-move")
@@ -77,13 +77,13 @@ static bool move_part(const struct move *move, size_t max)
 void history_move_begin(const struct command_context *context, struct bytes from, struct bytes to,
                         size_t max)
 {
-    struct move move = {context->txn, from, to, context->time_ms};
+    struct move move = {context->txn, from, to, context->stamp_ms};
     struct tag_record record;
     struct buffer value;
     struct bytes tag;
 
     PRE(!catalog_history_is_due(move.txn));
-    cut_mark_rename(move.txn, from, to);
+    prune_mark_rename(move.txn, from, to);
     TAG_RECORD_FOR_EACH (tag, record, move.txn, to) {
         struct table_key key = key_of_names(from, tag);
 

@@ -14,7 +14,7 @@
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/copy_rule.h"
 #include "store/catalog/content/deleted.h"
-#include "store/catalog/content/leases.h"
+#include "store/catalog/content/grace.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/object_names.h"
 #include "store/catalog/content/replication.h"
@@ -219,7 +219,7 @@ static bool is_unchanged(const struct blob_record *a, const struct blob_record *
 static void blob_replace(struct catalog_txn *txn, const struct digest *digest,
                          const struct blob_record *old, struct blob_record *new)
 {
-    if (new->is_unfiled && catalog_blob_is_filed(txn, new, command_time(txn))) {
+    if (new->is_unfiled && catalog_blob_is_filed(txn, new, command_stamp(txn))) {
         new->is_unfiled = false;
         unfiled_delete(txn, digest, new->size);
     }
@@ -434,7 +434,7 @@ void blob_drop(struct catalog_txn *txn, const struct digest *digest, uint64_t ti
     facts_forget(txn, digest);
     commit_forget(txn, digest);
     deleted_forget(txn, digest);
-    lease_end(txn, BYTES_NONE, digest);
+    grace_end(txn, BYTES_NONE, digest);
     drop_note(txn, digest, time_ms);
 }
 

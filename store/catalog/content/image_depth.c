@@ -39,7 +39,7 @@ bool manifest_admit(const struct command_context *context, struct bytes reposito
                         (catalog_manifest(context->txn, repository, digest, &present) != OK ||
                          !manifest_has_index_type(&present));
 
-    manifest_make(context->txn, repository, digest, facts, context->time_ms);
+    manifest_make(context->txn, repository, digest, facts, context->stamp_ms);
     if (is_new_index && image_check_depth(context->txn, repository, digest, &outcome->why) != OK) {
         outcome->error = ERROR_TOO_LARGE;
         return false;

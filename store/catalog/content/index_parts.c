@@ -270,7 +270,7 @@ void tag_forget_parts(const struct command_context *context, struct bytes reposi
 
     if (catalog_level(context->txn) >= LEVEL_VERIFIED &&
         catalog_tag_interval(context->txn, repository, tag, &now) == OK &&
-        now.from_ms == context->time_ms) {
+        now.from_ms == context->stamp_ms) {
         for (size_t n = count_parts(context->txn, repository, tag, &now); n > 0; n--) {
             tag_forget_previous(context, repository, tag);
         }

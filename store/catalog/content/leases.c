@@ -1,295 +1,455 @@
-/* Leases, uses and drops: the tables for the decisions of gc.collect. Every command that links,
- * unlinks, puts or deletes content keeps them up to date.
- *   TABLE_LEASES      repository (or nothing), digest -> until_ms
- *   TABLE_LEASE_ENDS  until_ms, repository, digest -> unnamed, or nothing: the same, as a queue
- *   TABLE_USES        digest -> number of links, manifests and scans that keep it; absent for 0
- *   TABLE_DROPS       digest -> time of its last drop
- *   TABLE_DROP_ORDER  time, digest -> (nothing)
- *
- * unnamed: the lease's part of the repository's unnamed bytes (store/catalog/content/quota.h). */
+/* Leases: holders that need a manifest for some time, even without a tag.
+ *   TABLE_LEASES       repository, digest, holder -> [until_ms, time_ms, actor]
+ *   TABLE_REVISIONS  repository, tag, time_ms, digest -> "1": the leases with the holder
+ * LEASE_REVISION and the tag, oldest first, however much else is leased in the repository */
 
 #include "store/catalog/content/leases.h"
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
-#include "store/catalog/catalog_read.h"
-#include "store/catalog/catalog_state.h"
+#include "base/pack.h"
+#include "store/catalog/apply.h"
+#include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
-#include "store/catalog/content/collection.h"
-#include "store/catalog/content/holders.h"
-#include "store/catalog/content/quota.h"
+#include "store/catalog/content/content.h"
+#include "store/catalog/content/manifests.h"
+#include "store/catalog/content/tag_expiries.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"
+#include "store/catalog/name.h"
 #include "store/catalog/table.h"
+#include "store/catalog/untagged_lifetime.h"
 
-#define DROPS_FORGOTTEN_KEY BYTES_LITERAL("drops-forgotten")
+#include <stdio.h>
 
-uint64_t command_time(const struct catalog_txn *txn)
+static struct table_key lease_key(const struct lease *lease)
 {
-    PRE(txn->is_write);
-    return txn->catalog->state.time_ms;
-}
+    struct table_key key = key_of_name_digest(lease->repository, &lease->digest);
 
-/* --- leases ----------------------------------------------------------------------------------- */
-
-static struct table_key end_key(uint64_t until_ms, struct bytes repository,
-                                const struct digest *digest)
-{
-    struct table_key key;
-
-    table_key_init(&key);
-    table_key_add_uint(&key, until_ms);
-    table_key_add(&key, repository);
-    table_key_add_digest(&key, digest);
+    PRE(lease->holder.size <= LEASE_HOLDER_MAX);
+    table_key_add(&key, lease->holder);
     return key;
 }
 
-uint64_t catalog_lease_until(struct catalog_txn *txn, struct bytes repository,
-                             const struct digest *digest)
+static bool is_revision(const struct lease *lease)
 {
-    struct table_key key = key_of_name_digest(repository, digest);
-
-    return number_get(txn, TABLE_LEASES, table_key_view(&key));
+    return bytes_starts_with(lease->holder, BYTES_LITERAL(LEASE_REVISION));
 }
 
-/* until_ms: of the lease; 0: there is none. */
-static uint64_t unnamed_until(struct catalog_txn *txn, struct bytes repository,
-                              const struct digest *digest, uint64_t until_ms)
+/* The common prefix of the keys of all revisions of the lease's tag. */
+static struct table_key revisions_prefix(const struct lease *revision)
 {
-    struct table_key key = end_key(until_ms, repository, digest);
+    return key_of_names(
+        revision->repository,
+        bytes_slice(revision->holder, sizeof LEASE_REVISION - 1, revision->holder.size));
+}
+
+static struct table_key revision_key(const struct lease *revision, uint64_t time_ms)
+{
+    struct table_key key = revisions_prefix(revision);
+
+    table_key_add_uint(&key, time_ms);
+    table_key_add_digest(&key, &revision->digest);
+    return key;
+}
+
+static void lease_value_read(struct bytes value, struct lease *out)
+{
+    struct unpacker in;
+
+    unpack_start(&in, value);
+    unpack_array_of(&in, 3);
+    out->until_ms = unpack_uint(&in);
+    out->time_ms = unpack_uint(&in);
+    out->actor = unpack_string(&in, ACTOR_MAX);
+    record_check(&in, TABLE_LEASES);
+}
+
+void catalog_lease_put(struct catalog_txn *txn, const struct lease *lease)
+{
+    struct table_key key = lease_key(lease);
+    struct buffer value;
+
+    if (is_revision(lease)) {
+        struct table_key revision = revision_key(lease, lease->time_ms);
+
+        (void)catalog_lease_delete(txn, lease); /* Replaces an older revision. */
+        table_put(txn, TABLE_REVISIONS, table_key_view(&revision), BYTES_LITERAL("1"));
+    }
+    buffer_init(&value, 256);
+    pack_array(&value, 3);
+    pack_uint(&value, lease->until_ms);
+    pack_uint(&value, lease->time_ms);
+    pack_string(&value, lease->actor);
+    CHECK(buffer_status(&value) == OK);
+    table_put(txn, TABLE_LEASES, table_key_view(&key), buffer_view(&value));
+    buffer_release(&value);
+}
+
+enum error catalog_lease_delete(struct catalog_txn *txn, const struct lease *lease)
+{
+    struct table_key key = lease_key(lease);
     struct bytes value;
+    struct lease old;
 
-    return until_ms > 0 && table_get(txn, TABLE_LEASE_ENDS, table_key_view(&key), &value) == OK &&
-                   value.size > 0
-               ? number_read(TABLE_LEASE_ENDS, value)
-               : 0;
-}
-
-uint64_t lease_unnamed(struct catalog_txn *txn, struct bytes repository,
-                       const struct digest *digest)
-{
-    return unnamed_until(txn, repository, digest, catalog_lease_until(txn, repository, digest));
-}
-
-/* The new value for lease_unnamed(). Manifests may have leases too, but never count as unnamed. */
-static uint64_t unnamed_now(struct catalog_txn *txn, struct bytes repository,
-                            const struct digest *digest)
-{
-    struct blob_record blob;
-
-    return repository.size > 0 && catalog_level(txn) >= QUOTA_NAMED_LEVEL &&
-                   catalog_link(txn, repository, digest) == OK &&
-                   catalog_blob(txn, digest, &blob) == OK
-               ? blob.size
-               : 0;
-}
-
-void lease_end(struct catalog_txn *txn, struct bytes repository, const struct digest *digest)
-{
-    struct table_key key = key_of_name_digest(repository, digest);
-    uint64_t until_ms = catalog_lease_until(txn, repository, digest);
-    enum error error;
-
-    if (until_ms == 0) {
-        return;
+    if (table_get(txn, TABLE_LEASES, table_key_view(&key), &value) != OK) {
+        return ERROR_NOT_FOUND;
     }
-    usage_add_unnamed(txn, repository, -(int64_t)unnamed_until(txn, repository, digest, until_ms));
-    error = table_delete(txn, TABLE_LEASES, table_key_view(&key));
-    CHECK(error == OK);
-    key = end_key(until_ms, repository, digest);
-    error = table_delete(txn, TABLE_LEASE_ENDS, table_key_view(&key));
-    CHECK(error == OK);
+    if (is_revision(lease)) {
+        struct table_key revision;
+
+        lease_value_read(value, &old);
+        revision = revision_key(lease, old.time_ms);
+        (void)table_delete(txn, TABLE_REVISIONS, table_key_view(&revision));
+    }
+    return table_delete(txn, TABLE_LEASES, table_key_view(&key));
 }
 
-/* Grants one and a half times the promised lease, so that among many HEADs only one per half lease
- * has to write. */
-void lease_grant(struct catalog_txn *txn, struct bytes repository, const struct digest *digest,
-                 uint64_t time_ms)
+/* --- reading ---------------------------------------------------------------------------------- */
+
+/* The start of the keys of a manifest's leases, a repository's (digest NULL), or all (repository
+ * empty). */
+static struct table_key leases_prefix(struct bytes repository, const struct digest *digest)
 {
-    uint64_t until_ms = catalog_lease_until(txn, repository, digest);
-    uint64_t unnamed = unnamed_now(txn, repository, digest);
-    struct collection_setting setting;
-    struct table_key key;
+    struct table_key prefix = key_of_name(repository);
 
-    catalog_collection_setting(txn, &setting);
-    if (until_ms >= time_ms + setting.lease_ms &&
-        unnamed_until(txn, repository, digest, until_ms) == unnamed) {
-        return;
+    PRE(digest == NULL || repository.size > 0);
+    if (digest != NULL) {
+        table_key_add_digest(&prefix, digest);
     }
-    lease_end(txn, repository, digest);
-    until_ms = time_ms + setting.lease_ms + setting.lease_ms / 2;
-    key = key_of_name_digest(repository, digest);
-    number_put(txn, TABLE_LEASES, table_key_view(&key), until_ms);
-    key = end_key(until_ms, repository, digest);
-    if (unnamed > 0) {
-        number_put(txn, TABLE_LEASE_ENDS, table_key_view(&key), unnamed);
-        usage_add_unnamed(txn, repository, (int64_t)unnamed);
-    } else {
-        table_put(txn, TABLE_LEASE_ENDS, table_key_view(&key), BYTES_NONE);
-    }
+    table_key_add(&prefix, BYTES_NONE); /* The NUL after a part. */
+    return prefix;
 }
 
-bool lease_next(struct table_cursor *cursor, struct lease *out)
+static void lease_key_read(struct bytes key, struct lease *out)
 {
-    if (!table_cursor_next(cursor)) {
-        return false;
-    }
-    out->until_ms = key_take_number(&cursor->key);
-    out->repository = key_take_name(&cursor->key);
-    key_take_digest(&cursor->key, &out->digest);
-    return true;
+    out->repository = key_take_name(&key);
+    key_take_digest(&key, &out->digest);
+    out->holder = key;
 }
 
-bool lease_first_due(struct catalog_txn *txn, uint64_t now_ms, struct lease_due *out)
+void lease_record_unpack(struct bytes key, struct bytes value, struct lease *out)
+{
+    lease_key_read(key, out);
+    lease_value_read(value, out);
+}
+
+struct lease_walk lease_walk(struct catalog_txn *txn, struct bytes repository,
+                             const struct digest *digest, uint64_t now_ms)
+{
+    struct table_key prefix = leases_prefix(repository, digest);
+
+    return (struct lease_walk){table_cursor_under(txn, TABLE_LEASES, table_key_view(&prefix)),
+                               now_ms};
+}
+
+struct lease_walk lease_walk_after(struct catalog_txn *txn, struct bytes repository,
+                                   const struct lease *after, uint64_t now_ms)
+{
+    struct table_key prefix = leases_prefix(repository, NULL), last = {.size = 0};
+
+    if (after->repository.size > 0) {
+        last = lease_key(after);
+    }
+    return (struct lease_walk){
+        table_cursor_page(txn, TABLE_LEASES, table_key_view(&prefix), table_key_view(&last)),
+        now_ms};
+}
+
+bool lease_walk_next(struct lease_walk *walk, struct lease *out)
+{
+    while (table_cursor_next(&walk->cursor)) {
+        lease_record_unpack(walk->cursor.key, walk->cursor.value, out);
+        if (out->until_ms == 0 || out->until_ms > walk->now_ms) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void lease_walk_close(struct lease_walk *walk)
+{
+    table_cursor_close(&walk->cursor);
+}
+
+/* --- revisions of a tag ----------------------------------------------------------------------- */
+
+/* The number of revisions of the lease's tag, at most max; *oldest is the first. */
+static size_t revisions_count(struct catalog_txn *txn, const struct lease *revision, size_t max,
+                              struct digest *oldest)
+{
+    struct table_key prefix = revisions_prefix(revision);
+    size_t n = 0;
+
+    table_key_add(&prefix, BYTES_NONE); /* Its NUL. */
+    ROW_FOR_EACH (row, table_cursor_under(txn, TABLE_REVISIONS, table_key_view(&prefix))) {
+        if (n == 0) {
+            key_last_digest(row.key, prefix.size + KEY_NUMBER_SIZE, oldest);
+        }
+        if (++n == max) {
+            break;
+        }
+    }
+    return n;
+}
+
+void catalog_keep_revision(const struct command_context *context, struct bytes repository,
+                           struct bytes tag, const struct digest *digest, size_t keep)
+{
+    char holder[sizeof LEASE_REVISION + TAG_MAX_SIZE];
+    struct lease lease = {.repository = repository,
+                          .digest = *digest,
+                          .time_ms = context->stamp_ms,
+                          .actor = context->actor};
+    size_t n;
+
+    snprintf(holder, sizeof holder, LEASE_REVISION BYTES_FMT, BYTES_ARG(tag));
+    lease.holder = bytes_of_string(holder);
+    catalog_lease_put(context->txn, &lease);
+    /* Usually one is added and one removed; more are removed after `keep` was lowered. */
+    n = revisions_count(context->txn, &lease, SIZE_MAX, &lease.digest);
+    for (; n > keep; n--) {
+        (void)revisions_count(context->txn, &lease, 1, &lease.digest);
+        (void)catalog_lease_delete(context->txn, &lease);
+    }
+}
+
+void catalog_forget_revisions(struct catalog_txn *txn, struct bytes repository)
+{
+    struct table_key prefix = key_of_names(repository, BYTES_NONE), key;
+
+    while (
+        table_first_key(table_cursor_under(txn, TABLE_REVISIONS, table_key_view(&prefix)), &key)) {
+        struct bytes rest = bytes_slice(table_key_view(&key), prefix.size, key.size);
+        struct bytes tag = key_take_name(&rest);
+        char holder[sizeof LEASE_REVISION + TAG_MAX_SIZE];
+        struct lease lease = {.repository = repository};
+
+        snprintf(holder, sizeof holder, LEASE_REVISION BYTES_FMT, BYTES_ARG(tag));
+        lease.holder = bytes_of_string(holder);
+        key_last_digest(rest, KEY_NUMBER_SIZE, &lease.digest);
+        (void)table_delete(txn, TABLE_REVISIONS, table_key_view(&key));
+        (void)catalog_lease_delete(txn, &lease);
+    }
+}
+
+/* --- for the commands on manifests ------------------------------------------------------------ */
+
+bool lease_is_reserved(struct bytes holder)
+{
+    return bytes_starts_with(holder, BYTES_LITERAL(LEASE_PROMOTION)) ||
+           bytes_starts_with(holder, BYTES_LITERAL(LEASE_REVISION));
+}
+
+bool leases_check(const struct command_context *context, struct bytes repository,
+                  const struct digest *digest, struct outcome *outcome)
 {
     struct lease lease;
 
-    out->until_ms = UINT64_MAX;
-    LEASE_FOR_EACH (lease, txn) {
-        CHECK(lease.repository.size <= sizeof out->name);
-        memcpy(out->name, lease.repository.data, lease.repository.size);
-        out->name_size = lease.repository.size;
-        out->digest = lease.digest;
-        out->until_ms = lease.until_ms;
-        break;
+    LEASE_FOR_EACH (lease, context->txn, repository, digest, context->stamp_ms) {
+        if (!lease_is_reserved(lease.holder)) {
+            char text[DIGEST_TEXT_MAX];
+
+            digest_format(&lease.digest, text);
+            (void)outcome_fail(
+                outcome, ERROR_DENIED,
+                BYTES_FMT
+                " has a lease on the manifest %.19s: delete the lease first (caisson lease delete)",
+                BYTES_ARG(lease.holder), text);
+            return false;
+        }
     }
-    return out->until_ms <= now_ms;
+    return true;
 }
 
-/* --- uses ------------------------------------------------------------------------------------- */
-
-uint64_t catalog_uses(struct catalog_txn *txn, const struct digest *digest)
+/* Expired leases are removed too. */
+void leases_end(struct catalog_txn *txn, struct bytes repository, const struct digest *digest)
 {
-    struct table_key key = key_of_digest(digest);
+    struct table_key prefix = leases_prefix(repository, digest), first;
 
-    return number_get(txn, TABLE_USES, table_key_view(&key));
+    while (
+        table_first_key(table_cursor_under(txn, TABLE_LEASES, table_key_view(&prefix)), &first)) {
+        struct lease lease;
+        enum error error;
+
+        lease_key_read(table_key_view(&first), &lease);
+        error = catalog_lease_delete(txn, &lease);
+        CHECK(error == OK);
+    }
 }
 
-void content_ref(struct catalog_txn *txn, const struct digest *digest)
-{
-    struct table_key key = key_of_digest(digest);
+/* --- leases in the audit trail ---------------------------------------------------------------- */
 
-    number_put(txn, TABLE_USES, table_key_view(&key), catalog_uses(txn, digest) + 1);
+static uint64_t ends_of(const struct lease *lease)
+{
+    return lease->until_ms == 0 ? UINT64_MAX : lease->until_ms;
 }
 
-bool content_unref(struct catalog_txn *txn, const struct digest *digest)
+uint64_t catalog_lease_end(struct catalog_txn *txn, const struct lease *lease)
 {
-    struct table_key key = key_of_digest(digest);
-    uint64_t count = catalog_uses(txn, digest);
+    struct table_key key = lease_key(lease);
+    struct bytes value;
+    struct lease stored;
+
+    if (table_get(txn, TABLE_LEASES, table_key_view(&key), &value) != OK) {
+        return 0;
+    }
+    lease_value_read(value, &stored);
+    return ends_of(&stored);
+}
+
+static json_t *lease_json(const struct lease *lease)
+{
+    char until[CLOCK_TEXT_MAX];
+    json_t *json = json_object();
+
+    clock_format(lease->until_ms, until);
+    json_object_set_new(json, "holder",
+                        json_stringn((const char *)lease->holder.data, lease->holder.size));
+    json_object_set_new(json, "until", lease->until_ms == 0 ? json_null() : json_string(until));
+    return json;
+}
+
+/* Leases of running images are renewed all the time, so the trail only shows when one ends or is
+ * shortened. after: NULL if the lease ends. Call it before the change. */
+static void audit_lease(const struct command_context *context, const struct lease *lease,
+                        const struct lease *after)
+{
+    struct table_key key = lease_key(lease);
+    json_t *before_json, *after_json;
+    char digest[DIGEST_TEXT_MAX];
+    struct buffer object;
+    struct bytes value;
+    struct lease before = *lease;
+
+    if (catalog_level(context->txn) < LEVEL_PEOPLE ||
+        table_get(context->txn, TABLE_LEASES, table_key_view(&key), &value) != OK) {
+        return;
+    }
+    lease_value_read(value, &before);
+    if (after != NULL && ends_of(after) >= ends_of(&before)) {
+        return;
+    }
+    digest_format(&lease->digest, digest);
+    buffer_init(&object, NAME_MAX_SIZE + DIGEST_TEXT_MAX + 1);
+    buffer_print(&object, BYTES_FMT "@%s", BYTES_ARG(lease->repository), digest);
+    before_json = lease_json(&before);
+    after_json = after != NULL ? lease_json(after) : NULL;
+    audit_append_change(context, after != NULL ? "lease.changed" : "lease.removed",
+                        buffer_view(&object), before_json, after_json);
+    json_decref(before_json);
+    json_decref(after_json);
+    buffer_release(&object);
+}
+
+/* --- pin.put: [repository, digest, holder, until_ms]; pin.delete: the same -------------------- */
+
+/* From LEVEL_GUARANTEES on, a fifth member of pin.put says that it only extends. */
+static void lease_pack(struct buffer *out, const struct lease *lease, bool only_extends)
+{
+    pack_array(out, only_extends ? 5 : 4);
+    pack_string(out, lease->repository);
+    pack_digest(out, &lease->digest);
+    pack_string(out, lease->holder);
+    pack_uint(out, lease->until_ms);
+    if (only_extends) {
+        pack_bool(out, true);
+    }
+}
+
+/* only_extends NULL: the command cannot have that member. */
+static bool lease_unpack(struct unpacker *body, struct lease *out, bool *only_extends,
+                         struct outcome *outcome)
+{
+    struct unpacker ahead = *body;
+    bool has_fifth = only_extends != NULL && unpack_array(&ahead) == 5, is_valid;
+
+    unpack_array_of(body, has_fifth ? 5 : 4);
+    out->repository = unpack_string(body, NAME_MAX_SIZE);
+    unpack_digest(body, &out->digest);
+    out->holder = unpack_string(body, LEASE_HOLDER_MAX);
+    out->until_ms = unpack_uint(body);
+    if (has_fifth) {
+        *only_extends = unpack_bool(body);
+    }
+    if (!body_check(body, outcome)) {
+        return false;
+    }
+    is_valid = out->digest.algorithm != 0 && out->holder.size > 0 &&
+               !lease_is_reserved(out->holder);
+    for (size_t i = 0; i < out->holder.size; i++) {
+        is_valid = is_valid && out->holder.data[i] > ' ' && out->holder.data[i] < 127;
+    }
+    if (!is_valid) {
+        (void)outcome_fail(
+            outcome, ERROR_INVALID,
+            "a lease needs a digest and a holder: printable ASCII without spaces, that "
+            "does not begin with " LEASE_PROMOTION " or " LEASE_REVISION);
+    }
+    return is_valid && repository_check(out->repository, outcome);
+}
+
+void command_lease_put(struct buffer *out, const struct command_id *id, struct bytes actor,
+                       const struct lease *lease)
+{
+    command_begin(out, COMMAND_LEASE_PUT, id, actor);
+    lease_pack(out, lease, false);
+}
+
+void command_lease_extend(struct buffer *out, const struct command_id *id, struct bytes actor,
+                          const struct lease *lease)
+{
+    command_begin(out, COMMAND_LEASE_PUT, id, actor);
+    lease_pack(out, lease, true);
+}
+
+void apply_lease_put(const struct command_context *context, struct unpacker *body,
+                     struct outcome *outcome)
+{
+    struct manifest_record manifest;
+    struct lease lease = {.until_ms = 0};
+    bool can_extend = catalog_level(context->txn) >= LEVEL_GUARANTEES, only_extends = false;
     enum error error;
 
-    CHECK(count > 0);
-    if (count > 1) {
-        number_put(txn, TABLE_USES, table_key_view(&key), count - 1);
-        return false;
+    if (!lease_unpack(body, &lease, can_extend ? &only_extends : NULL, outcome)) {
+        return;
     }
-    error = table_delete(txn, TABLE_USES, table_key_view(&key));
-    CHECK(error == OK);
-    return true;
-}
-
-/* --- drops ------------------------------------------------------------------------------------ */
-
-static struct table_key drop_key(uint64_t time_ms, const struct digest *digest)
-{
-    struct table_key key;
-
-    table_key_init(&key);
-    table_key_add_uint(&key, time_ms);
-    table_key_add_digest(&key, digest);
-    return key;
-}
-
-void drop_note(struct catalog_txn *txn, const struct digest *digest, uint64_t time_ms)
-{
-    struct table_key key = key_of_digest(digest), order;
-    uint64_t before_ms = number_get(txn, TABLE_DROPS, table_key_view(&key));
-
-    if (before_ms > 0) {
-        enum error error;
-
-        order = drop_key(before_ms, digest);
-        error = table_delete(txn, TABLE_DROP_ORDER, table_key_view(&order));
-        CHECK(error == OK);
-    }
-    number_put(txn, TABLE_DROPS, table_key_view(&key), time_ms);
-    order = drop_key(time_ms, digest);
-    table_put(txn, TABLE_DROP_ORDER, table_key_view(&order), BYTES_NONE);
-}
-
-struct table_cursor drop_cursor(struct catalog_txn *txn, const struct drop *after)
-{
-    struct table_key key;
-
-    table_key_init(&key);
-    table_key_add_uint(&key, after->time_ms);
-    if (after->digest.algorithm != 0) {
-        table_key_add_digest(&key, &after->digest);
-    }
-    return table_cursor_after(txn, TABLE_DROP_ORDER, table_key_view(&key), 0);
-}
-
-bool drop_next(struct table_cursor *cursor, struct drop *out)
-{
-    if (!table_cursor_next(cursor)) {
-        return false;
-    }
-    out->time_ms = key_take_number(&cursor->key);
-    key_take_digest(&cursor->key, &out->digest);
-    return true;
-}
-
-static bool drop_first(struct catalog_txn *txn, struct drop *out)
-{
-    SCOPED_CURSOR(cursor) = table_cursor_under(txn, TABLE_DROP_ORDER, BYTES_NONE);
-
-    return drop_next(&cursor, out);
-}
-
-void drops_forget(struct catalog_txn *txn, uint64_t time_ms, size_t max)
-{
-    struct drop first;
-
-    for (; max > 0 && drop_first(txn, &first); max--) {
-        struct table_key key;
-        enum error error;
-
-        if (first.time_ms > time_ms || time_ms - first.time_ms < DROPS_KEPT_MS) {
-            return;
-        }
-        key = drop_key(first.time_ms, &first.digest);
-        error = table_delete(txn, TABLE_DROP_ORDER, table_key_view(&key));
-        CHECK(error == OK);
-        key = key_of_digest(&first.digest);
-        error = table_delete(txn, TABLE_DROPS, table_key_view(&key));
-        CHECK(error == OK);
-        number_put(txn, TABLE_META, DROPS_FORGOTTEN_KEY, first.time_ms);
+    error = catalog_manifest(context->txn, lease.repository, &lease.digest, &manifest);
+    if (error != OK) {
+        (void)outcome_fail(outcome, error, "repository " BYTES_FMT " has no such manifest",
+                           BYTES_ARG(lease.repository));
+    } else if (lease.until_ms != 0 && lease.until_ms <= context->stamp_ms) {
+        (void)outcome_fail(outcome, ERROR_INVALID, "the lease would already be expired");
+    } else if (!only_extends || ends_of(&lease) > catalog_lease_end(context->txn, &lease)) {
+        lease.time_ms = context->stamp_ms;
+        lease.actor = context->actor;
+        audit_lease(context, &lease, &lease);
+        catalog_lease_put(context->txn, &lease);
+        tag_expiries_lift(context->txn, lease.repository, &lease.digest);
     }
 }
 
-/* If the content's record is older than the claim, it was not dropped since. Otherwise the list of
- * drops decides, unless as_of_ms is older than the list. */
-bool claim_holds(struct catalog_txn *txn, const struct digest *digest, uint64_t as_of_ms)
+void command_lease_delete(struct buffer *out, const struct command_id *id, struct bytes actor,
+                          const struct lease *lease)
 {
-    struct table_key key = key_of_digest(digest);
-    struct blob_record blob;
-
-    if (catalog_blob(txn, digest, &blob) == OK && blob.generation <= as_of_ms) {
-        return true;
-    }
-    return number_get(txn, TABLE_META, DROPS_FORGOTTEN_KEY) <= as_of_ms &&
-           number_get(txn, TABLE_DROPS, table_key_view(&key)) <= as_of_ms;
+    command_begin(out, COMMAND_LEASE_DELETE, id, actor);
+    lease_pack(out, lease, false);
 }
 
-bool claim_check(struct catalog_txn *txn, const struct digest *digest, uint64_t as_of_ms,
-                 struct outcome *outcome)
+void apply_lease_delete(const struct command_context *context, struct unpacker *body,
+                        struct outcome *outcome)
 {
-    if (claim_holds(txn, digest, as_of_ms)) {
-        return true;
+    struct lease lease = {.until_ms = 0};
+
+    if (!lease_unpack(body, &lease, NULL, outcome)) {
+        return;
     }
-    (void)outcome_fail(outcome, ERROR_UNAVAILABLE,
-                       "garbage collection removed the content during the push: push it again");
-    return false;
+    audit_lease(context, &lease, NULL);
+    if (catalog_lease_delete(context->txn, &lease) != OK) {
+        (void)outcome_fail(outcome, ERROR_NOT_FOUND, BYTES_FMT " has no lease on it",
+                           BYTES_ARG(lease.holder));
+    }
 }

@@ -2,73 +2,68 @@
 #define STORE_CATALOG_CONTENT_LEASES_H
 
 #include "base/bytes.h"
-#include "base/digest.h"
 #include "base/error.h"
-#include "store/catalog/content/collection.h"
-#include "store/catalog/name.h"
 #include "store/catalog/table.h"
+#include "store/catalog/untagged_lifetime.h"
 
-/* Leases, uses and drops: the records that decide whether content may be collected. Private to
- * store/; store/catalog/content/collection.h has the overview.
- *
- * A link stays while a manifest of its repository names the blob. Otherwise its lease runs: from
- * the push, the mount, the deletion of the last such manifest, or a renewal. Content that no
- * repository uses has its own lease, under the empty name. */
+/* Leases keep a manifest in its repository even without a tag (struct lease:
+ * store/catalog/untagged_lifetime.h). */
 
+struct command_context;
+struct command_id;
+struct digest;
 struct outcome;
 
-/* Begin or renew the lease of a repository's content (repository empty: of the content itself).
- * Writes nothing while the lease is long enough. */
-void lease_grant(struct catalog_txn *txn, struct bytes repository, const struct digest *digest,
-                 uint64_t time_ms);
-/* End the lease, because something else keeps the content, or it is gone. */
-void lease_end(struct catalog_txn *txn, struct bytes repository, const struct digest *digest);
-/* The bytes of a leased blob that count as unnamed (store/catalog/content/quota.h). */
-uint64_t lease_unnamed(struct catalog_txn *txn, struct bytes repository,
-                       const struct digest *digest);
-/* The lease that ends first, if it does by now_ms. */
-struct lease_due {
-    uint8_t name[NAME_MAX_SIZE];
-    size_t name_size;
-    struct digest digest;
-    uint64_t until_ms;
+/* The leases that are live at now_ms: of one manifest, of a repository (digest NULL), or all
+ * (repository empty). */
+#define LEASE_FOR_EACH(lease, txn, repository, digest, now_ms)                                     \
+    WALK_FOR_EACH (lease, lease_walk, lease_walk(txn, repository, digest, now_ms))
+/* Those of a repository, or all, after this lease; its repository empty: from the start. */
+#define LEASE_FOR_EACH_AFTER(lease, txn, repository, after, now_ms)                                \
+    WALK_FOR_EACH (lease, lease_walk, lease_walk_after(txn, repository, after, now_ms))
+struct lease_walk {
+    /* Private. */
+    struct table_cursor cursor;
+    uint64_t now_ms;
 };
-bool lease_first_due(struct catalog_txn *txn, uint64_t now_ms, struct lease_due *out);
+struct lease_walk lease_walk(struct catalog_txn *txn, struct bytes repository,
+                             const struct digest *digest, uint64_t now_ms);
+struct lease_walk lease_walk_after(struct catalog_txn *txn, struct bytes repository,
+                                   const struct lease *after, uint64_t now_ms);
+bool lease_walk_next(struct lease_walk *walk, struct lease *out);
+void lease_walk_close(struct lease_walk *walk);
+/* The end of the lease with this repository, digest and holder, which may be past. UINT64_MAX: it
+ * has none; 0: there is no such lease. */
+uint64_t catalog_lease_end(struct catalog_txn *txn, const struct lease *lease);
+/* Is this a holder that only the registry itself uses, for a promotion or a revision? */
+bool lease_is_reserved(struct bytes holder);
+/* Read a record of TABLE_LEASES; out borrows from it. */
+void lease_record_unpack(struct bytes key, struct bytes value, struct lease *out);
 
-/* Change catalog_uses() by one. content_unref() returns true for the last use: unless the caller
- * drops the content too, it must then begin the content's own lease (lease_grant()). */
-void content_ref(struct catalog_txn *txn, const struct digest *digest);
-bool content_unref(struct catalog_txn *txn, const struct digest *digest) MUST_USE;
+/* For promotion/, inside its own apply: add a lease, even on a manifest that does not exist. */
+void catalog_lease_put(struct catalog_txn *txn, const struct lease *lease);
+/* Remove a lease. ERROR_NOT_FOUND: there was none. */
+enum error catalog_lease_delete(struct catalog_txn *txn, const struct lease *lease);
+/* A tag moves away from a manifest: lease it as one of the tag's last `keep` revisions, so that a
+ * rollback is possible. */
+void catalog_keep_revision(const struct command_context *context, struct bytes repository,
+                           struct bytes tag, const struct digest *digest, size_t keep);
+/* Remove all those leases of a repository. */
+void catalog_forget_revisions(struct catalog_txn *txn, struct bytes repository);
 
-/* The time of the current command. */
-uint64_t command_time(const struct catalog_txn *txn);
+void command_lease_put(struct buffer *out, const struct command_id *id, struct bytes actor,
+                       const struct lease *lease);
+/* The same, but a lease that ends later stays as it is. Needs LEVEL_GUARANTEES. */
+void command_lease_extend(struct buffer *out, const struct command_id *id, struct bytes actor,
+                          const struct lease *lease);
+void command_lease_delete(struct buffer *out, const struct command_id *id, struct bytes actor,
+                          const struct lease *lease);
 
-/* List the content as dropped at this time, for claim_holds() and for nodes with files of it. */
-void drop_note(struct catalog_txn *txn, const struct digest *digest, uint64_t time_ms);
-/* Remove at most max drops that are older than DROPS_KEPT_MS from the list. */
-void drops_forget(struct catalog_txn *txn, uint64_t time_ms, size_t max);
-
-/* Is a claim to hold the content as of as_of_ms still valid? claim_check() fails the outcome
- * (ERROR_UNAVAILABLE) if the content was dropped since, or if that time is too old to tell. */
-bool claim_check(struct catalog_txn *txn, const struct digest *digest, uint64_t as_of_ms,
-                 struct outcome *outcome);
-bool claim_holds(struct catalog_txn *txn, const struct digest *digest, uint64_t as_of_ms);
-
-/* The end of the lease of a repository's content (repository empty: of the content itself); 0:
- * none. */
-uint64_t catalog_lease_until(struct catalog_txn *txn, struct bytes repository,
-                             const struct digest *digest);
-/* The number of repositories that link the content or have it as a manifest. */
-uint64_t catalog_uses(struct catalog_txn *txn, const struct digest *digest);
-
-/* All leases, by their end. */
-#define LEASE_FOR_EACH(lease, txn)                                                                 \
-    RECORD_FOR_EACH (lease, table_cursor_under(txn, TABLE_LEASE_ENDS, BYTES_NONE), lease_next)
-bool lease_next(struct table_cursor *cursor, struct lease *out);
-
-/* Drops after a time and digest (algorithm 0: all of that time too), oldest first. */
-#define DROP_FOR_EACH(drop, txn, after) RECORD_FOR_EACH (drop, drop_cursor(txn, after), drop_next)
-struct table_cursor drop_cursor(struct catalog_txn *txn, const struct drop *after);
-bool drop_next(struct table_cursor *cursor, struct drop *out);
+/* Fails the outcome if a live lease protects the manifest (digest NULL: any of the repository) from
+ * deletion; leases of promotions and revisions do not. */
+bool leases_check(const struct command_context *context, struct bytes repository,
+                  const struct digest *digest, struct outcome *outcome);
+/* The manifest is gone: remove its leases. */
+void leases_end(struct catalog_txn *txn, struct bytes repository, const struct digest *digest);
 
 #endif

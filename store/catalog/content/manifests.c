@@ -13,10 +13,10 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/content.h"
+#include "store/catalog/content/grace.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/image_depth.h"
 #include "store/catalog/content/leases.h"
-#include "store/catalog/content/pins.h"
 #include "store/catalog/content/pulls.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/tags.h"
@@ -304,7 +304,8 @@ static void manifest_add(struct catalog_txn *txn, struct bytes repository,
     }
 }
 
-/* Remove it from the repository and all counts; the caller handles its tags, pins and lease. */
+/* Remove it from the repository and all counts; the caller handles its tags, leases and grace
+ * period. */
 static void manifest_take_out(struct catalog_txn *txn, struct bytes repository,
                               const struct digest *digest)
 {
@@ -328,7 +329,7 @@ static void manifest_take_out(struct catalog_txn *txn, struct bytes repository,
     copies_user_remove(txn, repository, digest);
     untagged_end(txn, repository, digest);
     if (content_unref(txn, digest)) {
-        lease_grant(txn, BYTES_NONE, digest, command_time(txn));
+        grace_grant(txn, BYTES_NONE, digest, command_stamp(txn));
     }
 }
 
@@ -336,11 +337,12 @@ void manifest_remove(struct catalog_txn *txn, struct bytes repository, const str
 {
     manifest_take_out(txn, repository, digest);
     pull_forget(txn, repository, digest);
-    pins_end(txn, repository, digest);
-    lease_end(txn, repository, digest);
+    leases_end(txn, repository, digest);
+    grace_end(txn, repository, digest);
     if (catalog_link(txn, repository, digest) == OK &&
         reference_count(txn, repository, digest) == 0) {
-        lease_grant(txn, repository, digest, command_time(txn)); /* It was also pushed as a blob. */
+        grace_grant(txn, repository, digest,
+                    command_stamp(txn)); /* It was also pushed as a blob. */
     }
     repository_end(txn, repository);
 }
@@ -356,8 +358,8 @@ void manifest_make(struct catalog_txn *txn, struct bytes repository, const struc
             untagged_renew(txn, repository, digest);
             return;
         }
-        /* The same bytes with another media type: their meaning changes here, but tags, pins and
-         * lease stay. */
+        /* The same bytes with another media type: their meaning changes here, but tags, leases and
+         * grace period stay. */
         manifest_take_out(txn, repository, digest);
         is_tagged = catalog_count_tags(txn, repository, digest, 1) > 0;
     }
@@ -412,7 +414,7 @@ void catalog_force_manifest(struct catalog_txn *txn, struct bytes repository,
         return;
     }
     facts_own(&facts, &memory);
-    manifest_make(txn, repository, digest, &facts, context->time_ms);
+    manifest_make(txn, repository, digest, &facts, context->stamp_ms);
     buffer_release(&memory);
 }
 
@@ -433,7 +435,7 @@ bool catalog_force_put(const struct command_context *context, struct bytes repos
     blob_register(context->txn, &made->digest, made->facts.size,
                   placement_slot_of_digest(&made->digest),
                   &(struct claim){made->holders, made->n_holders, made->as_of_ms, BYTES_NONE},
-                  context->time_ms);
+                  context->stamp_ms);
     return manifest_admit(context, repository, &made->digest, &made->facts, outcome);
 }
 

@@ -165,7 +165,7 @@ void apply_remote_used(const struct command_context *context, struct unpacker *b
 
     unpack_array_of(body, 2);
     pulled_ms = unpack_uint(body);
-    pulled_ms = pulled_ms < context->time_ms ? pulled_ms : context->time_ms;
+    pulled_ms = pulled_ms < context->stamp_ms ? pulled_ms : context->stamp_ms;
     n = unpack_array(body);
     for (size_t i = 0; i < n && i < REMOTE_USED_MAX && unpack_status(body) == OK; i++) {
         struct content_name name;

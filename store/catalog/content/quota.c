@@ -1,8 +1,8 @@
 /* Usage and quotas.
  *   TABLE_USAGE   repository -> [bytes, tags, unnamed]; absent if all are 0
  *   TABLE_QUOTAS  pattern -> [max bytes, max tags, bytes, tags, unnamed]
- * unnamed: the bytes of blobs that no manifest names, counted by their leases
- * (store/catalog/content/leases.c). It is absent for 0, as always before QUOTA_NAMED_LEVEL. Each
+ * unnamed: the bytes of blobs that no manifest names, counted by their grace periods
+ * (store/catalog/content/grace.c). It is absent for 0, as always before QUOTA_NAMED_LEVEL. Each
  * quota is stored with its total usage, so that a push costs one step per matching quota however
  * many repositories there are; only setting a quota walks them. From QUOTA_NAMED_LEVEL on, struct
  * catalog sums the changes of a command for each repository (control thread only), and the tables

@@ -20,7 +20,7 @@ struct outcome;
 struct quota_breach;
 
 /* From this feature level on, unnamed blobs do not count. One that was pushed earlier counts until
- * its lease ends or is renewed. */
+ * its grace period ends or is renewed. */
 #define QUOTA_NAMED_LEVEL 3u
 
 #define QUOTA_NONE UINT64_MAX

@@ -173,7 +173,7 @@ void apply_read_only_put(const struct command_context *context, struct unpacker 
     pack_array(&value, 3);
     pack_string(&value, text);
     pack_string(&value, context->actor);
-    pack_uint(&value, context->time_ms);
+    pack_uint(&value, context->stamp_ms);
     CHECK(buffer_status(&value) == OK);
     table_put(context->txn, TABLE_READ_ONLY, table_key_view(&key), buffer_view(&value));
     buffer_release(&value);

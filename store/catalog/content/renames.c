@@ -16,10 +16,10 @@
 #include "store/catalog/content/caches.h"
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/deleted.h"
+#include "store/catalog/content/grace.h"
 #include "store/catalog/content/history_move.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/newest.h"
-#include "store/catalog/content/pins.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/repository_record.h"
 #include "store/catalog/content/rules.h"
@@ -66,7 +66,7 @@ static void alias_store(struct catalog_txn *txn, const struct alias *alias)
 bool alias_has_ended(struct catalog_txn *txn, const struct alias *alias)
 {
     /* Use the command's own time, because the stored time of the last one differs between nodes. */
-    return alias->until_ms <= (txn->is_write ? command_time(txn) : catalog_log_time(txn));
+    return alias->until_ms <= (txn->is_write ? command_stamp(txn) : catalog_last_stamp(txn));
 }
 
 static bool counts(struct catalog_txn *txn, const struct alias *alias)
@@ -114,7 +114,7 @@ static void aliases_follow(const struct command_context *context, struct bytes f
 
         CHECK(error == OK);
         alias_unpack(table_key_view(&name), value, &alias);
-        if (alias.until_ms <= context->time_ms) {
+        if (alias.until_ms <= context->stamp_ms) {
             (void)table_delete(txn, TABLE_ALIASES, alias.name);
         } else if (bytes_equal(alias.repository, from)) {
             alias.repository = to;
@@ -141,10 +141,10 @@ static const struct moved {
     {TABLE_REFERENCE_COUNTS, TABLE_META},
     {TABLE_TAGS_BY_DIGEST, TABLE_META},
     {TABLE_UNTAGGED, TABLE_META},
-    {TABLE_PINS, TABLE_META},
+    {TABLE_LEASES, TABLE_META},
     {TABLE_REVISIONS, TABLE_META},
     {TABLE_TAG_ORDER, TABLE_META},
-    {TABLE_LEASES, TABLE_LEASE_ENDS},
+    {TABLE_GRACE_PERIODS, TABLE_GRACE_ENDS},
     {TABLE_PULLS, TABLE_CACHE_ORDER},
     {TABLE_TAG_PUSHES, TABLE_META},
     {TABLE_RETIRED, TABLE_META},
@@ -281,14 +281,14 @@ static void repository_rename(const struct command_context *context, struct byte
     enum error error = catalog_repository(txn, from, &record);
 
     CHECK(error == OK);
-    owners_see_end(txn, from, context->time_ms);
-    owners_see_begin(txn, to, context->time_ms);
+    owners_see_end(txn, from, context->stamp_ms);
+    owners_see_begin(txn, to, context->stamp_ms);
     error = table_delete(txn, TABLE_REPOSITORIES, from);
     CHECK(error == OK);
     repository_store(txn, to, &record);
     repository_pulls_move(txn, from, to);
     if (!catalog_same_stage(txn, from, to)) {
-        repository_enter(txn, to, context->time_ms);
+        repository_enter(txn, to, context->stamp_ms);
     }
 }
 
@@ -338,10 +338,10 @@ static bool holds_are(struct catalog_txn *txn, const struct digest *expected,
 
 static bool has_open_promotion(const struct command_context *context, struct bytes repository)
 {
-    struct pin pin;
+    struct lease lease;
 
-    PIN_FOR_EACH (pin, context->txn, repository, NULL, context->time_ms) {
-        if (bytes_starts_with(pin.holder, BYTES_LITERAL(PIN_PROMOTION))) {
+    LEASE_FOR_EACH (lease, context->txn, repository, NULL, context->stamp_ms) {
+        if (bytes_starts_with(lease.holder, BYTES_LITERAL(LEASE_PROMOTION))) {
             return true;
         }
     }
@@ -467,9 +467,9 @@ void apply_repository_rename(const struct command_context *context, struct unpac
     newest_rename(context->txn, from, to);
     users_rename(context->txn, from, to);
     if (alias_ms > 0) {
-        alias_store(context->txn, &(struct alias){from, to, context->time_ms + alias_ms});
+        alias_store(context->txn, &(struct alias){from, to, context->stamp_ms + alias_ms});
     }
-    audit_rename(context, from, to, alias_ms > 0 ? context->time_ms + alias_ms : 0);
+    audit_rename(context, from, to, alias_ms > 0 ? context->stamp_ms + alias_ms : 0);
 }
 
 /* --- alias.delete: [name] --------------------------------------------------------------------- */

@@ -69,7 +69,7 @@ enum error tag_retire(const struct command_context *context, struct bytes reposi
     error = tag_clear(context, repository, tag);
     CHECK(error == OK);
     retire(context->txn, repository, &digest,
-           context->time_ms + (undo_ms > setting.lease_ms ? undo_ms : setting.lease_ms));
+           context->stamp_ms + (undo_ms > setting.grace_ms ? undo_ms : setting.grace_ms));
     return OK;
 }
 
@@ -138,7 +138,7 @@ void retired_remove(const struct command_context *context, struct bytes reposito
 
         memcpy(&relative, relatives.data + at, sizeof relative);
         if (reference_count(txn, repository, &relative) == 0) {
-            retire(txn, repository, &relative, context->time_ms);
+            retire(txn, repository, &relative, context->stamp_ms);
         }
     }
     buffer_release(&relatives);

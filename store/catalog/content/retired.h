@@ -24,7 +24,7 @@ bool retired_exist(struct catalog_txn *txn);
 /* --- for apply functions ---------------------------------------------------------------------- */
 
 /* Remove the tag; if it was the manifest's last one, retire the manifest for undo_ms, but at least
- * for a lease. ERROR_MANIFEST_UNKNOWN: there is no such tag. */
+ * for a grace period. ERROR_MANIFEST_UNKNOWN: there is no such tag. */
 enum error tag_retire(const struct command_context *context, struct bytes repository,
                       struct bytes tag, uint64_t undo_ms) MUST_USE;
 /* The manifest has a tag again, or is gone. */

@@ -9,7 +9,7 @@
 #include "base/memory.h"
 #include "base/pack.h"
 #include "store/catalog/content/caches.h"
-#include "store/catalog/content/leases.h"
+#include "store/catalog/content/grace.h"
 #include "store/catalog/content/repository_record.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/keys.h"
@@ -167,7 +167,7 @@ static void note_arrivals(struct catalog_txn *txn, const struct stage_rule *rule
     }
     write_rules_release(&rules);
     for (struct bytes rest = buffer_view(&names); rest.size > 0;) {
-        repository_enter(txn, key_take_name(&rest), command_time(txn));
+        repository_enter(txn, key_take_name(&rest), command_stamp(txn));
     }
     buffer_release(&names);
 }

@@ -23,7 +23,7 @@ struct tag_date tag_date_unpack(struct unpacker *in)
 struct tag_date tag_date_settle(const struct command_context *context, struct tag_date date,
                                 bool is_moved)
 {
-    if (date.ms == 0 || date.ms >= context->time_ms ||
+    if (date.ms == 0 || date.ms >= context->stamp_ms ||
         catalog_level(context->txn) < LEVEL_GUARANTEES) {
         return TAG_DATE_NONE;
     }

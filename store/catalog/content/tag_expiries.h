@@ -10,7 +10,7 @@
 
 /* Expiring tags. The end belongs to the tag and its image: it is removed when the tag moves, when
  * the image is promoted, or when somebody takes a lease on it. tags.sweep
- * (promotion/retention/sweep.h) removes expired tags. */
+ * (promotion/retention/batch.h) removes expired tags. */
 
 struct command_id;
 struct digest;

@@ -77,7 +77,7 @@ static void tag_put(const struct command_context *context, const struct table_ke
     pack_array(&value, date.ms > 0 ? 6 : 4);
     pack_digest(&value, digest);
     pack_uint(&value, context->index);
-    pack_uint(&value, context->time_ms);
+    pack_uint(&value, context->stamp_ms);
     pack_string(&value, context->actor);
     tag_date_pack(&value, date);
     CHECK(buffer_status(&value) == OK);
@@ -131,8 +131,8 @@ void tag_push_note(const struct command_context *context, struct bytes repositor
 
     if (catalog_level(context->txn) >= LEVEL_OPERATIONS &&
         catalog_tag(context->txn, repository, tag, &record) == OK &&
-        record.time_ms != context->time_ms) {
-        number_put(context->txn, TABLE_TAG_PUSHES, table_key_view(&key), context->time_ms);
+        record.time_ms != context->stamp_ms) {
+        number_put(context->txn, TABLE_TAG_PUSHES, table_key_view(&key), context->stamp_ms);
     }
 }
 
@@ -197,7 +197,7 @@ static void interval_open(const struct command_context *context, struct bytes re
 {
     struct tag_interval interval = {.digest = *digest,
                                     .from_index = context->index,
-                                    .from_ms = context->time_ms,
+                                    .from_ms = context->stamp_ms,
                                     .from_actor = context->actor,
                                     .from_promotion = context->promotion,
                                     .to_actor = BYTES_LITERAL(""),
@@ -219,7 +219,7 @@ static void interval_close(const struct command_context *context, struct bytes r
     interval_unpack(value, &interval);
     CHECK(interval.to_index == 0);
     interval.to_index = context->index;
-    interval.to_ms = context->time_ms;
+    interval.to_ms = context->stamp_ms;
     interval.to_actor = context->actor;
     interval.to_promotion = context->promotion;
     if (date.ms != record->time_ms && catalog_level(context->txn) >= LEVEL_GUARANTEES) {
@@ -239,10 +239,10 @@ void tag_forget_previous(const struct command_context *context, struct bytes rep
     INTERVAL_FOR_EACH_BACK (interval, context->txn, repository, tag, 3) {
         last[n++] = interval;
     }
-    PRE(n >= 2 && last[1].to_ms == context->time_ms);
+    PRE(n >= 2 && last[1].to_ms == context->stamp_ms);
     if (n == 3 && last[2].to_ms == last[1].from_ms) {
         last[2].to_index = context->index;
-        last[2].to_ms = context->time_ms;
+        last[2].to_ms = context->stamp_ms;
         interval_put(context->txn, repository, tag, &last[2]);
     }
     key = interval_key(repository, tag, last[1].from_ms);
@@ -350,13 +350,13 @@ void tag_set_dated(const struct command_context *context, struct bytes repositor
     key = by_digest_key(repository, digest, tag);
     table_put(context->txn, TABLE_TAGS_BY_DIGEST, table_key_view(&key), BYTES_NONE);
     untagged_end(context->txn, repository, digest);
-    newest_add(context->txn, repository, tag, date.ms > 0 ? date.ms : context->time_ms);
+    newest_add(context->txn, repository, tag, date.ms > 0 ? date.ms : context->stamp_ms);
     interval_open(context, repository, tag, digest);
     if (is_event(context->txn, repository, tag)) {
         event_log_add_tag(context, repository, tag, digest, is_moved ? &old.digest : NULL);
     }
     if (date.ms > 0) {
-        repository_note_date(context->txn, repository, context->time_ms);
+        repository_note_date(context->txn, repository, context->stamp_ms);
     }
 }
 
@@ -365,14 +365,14 @@ void tag_give_date(const struct command_context *context, struct bytes repositor
 {
     const struct command_context then = {.txn = context->txn,
                                          .index = record->index,
-                                         .time_ms = record->time_ms,
+                                         .stamp_ms = record->time_ms,
                                          .actor = record->actor};
     struct table_key key = key_of_names(repository, tag);
 
     tag_put(&then, &key, &record->digest, (struct tag_date){.ms = date_ms});
     newest_remove(context->txn, repository, tag, record->time_ms);
     newest_add(context->txn, repository, tag, date_ms);
-    repository_note_date(context->txn, repository, context->time_ms);
+    repository_note_date(context->txn, repository, context->stamp_ms);
 }
 
 enum error tag_clear(const struct command_context *context, struct bytes repository,

@@ -23,7 +23,7 @@ struct tag_record {
 uint64_t tag_order_ms(const struct tag_record *record);
 
 /* One interval of a tag's history, in which it pointed at one digest. Old ones may be cut
- * (promotion/retention/cut.h); those of remotes always are (store/catalog/cached/history.h). */
+ * (promotion/retention/prune.h); those of remotes always are (store/catalog/cached/history.h). */
 struct tag_interval {
     struct bytes tag;
     struct digest digest;

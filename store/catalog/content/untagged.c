@@ -14,9 +14,9 @@
 #include "store/catalog/content/collection.h"
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/deleted.h"
+#include "store/catalog/content/grace.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/content/pins.h"
 #include "store/catalog/content/retired.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/name.h"
@@ -32,7 +32,7 @@ void untagged_begin(struct catalog_txn *txn, struct bytes repository, const stru
 {
     struct table_key key = key_of_name_digest(repository, digest);
 
-    number_put(txn, TABLE_UNTAGGED, table_key_view(&key), command_time(txn));
+    number_put(txn, TABLE_UNTAGGED, table_key_view(&key), command_stamp(txn));
 }
 
 void untagged_end(struct catalog_txn *txn, struct bytes repository, const struct digest *digest)
@@ -97,7 +97,8 @@ bool untagged_lifetime_next(struct table_cursor *cursor, struct bytes *glob, uin
 
 /* How long an untagged manifest stays in the repository; 0: for ever. The longest matching pattern
  * decides (the first bytewise among equally long ones), or else the cluster's setting. At least one
- * lease, because the client that pushed it may still be pushing the index that will name it. */
+ * grace period, because the client that pushed it may still be pushing the index that will name it.
+ */
 static uint64_t untagged_kept(struct catalog_txn *txn, struct bytes repository)
 {
     struct collection_setting setting;
@@ -112,7 +113,7 @@ static uint64_t untagged_kept(struct catalog_txn *txn, struct bytes repository)
         }
     }
     catalog_collection_setting(txn, &setting);
-    return kept_ms != 0 && kept_ms < setting.lease_ms ? setting.lease_ms : kept_ms;
+    return kept_ms != 0 && kept_ms < setting.grace_ms ? setting.grace_ms : kept_ms;
 }
 
 bool catalog_has_untagged_lifetime(struct catalog_txn *txn)
@@ -135,7 +136,7 @@ struct keep_verdict catalog_keep_verdict(struct catalog_txn *txn, struct bytes r
 {
     uint64_t since_ms = untagged_since(txn, repository, digest), until_ms, kept_ms, retired_ms;
     struct manifest_record manifest, subject;
-    struct pin pin;
+    struct lease lease;
 
     if (remote_of_repository(txn, repository, NULL)) {
         return (struct keep_verdict){KEEP_REASON_REMOTE, 0};
@@ -151,12 +152,12 @@ struct keep_verdict catalog_keep_verdict(struct catalog_txn *txn, struct bytes r
         catalog_manifest(txn, repository, &manifest.subject, &subject) == OK) {
         return (struct keep_verdict){KEEP_REASON_SUBJECT, 0};
     }
-    PIN_FOR_EACH (pin, txn, repository, digest, now_ms) {
-        return (struct keep_verdict){KEEP_REASON_PIN, pin.until_ms};
+    LEASE_FOR_EACH (lease, txn, repository, digest, now_ms) {
+        return (struct keep_verdict){KEEP_REASON_LEASE, lease.until_ms};
     }
-    until_ms = catalog_lease_until(txn, repository, digest);
+    until_ms = catalog_grace_until(txn, repository, digest);
     if (until_ms > now_ms) {
-        return (struct keep_verdict){KEEP_REASON_LEASE, until_ms};
+        return (struct keep_verdict){KEEP_REASON_GRACE, until_ms};
     }
     kept_ms = untagged_kept(txn, repository);
     until_ms = kept_ms == 0 ? 0 : since_ms + kept_ms;

@@ -13,7 +13,7 @@
 #include "store/catalog/access/trust.h"
 #include "store/catalog/audit/changes/records.h"
 #include "store/catalog/command.h"
-#include "store/catalog/content/pins.h"
+#include "store/catalog/content/leases.h"
 #include "store/catalog/difference/part.h"
 #include "store/catalog/table.h"
 #include "store/catalog/undo.h"
@@ -370,23 +370,23 @@ static void show_gc(struct shown *out, struct bytes key, struct bytes value, str
     }
 }
 
-/* Pins of promotions and of earlier revisions are no leases. */
+/* The leases of promotions and of earlier revisions are not shown. */
 static void show_lease(struct shown *out, struct bytes key, struct bytes value, struct bytes other)
 {
     char digest[DIGEST_TEXT_MAX], until[CLOCK_TEXT_MAX] = "it is deleted";
-    struct pin pin;
+    struct lease lease;
 
     (void)other;
-    pin_record_unpack(key, value, &pin);
-    if (bytes_starts_with(pin.holder, BYTES_LITERAL(PIN_PROMOTION)) ||
-        bytes_starts_with(pin.holder, BYTES_LITERAL(PIN_REVISION))) {
+    lease_record_unpack(key, value, &lease);
+    if (bytes_starts_with(lease.holder, BYTES_LITERAL(LEASE_PROMOTION)) ||
+        bytes_starts_with(lease.holder, BYTES_LITERAL(LEASE_REVISION))) {
         return;
     }
-    digest_format(&pin.digest, digest);
-    buffer_print(&out->object, BYTES_FMT "@%s for " BYTES_FMT, BYTES_ARG(pin.repository), digest,
-                 BYTES_ARG(pin.holder));
-    if (pin.until_ms != 0) {
-        clock_format(pin.until_ms, until);
+    digest_format(&lease.digest, digest);
+    buffer_print(&out->object, BYTES_FMT "@%s for " BYTES_FMT, BYTES_ARG(lease.repository), digest,
+                 BYTES_ARG(lease.holder));
+    if (lease.until_ms != 0) {
+        clock_format(lease.until_ms, until);
     }
     out->fields = json_pack("{s:s}", "until", until);
 }
@@ -431,7 +431,7 @@ static const struct noun {
     [TABLE_REPOSITORY_MANIFESTS] = {"image", refine_image, .is_in_repository = true},
     [TABLE_TAGS] = {"tag", .is_in_repository = true},
     [TABLE_TAG_ENDS] = {"tag", refine_tag_end, .is_in_repository = true},
-    [TABLE_PINS] = {"lease", .is_in_repository = true, .show = show_lease},
+    [TABLE_LEASES] = {"lease", .is_in_repository = true, .show = show_lease},
 };
 
 bool record_part(const struct command_context *context, enum command_kind command,

@@ -137,7 +137,7 @@ void event_log_add_tag(const struct command_context *context, struct bytes repos
     }
     buffer_init(&record, RECORD_MAX);
     pack_array(&record, TAG_FIELDS);
-    pack_uint(&record, context->time_ms);
+    pack_uint(&record, context->stamp_ms);
     pack_string(&record, repository);
     pack_string(&record, tag);
     pack_string(&record, context->actor);
@@ -156,7 +156,7 @@ void event_log_add_audit(const struct command_context *context, uint64_t audit, 
     }
     buffer_init(&record, RECORD_MAX);
     pack_array(&record, AUDIT_FIELDS);
-    pack_uint(&record, context->time_ms);
+    pack_uint(&record, context->stamp_ms);
     pack_uint(&record, audit);
     pack_text(&record, action);
     append(context->txn, &record);

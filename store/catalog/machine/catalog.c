@@ -42,6 +42,7 @@
 #include "store/catalog/origins.h"
 #include "store/catalog/repositories/resolution.h"
 #include "store/catalog/scans/scans.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 #include "store/catalog/table_file.h"
 #include "store/catalog/undo.h"
@@ -366,7 +367,7 @@ static bool auth_context_allows(struct command_context *context, struct bytes pa
         return true;
     }
     outcome->error = auth_context_unpack(packed, &auth) == OK
-                         ? auth_context_check(context->txn, &auth, context->time_ms, &outcome->why)
+                         ? auth_context_check(context->txn, &auth, context->stamp_ms, &outcome->why)
                          : fail(&outcome->why, ERROR_INVALID,
                                 "cannot decode the authentication context of the command");
     if (outcome->error == OK) {
@@ -393,8 +394,9 @@ static struct command_context try_row(struct catalog_txn *txn, const struct enve
                                       .origin = envelope->origin};
     struct unpacker body;
 
-    state->time_ms = entry->time_ms > state->time_ms ? entry->time_ms : state->time_ms + 1;
-    context.time_ms = state->time_ms;
+    state->stamp_ms = stamp_next(txn, state->stamp_ms, entry->time_ms);
+    context.stamp_ms = state->stamp_ms;
+    context.now_ms = catalog_level(txn) >= LEVEL_RELEASES ? entry->time_ms : state->stamp_ms;
     unpack_start(&body, envelope->body);
     undo_begin(&txn->catalog->undo);
     quota_forget(txn->catalog);
@@ -479,7 +481,7 @@ static void store_state(struct catalog_txn *txn)
     pack_array(&value, 4);
     pack_uint(&value, state->index);
     pack_uint(&value, state->term);
-    pack_uint(&value, state->time_ms);
+    pack_uint(&value, state->stamp_ms);
     pack_uint(&value, state->next_sequence);
     CHECK(buffer_status(&value) == OK);
     table_put(txn, TABLE_META, STATE_KEY, buffer_view(&value));

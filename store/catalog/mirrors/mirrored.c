@@ -469,7 +469,7 @@ static void store_sync(const struct command_context *context, const struct mirro
     bool is_there = catalog_mirror(context->txn, sync->mirror, &mirror) == OK;
 
     if (is_there && mirror.revision != sync->revision) {
-        count_pulls(context->txn, sync->mirror, sync->pulls, context->time_ms);
+        count_pulls(context->txn, sync->mirror, sync->pulls, context->stamp_ms);
         return;
     }
     if (!is_there ||
@@ -492,7 +492,7 @@ static void store_sync(const struct command_context *context, const struct mirro
         record.trouble = BYTES_LITERAL(TOO_MANY);
     }
     mirrored_store(context->txn, &record);
-    count_pulls(context->txn, sync->mirror, sync->pulls, context->time_ms);
+    count_pulls(context->txn, sync->mirror, sync->pulls, context->stamp_ms);
     mirror_settings_release(&settings);
 }
 

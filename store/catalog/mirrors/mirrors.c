@@ -171,7 +171,7 @@ static void put(const struct command_context *context, struct bytes name, struct
     buffer_init(&value, MIRROR_SETTINGS_SIZE_MAX + 64);
     pack_array(&value, 2);
     pack_string(&value, json);
-    pack_uint(&value, context->time_ms);
+    pack_uint(&value, context->stamp_ms);
     CHECK(buffer_status(&value) == OK);
     table_put(context->txn, TABLE_MIRRORS, table_key_view(&key), buffer_view(&value));
     buffer_release(&value);
@@ -259,6 +259,6 @@ void apply_mirror_run(const struct command_context *context, struct unpacker *bo
     struct bytes name;
 
     if (find(context, body, &name, outcome)) {
-        mirror_state_ask(context->txn, name, context->time_ms);
+        mirror_state_ask(context->txn, name, context->stamp_ms);
     }
 }

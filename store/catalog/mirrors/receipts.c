@@ -91,7 +91,7 @@ static void store(const struct command_context *context, const struct receipt *r
     buffer_init(&value, RECEIPT_SIZE_MAX + REMOTE_NAME_MAX + IMAGES_SIZE + 64);
     pack_array(&value, 4);
     pack_string(&value, receipt->remote);
-    pack_uint(&value, context->time_ms);
+    pack_uint(&value, context->stamp_ms);
     buffer_append(&value, images);
     pack_string(&value, receipt->envelope);
     CHECK(buffer_status(&value) == OK);

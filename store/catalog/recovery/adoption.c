@@ -56,7 +56,7 @@ static void apply_adopt(const struct command_context *context, struct unpacker *
     }
     error = table_delete(txn, TABLE_META, CLUSTER_RECORD_KEY);
     CHECK(error == OK);
-    number_put(txn, TABLE_META, ADOPTED_KEY, context->time_ms);
+    number_put(txn, TABLE_META, ADOPTED_KEY, context->stamp_ms);
     apply_cluster_create(context, body, outcome);
 }
 

@@ -12,8 +12,8 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/copy_rule.h"
+#include "store/catalog/content/grace.h"
 #include "store/catalog/content/holders.h"
-#include "store/catalog/content/leases.h"
 #include "store/catalog/content/unfiled.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
@@ -107,7 +107,7 @@ void apply_blob_commit(const struct command_context *context, struct unpacker *b
         !claim_check(context->txn, &digest, claim.as_of_ms, outcome)) {
         return;
     }
-    blob_renew_object(context->txn, &digest, context->time_ms);
+    blob_renew_object(context->txn, &digest, context->stamp_ms);
     if (!write_quorum_check(context->txn, repository, &digest, &claim, outcome)) {
         return;
     }
@@ -116,8 +116,8 @@ void apply_blob_commit(const struct command_context *context, struct unpacker *b
                            (unsigned long long)slot);
         return;
     }
-    blob_register(context->txn, &digest, size, (unsigned)slot, &claim, context->time_ms);
-    link_make(context->txn, repository, &digest, context->time_ms);
+    blob_register(context->txn, &digest, size, (unsigned)slot, &claim, context->stamp_ms);
+    link_make(context->txn, repository, &digest, context->stamp_ms);
 }
 
 /* --- blob.mount: [repository, from, digest] -------------------------------------------------- */
@@ -158,7 +158,7 @@ void apply_blob_mount(const struct command_context *context, struct unpacker *bo
                             outcome)) {
         return;
     }
-    link_make(context->txn, repository, &digest, context->time_ms);
+    link_make(context->txn, repository, &digest, context->stamp_ms);
 }
 
 /* --- blob.unlink: [repository, digest] ------------------------------------------------------- */
@@ -200,7 +200,7 @@ void apply_blob_unlink(const struct command_context *context, struct unpacker *b
         return;
     }
     if (link_remove(context->txn, repository, &digest)) {
-        lease_grant(context->txn, BYTES_NONE, &digest, context->time_ms);
+        grace_grant(context->txn, BYTES_NONE, &digest, context->stamp_ms);
     }
 }
 
@@ -327,7 +327,7 @@ void apply_blob_release(const struct command_context *context, struct unpacker *
         }
         if (unpack_status(body) == OK && digest.algorithm != 0) {
             blob_release(context->txn, &digest, member, has_evidence ? &evidence : NULL,
-                         context->time_ms);
+                         context->stamp_ms);
         }
     }
     (void)body_check(body, outcome);

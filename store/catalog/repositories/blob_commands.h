@@ -11,8 +11,8 @@ struct copy_evidence;
 struct digest;
 
 /* slot: the upload's, for content that the registry does not have yet (store/catalog/placement.h).
- * as_of_ms: catalog_log_time() from before the first holder was asked to store the content. If the
- * content was collected since, the command is refused (ERROR_UNAVAILABLE):
+ * as_of_ms: catalog_last_stamp() from before the first holder was asked to store the content. If
+ * the content was collected since, the command is refused (ERROR_UNAVAILABLE):
  * store/catalog/content/collection.h. */
 void command_blob_commit(struct buffer *out, const struct command_id *id, struct bytes actor,
                          struct bytes repository, const struct digest *digest, uint64_t size,

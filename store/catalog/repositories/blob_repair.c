@@ -11,8 +11,8 @@
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/content.h"
+#include "store/catalog/content/grace.h"
 #include "store/catalog/content/holders.h"
-#include "store/catalog/content/leases.h"
 #include "store/catalog/content/settings.h"
 #include "store/catalog/content/wanted_copies.h"
 
@@ -78,7 +78,7 @@ void apply_blob_repair(const struct command_context *context, struct unpacker *b
                             outcome)) {
         return;
     }
-    blob_register(txn, &digest, blob.size, blob.slot, &claim, context->time_ms);
+    blob_register(txn, &digest, blob.size, blob.slot, &claim, context->stamp_ms);
     digest_format(&digest, text);
     after = json_pack("{s:I}", "size", (json_int_t)blob.size);
     audit_append_change(context, "blob.repaired", bytes_of_string(text), NULL, after);

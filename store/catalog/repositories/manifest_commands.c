@@ -14,13 +14,13 @@
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/copy_rule.h"
 #include "store/catalog/content/deleted.h"
+#include "store/catalog/content/grace.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/image_depth.h"
 #include "store/catalog/content/index_parts.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/object_names.h"
-#include "store/catalog/content/pins.h"
 #include "store/catalog/content/pulls.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/unfiled.h"
@@ -284,7 +284,7 @@ static bool put_copies_check(const struct command_context *context, const struct
                              struct outcome *outcome)
 {
     if (put->facts.size > OBJECT_SMALL_MAX && catalog_level(context->txn) >= LEVEL_VERIFIED) {
-        blob_renew_object(context->txn, &put->digest, context->time_ms);
+        blob_renew_object(context->txn, &put->digest, context->stamp_ms);
     }
     return write_quorum_check(context->txn, put->repository, &put->digest, &put->claim, outcome);
 }
@@ -320,7 +320,7 @@ void apply_manifest_put(const struct command_context *context, struct unpacker *
     put.facts.pusher = context->actor;
     put.facts.origin = context->origin;
     blob_register(context->txn, &put.digest, put.facts.size, placement_slot_of_digest(&put.digest),
-                  &put.claim, context->time_ms);
+                  &put.claim, context->stamp_ms);
     if (!manifest_admit(context, put.repository, &put.digest, &put.facts, outcome)) {
         return;
     }
@@ -336,7 +336,7 @@ void apply_manifest_put(const struct command_context *context, struct unpacker *
         }
     }
     if (catalog_is_cache(context->txn, put.repository)) {
-        pull_note(context->txn, put.repository, &put.digest, context->time_ms);
+        pull_note(context->txn, put.repository, &put.digest, context->stamp_ms);
     }
 }
 
@@ -381,7 +381,7 @@ void apply_manifest_delete(const struct command_context *context, struct unpacke
                            BYTES_ARG(repository));
         return;
     }
-    if (!pins_check(context, repository, &digest, outcome)) {
+    if (!leases_check(context, repository, &digest, outcome)) {
         return;
     }
     if (catalog_level(context->txn) >= LEVEL_CLIENTS &&
@@ -415,7 +415,7 @@ static bool changes_many_images(uint64_t kind)
     return kind == COMMAND_REMOTE_DELETE || kind == COMMAND_REMOTE_DROP ||
            kind == COMMAND_REMOTE_EVICT || kind == COMMAND_CACHE_PUT ||
            kind == COMMAND_REPOSITORY_RENAME || kind == COMMAND_REPOSITORY_DELETE ||
-           kind == COMMAND_TAGS_SWEEP || kind == COMMAND_UNDELETE ||
+           kind == COMMAND_RETENTION_BATCH || kind == COMMAND_UNDELETE ||
            kind == COMMAND_SETTINGS_BUNDLE; /* It may contain some of these. */
 }
 

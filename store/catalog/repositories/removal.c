@@ -11,9 +11,9 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/deleted.h"
+#include "store/catalog/content/grace.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/content/pins.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/name.h"
@@ -112,7 +112,7 @@ static void remove_links(struct removal *removal)
         (void)key_take_name(&rest);
         key_take_digest(&rest, &digest);
         if (link_remove(txn, removal->repository, &digest)) {
-            lease_grant(txn, BYTES_NONE, &digest, removal->context->time_ms);
+            grace_grant(txn, BYTES_NONE, &digest, removal->context->stamp_ms);
         }
     }
 }
@@ -135,7 +135,7 @@ void apply_repository_delete(const struct command_context *context, struct unpac
                            BYTES_ARG(removal.repository));
         return;
     }
-    if (!pins_check(context, removal.repository, NULL, outcome)) {
+    if (!leases_check(context, removal.repository, NULL, outcome)) {
         return;
     }
     repository_end(txn, removal.repository); /* Early versions left empty ones behind. */

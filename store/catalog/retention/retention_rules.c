@@ -389,7 +389,7 @@ void apply_retention_rule_put(const struct command_context *context, struct unpa
     buffer_init(&value, RULE_SIZE);
     pack_array(&value, has_additions(&rule) ? 13 : 11);
     fields_pack(&value, &rule);
-    pack_uint(&value, context->time_ms);
+    pack_uint(&value, context->stamp_ms);
     pack_string(&value, context->actor);
     additions_pack(&value, &rule);
     CHECK(buffer_status(&value) == OK);

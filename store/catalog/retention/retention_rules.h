@@ -15,7 +15,7 @@
  * name. So a rule for "**" is the default for all. A tag without a rule stays.
  *
  * Rules do not apply to the repositories of remotes, and to promotion-only ones only if they name
- * the stage. tags.sweep (promotion/retention/sweep.h) removes tags that their rule does not keep,
+ * the stage. tags.sweep (promotion/retention/batch.h) removes tags that their rule does not keep,
  * unless something else protects them. */
 
 struct catalog_txn;

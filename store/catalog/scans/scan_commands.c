@@ -9,8 +9,8 @@
 #include "store/catalog/apply.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/content.h"
+#include "store/catalog/content/grace.h"
 #include "store/catalog/content/holders.h"
-#include "store/catalog/content/leases.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/level.h"
 #include "store/catalog/placement.h"
@@ -80,7 +80,7 @@ static bool has_newer_result(struct catalog_txn *txn, const struct scan_record *
 static bool database_check(const struct command_context *context, uint64_t database_ms,
                            struct outcome *outcome)
 {
-    if (database_ms > context->time_ms + DATABASE_AHEAD_MAX_MS) {
+    if (database_ms > context->stamp_ms + DATABASE_AHEAD_MAX_MS) {
         (void)outcome_fail(outcome, ERROR_INVALID,
                            "the time of the database is more than a day in the future");
         return false;
@@ -213,7 +213,7 @@ static bool take_blob(const struct command_context *context, struct unpacker *bo
         !write_quorum_check(txn, BYTES_NONE, digest, &claim, outcome)) {
         return false;
     }
-    blob_register(txn, digest, size, (unsigned)slot, &claim, context->time_ms);
+    blob_register(txn, digest, size, (unsigned)slot, &claim, context->stamp_ms);
     if (catalog_uses(txn, digest) == 0) {
         blob_set_copies(txn, digest, 0, true, STORE_DISK);
     }
@@ -248,7 +248,7 @@ static void replace_result(const struct command_context *context, struct scan_re
     struct scan_record old = scan_row_read(context->txn, &row->digest, row->scanner);
     const struct digest *list = &row->result.package_list;
 
-    row->result.time_ms = context->time_ms;
+    row->result.time_ms = context->stamp_ms;
     if (!database_check(context, row->result.database_ms, outcome)) {
         return;
     }
@@ -329,7 +329,7 @@ static void take_excerpt(const struct command_context *context, struct unpacker 
                          const struct digest *digest, struct bytes scanner, struct outcome *outcome)
 {
     struct scan_record row = scan_row_read(context->txn, digest, scanner);
-    struct scan_excerpt excerpt = {.time_ms = context->time_ms};
+    struct scan_excerpt excerpt = {.time_ms = context->stamp_ms};
     struct digest findings;
     struct buffer excerpts;
 
@@ -345,7 +345,7 @@ static void take_excerpt(const struct command_context *context, struct unpacker 
                            "the image has received another result in the meantime");
         return;
     }
-    scan_excerpts_renew(&row.result, &excerpt, context->time_ms, &excerpts);
+    scan_excerpts_renew(&row.result, &excerpt, context->stamp_ms, &excerpts);
     scan_row_write(context->txn, &row);
     buffer_release(&excerpts);
 }
@@ -356,7 +356,7 @@ static void take_failure(const struct command_context *context, struct unpacker 
     struct scan_record row = scan_row_read(context->txn, digest, scanner);
 
     scan_failure_unpack(body, &row.failure);
-    row.failure.time_ms = context->time_ms;
+    row.failure.time_ms = context->stamp_ms;
     row.has_failure = true;
     row.offered_list = (struct digest){0};
     if (body_check(body, outcome) && database_check(context, row.failure.database_ms, outcome)) {
@@ -487,7 +487,7 @@ static bool row_renew(struct catalog_txn *txn, struct bytes scanner,
 void apply_scan_same(const struct command_context *context, struct unpacker *body,
                      struct outcome *outcome)
 {
-    struct kept_result news = {.time_ms = context->time_ms};
+    struct kept_result news = {.time_ms = context->stamp_ms};
     uint64_t n_renewed = 0;
     struct bytes scanner;
     size_t n;

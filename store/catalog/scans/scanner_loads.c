@@ -165,8 +165,8 @@ static void take(const struct command_context *context, const struct scanner_rec
             scanner.audited[kind] = buffer_view(&audited[kind]);
         }
     }
-    scanner.lists_from_ms = outdates ? context->time_ms : old->lists_from_ms;
-    scanner.java_loaded_ms = is_news[SCANNER_LOAD_JAVA] ? context->time_ms : old->java_loaded_ms;
+    scanner.lists_from_ms = outdates ? context->stamp_ms : old->lists_from_ms;
+    scanner.java_loaded_ms = is_news[SCANNER_LOAD_JAVA] ? context->stamp_ms : old->java_loaded_ms;
     scanner_store(context->txn, &scanner);
     for (enum scanner_load kind = 0; kind < SCANNER_LOAD_N; kind++) {
         buffer_release(&audited[kind]);
@@ -194,7 +194,7 @@ void apply_scanner_loaded(const struct command_context *context, struct unpacker
         unpack_array_of(body, 2);
         unpack_digest(body, &loaded.digests[i]);
         loaded.built_ms[i] = unpack_uint(body);
-        is_ahead = is_ahead || loaded.built_ms[i] > context->time_ms + AHEAD_MAX_MS;
+        is_ahead = is_ahead || loaded.built_ms[i] > context->stamp_ms + AHEAD_MAX_MS;
     }
     if (!body_check(body, outcome)) {
         return;

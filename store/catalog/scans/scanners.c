@@ -341,7 +341,7 @@ static void scanner_replace(const struct command_context *context, struct scanne
         return;
     }
     if (catalog_level(txn) >= LEVEL_VERIFIED) {
-        carry_state(&old, context->time_ms, record);
+        carry_state(&old, context->stamp_ms, record);
     }
     record->revision = old.revision < context->index ? context->index : old.revision + 1;
     scanner_store(txn, record);

@@ -7,7 +7,7 @@
  *
  *   blobs:   [findings, names, [[question, time_ms, answer], ...]]; absent if there are none
  *
- * Each blob that a row names is one use of that blob (store/catalog/content/leases.h). */
+ * Each blob that a row names is one use of that blob (store/catalog/content/grace.h). */
 
 #include "store/catalog/scans/scans.h"
 
@@ -21,8 +21,8 @@
 #include "store/catalog/catalog_state.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/content.h"
+#include "store/catalog/content/grace.h"
 #include "store/catalog/content/holders.h"
-#include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/keys.h"
@@ -207,7 +207,7 @@ void scan_blob_exchange(struct catalog_txn *txn, const struct digest *from, cons
         content_ref(txn, to);
     }
     if (from->algorithm != 0 && content_unref(txn, from)) {
-        lease_grant(txn, BYTES_NONE, from, command_time(txn));
+        grace_grant(txn, BYTES_NONE, from, command_stamp(txn));
     }
 }
 

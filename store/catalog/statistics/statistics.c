@@ -123,7 +123,7 @@ static void drop_old(struct catalog_txn *txn, const struct statistics_step *step
 static void step_add(const struct command_context *context, const struct statistics_step *step,
                      const struct figure *figure)
 {
-    uint64_t period = context->time_ms / step->ms, before = 0;
+    uint64_t period = context->stamp_ms / step->ms, before = 0;
     struct table_key key = figure_key(step, period, figure->statistic, figure->subject);
 
     if (figure->statistic != STATISTIC_STORED) {
@@ -199,7 +199,7 @@ static void pulls_add(const struct command_context *context, struct bytes reposi
         uint64_t before = catalog_repository_pulls(context->txn, repository).count;
 
         pulls_store(context->txn, repository,
-                    (struct repository_pulls){sum_of(before, n), context->time_ms});
+                    (struct repository_pulls){sum_of(before, n), context->stamp_ms});
     }
 }
 

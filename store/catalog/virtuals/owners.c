@@ -477,6 +477,6 @@ void apply_virtual_owner(const struct command_context *context, struct unpacker 
     }
     virtual_owner(context->txn, &record, name, &owner);
     if (owner.state == OWNER_NOBODY || (owner.state == OWNER_UNSURE && is_sure)) {
-        decide(context->txn, &record, name, at, is_sure, context->time_ms);
+        decide(context->txn, &record, name, at, is_sure, context->stamp_ms);
     }
 }

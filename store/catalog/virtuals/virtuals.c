@@ -290,7 +290,7 @@ static void virtual_store(const struct command_context *context,
     buffer_init(&value, RECORD_MAX);
     pack_array(&value, 3);
     pack_string(&value, record->push);
-    pack_uint(&value, context->time_ms);
+    pack_uint(&value, context->stamp_ms);
     members_pack(&value, record);
     CHECK(buffer_status(&value) == OK);
     table_put(context->txn, TABLE_VIRTUALS, record->name, buffer_view(&value));

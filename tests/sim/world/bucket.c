@@ -136,7 +136,7 @@ static void check_releases(struct catalog_txn *txn, struct object *object,
                            const struct blob_record *blob)
 {
     if (blob->has_object && object->stored_ms == 0) {
-        object->stored_ms = catalog_log_time(txn);
+        object->stored_ms = catalog_last_stamp(txn);
     }
     for (size_t i = 0; i < blob->n_releases && blob_is_cold(blob); i++) {
         if (object->fault != FATE_NONE && blob->releases[i].time_ms > object->stored_ms) {

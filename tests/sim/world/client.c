@@ -38,7 +38,7 @@ void clients_reset(struct clients *clients, unsigned n)
     memset(clients, 0, sizeof *clients);
     clients->operations = operations;
     clients->n_clients = n;
-    clients->lease_ms = draw(LEASE_MIN_MS, 3 * LEASE_MIN_MS);
+    clients->grace_ms = draw(GRACE_MIN_MS, 3 * GRACE_MIN_MS);
 }
 
 void manifest_digest(uint64_t value, struct digest *out)

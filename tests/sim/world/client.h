@@ -71,7 +71,7 @@ struct clients {
     unsigned n_promotions;
     bool is_over; /* No new operations. */
     uint64_t n_done;
-    uint64_t lease_ms; /* Of content that nobody needs. */
+    uint64_t grace_ms; /* Of content that nobody needs. */
     /* Admin's steps. */
     unsigned setup_step;
     bool is_set_up;

@@ -116,7 +116,7 @@ static void build_pipeline(struct operation *operation)
 
 static void build_collection(struct operation *operation)
 {
-    struct collection_setting setting = {.lease_ms = clients_of()->lease_ms};
+    struct collection_setting setting = {.grace_ms = clients_of()->grace_ms};
 
     command_collection_put(&operation->command, &operation->id, ACTOR, &setting);
 }

@@ -39,7 +39,7 @@ void operation_build_put(struct operation *operation, struct catalog_txn *txn,
                                .n_tags = 1,
                                .holders = holders,
                                .n_holders = 2,
-                               .as_of_ms = catalog_log_time(txn)};
+                               .as_of_ms = catalog_last_stamp(txn)};
 
     if (operation->kind == OPERATION_PUT_ABSENT) {
         put.condition = 1;

@@ -53,7 +53,7 @@ uint64_t files_log_time(struct host *host)
 
 uint64_t files_agreed_time(struct host *host, struct catalog_txn *txn)
 {
-    uint64_t newest_ms = catalog_log_time(txn), now_ms = files_log_time(host);
+    uint64_t newest_ms = catalog_last_stamp(txn), now_ms = files_log_time(host);
     uint64_t clocks_ms = log_clock_ms(host->consensus);
 
     now_ms = now_ms > clocks_ms ? now_ms : clocks_ms;
@@ -217,7 +217,7 @@ void files_copy(struct copying *copying, struct host *host, unsigned content, un
     *copying = (struct copying){.host = host,
                                 .life = host->life,
                                 .content = content,
-                                .as_of_ms = catalog_log_time(&txn),
+                                .as_of_ms = catalog_last_stamp(&txn),
                                 .cb = cb,
                                 .data = data};
     catalog_read_end(&txn);

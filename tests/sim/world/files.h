@@ -10,8 +10,8 @@
 
 /* Files of content on the disks of the hosts, and what each host does about them: the part of
  * node/content/copies.c, filer.c, repair.c, sweep.c and collector.c, over the simulated network,
- * with the product's own rules about holders, leases and drops. A file is there, whole and durable,
- * or it is not: how a commit makes it so is for the tests of store/ and tests/nemesis.
+ * with the product's own rules about holders, grace periods and drops. A file is there, whole and
+ * durable, or it is not: how a commit makes it so is for the tests of store/ and tests/nemesis.
  *
  * Content has a number: first the layers, then the manifests, each of which names one layer. */
 
@@ -36,7 +36,7 @@ struct files {
     uint64_t heard_ms; /* Of the log's time. */
     uint64_t life;     /* Of the process that the rest is about. */
     struct drop cursor;
-    struct lease_watch leases;
+    struct grace_watch graces;
     uint64_t log_ms, steady_us; /* The newest entry's time, and when it was seen. */
     bool is_proposing;
 };

@@ -9,9 +9,9 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/collection.h"
 #include "store/catalog/content/copy_rule.h"
+#include "store/catalog/content/grace.h"
+#include "store/catalog/content/grace_watch.h"
 #include "store/catalog/content/holders.h"
-#include "store/catalog/content/lease_watch.h"
-#include "store/catalog/content/leases.h"
 #include "store/catalog/content/replication.h"
 #include "store/catalog/content/settings.h"
 #include "store/catalog/level.h"
@@ -93,7 +93,7 @@ static void fetch_start(struct host *host, struct catalog_txn *txn, unsigned con
     }
     file->fetched_us = engine_now();
     fetch = seed_alloc(sizeof *fetch);
-    *fetch = (struct fetch){host, from, host->life, catalog_log_time(txn), content};
+    *fetch = (struct fetch){host, from, host->life, catalog_last_stamp(txn), content};
     files_hear(host, fetch->as_of_ms);
     carry(host, from, fetch_asked, fetch);
 }
@@ -103,7 +103,7 @@ static void fetch_from_bucket(struct host *host, struct catalog_txn *txn, unsign
 {
     struct fetch *fetch = seed_alloc(sizeof *fetch);
 
-    *fetch = (struct fetch){host, NULL, host->life, catalog_log_time(txn), content};
+    *fetch = (struct fetch){host, NULL, host->life, catalog_last_stamp(txn), content};
     files_hear(host, fetch->as_of_ms);
     if (bucket_has(content, blob)) {
         file_write(host, content, fetch_written, fetch);
@@ -125,7 +125,7 @@ static void file_unfiled(struct host *host, struct catalog_txn *txn,
     }
     file->filed_us = engine_now();
     fetch = seed_alloc(sizeof *fetch);
-    *fetch = (struct fetch){host, NULL, host->life, catalog_log_time(txn), content};
+    *fetch = (struct fetch){host, NULL, host->life, catalog_last_stamp(txn), content};
     files_hear(host, fetch->as_of_ms);
     if (is_holder(blob->holders, blob->n_holders, host->node_id)) {
         fetch_written(fetch);
@@ -215,7 +215,7 @@ static void look_at_content(struct host *host, struct catalog_txn *txn,
         violation("I-15: h%u has no file of content %u, though the log names it as a holder",
                   host->number, content);
     }
-    look_at_release(host, content, &blob, catalog_log_time(txn));
+    look_at_release(host, content, &blob, catalog_last_stamp(txn));
     if (blob.is_unfiled) {
         file_unfiled(host, txn, placement, content, &blob);
     }
@@ -262,8 +262,8 @@ static void remove_dropped(struct host *host, struct catalog_txn *txn)
     }
 }
 
-/* Files that nobody has told the log about for a lease: of unknown content, which goes; or copies
- * of which whoever asked for them never heard. */
+/* Files that nobody has told the log about for a grace period: of unknown content, which goes; or
+ * copies of which whoever asked for them never heard. */
 static void walk(struct host *host, struct catalog_txn *txn)
 {
     struct digest unknown[CONTENTS];
@@ -277,16 +277,16 @@ static void walk(struct host *host, struct catalog_txn *txn)
         struct file *file = &host->files.items[i];
         struct blob_record blob;
 
-        if (!file->is_there || file->mark_ms + setting.lease_ms >= files_log_time(host)) {
+        if (!file->is_there || file->mark_ms + setting.grace_ms >= files_log_time(host)) {
             continue;
         }
         content_digest(i, &unknown[n]);
         if (catalog_blob(txn, &unknown[n], &blob) != OK) {
             n++;
         } else if (!is_holder(blob.holders, blob.n_holders, host->node_id)) {
-            files_hear(host, catalog_log_time(txn));
+            files_hear(host, catalog_last_stamp(txn));
             file->mark_ms = host->files.heard_ms;
-            files_note_holder(host, host->node_id, i, catalog_log_time(txn));
+            files_note_holder(host, host->node_id, i, catalog_last_stamp(txn));
         }
     }
     if (n > 0) {
@@ -300,16 +300,16 @@ static void walk(struct host *host, struct catalog_txn *txn)
 static void collect(struct host *host, struct catalog_txn *txn)
 {
     struct collection_setting setting;
-    struct lease_due first;
+    struct grace_due first;
     uint64_t end_ms;
     struct buffer command;
     struct command_id id;
 
     catalog_collection_setting(txn, &setting);
-    lease_watch_poll(&host->files.leases, engine_now() / 1000, catalog_log_time(txn),
-                     log_clock_ms(host->consensus), setting.lease_ms);
-    end_ms = lease_watch_end(&host->files.leases, engine_now() / 1000);
-    if (host->consensus->raft.state == RAFT_LEADER && lease_first_due(txn, end_ms, &first)) {
+    grace_watch_poll(&host->files.graces, engine_now() / 1000, catalog_last_stamp(txn),
+                     log_clock_ms(host->consensus), setting.grace_ms);
+    end_ms = grace_watch_end(&host->files.graces, engine_now() / 1000);
+    if (host->consensus->raft.state == RAFT_LEADER && grace_first_due(txn, end_ms, &first)) {
         buffer_init(&command, COMMAND_MAX);
         command_id_make(&id);
         command_collect(&command, &id, ACTOR, end_ms, COLLECT_N);
@@ -333,11 +333,11 @@ static void turn(void *data, uint64_t life)
     if (files->life != life) {
         files->life = life;
         files->cursor = (struct drop){0};
-        files->leases = (struct lease_watch){0};
+        files->graces = (struct grace_watch){0};
         files->is_proposing = false;
     }
     catalog_read(host->catalog, &txn);
-    log_ms = catalog_log_time(&txn);
+    log_ms = catalog_last_stamp(&txn);
     if (log_ms != files->log_ms) {
         files->log_ms = log_ms;
         files->steady_us = engine_now();

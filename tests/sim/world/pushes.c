@@ -36,7 +36,7 @@ struct request {
     struct proposal proposal;
     struct read_index read;
     unsigned slot;   /* Of the layer. */
-    bool is_renewal; /* PUSH_ASK: it is there, once its lease is renewed. */
+    bool is_renewal; /* PUSH_ASK: it is there, once its grace period is renewed. */
 };
 
 static struct pushes *pushes_of(void)
@@ -112,7 +112,7 @@ static void manifest_answered(struct pusher *pusher, enum error error)
     } else if (says_nothing(error)) {
         begin(pusher, PUSH_MANIFEST);
     } else {
-        if (engine_now() < pusher->promised_us + pushes->lease_ms * 1000) {
+        if (engine_now() < pusher->promised_us + pushes->grace_ms * 1000) {
             violation("I-15: a manifest was refused (%s) %llu ms after a client was told that its "
                       "layer is there",
                       error_name(error),
@@ -196,7 +196,7 @@ static void proposed(struct proposal *proposal, enum error status, uint64_t inde
         CHECK(command_result_read(bytes, &result) == OK);
         status = result.error;
     }
-    if (status == OK && request->is_renewal && lease_renew_missed(result.body)) {
+    if (status == OK && request->is_renewal && grace_renew_missed(result.body)) {
         status = ERROR_BLOB_UNKNOWN;
     }
     say(request, status);
@@ -289,7 +289,7 @@ static void delete_manifest(struct request *request)
     propose(request, &command);
 }
 
-/* The answer to HEAD: yes counts as a promise, so the lease is renewed before it. */
+/* The answer to HEAD: yes counts as a promise, so the grace period is renewed before it. */
 static void ask_layer(struct request *request, bool is_fresh);
 
 static void fresh_enough(struct read_index *read, enum error status, uint64_t index)
@@ -319,7 +319,7 @@ static void ask_layer(struct request *request, bool is_fresh)
     catalog_read(host->catalog, &txn);
     now_ms = files_agreed_time(host, &txn);
     is_there = catalog_link(&txn, repository, &layer.digest) == OK;
-    is_short = catalog_lease_is_short(&txn, repository, &layer.digest, now_ms);
+    is_short = catalog_grace_is_short(&txn, repository, &layer.digest, now_ms);
     catalog_read_end(&txn);
     if (!is_there && !is_fresh) {
         consensus_read_index(host->consensus, &request->read, PROPOSE_MS, fresh_enough);
@@ -328,7 +328,7 @@ static void ask_layer(struct request *request, bool is_fresh)
     } else if (is_short) {
         buffer_init(&command, COMMAND_MAX);
         command_id_make(&id);
-        command_lease_renew(&command, &id, ACTOR, &layer, 1);
+        command_grace_renew(&command, &id, ACTOR, &layer, 1);
         request->is_renewal = true;
         propose(request, &command);
     } else {
@@ -393,11 +393,11 @@ static void begin(struct pusher *pusher, enum push_step step)
 
 /* --- the whole -------------------------------------------------------------------------------- */
 
-void pushes_start(uint64_t lease_ms)
+void pushes_start(uint64_t grace_ms)
 {
     struct pushes *pushes = pushes_of();
 
-    *pushes = (struct pushes){.lease_ms = lease_ms};
+    *pushes = (struct pushes){.grace_ms = grace_ms};
     for (unsigned i = 0; i < PUSHERS; i++) {
         pushes->pushers[i].number = i;
         rest(&pushes->pushers[i]);

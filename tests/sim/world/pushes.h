@@ -30,13 +30,13 @@ struct pushed {
 struct pushes {
     struct pusher pushers[PUSHERS];
     struct pushed manifests[MANIFESTS];
-    uint64_t lease_ms;
+    uint64_t grace_ms;
     bool is_over;
     uint64_t n_done;
 };
 
-/* lease_ms: what the cluster's setting is. */
-void pushes_start(uint64_t lease_ms);
+/* grace_ms: what the cluster's setting is. */
+void pushes_start(uint64_t grace_ms);
 bool pushes_are_quiet(void);
 /* At the end: what was acknowledged is there. */
 void pushes_check(void);

@@ -4,8 +4,8 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/pack.h"
-#include "promotion/retention/sweep.h"
-#include "promotion/retention/sweep_plan.h"
+#include "promotion/retention/batch.h"
+#include "promotion/retention/retention_plan.h"
 #include "raft/core.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/tags.h"
@@ -60,8 +60,8 @@ void retention_build_rule(struct operation *operation)
 /* --- the leader ------------------------------------------------------------------------------- */
 
 struct found {
-    char names[SWEEP_TAGS_MAX][RETENTION_TAG_MAX];
-    struct sweep_tag tags[SWEEP_TAGS_MAX];
+    char names[RETENTION_BATCH_MAX][RETENTION_TAG_MAX];
+    struct retention_tag tags[RETENTION_BATCH_MAX];
     size_t n;
 };
 
@@ -69,7 +69,7 @@ static bool found_visit(void *data, struct bytes tag, const struct digest *diges
 {
     struct found *found = data;
 
-    if (found->n == SWEEP_TAGS_MAX) {
+    if (found->n == RETENTION_BATCH_MAX) {
         return false;
     }
     CHECK(tag.size < RETENTION_TAG_MAX);
@@ -81,25 +81,25 @@ static bool found_visit(void *data, struct bytes tag, const struct digest *diges
 
 void retention_turn(struct host *host, struct catalog_txn *txn)
 {
-    struct sweep_plan plan = {.repository_size = 0};
+    struct retention_plan plan = {.repository_size = 0};
     struct found found = {.n = 0};
-    struct sweep sweep = {.by_ms = catalog_log_time(txn), .tags = found.tags};
+    struct retention_batch batch = {.by_ms = catalog_last_stamp(txn), .tags = found.tags};
     struct buffer command;
     struct command_id id;
 
     if (!retention_is_there() || host->consensus->raft.state != RAFT_LEADER) {
         return;
     }
-    if (sweep_plan_next(txn, sweep.by_ms, BYTES_NONE, &plan, found_visit, &found)) {
+    if (retention_plan_next(txn, batch.by_ms, BYTES_NONE, &plan, found_visit, &found)) {
         CHECK(plan.n_newest <= RETENTION_NEWEST);
-        sweep.n_tags = found.n;
-        sweep_plan_prove(&plan, &sweep);
+        batch.n_tags = found.n;
+        retention_plan_prove(&plan, &batch);
         buffer_init(&command, COMMAND_MAX);
         command_id_make(&id);
-        command_tags_sweep(&command, &id, bytes_of_string("retention/builds"), &sweep);
+        command_retention_batch(&command, &id, bytes_of_string("retention/builds"), &batch);
         files_propose(host, &command, true);
     }
-    sweep_plan_release(&plan);
+    retention_plan_release(&plan);
 }
 
 /* --- at the end ------------------------------------------------------------------------------- */

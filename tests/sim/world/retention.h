@@ -21,7 +21,8 @@ bool retention_is_there(void);
 const char *retention_tag(uint64_t value, char out[RETENTION_TAG_MAX]);
 /* For the client that sets the cluster up. */
 void retention_build_rule(struct operation *operation);
-/* The leader's part of node/content/upkeep/retainer.c. In the host's loop, if it proposes nothing.
+/* The leader's part of node/content/upkeep/retention_job.c. In the host's loop, if it proposes
+ * nothing.
  */
 void retention_turn(struct host *host, struct catalog_txn *txn);
 void retention_check(struct catalog_txn *txn);

@@ -124,7 +124,7 @@ void stages_build(struct operation *operation, struct catalog_txn *txn)
 {
     struct policy_change change;
 
-    if (policy_change_find(txn, PIPELINE, catalog_log_time(txn), &change) == OK && one_in(3)) {
+    if (policy_change_find(txn, PIPELINE, catalog_last_stamp(txn), &change) == OK && one_in(3)) {
         command_pipeline_decide(&operation->command, &operation->id, APPROVER, PIPELINE,
                                 &change.revision, true);
     } else if (one_in(3)) {
@@ -152,7 +152,7 @@ static const char *what_answers(struct catalog_txn *txn, const struct contested 
     if (table_get(txn, TABLE_ALIASES, whole, &value) == OK) {
         alias_unpack(whole, value, &alias);
     }
-    if (alias.until_ms > catalog_log_time(txn)) {
+    if (alias.until_ms > catalog_last_stamp(txn)) {
         return "an alias";
     }
     if (catalog_remote(txn, first, &remote) == OK && !remote.is_ending) {

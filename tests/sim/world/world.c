@@ -166,7 +166,7 @@ static void play(void)
     votes_start();
     clients_start();
     files_start();
-    pushes_start(world.clients.lease_ms);
+    pushes_start(world.clients.grace_ms);
     (void)world_run_until(NULL, TROUBLE_US + draw(0, TROUBLE_US));
     world.clients.is_over = world.pushes.is_over = true;
     faults_end(&world);

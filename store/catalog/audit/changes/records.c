@@ -468,12 +468,12 @@ static void show_copies(struct shown *out, struct bytes key, struct bytes value,
                             setting.store != STORE_DISK ? content_store_name(setting.store) : NULL);
 }
 
-/* The lease is [ms]; the time for untagged manifests is a plain number. The last collection is a
- * sum, which grows when a change of settings frees space. */
+/* The grace period is [ms]; the time for untagged manifests is a plain number. The last collection
+ * is a sum, which grows when a change of settings frees space. */
 static void show_collection(struct shown *out, struct bytes key, struct bytes value,
                             struct bytes other)
 {
-    bool is_lease = bytes_equal_string(key, "cluster");
+    bool is_grace = bytes_equal_string(key, "cluster");
     struct unpacker in;
 
     (void)other;
@@ -481,11 +481,11 @@ static void show_collection(struct shown *out, struct bytes key, struct bytes va
         return;
     }
     unpack_start(&in, value);
-    if (is_lease) {
+    if (is_grace) {
         unpack_array_of(&in, 1);
     }
     name_setting(out, key,
-                 is_lease                                           ? "lease"
+                 is_grace                                           ? "lease"
                  : bytes_starts_with(key, BYTES_LITERAL("history")) ? "history"
                                                                     : "untagged");
     out->fields = json_pack("{s:I}", "milliseconds", (json_int_t)unpack_uint(&in));

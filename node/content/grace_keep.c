@@ -1,0 +1,95 @@
+#include "node/content/grace_keep.h"
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "node/core/control/control.h"
+#include "node/core/log_time.h"
+#include "node/core/worker.h"
+#include "raft/consensus.h"
+#include "store/catalog/catalog_read.h"
+#include "store/catalog/command.h"
+#include "store/catalog/content/collection.h"
+#include "store/catalog/content/content.h"
+#include "store/catalog/content/untagged.h"
+#include "store/catalog/table.h"
+#include "store/catalog/untagged_lifetime.h"
+
+/* The log's current time, rather too late than too early: otherwise a grace period would seem
+ * longer than it is, and not be renewed. After a start the newest entry may be hours old; then only
+ * the members' clocks tell the time. */
+static uint64_t log_now(struct worker *worker, struct catalog_txn *txn)
+{
+    uint64_t newest_ms = catalog_last_stamp(txn), now_ms, wall_ms;
+
+    if (worker->log_time == NULL) {
+        return newest_ms;
+    }
+    now_ms = log_time_now(worker->log_time);
+    wall_ms = agreed_time_ms(worker);
+    now_ms = now_ms > wall_ms ? now_ms : wall_ms;
+    return now_ms > newest_ms ? now_ms : newest_ms;
+}
+
+bool grace_is_short(struct worker *worker, struct bytes repository, const struct digest *digest)
+{
+    struct catalog_txn txn;
+    bool is_short;
+
+    catalog_read(worker->catalog, &txn);
+    is_short = catalog_grace_is_short(&txn, repository, digest, log_now(worker, &txn));
+    catalog_read_end(&txn);
+    return is_short;
+}
+
+bool manifest_grace_is_short(struct worker *worker, struct catalog_txn *txn,
+                             struct bytes repository, const struct digest *digest)
+{
+    uint64_t now_ms = log_now(worker, txn);
+    struct collection_setting setting;
+
+    catalog_collection_setting(txn, &setting);
+    /* The tag or index that keeps the manifest may have been deleted, as in
+     * catalog_grace_is_short(). */
+    return now_ms > catalog_last_stamp(txn) + setting.grace_ms / 2 ||
+           catalog_keep_verdict(txn, repository, digest, now_ms + setting.grace_ms).reason ==
+               KEEP_REASON_NONE;
+}
+
+bool content_grace_is_short(struct worker *worker, struct bytes repository,
+                            const struct digest *digest)
+{
+    struct catalog_txn txn;
+    bool is_short;
+
+    catalog_read(worker->catalog, &txn);
+    is_short = content_needs_grace(&txn, repository, digest, log_now(worker, &txn));
+    catalog_read_end(&txn);
+    return is_short;
+}
+
+static void renewed_cb(struct control_propose *propose, enum error error,
+                       const struct command_result *result)
+{
+    struct grace_keep *keep = container_of(propose, struct grace_keep, propose);
+
+    keep->status = error != OK ? error : result->error;
+    if (keep->status == OK && grace_renew_missed(result->body)) {
+        keep->status = ERROR_BLOB_UNKNOWN;
+    }
+    keep->cb(keep);
+}
+
+void grace_keep_start(struct worker *worker, struct grace_keep *keep, struct bytes repository,
+                      const struct digest *digest, grace_keep_cb cb)
+{
+    const struct content_name name = {repository, *digest};
+    struct command_id id;
+
+    PRE(cb != NULL);
+    keep->cb = cb;
+    command_id_make(&id);
+    buffer_init(&keep->propose.bytes, COMMAND_SIZE_MAX);
+    command_grace_renew(&keep->propose.bytes, &id, BYTES_LITERAL("caisson"), &name, 1);
+    control_propose(worker, &keep->propose, renewed_cb);
+}

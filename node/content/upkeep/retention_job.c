@@ -1,0 +1,446 @@
+/* The retention job: on the leader, a periodic job that removes the tags which retention rules and
+ * expiries no longer keep. It belongs to the first worker. While a search runs, the pool owns the
+ * plan and the chosen tags; other threads use only the fields under the lock.
+ *
+ * One step after another, with a pause for the log entries of others:
+ *
+ *   WAITING --a rule changed, or a pass is due--> SEARCHING (in the pool) --tags to remove-->
+ *   PROPOSING (a few at a time) --> SEARCHING (at the next rule of the next repository) ... WAITING
+ *
+ * Expired tags are proposed in between. A pass that fails starts again later. */
+
+#include "node/content/upkeep/retention_job.h"
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/log.h"
+#include "base/memory.h"
+#include "node/content/upkeep/jump_safe_time.h"
+#include "node/core/control/batch_pause.h"
+#include "node/core/control/control.h"
+#include "node/core/log_time.h"
+#include "node/core/periodic.h"
+#include "node/core/self.h"
+#include "node/core/worker.h"
+#include "promotion/retention/batch.h"
+#include "promotion/retention/retention_plan.h"
+#include "raft/consensus.h"
+#include "store/catalog/catalog_read.h"
+#include "store/catalog/changes.h"
+#include "store/catalog/command.h"
+#include "store/catalog/content/tag_expiries.h"
+#include "store/catalog/content/tags.h"
+#include "store/catalog/level.h"
+#include "store/catalog/recovery/adoption.h"
+#include "store/catalog/table.h"
+
+#include <inttypes.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define TICK_MS 1000u
+/* Pause between two passes: this many times the length of the last one, within these bounds. */
+#define REST_FACTOR 50u
+#define REST_MIN_MS 30000u
+#define REST_MAX_MS 600000u
+/* Pause after a change of a rule: its author first sees how much it removes. */
+#define CHANGED_MS 3000u
+/* Pause after a start, until this node knows the others' clocks. */
+#define SETTLE_MS 3000u
+/* If the clock is further ahead of the log at a start, that counts as a jump of the clock. */
+#define SILENCE_MAX_MS (24ull * 3600 * 1000)
+/* After a restore, nothing is removed automatically for this long. */
+#define RESTORED_MS (7ull * 24 * 3600 * 1000)
+/* Tags that one search collects; the next one finds the rest. */
+#define CHOSEN_MAX 65536u
+
+struct chosen {
+    uint8_t name[TAG_MAX_SIZE];
+    uint8_t size;
+    struct digest digest;
+};
+
+struct retention_job {
+    struct worker *worker;
+    struct periodic job;
+    uv_work_t work;
+    struct control_propose propose;
+    struct retention_plan plan;
+    struct chosen *chosen; /* The tags that the plan's rule removes. */
+    size_t n_chosen, next, capacity;
+    bool is_found, is_cut; /* Results of the last search. is_cut: the same rule removes more. */
+    uint64_t by_ms;
+    uint64_t opened_ms, began_ms, next_ms; /* Times of the start, this pass, the next. */
+    uint64_t log_ms;                       /* The log's time at the start; 0: already checked. */
+    uint64_t rules_seen;                   /* catalog_last_change() of the rules. */
+    uint64_t removed, removed_of_part;
+    uint64_t pass; /* Its number. */
+    bool is_passing;
+    atomic_bool is_over; /* Ends a search when the job closes. */
+    uv_mutex_t lock;     /* Guards the fields below. */
+    struct jump_safe_time time;
+    uint64_t asked;
+    struct retention_job_status status;
+};
+
+static void turn(struct retention_job *retention);
+
+static void tick(struct periodic *job)
+{
+    turn(container_of(job, struct retention_job, job));
+}
+
+/* --- passes ----------------------------------------------------------------------------------- */
+
+static void pass_end(struct retention_job *retention, bool is_whole)
+{
+    uint64_t now = clock_monotonic_ms(), rest_ms = (now - retention->began_ms) * REST_FACTOR;
+
+    rest_ms = rest_ms < REST_MIN_MS ? REST_MIN_MS : rest_ms > REST_MAX_MS ? REST_MAX_MS : rest_ms;
+    retention->next_ms = now + rest_ms;
+    retention->is_passing = false;
+    retention->n_chosen = retention->next = 0;
+    retention->is_cut = false;
+    retention_plan_release(&retention->plan);
+    uv_mutex_lock(&retention->lock);
+    if (is_whole) {
+        retention->status.done = retention->pass;
+    } else {
+        retention->pass = retention->status.done; /* The client that requested it still waits. */
+    }
+    uv_mutex_unlock(&retention->lock);
+    if (retention->removed > 0) {
+        LOG_INFO("retention removed %" PRIu64 " tags", retention->removed);
+        retention->removed = 0;
+    }
+}
+
+static bool pass_is_due(struct retention_job *retention)
+{
+    uint64_t change = catalog_last_change(retention->worker->catalog, TABLE_RETENTION_RULES);
+    uint64_t now = clock_monotonic_ms();
+    bool is_asked;
+
+    if (change != retention->rules_seen) {
+        retention->rules_seen = change;
+        retention->next_ms = now + CHANGED_MS;
+    }
+    uv_mutex_lock(&retention->lock);
+    is_asked = retention->asked > retention->pass;
+    uv_mutex_unlock(&retention->lock);
+    return is_asked || now >= retention->next_ms;
+}
+
+static void pass_begin(struct retention_job *retention)
+{
+    retention->began_ms = clock_monotonic_ms();
+    retention->is_passing = true;
+    uv_mutex_lock(&retention->lock);
+    retention->pass = retention->asked;
+    uv_mutex_unlock(&retention->lock);
+}
+
+/* --- searching -------------------------------------------------------------------------------- */
+
+static bool choose(void *data, struct bytes tag, const struct digest *digest)
+{
+    struct retention_job *retention = data;
+    struct chosen *chosen;
+
+    if (retention->n_chosen == CHOSEN_MAX) {
+        retention->is_cut = true;
+        return false;
+    }
+    if (retention->n_chosen == retention->capacity) {
+        retention->capacity = retention->capacity == 0 ? 256 : 2 * retention->capacity;
+        retention->chosen =
+            memory_resize(retention->chosen, retention->capacity * sizeof *retention->chosen);
+    }
+    chosen = &retention->chosen[retention->n_chosen++];
+    CHECK(tag.size <= sizeof chosen->name);
+    memcpy(chosen->name, tag.data, tag.size);
+    chosen->size = (uint8_t)tag.size;
+    chosen->digest = *digest;
+    return true;
+}
+
+static void search_work(uv_work_t *work)
+{
+    struct retention_job *retention = container_of(work, struct retention_job, work);
+    struct catalog_txn txn;
+
+    catalog_read(retention->worker->catalog, &txn);
+    retention->is_found = retention_plan_next(&txn, retention->by_ms, BYTES_NONE, &retention->plan,
+                                              choose, retention);
+    catalog_read_end(&txn);
+}
+
+static void search_done(uv_work_t *work, int status)
+{
+    struct retention_job *retention = container_of(work, struct retention_job, work);
+
+    (void)status;
+    periodic_end(&retention->job);
+    if (!retention->is_found) {
+        pass_end(retention, true);
+    }
+    turn(retention);
+}
+
+static void search_start(struct retention_job *retention)
+{
+    if (retention->is_cut && retention->removed_of_part > 0) {
+        retention_plan_resume(&retention->plan);
+    }
+    retention->n_chosen = retention->next = 0;
+    retention->is_cut = false;
+    retention->removed_of_part = 0;
+    retention->by_ms = retention_job_time(retention);
+    periodic_begin(&retention->job);
+    CHECK(uv_queue_work(&retention->worker->loop, &retention->work, search_work, search_done) == 0);
+}
+
+/* --- proposing -------------------------------------------------------------------------------- */
+
+static void proposed_cb(struct control_propose *propose, enum error error,
+                        const struct command_result *result)
+{
+    struct retention_job *retention = container_of(propose, struct retention_job, propose);
+    uint64_t removed = 0;
+
+    periodic_end(&retention->job);
+    if (error == OK && result->error == OK && retention_result_read(result->body, &removed) == OK) {
+        retention->removed += removed;
+        retention->removed_of_part += removed;
+        uv_mutex_lock(&retention->lock);
+        retention->status.removed += removed;
+        uv_mutex_unlock(&retention->lock);
+    } else if (retention->is_passing) {
+        pass_end(retention, false);
+    }
+    periodic_after(&retention->job, removed > 0 ? batch_pause_ms(propose) : TICK_MS);
+}
+
+/* Copies everything that the batch borrows. */
+static void write_command(struct retention_job *retention, const struct retention_batch *batch)
+{
+    char actor[sizeof "retention/" + RETENTION_RULE_NAME_MAX];
+    struct command_id id;
+
+    snprintf(actor, sizeof actor, "retention%s" BYTES_FMT, batch->rule.size > 0 ? "/" : "",
+             BYTES_ARG(batch->rule));
+    command_id_make(&id);
+    buffer_init(&retention->propose.bytes, COMMAND_SIZE_MAX);
+    command_retention_batch(&retention->propose.bytes, &id, bytes_of_string(actor), batch);
+}
+
+static void propose(struct retention_job *retention)
+{
+    periodic_begin(&retention->job);
+    control_propose(retention->worker, &retention->propose, proposed_cb);
+}
+
+/* Propose the next few tags that the last search found. */
+static void propose_chosen(struct retention_job *retention)
+{
+    struct retention_tag tags[RETENTION_BATCH_MAX];
+    struct retention_batch batch = {.by_ms = retention->by_ms, .tags = tags};
+
+    while (batch.n_tags < RETENTION_BATCH_MAX &&
+           retention->next + batch.n_tags < retention->n_chosen) {
+        const struct chosen *chosen = &retention->chosen[retention->next + batch.n_tags];
+
+        tags[batch.n_tags++] =
+            (struct retention_tag){bytes_of(chosen->name, chosen->size), chosen->digest};
+    }
+    retention_plan_prove(&retention->plan, &batch);
+    retention->next += batch.n_tags;
+    write_command(retention, &batch);
+    propose(retention);
+}
+
+/* Returns true if it proposed to remove expired tags. */
+static bool propose_ended(struct retention_job *retention)
+{
+    struct retention_tag tags[RETENTION_BATCH_MAX];
+    struct retention_batch batch = {
+        .rule = BYTES_LITERAL(""), .by_ms = retention_job_time(retention), .tags = tags};
+    struct tag_record record;
+    struct catalog_txn txn;
+    struct tag_expiry end;
+
+    catalog_read(retention->worker->catalog, &txn);
+    TAG_EXPIRY_FOR_EACH (end, &txn, NULL) {
+        if (end.until_ms > batch.by_ms || batch.n_tags == RETENTION_BATCH_MAX ||
+            (batch.n_tags > 0 && !bytes_equal(end.repository, batch.repository))) {
+            break;
+        }
+        if (catalog_tag(&txn, end.repository, end.tag, &record) == OK) {
+            batch.repository = end.repository;
+            tags[batch.n_tags++] = (struct retention_tag){end.tag, record.digest};
+        }
+    }
+    if (batch.n_tags > 0) {
+        write_command(retention, &batch);
+    }
+    catalog_read_end(&txn);
+    if (batch.n_tags > 0) {
+        propose(retention);
+    }
+    return batch.n_tags > 0;
+}
+
+/* --- turns ------------------------------------------------------------------------------------ */
+
+/* True if a client waits for a pass that is not over. */
+static bool has_request(struct retention_job *retention)
+{
+    bool is_open;
+
+    uv_mutex_lock(&retention->lock);
+    is_open = retention->asked > retention->status.done;
+    uv_mutex_unlock(&retention->lock);
+    return is_open;
+}
+
+static bool may_remove(struct retention_job *retention)
+{
+    struct consensus_status status;
+    struct catalog_txn txn;
+    unsigned level;
+
+    control_status(retention->worker->control, &status);
+    if (status.role != ROLE_LEADER || retention->worker->self->is_stopping ||
+        clock_monotonic_ms() < retention->opened_ms + SETTLE_MS) {
+        return false;
+    }
+    catalog_read(retention->worker->catalog, &txn);
+    level = catalog_level(&txn);
+    catalog_read_end(&txn);
+    return level >= LEVEL_OPERATIONS &&
+           (retention_job_waits_until(retention) == 0 || has_request(retention));
+}
+
+static void poll_clock(struct retention_job *retention)
+{
+    uint64_t now = clock_monotonic_ms(), time_ms = agreed_time_ms(retention->worker);
+
+    if (now >= retention->opened_ms + SETTLE_MS) {
+        uv_mutex_lock(&retention->lock);
+        if (retention->log_ms > 0 && time_ms > retention->log_ms + SILENCE_MAX_MS) {
+            jump_safe_time_poll(&retention->time, now, retention->log_ms);
+        }
+        retention->log_ms = 0;
+        jump_safe_time_poll(&retention->time, now, time_ms);
+        uv_mutex_unlock(&retention->lock);
+    }
+}
+
+static void turn(struct retention_job *retention)
+{
+    PRE(!periodic_is_busy(&retention->job)); /* No tick is planned while work is in flight. */
+    if (periodic_is_closing(&retention->job)) {
+        return;
+    }
+    poll_clock(retention);
+    if (!may_remove(retention)) {
+        if (retention->is_passing) {
+            pass_end(retention, false);
+        }
+        retention->next_ms = 0; /* Look soon after becoming the leader. */
+        periodic_after(&retention->job, TICK_MS);
+    } else if (propose_ended(retention)) {
+        return;
+    } else if (retention->next < retention->n_chosen) {
+        propose_chosen(retention);
+    } else if (retention->is_passing) {
+        search_start(retention);
+    } else if (pass_is_due(retention)) {
+        pass_begin(retention);
+        search_start(retention);
+    } else {
+        periodic_after(&retention->job, TICK_MS);
+    }
+}
+
+/* --- calls from any thread -------------------------------------------------------------------- */
+
+uint64_t retention_job_start(struct retention_job *retention)
+{
+    uint64_t pass;
+
+    uv_mutex_lock(&retention->lock);
+    pass = ++retention->asked;
+    uv_mutex_unlock(&retention->lock);
+    return pass;
+}
+
+void retention_job_status(struct retention_job *retention, struct retention_job_status *out)
+{
+    uv_mutex_lock(&retention->lock);
+    *out = retention->status;
+    uv_mutex_unlock(&retention->lock);
+}
+
+uint64_t retention_job_waits_until(struct retention_job *retention)
+{
+    struct catalog_txn txn;
+    uint64_t adopted_ms;
+
+    catalog_read(retention->worker->catalog, &txn);
+    adopted_ms = catalog_adopted(&txn);
+    catalog_read_end(&txn);
+    return adopted_ms != 0 && retention_job_time(retention) < adopted_ms + RESTORED_MS
+               ? adopted_ms + RESTORED_MS
+               : 0;
+}
+
+uint64_t retention_job_time(struct retention_job *retention)
+{
+    uint64_t time_ms;
+
+    uv_mutex_lock(&retention->lock);
+    time_ms = jump_safe_time_now(&retention->time, clock_monotonic_ms());
+    uv_mutex_unlock(&retention->lock);
+    return time_ms;
+}
+
+/* --- life ------------------------------------------------------------------------------------- */
+
+static void release(struct periodic *job)
+{
+    struct retention_job *retention = container_of(job, struct retention_job, job);
+
+    retention_plan_release(&retention->plan);
+    free(retention->chosen);
+    uv_mutex_destroy(&retention->lock);
+    free(retention);
+}
+
+struct retention_job *retention_job_open(struct worker *worker)
+{
+    struct retention_job *retention = memory_zero(sizeof *retention);
+    struct catalog_txn txn;
+
+    PRE(worker->number == 0);
+    catalog_read(worker->catalog, &txn);
+    retention->log_ms = catalog_last_stamp(&txn);
+    catalog_read_end(&txn);
+    retention->worker = worker;
+    retention->opened_ms = clock_monotonic_ms();
+    retention->plan.is_over = &retention->is_over;
+    CHECK(uv_mutex_init(&retention->lock) == 0);
+    periodic_init(&retention->job, &worker->loop, tick, release);
+    periodic_after(&retention->job, TICK_MS);
+    return retention;
+}
+
+void retention_job_close(struct retention_job *retention, void (*closed_cb)(void *data), void *data)
+{
+    atomic_store(&retention->is_over, true);
+    periodic_close(&retention->job, closed_cb, data);
+}

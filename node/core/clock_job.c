@@ -1,0 +1,77 @@
+#include "node/core/clock_job.h"
+
+#include "base/assert.h"
+#include "base/memory.h"
+#include "node/core/control/control.h"
+#include "node/core/log_time.h"
+#include "node/core/periodic.h"
+#include "node/core/worker.h"
+#include "raft/consensus.h"
+#include "store/catalog/catalog_read.h"
+#include "store/catalog/command.h"
+#include "store/catalog/level.h"
+#include "store/catalog/stamps.h"
+
+#include <stdlib.h>
+
+#define TICK_MS 500u
+
+struct clock_job {
+    struct worker *worker;
+    struct periodic job;
+    struct control_propose propose;
+};
+
+/* After a failure the entry is still needed, so the next tick tries again. */
+static void proposed_cb(struct control_propose *request, enum error error,
+                        const struct command_result *result)
+{
+    (void)error;
+    (void)result;
+    (void)periodic_end(request->data);
+}
+
+static void tick(struct periodic *job)
+{
+    struct clock_job *clock = container_of(job, struct clock_job, job);
+    struct worker *worker = clock->worker;
+    struct consensus_status status;
+    struct catalog_txn txn;
+    struct command_id id;
+    bool is_due;
+
+    control_status(worker->control, &status);
+    catalog_read(worker->catalog, &txn);
+    log_time_tell(worker->log_time, catalog_last_stamp(&txn), status.clock_offset_ms);
+    is_due = status.role == ROLE_LEADER && catalog_level(&txn) >= LEVEL_RELEASES &&
+             stamps_need_check(&txn, agreed_time_ms(worker));
+    catalog_read_end(&txn);
+    if (is_due && !periodic_is_busy(job)) {
+        periodic_begin(job);
+        command_id_make(&id);
+        buffer_init(&clock->propose.bytes, COMMAND_SIZE_MAX);
+        command_clock_check(&clock->propose.bytes, &id);
+        control_propose(worker, &clock->propose, proposed_cb);
+    }
+}
+
+static void release(struct periodic *job)
+{
+    free(container_of(job, struct clock_job, job));
+}
+
+struct clock_job *clock_job_open(struct worker *worker)
+{
+    struct clock_job *clock = memory_zero(sizeof *clock);
+
+    clock->worker = worker;
+    clock->propose.data = &clock->job;
+    periodic_init(&clock->job, &worker->loop, tick, release);
+    periodic_every(&clock->job, TICK_MS);
+    return clock;
+}
+
+void clock_job_close(struct clock_job *clock, void (*closed_cb)(void *data), void *data)
+{
+    periodic_close(&clock->job, closed_cb, data);
+}

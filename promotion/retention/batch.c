@@ -1,0 +1,361 @@
+/* tags.sweep: [repository, rule, changed_ms, by_ms, [newest tag, ...], [highest version, ...],
+ *              [[tag, digest], ...]] -> number of tags removed */
+
+#include "promotion/retention/batch.h"
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "base/pack.h"
+#include "base/text/version.h"
+#include "promotion/record/apply.h"
+#include "promotion/retention/keep.h"
+#include "promotion/retention/protection.h"
+#include "promotion/retention/version_ranks.h"
+#include "store/catalog/command.h"
+#include "store/catalog/content/retired.h"
+#include "store/catalog/content/rules.h"
+#include "store/catalog/content/tag_expiries.h"
+#include "store/catalog/content/tags.h"
+#include "store/catalog/level.h"
+#include "store/catalog/name.h"
+#include "store/catalog/retention/retention_rules.h"
+#include "store/catalog/table.h"
+
+#include <stdlib.h>
+
+#define DAY_MS (24ull * 3600 * 1000)
+
+static void pack_names(struct buffer *out, const struct bytes *names, size_t n)
+{
+    PRE(n <= RETENTION_VERSIONS_MAX);
+    pack_array(out, n);
+    for (size_t i = 0; i < n; i++) {
+        pack_string(out, names[i]);
+    }
+}
+
+void command_retention_batch(struct buffer *out, const struct command_id *id, struct bytes actor,
+                             const struct retention_batch *batch)
+{
+    PRE(batch->n_tags <= RETENTION_BATCH_MAX);
+    command_begin(out, COMMAND_RETENTION_BATCH, id, actor);
+    pack_array(out, 7);
+    pack_string(out, batch->repository);
+    pack_string(out, batch->rule);
+    pack_uint(out, batch->changed_ms);
+    pack_uint(out, batch->by_ms);
+    pack_names(out, batch->newest, batch->n_newest);
+    pack_names(out, batch->versions, batch->n_versions);
+    pack_array(out, batch->n_tags);
+    for (size_t i = 0; i < batch->n_tags; i++) {
+        pack_array(out, 2);
+        pack_string(out, batch->tags[i].name);
+        pack_digest(out, &batch->tags[i].digest);
+    }
+}
+
+enum error retention_result_read(struct bytes body, uint64_t *removed)
+{
+    struct unpacker in;
+
+    unpack_start(&in, body);
+    *removed = unpack_uint(&in);
+    return unpack_end(&in);
+}
+
+/* --- apply ------------------------------------------------------------------------------------ */
+
+struct judged {
+    struct bytes name;
+    struct digest digest;
+    bool goes;
+    enum protection_reason stays; /* Set for expired tags. */
+};
+
+/* Everything is decided before anything changes, since rules and pipelines are borrowed from
+ * tables. */
+struct judging {
+    const struct command_context *context;
+    struct bytes repository, rule;
+    uint64_t changed_ms, now_ms;
+    struct bytes newest, versions; /* Packed arrays. */
+    struct judged tags[RETENTION_BATCH_MAX];
+    size_t n;
+    uint64_t undo_ms;
+    struct retention_scope scope;
+    struct protection protection;
+    /* What the tags that the entry names prove. */
+    struct retention_bounds bounds;
+    bool has_lowest; /* Below LEVEL_GUARANTEES: the lowest of its versions. */
+    struct version lowest;
+};
+
+static bool judging_unpack(struct unpacker *in, struct judging *out)
+{
+    uint64_t by_ms;
+
+    unpack_array_of(in, 7);
+    out->repository = unpack_string(in, NAME_MAX_SIZE);
+    out->rule = unpack_string(in, RETENTION_RULE_NAME_MAX);
+    out->changed_ms = unpack_uint(in);
+    by_ms = unpack_uint(in);
+    out->now_ms = by_ms < out->context->stamp_ms ? by_ms : out->context->stamp_ms;
+    out->newest = unpack_raw(in);
+    out->versions = unpack_raw(in);
+    out->n = unpack_array(in);
+    if (out->n > RETENTION_BATCH_MAX) {
+        return false;
+    }
+    for (size_t i = 0; i < out->n; i++) {
+        unpack_array_of(in, 2);
+        out->tags[i].name = unpack_string(in, TAG_MAX_SIZE);
+        unpack_digest(in, &out->tags[i].digest);
+    }
+    return unpack_end(in) == OK && repository_name_is_valid(out->repository);
+}
+
+/* True if the tag still names the digest that it named when it was chosen. */
+static bool is_same(const struct judging *judging, const struct judged *tag,
+                    struct tag_record *record)
+{
+    return catalog_tag(judging->context->txn, judging->repository, tag->name, record) == OK &&
+           digest_equal(&record->digest, &tag->digest);
+}
+
+/* --- by a rule ------------------------------------------------------------------------------- */
+
+/* Takes a tag as proof; false if it does not count. */
+typedef bool (*proof_visit)(struct judging *judging, struct bytes tag, const struct digest *digest,
+                            uint64_t pushed_ms);
+
+/* Call visit for each of the first max tags of the list that the rule decides about, and return how
+ * many count. Tags that are repeated or out of order do not. */
+static uint64_t count_kept(struct judging *judging, const struct retention_rule *rule,
+                           struct bytes packed, size_t max, proof_visit visit)
+{
+    struct catalog_txn *txn = judging->context->txn;
+    struct bytes last = BYTES_LITERAL("");
+    struct tag_record record;
+    struct unpacker in;
+    uint64_t n_kept = 0;
+    size_t n;
+
+    unpack_start(&in, packed);
+    n = unpack_array(&in);
+    for (size_t i = 0; i < n && i < max; i++) {
+        struct bytes tag = unpack_string(&in, TAG_MAX_SIZE);
+
+        if (unpack_status(&in) == OK && bytes_compare(last, tag) < 0 &&
+            catalog_tag(txn, judging->repository, tag, &record) == OK &&
+            keep_governs(&judging->scope, rule, tag, &record.digest)) {
+            n_kept += visit(judging, tag, &record.digest,
+                            catalog_tag_rank(txn, judging->repository, tag, &record).earliest_ms);
+            last = tag;
+        }
+    }
+    return n_kept;
+}
+
+static bool visit_newest(struct judging *judging, struct bytes tag, const struct digest *digest,
+                         uint64_t pushed_ms)
+{
+    (void)tag;
+    (void)digest;
+    if (judging->bounds.newest_ms == 0 || pushed_ms < judging->bounds.newest_ms) {
+        judging->bounds.newest_ms = pushed_ms;
+    }
+    return true;
+}
+
+static bool visit_image(struct judging *judging, struct bytes tag, const struct digest *digest,
+                        uint64_t pushed_ms)
+{
+    return keep_bounds_add_image(&judging->bounds, digest) &&
+           visit_newest(judging, tag, digest, pushed_ms);
+}
+
+static bool visit_version(struct judging *judging, struct bytes tag, const struct digest *digest,
+                          uint64_t pushed_ms)
+{
+    (void)digest;
+    version_ranks_add(&judging->bounds.versions, tag, pushed_ms);
+    return true;
+}
+
+/* Below LEVEL_GUARANTEES, apply keeps the highest tags of either scheme, in one order. A leader of
+ * this version proposes only what it would remove at that level too. */
+static bool read_old_version(struct bytes tag, struct version *out)
+{
+    return version_parse_as(VERSION_SEMVER, tag, out) ||
+           version_parse_as(VERSION_NUMBERS, tag, out);
+}
+
+/* A tag that is not a version counts as the lowest possible one, so it proves nothing. */
+static bool visit_old_version(struct judging *judging, struct bytes tag,
+                              const struct digest *digest, uint64_t pushed_ms)
+{
+    struct version version;
+
+    (void)digest;
+    (void)pushed_ms;
+    if (!read_old_version(tag, &version)) {
+        version = (struct version){.n = 0};
+    }
+    if (!judging->has_lowest || version_compare(&version, &judging->lowest) < 0) {
+        judging->has_lowest = true;
+        judging->lowest = version;
+    }
+    return true;
+}
+
+static bool is_high_old_version(const struct judging *judging, struct bytes tag)
+{
+    struct version version;
+
+    return read_old_version(tag, &version) &&
+           (!judging->has_lowest || version_compare(&version, &judging->lowest) >= 0);
+}
+
+static void read_proof(struct judging *judging, const struct retention_rule *rule, bool is_old)
+{
+    if (count_kept(judging, rule, judging->newest, KEEP_COUNT_MAX,
+                   rule->counts_images ? visit_image : visit_newest) < rule->newest) {
+        judging->bounds.newest_ms = 0;
+    }
+    if (is_old) {
+        judging->has_lowest = count_kept(judging, rule, judging->versions, KEEP_COUNT_MAX,
+                                         visit_old_version) >= rule->versions;
+    } else if (rule->versions > 0) {
+        judging->bounds.versions.wanted = rule->versions;
+        (void)count_kept(judging, rule, judging->versions, RETENTION_VERSIONS_MAX, visit_version);
+        version_ranks_finish(&judging->bounds.versions);
+    }
+}
+
+static void judge_by_rule(struct judging *judging, const struct retention_rule *rule)
+{
+    bool is_old = rule->versions > 0 && catalog_level(judging->context->txn) < LEVEL_GUARANTEES;
+    struct retention_rule without_versions = *rule;
+    struct reason why;
+
+    read_proof(judging, rule, is_old);
+    without_versions.versions = 0;
+    for (size_t i = 0; i < judging->n; i++) {
+        struct judged *tag = &judging->tags[i];
+        struct tag_record record;
+        const struct retention_input input = {.txn = judging->context->txn,
+                                              .scope = &judging->scope,
+                                              .rule = is_old ? &without_versions : rule,
+                                              .bounds = &judging->bounds,
+                                              .now_ms = judging->now_ms,
+                                              .repository = judging->repository,
+                                              .tag = tag->name,
+                                              .record = &record};
+
+        tag->goes = is_same(judging, tag, &record) &&
+                    keep_governs(&judging->scope, rule, tag->name, &tag->digest) &&
+                    !(is_old && is_high_old_version(judging, tag->name)) &&
+                    !keep_wants(&input, NULL, NULL) &&
+                    protection_find(&judging->protection, tag->name, &tag->digest, &why) ==
+                        PROTECTION_NONE;
+    }
+    keep_bounds_release(&judging->bounds);
+}
+
+/* The rule, if it has not changed since the proposal. */
+static const struct retention_rule *find_rule(struct judging *judging)
+{
+    keep_scope_read(judging->context->txn, judging->repository, NULL, &judging->scope);
+    for (size_t i = 0; i < judging->scope.n; i++) {
+        const struct retention_rule *rule = &judging->scope.rules[i];
+
+        if (bytes_equal(rule->name, judging->rule) && rule->changed_ms == judging->changed_ms) {
+            judging->undo_ms = rule->undo_ms;
+            return rule;
+        }
+    }
+    return NULL;
+}
+
+/* --- expired tags ----------------------------------------------------------------------------- */
+
+static void judge_by_end(struct judging *judging)
+{
+    struct write_rule write;
+    struct reason why;
+
+    catalog_write_rule(judging->context->txn, judging->repository, &write);
+    judging->undo_ms = RETENTION_UNDO_MS;
+    for (size_t i = 0; i < judging->n; i++) {
+        struct judged *tag = &judging->tags[i];
+        struct tag_record record;
+        uint64_t until_ms =
+            catalog_tag_expiry(judging->context->txn, judging->repository, tag->name);
+
+        if (until_ms != 0 && until_ms <= judging->now_ms && is_same(judging, tag, &record)) {
+            /* The repository may have become part of a stage. */
+            tag->stays = write.mode != WRITE_OPEN
+                             ? PROTECTION_STAGE
+                             : protection_find(&judging->protection, tag->name, &tag->digest, &why);
+            tag->goes = tag->stays == PROTECTION_NONE;
+        }
+    }
+}
+
+/* If the image runs or was promoted, the tag's expiry is removed; a hold only postpones it. */
+static void settle_end(const struct judging *judging, const struct judged *tag)
+{
+    if (tag->stays != PROTECTION_NONE) {
+        tag_expiry_set(judging->context->txn, judging->repository, tag->name,
+                       tag->stays == PROTECTION_HOLD ? judging->context->stamp_ms + DAY_MS : 0);
+    }
+}
+
+/* --- both ------------------------------------------------------------------------------------- */
+
+static void judge(struct judging *judging)
+{
+    const struct retention_rule *rule = judging->rule.size > 0 ? find_rule(judging) : NULL;
+
+    if (judging->rule.size > 0 && rule == NULL) {
+        return;
+    }
+    protection_open(judging->context->txn, judging->repository, judging->now_ms,
+                    &judging->protection);
+    if (rule != NULL) {
+        judge_by_rule(judging, rule);
+    } else {
+        judge_by_end(judging);
+    }
+    protection_close(&judging->protection);
+}
+
+void apply_retention_batch(const struct command_context *context, struct unpacker *body,
+                           struct outcome *outcome)
+{
+    struct judging *judging = memory_zero(sizeof *judging);
+    uint64_t removed = 0;
+
+    judging->context = context;
+    if (!judging_unpack(body, judging)) {
+        (void)outcome_fail(outcome, ERROR_INVALID, "tags.sweep: malformed command");
+        free(judging);
+        return;
+    }
+    judge(judging);
+    for (size_t i = 0; i < judging->n; i++) {
+        const struct judged *tag = &judging->tags[i];
+
+        if (tag->goes &&
+            tag_retire(context, judging->repository, tag->name, judging->undo_ms) == OK) {
+            removed++;
+        } else {
+            settle_end(judging, tag);
+        }
+    }
+    pack_uint(&outcome->body, removed);
+    free(judging);
+}

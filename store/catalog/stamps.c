@@ -1,0 +1,284 @@
+/* TABLE_META "clock" -> [jump's stamp, jump's size, [[after, back, open until], ...]]
+ *
+ * A stamp becomes a time of day by passing through the corrections, oldest first. */
+
+#include "store/catalog/stamps.h"
+
+#include "base/assert.h"
+#include "base/json.h"
+#include "base/pack.h"
+#include "store/catalog/apply.h"
+#include "store/catalog/catalog_read.h"
+#include "store/catalog/command.h"
+#include "store/catalog/keys.h"
+#include "store/catalog/level.h"
+#include "store/catalog/table.h"
+
+#include <string.h>
+
+#define CLOCK_KEY       BYTES_LITERAL("clock")
+#define CORRECTIONS_MAX 32u
+#define DAY_MS          (24ll * 3600 * 1000)
+/* Stamps may be this far ahead without a correction, because leaders' clocks differ a little, and
+ * because a busy cluster uses more than one stamp in a millisecond. */
+#define TOLERANCE_MS (60ll * 1000)
+/* Within this time, two changes of the clocks count as a mistake and its correction. */
+#define MISTAKE_MS (7 * DAY_MS)
+
+struct correction {
+    int64_t after_ms; /* It applies to the times after this one. */
+    int64_t back_ms;  /* Negative if the time of day has caught up with the stamps. */
+    /* Nothing shows that the clocks were ahead, so it may be the mistake itself. Up to this stamp,
+     * it is taken back if the clocks return. 0: it is final. */
+    int64_t open_until_ms;
+};
+
+struct clock_record {
+    /* The largest recent step forward between two commands, and the stamp after it. It may be an
+     * idle time, which apply cannot tell from a jump. */
+    int64_t jump_ms, jump_stamp_ms;
+    struct correction corrections[CORRECTIONS_MAX];
+    size_t n;
+};
+
+static void clock_read(struct catalog_txn *txn, struct clock_record *out)
+{
+    struct unpacker in;
+    struct bytes value;
+
+    out->jump_ms = out->jump_stamp_ms = 0;
+    out->n = 0;
+    if (table_get(txn, TABLE_META, CLOCK_KEY, &value) != OK) {
+        return;
+    }
+    unpack_start(&in, value);
+    unpack_array_of(&in, 3);
+    out->jump_stamp_ms = (int64_t)unpack_uint(&in);
+    out->jump_ms = (int64_t)unpack_uint(&in);
+    for (size_t n = unpack_array(&in); out->n < n && out->n < CORRECTIONS_MAX; out->n++) {
+        unpack_array_of(&in, 3);
+        out->corrections[out->n].after_ms = (int64_t)unpack_uint(&in);
+        out->corrections[out->n].back_ms = (int64_t)unpack_uint(&in);
+        out->corrections[out->n].open_until_ms = (int64_t)unpack_uint(&in);
+    }
+    record_check(&in, TABLE_META);
+}
+
+static void clock_write(struct catalog_txn *txn, const struct clock_record *clock)
+{
+    struct buffer value;
+
+    buffer_init(&value, 32 * (CORRECTIONS_MAX + 1));
+    pack_array(&value, 3);
+    pack_uint(&value, (uint64_t)clock->jump_stamp_ms);
+    pack_uint(&value, (uint64_t)clock->jump_ms);
+    pack_array(&value, clock->n);
+    for (size_t i = 0; i < clock->n; i++) {
+        pack_array(&value, 3);
+        pack_uint(&value, (uint64_t)clock->corrections[i].after_ms);
+        pack_uint(&value, (uint64_t)clock->corrections[i].back_ms);
+        pack_uint(&value, (uint64_t)clock->corrections[i].open_until_ms);
+    }
+    CHECK(buffer_status(&value) == OK);
+    table_put(txn, TABLE_META, CLOCK_KEY, buffer_view(&value));
+    buffer_release(&value);
+}
+
+/* How far new stamps are ahead of the time of day. */
+static int64_t lead_of(const struct clock_record *clock)
+{
+    int64_t lead_ms = 0;
+
+    for (size_t i = 0; i < clock->n; i++) {
+        lead_ms += clock->corrections[i].back_ms;
+    }
+    return lead_ms;
+}
+
+/* --- reading ---------------------------------------------------------------------------------- */
+
+static bool is_plain_time(uint64_t ms)
+{
+    return ms > 0 && ms < INT64_MAX / 2;
+}
+
+uint64_t stamp_time(struct catalog_txn *txn, uint64_t stamp_ms)
+{
+    struct clock_record clock;
+    int64_t ms = (int64_t)stamp_ms;
+
+    if (!is_plain_time(stamp_ms)) {
+        return stamp_ms;
+    }
+    clock_read(txn, &clock);
+    for (size_t i = 0; i < clock.n; i++) {
+        ms -= ms > clock.corrections[i].after_ms ? clock.corrections[i].back_ms : 0;
+    }
+    return ms > 0 ? (uint64_t)ms : 1;
+}
+
+json_t *stamp_json(struct catalog_txn *txn, uint64_t stamp_ms)
+{
+    return json_of_time(stamp_time(txn, stamp_ms));
+}
+
+uint64_t stamp_age(struct catalog_txn *txn, uint64_t stamp_ms, uint64_t now_ms)
+{
+    uint64_t time_ms = stamp_time(txn, stamp_ms);
+
+    return now_ms > time_ms ? now_ms - time_ms : 0;
+}
+
+uint64_t stamp_at(struct catalog_txn *txn, uint64_t time_ms)
+{
+    struct clock_record clock;
+    int64_t ms = (int64_t)time_ms;
+
+    if (!is_plain_time(time_ms)) {
+        return time_ms;
+    }
+    clock_read(txn, &clock);
+    for (size_t i = clock.n; i-- > 0;) {
+        const struct correction *correction = &clock.corrections[i];
+
+        if (ms > correction->after_ms) {
+            ms += correction->back_ms;
+            ms = ms > correction->after_ms ? ms : correction->after_ms;
+        }
+    }
+    return (uint64_t)ms;
+}
+
+uint64_t stamp_now(struct catalog_txn *txn, uint64_t now_ms)
+{
+    struct clock_record clock;
+
+    clock_read(txn, &clock);
+    return now_ms + (uint64_t)lead_of(&clock);
+}
+
+uint64_t stamp_deadline(struct catalog_txn *txn, uint64_t stamp_ms, uint64_t end_ms)
+{
+    uint64_t lead_ms = is_plain_time(end_ms) ? stamp_ms - stamp_time(txn, stamp_ms) : 0;
+
+    return lead_ms == 0 || end_ms > lead_ms ? end_ms - lead_ms : 1;
+}
+
+uint64_t stamp_settled_time(struct catalog_txn *txn, uint64_t now_ms)
+{
+    struct clock_record clock;
+
+    clock_read(txn, &clock);
+    return clock.jump_ms > DAY_MS && clock.jump_ms < (int64_t)now_ms &&
+                   (int64_t)now_ms + lead_of(&clock) < clock.jump_stamp_ms + DAY_MS
+               ? now_ms - (uint64_t)clock.jump_ms
+               : now_ms;
+}
+
+/* --- following the clocks --------------------------------------------------------------------- */
+
+/* At the limit, the oldest correction joins the next. Stamps between them then look too recent,
+ * which deletes nothing early. */
+static void add_correction(struct clock_record *clock, struct correction correction)
+{
+    if (clock->n == CORRECTIONS_MAX) {
+        clock->corrections[1].back_ms += clock->corrections[0].back_ms;
+        memmove(clock->corrections, clock->corrections + 1,
+                --clock->n * sizeof *clock->corrections);
+    }
+    clock->corrections[clock->n++] = correction;
+}
+
+/* Returns true if the clocks have returned from a time in the past. */
+static bool take_back(struct clock_record *clock, int64_t last_ms, int64_t now_ms)
+{
+    size_t n = clock->n;
+
+    while (clock->n > 0 && last_ms < clock->corrections[clock->n - 1].open_until_ms &&
+           now_ms + lead_of(clock) - clock->corrections[clock->n - 1].back_ms >
+               last_ms - TOLERANCE_MS / 2) {
+        clock->n--;
+    }
+    return clock->n < n;
+}
+
+/* Returns true if the clocks were set back. */
+static bool correct(struct clock_record *clock, int64_t last_ms, int64_t now_ms)
+{
+    int64_t lead_ms = lead_of(clock), back_ms = last_ms + 1 - lead_ms - now_ms;
+    int64_t jumped_at_ms = clock->jump_stamp_ms - lead_ms - back_ms;
+    struct correction correction = {now_ms - 1, back_ms, last_ms + MISTAKE_MS};
+
+    if (back_ms <= TOLERANCE_MS) {
+        return false;
+    }
+    if (clock->jump_ms > back_ms - TOLERANCE_MS && last_ms < clock->jump_stamp_ms + MISTAKE_MS) {
+        correction.open_until_ms = 0;
+        /* If the clocks were wrong for less time than they were wrong by, the start is known. */
+        if (jumped_at_ms + back_ms > now_ms && jumped_at_ms < now_ms) {
+            correction.after_ms = jumped_at_ms - 1;
+        }
+        clock->jump_ms = 0;
+    }
+    add_correction(clock, correction);
+    return true;
+}
+
+/* Returns true if the record has changed. */
+static bool step_forward(struct clock_record *clock, int64_t last_ms, int64_t now_ms)
+{
+    int64_t lead_ms = lead_of(clock), step_ms = now_ms + lead_ms - last_ms;
+    bool has_caught_up = lead_ms > 0 && now_ms > last_ms;
+
+    if (has_caught_up) {
+        add_correction(clock, (struct correction){last_ms - lead_ms, -lead_ms, 0});
+    }
+    if (step_ms <= TOLERANCE_MS ||
+        (step_ms < clock->jump_ms && last_ms < clock->jump_stamp_ms + MISTAKE_MS)) {
+        return has_caught_up;
+    }
+    clock->jump_ms = step_ms;
+    clock->jump_stamp_ms = now_ms + lead_of(clock);
+    return true;
+}
+
+bool stamps_need_check(struct catalog_txn *txn, uint64_t now_ms)
+{
+    int64_t last_ms = (int64_t)catalog_last_stamp(txn);
+    struct clock_record clock;
+
+    clock_read(txn, &clock);
+    return take_back(&clock, last_ms, (int64_t)now_ms) || correct(&clock, last_ms, (int64_t)now_ms);
+}
+
+uint64_t stamp_next(struct catalog_txn *txn, uint64_t last_ms, uint64_t now_ms)
+{
+    if (catalog_level(txn) >= LEVEL_RELEASES && is_plain_time(now_ms)) {
+        struct clock_record clock;
+
+        clock_read(txn, &clock);
+        if (take_back(&clock, (int64_t)last_ms, (int64_t)now_ms) ||
+            correct(&clock, (int64_t)last_ms, (int64_t)now_ms) ||
+            step_forward(&clock, (int64_t)last_ms, (int64_t)now_ms)) {
+            clock_write(txn, &clock);
+        }
+        now_ms += (uint64_t)lead_of(&clock);
+    }
+    return now_ms > last_ms ? now_ms : last_ms + 1;
+}
+
+/* --- clock.check: [] -------------------------------------------------------------------------- */
+
+void command_clock_check(struct buffer *out, const struct command_id *id)
+{
+    command_begin(out, COMMAND_CLOCK_CHECK, id, BYTES_LITERAL("caisson"));
+    pack_array(out, 0);
+}
+
+void apply_clock_check(const struct command_context *context, struct unpacker *body,
+                       struct outcome *outcome)
+{
+    (void)context;
+    unpack_array_of(body, 0);
+    (void)body_check(body, outcome);
+}

@@ -1,0 +1,301 @@
+/* What retention rules and ends of tags remove, and how it comes back. */
+
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "promotion/retention/expire.h"
+#include "store/catalog/catalog_read.h"
+#include "store/catalog/content/collection.h"
+#include "store/catalog/content/content.h"
+#include "store/catalog/content/pulls.h"
+#include "store/catalog/content/untagged.h"
+#include "tests/lib/retention_fixture.h"
+
+/* --- rules ------------------------------------------------------------------------------------ */
+
+static void test_retention__keeps_the_newest(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+
+    push_many(fixture, 40);
+    put_rule(fixture, "builds", "dev/**", "b*", (struct retention_rule){.newest = 5});
+    push(fixture, "release"); /* Not the rule's: it neither counts nor goes. */
+    assert_int_equal(retention_run(fixture), 35);
+    assert_false(has_tag(fixture, WEB, "b9"));
+    assert_false(has_tag(fixture, WEB, "b35"));
+    assert_true(has_tag(fixture, WEB, "b36"));
+    assert_true(has_tag(fixture, WEB, "b40"));
+    assert_true(has_tag(fixture, WEB, "release"));
+    assert_int_equal(retention_run(fixture), 0);
+}
+
+/* A dry run's next page names a rule of a repository, which may have lost its rules since. */
+static void test_retention__resumes_only_in_its_repository(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct retention_plan plan = {.repository_size = 0};
+    static struct found_tags found;
+
+    push_many(fixture, 3);
+    put_rule(fixture, "builds", WEB, "*", (struct retention_rule){.newest = 1});
+    retention_plan_seek(&plan, text_of("dev/shop/api"), 1, text_of("b1"));
+    assert_true(look(fixture, &plan, &found));
+    assert_int_equal(found.n, 2);
+    retention_plan_release(&plan);
+}
+
+/* Pushing the same image again moves no tag, and yet somebody just needed it. */
+static void test_retention__counts_a_repeated_push(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+
+    push_many(fixture, 4);
+    push(fixture, "b1");
+    put_rule(fixture, "builds", "dev/**", "*", (struct retention_rule){.newest = 2});
+    assert_int_equal(retention_run(fixture), 2);
+    assert_true(has_tag(fixture, WEB, "b1"));
+    assert_true(has_tag(fixture, WEB, "b4"));
+}
+
+static void test_retention__keeps_what_is_young_or_was_pulled(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct content_name pulled = {.repository = text_of(WEB)};
+    struct buffer command;
+    struct command_id id;
+
+    pulled.digest = push(fixture, "pulled");
+    push(fixture, "old");
+    fixture->time_ms += 20 * DAY_MS;
+    push(fixture, "young");
+    put_rule(fixture, "times", "dev/**", "*",
+             (struct retention_rule){.within_ms = 5 * DAY_MS, .pulled_ms = 10 * DAY_MS});
+    command = fixture_command();
+    id = fixture_id(fixture);
+    command_remote_used(&command, &id, text_of("node/1"), fixture->time_ms, &pulled, 1);
+    assert_int_equal(fixture_apply(fixture, &command), OK);
+    assert_int_equal(retention_run(fixture), 1);
+    assert_false(has_tag(fixture, WEB, "old"));
+    fixture->time_ms += 9 * DAY_MS;
+    assert_int_equal(retention_run(fixture), 0); /* "young" was pushed, if never pulled. */
+    fixture->time_ms += 2 * DAY_MS;
+    assert_int_equal(retention_run(fixture), 2);
+}
+
+/* --- at the same moment ----------------------------------------------------------------------- */
+
+/* Between the leader's look and its entry. */
+static void test_retention__judges_again_when_it_is_applied(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct retention_plan plan = {.repository_size = 0};
+    static struct found_tags found;
+    struct digest leased;
+
+    leased = push(fixture, "leased");
+    push(fixture, "moved");
+    push(fixture, "promoted");
+    push(fixture, "goes");
+    keep_one(fixture);
+    assert_true(look(fixture, &plan, &found));
+    assert_int_equal(found.n, 4);
+    lease(fixture, &leased, 0);
+    fixture_image(fixture, WEB, "another image", "moved");
+    assert_int_equal(shop_create(fixture, "A", "test", WEB, "promoted").status, OK);
+    assert_int_equal(retention_found(fixture, &plan, &found), 1);
+    assert_false(has_tag(fixture, WEB, "goes"));
+    retention_plan_release(&plan);
+}
+
+/* The newest tag was deleted, or the rule is another one: what was to go may be needed. */
+static void test_retention__removes_nothing_on_an_old_look(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct retention_plan plan = {.repository_size = 0};
+    static struct found_tags found;
+
+    push_many(fixture, 3);
+    keep_one(fixture);
+    assert_true(look(fixture, &plan, &found));
+    assert_int_equal(delete_tag(fixture, WEB, "newest"), OK);
+    assert_int_equal(retention_found(fixture, &plan, &found), 0);
+    retention_plan_release(&plan);
+    plan = (struct retention_plan){.repository_size = 0};
+    assert_true(look(fixture, &plan, &found));
+    put_rule(fixture, "strict", "**", "*", (struct retention_rule){.newest = 3});
+    assert_int_equal(retention_found(fixture, &plan, &found), 0);
+    retention_plan_release(&plan);
+}
+
+/* --- ends, and the way back ------------------------------------------------------------------- */
+
+static void test_end__comes(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+
+    push(fixture, "pr-1");
+    assert_int_equal(expire_tag(fixture, WEB, "pr-1", NULL, DAY_MS), OK);
+    assert_int_equal(retention_end(fixture, "pr-1"), 0);
+    fixture->time_ms += DAY_MS;
+    assert_int_equal(retention_end(fixture, "pr-1"), 1);
+    assert_false(has_tag(fixture, WEB, "pr-1"));
+}
+
+static void test_end__is_lifted_by_a_promotion(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+
+    push(fixture, "pr-1");
+    assert_int_equal(expire_tag(fixture, WEB, "pr-1", NULL, DAY_MS), OK);
+    assert_int_equal(shop_create(fixture, "A", "test", WEB, "pr-1").status, OK);
+    assert_int_equal(shop_commit(fixture, "A").status, OK);
+    assert_int_equal(end_of(fixture, WEB, "pr-1"), 0);
+    /* Also one that a later push of the same image has set. */
+    assert_int_equal(expire_tag(fixture, WEB, "pr-1", NULL, 1), OK);
+    fixture->time_ms += DAY_MS;
+    assert_int_equal(retention_end(fixture, "pr-1"), 0);
+    assert_int_equal(end_of(fixture, WEB, "pr-1"), 0);
+}
+
+static void expire_manifest(struct catalog_fixture *fixture, const struct digest *digest,
+                            uint64_t expected)
+{
+    const struct content_name name = {text_of(WEB), *digest};
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(fixture);
+    struct unpacker in;
+
+    command_manifest_expire(&command, &id, text_of("caisson"), UINT64_MAX, &name, 1);
+    assert_int_equal(fixture_apply(fixture, &command), OK);
+    unpack_start(&in, fixture->result.body);
+    assert_int_equal(unpack_uint(&in), expected);
+}
+
+/* The image of a removed tag stays for a time, and then goes although untagged ones stay for ever,
+ * with its signature. */
+static void test_retired__can_come_back_for_a_while(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct digest image = push(fixture, "old"), signature;
+
+    assert_int_equal(shop_attach(fixture, WEB, "signature", &image, &signature), OK);
+    keep_one(fixture);
+    assert_int_equal(retention_run(fixture), 1);
+    fixture->time_ms += UNDO_MS / 2;
+    expire_manifest(fixture, &image, 0);
+    assert_int_equal(undelete(fixture, WEB, "old", &image), OK);
+    assert_true(has_tag(fixture, WEB, "old"));
+    push(fixture, "newer");
+    assert_int_equal(retention_run(fixture), 2);
+    fixture->time_ms += UNDO_MS;
+    expire_manifest(fixture, &image, 1);
+    fixture->time_ms += GRACE_DEFAULT_MS;
+    expire_manifest(fixture, &signature, 1);
+    assert_false(shop_has_manifest(fixture, WEB, &signature));
+}
+
+/* By its digest, as one that people deleted; also when it has gone for good meanwhile. */
+static void test_retired__comes_back_with_its_tags(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct digest image = push(fixture, "old");
+
+    fixture_image(fixture, WEB, "old", "older");
+    keep_one(fixture);
+    assert_int_equal(retention_run(fixture), 2);
+    assert_int_equal(undelete(fixture, WEB, "", &image), OK);
+    assert_true(has_tag(fixture, WEB, "old"));
+    assert_true(has_tag(fixture, WEB, "older"));
+    push(fixture, "newer");
+    assert_int_equal(retention_run(fixture), 3);
+    fixture->time_ms += UNDO_MS + 1;
+    expire_manifest(fixture, &image, 1);
+    assert_int_equal(undelete(fixture, WEB, "", &image), OK);
+    assert_true(has_tag(fixture, WEB, "old"));
+    assert_true(has_tag(fixture, WEB, "older"));
+}
+
+/* Also with one that gives it no tag. */
+static void test_retired__ends_with_another_push(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct digest image = push(fixture, "old");
+
+    keep_one(fixture);
+    assert_int_equal(retention_run(fixture), 1);
+    fixture_image(fixture, WEB, "old", NULL);
+    fixture->time_ms += 2 * UNDO_MS;
+    expire_manifest(fixture, &image, 0);
+}
+
+/* Also one that came after the tag went. */
+static void test_retired__stays_under_a_hold(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct digest image = push(fixture, "old");
+
+    keep_one(fixture);
+    assert_int_equal(retention_run(fixture), 1);
+    fixture->time_ms += UNDO_MS;
+    put_hold(fixture, "Q", (struct hold){.kind = HOLD_QUARANTINE, .digest = image});
+    expire_manifest(fixture, &image, 0);
+    fixture->time_ms += 2 * DAY_MS;
+    expire_manifest(fixture, &image, 1);
+}
+
+/* --- why -------------------------------------------------------------------------------------- */
+
+static struct retention_reason explain(struct catalog_fixture *fixture, const char *tag)
+{
+    struct retention_reason reason;
+    struct catalog_txn txn;
+
+    catalog_read(fixture->catalog, &txn);
+    assert_int_equal(retention_explain(&txn, text_of(WEB), text_of(tag), fixture->time_ms, &reason),
+                     OK);
+    catalog_read_end(&txn);
+    return reason;
+}
+
+static void test_why__names_the_rule_and_the_reason(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct digest runs = push(fixture, "runs");
+    struct retention_reason reason;
+
+    push(fixture, "goes");
+    reason = explain(fixture, "goes");
+    assert_true(reason.stays && reason.rule[0] == '\0');
+    keep_one(fixture);
+    lease(fixture, &runs, 0);
+    reason = explain(fixture, "goes");
+    assert_false(reason.stays);
+    assert_string_equal(reason.rule, "strict");
+    reason = explain(fixture, "newest");
+    assert_true(reason.stays);
+    assert_non_null(strstr(reason.why.text, "newest 1"));
+    reason = explain(fixture, "runs");
+    assert_true(reason.stays);
+    assert_non_null(strstr(reason.why.text, "cluster/eu"));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        RETENTION_TEST(test_retention__keeps_the_newest),
+        RETENTION_TEST(test_retention__resumes_only_in_its_repository),
+        RETENTION_TEST(test_retention__counts_a_repeated_push),
+        RETENTION_TEST(test_retention__keeps_what_is_young_or_was_pulled),
+        RETENTION_TEST(test_retention__judges_again_when_it_is_applied),
+        RETENTION_TEST(test_retention__removes_nothing_on_an_old_look),
+        RETENTION_TEST(test_end__comes),
+        RETENTION_TEST(test_end__is_lifted_by_a_promotion),
+        RETENTION_TEST(test_retired__can_come_back_for_a_while),
+        RETENTION_TEST(test_retired__comes_back_with_its_tags),
+        RETENTION_TEST(test_retired__ends_with_another_push),
+        RETENTION_TEST(test_retired__stays_under_a_hold),
+        RETENTION_TEST(test_why__names_the_rule_and_the_reason),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
