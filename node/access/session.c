@@ -11,6 +11,7 @@
 #include "store/catalog/access/auth_context.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/catalog_read.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #include <string.h>
@@ -40,12 +41,12 @@ static bool mark_of(struct catalog_txn *txn, struct bytes name, uint8_t mark[USE
     return true;
 }
 
-void session_begin(struct session_login *session, struct bytes user, uint64_t now_ms)
+void session_begin(struct session_login *session, struct bytes user, uint64_t stamp_ms)
 {
     *session = (struct session_login){.user_size = user.size};
     random_bytes(session->id, sizeof session->id);
     for (size_t i = 0; i < 8; i++) {
-        session->id[i] = (uint8_t)(now_ms >> (56 - 8 * i));
+        session->id[i] = (uint8_t)(stamp_ms >> (56 - 8 * i));
     }
     memcpy(session->user, user.data, user.size);
 }
@@ -53,7 +54,7 @@ void session_begin(struct session_login *session, struct bytes user, uint64_t no
 enum error session_write(struct catalog *catalog, struct session_login *session, uint64_t now_ms,
                          struct buffer *out)
 {
-    uint64_t last_ms = began_ms(session) + SESSION_MOST_MS;
+    uint64_t last_ms;
     struct buffer plain, sealed;
     struct catalog_txn txn;
     uint8_t mark[USER_MARK_SIZE];
@@ -62,6 +63,7 @@ enum error session_write(struct catalog *catalog, struct session_login *session,
 
     catalog_read(catalog, &txn);
     is_known = mark_of(&txn, session_user(session), mark);
+    last_ms = stamp_time(&txn, began_ms(session)) + SESSION_MOST_MS;
     catalog_read_end(&txn);
     if (!is_known) {
         return ERROR_UNAUTHORIZED;

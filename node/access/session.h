@@ -30,7 +30,7 @@ struct session_login {
 };
 
 /* Start a session. now_ms: agreed_time_ms(). */
-void session_begin(struct session_login *session, struct bytes user, uint64_t now_ms);
+void session_begin(struct session_login *session, struct bytes user, uint64_t stamp_ms);
 /* Extend the session, and append its text to out. ERROR_UNAUTHORIZED: the user was removed;
  * ERROR_UNAVAILABLE. */
 enum error session_write(struct catalog *catalog, struct session_login *session, uint64_t now_ms,

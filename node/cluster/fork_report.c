@@ -17,6 +17,7 @@
 #include "store/catalog/members.h"
 #include "store/catalog/recovery/catalog_copy.h"
 #include "store/catalog/recovery/fence.h"
+#include "store/catalog/stamps.h"
 
 #include <fnmatch.h>
 #include <limits.h>
@@ -115,7 +116,7 @@ static json_t *audit_after(struct catalog_txn *txn, uint64_t index)
         snprintf(action, sizeof action, BYTES_FMT, BYTES_ARG(record.kind));
         json_array_append_new(
             list, json_pack("{s:o, s:o, s:s, s:o, s:o, s:o, s:o, s:b}", "time",
-                            json_of_time(record.time_ms), "actor", json_of_text(record.actor),
+                            stamp_json(txn, record.time_ms), "actor", json_of_text(record.actor),
                             "action", action, "object",
                             json_of_text(record.object.size > 0 ? record.object : record.subject),
                             "details", object_or_null(record.details), "before",

@@ -15,6 +15,7 @@
 #include "store/catalog/access/authorities.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/members.h"
+#include "store/catalog/stamps.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -67,7 +68,7 @@ enum error cluster_cas_read(struct catalog_txn *txn, struct cluster_cas *out)
     buffer_init(&out->key, TLS_IDENTITY_MAX);
     buffer_init(&out->all, TLS_IDENTITY_MAX);
     buffer_init(&out->bridges, TLS_IDENTITY_MAX);
-    out->time_ms = catalog_last_stamp(txn);
+    out->time_ms = stamp_time(txn, catalog_last_stamp(txn));
     out->since = 0;
     if (catalog_cluster(txn, &cluster) != OK) {
         return ERROR_NOT_FOUND;

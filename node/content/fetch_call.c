@@ -67,7 +67,7 @@ void fetch_call(struct worker *worker, const struct session *session, uint64_t i
 bool fetch_can_wait(struct worker *worker, const struct blob_record *blob, const uint64_t *holders,
                     size_t n)
 {
-    uint64_t now_ms = agreed_time_ms(worker);
+    uint64_t now_ms = agreed_stamp_ms(worker);
     size_t n_up = 0;
 
     for (size_t i = 0; i < n; i++) {

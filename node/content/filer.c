@@ -262,7 +262,7 @@ static void caught_up_cb(struct control_read *read, enum error error)
         return;
     }
     filer->round = memory_zero(sizeof *filer->round);
-    filer->round->now_ms = agreed_time_ms(filer->worker);
+    filer->round->now_ms = agreed_stamp_ms(filer->worker);
     buffer_init(&filer->round->contents, ROUND_BYTES);
     /* So large a block goes back to the system. A smaller one would stay with each pool thread. */
     buffer_reserve(&filer->round->contents, ROUND_BYTES);

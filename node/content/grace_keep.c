@@ -12,6 +12,7 @@
 #include "store/catalog/content/collection.h"
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/untagged.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
 
@@ -20,15 +21,14 @@
  * the members' clocks tell the time. */
 static uint64_t log_now(struct worker *worker, struct catalog_txn *txn)
 {
-    uint64_t newest_ms = catalog_last_stamp(txn), now_ms, wall_ms;
+    uint64_t now_ms, wall_ms;
 
     if (worker->log_time == NULL) {
-        return newest_ms;
+        return catalog_last_stamp(txn);
     }
     now_ms = log_time_now(worker->log_time);
-    wall_ms = agreed_time_ms(worker);
-    now_ms = now_ms > wall_ms ? now_ms : wall_ms;
-    return now_ms > newest_ms ? now_ms : newest_ms;
+    wall_ms = stamp_now(txn, agreed_time_ms(worker));
+    return now_ms > wall_ms ? now_ms : wall_ms;
 }
 
 bool grace_is_short(struct worker *worker, struct bytes repository, const struct digest *digest)

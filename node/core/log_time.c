@@ -3,6 +3,9 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "node/core/worker.h"
+#include "store/catalog/catalog_read.h"
+#include "store/catalog/stamps.h"
+#include "store/catalog/table.h"
 
 void log_time_init(struct log_time *clock)
 {
@@ -45,4 +48,17 @@ uint64_t agreed_time_ms(const struct worker *worker)
     return clock == NULL ? clock_wall_ms() /* There is no log. */
                          : clock_monotonic_ms() +
                                (uint64_t)__atomic_load_n(&clock->offset_ms, __ATOMIC_RELAXED);
+}
+
+uint64_t agreed_stamp_ms(const struct worker *worker)
+{
+    uint64_t now_ms = agreed_time_ms(worker);
+    struct catalog_txn txn;
+
+    if (worker->catalog != NULL) {
+        catalog_read(worker->catalog, &txn);
+        now_ms = stamp_now(&txn, now_ms);
+        catalog_read_end(&txn);
+    }
+    return now_ms;
 }

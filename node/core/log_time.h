@@ -26,5 +26,8 @@ uint64_t log_time_now(struct log_time *clock);
  * every deadline that all nodes must judge alike: tokens, holds, gates. A single node's clock may
  * be wrong, or be set while it runs. */
 uint64_t agreed_time_ms(const struct worker *worker);
+/* The same as a stamp (store/catalog/stamps.h), to compare with stamps or to make ids that sort in
+ * the order of events. */
+uint64_t agreed_stamp_ms(const struct worker *worker);
 
 #endif

@@ -21,6 +21,7 @@
 #include "store/catalog/members.h"
 #include "store/catalog/name.h"
 #include "store/catalog/prune_marks.h"
+#include "store/catalog/stamps.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -531,7 +532,7 @@ static void name_event(struct catalog_txn *txn, uint64_t number, uint64_t time_m
                        struct event *out)
 {
     out->number = number;
-    out->time_ms = time_ms;
+    out->time_ms = stamp_time(txn, time_ms);
     event_cursor_format(txn, number, out->id);
 }
 

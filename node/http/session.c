@@ -59,7 +59,7 @@ bool session_start(struct exchange *exchange, struct bytes user, struct session_
                           "machine: a proxy that terminates TLS must set X-Forwarded-Proto"});
         return false;
     }
-    session_begin(out, user, agreed_time_ms(exchange_worker(exchange)));
+    session_begin(out, user, agreed_stamp_ms(exchange_worker(exchange)));
     error = write_cookie(exchange, out);
     if (error != OK) {
         exchange_fail(exchange, error, NULL);

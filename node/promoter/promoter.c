@@ -235,7 +235,7 @@ static bool take_next(struct promoter *promoter)
         return false;
     }
     buffer_init(command, COMMAND_SIZE_MAX);
-    if (!automatic_watch_next(promoter->automatic, agreed_time_ms(promoter->worker), command)) {
+    if (!automatic_watch_next(promoter->automatic, agreed_stamp_ms(promoter->worker), command)) {
         buffer_release(command);
         return false;
     }
@@ -550,7 +550,7 @@ static void tick(struct periodic *job)
     if (status.role == ROLE_LEADER) {
         turn(promoter);
     } else {
-        automatic_watch_follow(promoter->automatic, agreed_time_ms(promoter->worker));
+        automatic_watch_follow(promoter->automatic, agreed_stamp_ms(promoter->worker));
         periodic_after(job, TICK_MS);
     }
 }

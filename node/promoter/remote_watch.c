@@ -182,7 +182,7 @@ static void propose(struct lane *lane)
     snprintf(key, sizeof key, KEY_PREFIX);
     hex_format(bytes_of(hash.raw, 32), key + sizeof KEY_PREFIX - 1);
     snprintf(actor, sizeof actor, "remote/%s", lane->remote);
-    promotion_id_make(agreed_time_ms(lane->watch->worker), promotion);
+    promotion_id_make(agreed_stamp_ms(lane->watch->worker), promotion);
     command_id_make(&id);
     buffer_init(&lane->propose.bytes, COMMAND_SIZE_MAX);
     command_promotion_create(&lane->propose.bytes, &id, bytes_of_string(actor),

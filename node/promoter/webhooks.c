@@ -31,6 +31,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/members.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -314,7 +315,7 @@ static void write_body(struct delivery *delivery, struct catalog_txn *txn,
     const struct self *here = delivery->webhooks->worker->self;
     struct member_record self;
     json_t *data = json_pack("{s:s, s:o}", "gate", delivery->gate, "promotion",
-                             view_promotion(promotion, NULL));
+                             view_promotion(txn, promotion, NULL));
     char token[WEBHOOK_TOKEN_SIZE + 1], url[512];
     json_t *body;
     struct webhook_secret secret = {0};
@@ -334,7 +335,7 @@ static void write_body(struct delivery *delivery, struct catalog_txn *txn,
     }
     webhook_secret_release(&secret);
     body = json_pack("{s:s, s:o, s:o}", "type", "promotion.gate", "timestamp",
-                     json_of_time(promotion->created_ms), "data", data);
+                     stamp_json(txn, promotion->created_ms), "data", data);
     buffer_init(&delivery->body, BODY_MAX);
     json_write(&delivery->body, body);
     json_decref(body);

@@ -20,6 +20,7 @@
 #include "store/catalog/history_lifetimes.h"
 #include "store/catalog/name.h"
 #include "store/catalog/prune_marks.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #include <jansson.h>
@@ -106,9 +107,11 @@ static void add_events(struct listing *listing, struct bytes tag)
     uint64_t later_ms = 0; /* Start of the next interval. */
 
     INTERVAL_FOR_EACH_BACK (interval, &listing->txn, listing->repository, tag, SIZE_MAX) {
-        const struct event begin = {"created", &interval.digest, interval.from_ms,
+        const struct event begin = {"created", &interval.digest,
+                                    stamp_time(&listing->txn, interval.from_ms),
                                     interval.from_actor, interval.from_promotion};
-        const struct event end = {"deleted", &interval.digest, interval.to_ms, interval.to_actor,
+        const struct event end = {"deleted", &interval.digest,
+                                  stamp_time(&listing->txn, interval.to_ms), interval.to_actor,
                                   interval.to_promotion};
         bool was_deleted = interval.to_index != 0 && interval.to_ms != later_ms;
 
@@ -193,6 +196,7 @@ static void write_page(struct exchange *exchange)
     catalog_read(exchange_worker(exchange)->catalog, &listing->txn);
     add_events(listing, exchange_parameter(exchange, "tag"));
     mark = catalog_prune_mark(&listing->txn, HISTORY_TAGS, listing->repository);
+    mark.time_ms = stamp_time(&listing->txn, mark.time_ms);
     catalog_set_index(exchange, &listing->txn);
     catalog_read_end(&listing->txn);
     if (listing->has_more) {

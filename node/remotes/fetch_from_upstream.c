@@ -40,6 +40,7 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/remotes/remote_settings.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #include <inttypes.h>
@@ -131,7 +132,7 @@ static void tag_is_gone(struct upstream_fetch *fetch, struct remote_answer *cach
 
     catalog_read(remotes->home->catalog, &txn);
     kept_ms = attachment_is_receipt(&txn, in, tag) ? 0 : fetch->gone_ms;
-    since_ms = catalog_tag_gone(&txn, in, tag);
+    since_ms = stamp_time(&txn, catalog_tag_gone(&txn, in, tag));
     catalog_read_end(&txn);
     if (kept_ms == 0 || (since_ms > 0 && now_ms > since_ms && now_ms - since_ms >= kept_ms)) {
         record_gone(remotes, lookup->repository, lookup->reference, 0);
@@ -141,7 +142,7 @@ static void tag_is_gone(struct upstream_fetch *fetch, struct remote_answer *cach
     }
     if (since_ms == 0) {
         since_ms = now_ms;
-        record_gone(remotes, lookup->repository, lookup->reference, now_ms);
+        record_gone(remotes, lookup->repository, lookup->reference, agreed_stamp_ms(remotes->home));
     }
     clock_format(since_ms, since);
     remote_answer_warn(cached, "%s: its registry has had no tag %s since %s", lookup->repository,

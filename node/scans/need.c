@@ -17,6 +17,7 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/scans/scans.h"
+#include "store/catalog/stamps.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -224,8 +225,9 @@ static enum scan_reason use_of(const struct scan_context *context, struct bytes 
         return of_tags;
     }
     pulled_ms = catalog_last_pull(context->txn, repository, digest);
-    return pulled_ms != 0 && pulled_ms + SCAN_PULLED_MS > context->now_ms ? SCAN_REASON_PULLED
-                                                                          : SCAN_REASON_OLD;
+    return pulled_ms != 0 && stamp_age(context->txn, pulled_ms, context->now_ms) < SCAN_PULLED_MS
+               ? SCAN_REASON_PULLED
+               : SCAN_REASON_OLD;
 }
 
 /* The images of an index are used as the index is. */
@@ -263,7 +265,7 @@ size_t scan_needs_each(const struct scan_context *context, struct bytes reposito
         return 1;
     }
     judgement.use = use_of(context, repository, of_tags, digest);
-    judgement.is_new = manifest.since_ms + SCAN_NEW_MS > context->now_ms;
+    judgement.is_new = stamp_age(context->txn, manifest.since_ms, context->now_ms) < SCAN_NEW_MS;
     image_cursor_open(&cursor, context->txn, repository, digest, 0);
     visit_images(&cursor, repository, judge, &judgement);
     /* The images that were left out are still scanned as manifests of their repository, and the

@@ -20,6 +20,7 @@
 #include "store/catalog/scans/scan_commands.h"
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/scans/scans.h"
+#include "store/catalog/stamps.h"
 
 #include <stdlib.h>
 #include <uv.h>
@@ -50,6 +51,7 @@ struct scan_queue {
     /* Under the lock. */
     uv_mutex_t lock;
     uint64_t term; /* In which this node leads and has scanners; 0: it does not. */
+    uint64_t visited_ms;
     struct list rosters;
     uint64_t cursor;        /* In the catalog's changes. */
     struct digest *changed; /* A ring of manifests to review; NULL without a term. */
@@ -271,6 +273,10 @@ void scan_queue_enter(struct scan_queue *queue, struct scan_visit *visit)
     look_in(queue, visit);
     visit->is_leader = status.role == ROLE_LEADER;
     has_scanners = table_count(&visit->txn, TABLE_SCANNERS) > 0;
+    if (visit->now_ms + SCAN_ABSENT_MS < queue->visited_ms) {
+        set_term(queue, 0); /* The clocks were set back, so its claims and surveys would not end. */
+    }
+    queue->visited_ms = visit->now_ms;
     set_term(queue, visit->is_leader && has_scanners ? status.progress.term : 0);
     if (queue->term == 0) {
         return;
@@ -392,7 +398,7 @@ static void record_lost(struct scan_queue *queue, const struct scan_desk *desk)
 
     if (!scan_is_possible(desk->txn, &desk->scanner, &digest) ||
         (catalog_scan(desk->txn, &digest, desk->scanner.name, &row) == OK &&
-         scan_tried_ms(&row) > entry->since_ms)) {
+         stamp_time(desk->txn, scan_tried_ms(&row)) > entry->since_ms)) {
         scan_roster_done(desk, &digest);
         return;
     }

@@ -660,6 +660,9 @@ static bool is_search_due(const struct automatic_watch *watch, uint64_t now_ms)
 
 bool automatic_watch_next(struct automatic_watch *watch, uint64_t now_ms, struct buffer *out)
 {
+    if (watch->follower_ms > now_ms) { /* The clocks were set back. */
+        watch->follower_ms = watch->wake_ms = now_ms;
+    }
     /* Also during a search, because the catalog keeps its changes only for a while. */
     if (!catalog_changes(watch->catalog, &watch->cursor, visit_change, watch)) {
         watch->is_all = true;

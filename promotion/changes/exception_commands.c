@@ -186,7 +186,7 @@ static bool may_store(const struct command_context *context, const struct except
                            "a cluster can have at most %u exceptions: delete expired ones first",
                            EXCEPTIONS_MAX);
     } else if (is_approval) {
-        outcome->error = exception_time_check(after, context->stamp_ms, &outcome->why);
+        outcome->error = exception_time_check(after, context->now_ms, &outcome->why);
     }
     return outcome->error == OK;
 }
@@ -231,7 +231,7 @@ void exception_put_apply(const struct command_context *context, struct bytes bod
         return;
     }
     after.time_ms = context->stamp_ms;
-    is_expired = exception_state_at(&after, context->stamp_ms) == EXCEPTION_EXPIRED;
+    is_expired = exception_state_at(&after, context->now_ms) == EXCEPTION_EXPIRED;
     if (exists && before.until_ms == after.until_ms) {
         after.notices = before.notices;
     } else if (is_expired) {
@@ -330,13 +330,13 @@ void apply_exception_notice(const struct command_context *context, struct unpack
     if (!body_check(body, outcome)) {
         return;
     }
-    for (size_t i = 0; i < NOTICES_MAX && find_due(context->txn, context->stamp_ms, &exception);
+    for (size_t i = 0; i < NOTICES_MAX && find_due(context->txn, context->now_ms, &exception);
          i++) {
         json_t *details = exception_audit_json(&exception);
         char name[EXCEPTION_NAME_MAX + 1]; /* The write invalidates the borrowed name. */
 
         snprintf(name, sizeof name, BYTES_FMT, BYTES_ARG(exception.name));
-        exception.notices = exception_state_at(&exception, context->stamp_ms);
+        exception.notices = exception_state_at(&exception, context->now_ms);
         exception_save(context->txn, &exception);
         audit_append(context,
                      exception.notices == EXCEPTION_EXPIRED ? "exception.expired"

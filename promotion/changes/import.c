@@ -312,7 +312,7 @@ static enum error prepare(struct import *import, struct reason *why)
     error = error != OK ? error : check_content(import, why);
     return error != OK
                ? error
-               : stage_admit(context->txn, import->stage, &import->record, context->stamp_ms, why);
+               : stage_admit(context->txn, import->stage, &import->record, context->now_ms, why);
 }
 
 static bool concerns(const void *data, const struct stage *stage)

@@ -72,7 +72,7 @@ static bool is_free(const struct command_context *context, struct bytes name,
     if (outcome->error != OK) {
         return false;
     }
-    HOLD_FOR_EACH (hold, context->txn, context->stamp_ms) {
+    HOLD_FOR_EACH (hold, context->txn, context->now_ms) {
         if (concerns(&hold, pipeline)) {
             (void)outcome_fail(
                 outcome, ERROR_CONFLICT,
@@ -94,7 +94,7 @@ static size_t find_revisions(const struct command_context *context, struct bytes
     struct lease lease;
     size_t n = 0;
 
-    LEASE_FOR_EACH (lease, context->txn, BYTES_NONE, NULL, context->stamp_ms) {
+    LEASE_FOR_EACH (lease, context->txn, BYTES_NONE, NULL, context->now_ms) {
         if (!bytes_starts_with(lease.holder, BYTES_LITERAL(LEASE_REVISION))) {
             continue;
         }

@@ -123,7 +123,7 @@ static void propose(const struct putting *putting, const struct pipeline *in_for
     buffer_init(&document, (size_t)PIPELINE_SIZE_MAX * 6);
     pipeline_write(putting->pipeline, &document);
     CHECK(buffer_status(&document) == OK);
-    if (policy_change_find(context->txn, putting->name, context->stamp_ms, &change) != OK ||
+    if (policy_change_find(context->txn, putting->name, context->now_ms, &change) != OK ||
         !digest_equal(&change.revision, &putting->pipeline->revision) ||
         policy_change_has_lapsed(context->txn, &change)) {
         kind = "policy.change-proposed";
@@ -170,7 +170,7 @@ static enum error check_document(const struct command_context *context,
     enum error error = policy_check(context->txn, pipeline, why);
 
     error = error != OK ? error : stage_receipts_check(context->txn, pipeline, why);
-    return error != OK ? error : stage_rename_check(context->txn, pipeline, context->stamp_ms, why);
+    return error != OK ? error : stage_rename_check(context->txn, pipeline, context->now_ms, why);
 }
 
 static void put_document(struct putting *putting, struct bytes document)
@@ -347,11 +347,11 @@ void apply_pipeline_decide(const struct command_context *context, struct unpacke
         return;
     }
     if (policy_find(context->txn, putting.name, &putting.before) == OK &&
-        pending_change_find(context->txn, putting.name, &revision, context->stamp_ms, &pending)) {
+        pending_change_find(context->txn, putting.name, &revision, context->now_ms, &pending)) {
         decide_pending_change(&putting, &pending, is_approval);
         return;
     }
-    if (policy_change_find(context->txn, putting.name, context->stamp_ms, &change) != OK) {
+    if (policy_change_find(context->txn, putting.name, context->now_ms, &change) != OK) {
         (void)outcome_fail(
             outcome, ERROR_NOT_FOUND, "no change of this pipeline waits: put one with caisson %s",
             catalog_level(context->txn) >= LEVEL_GUARANTEES ? "apply" : "pipeline apply");

@@ -13,6 +13,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/level.h"
+#include "store/catalog/stamps.h"
 
 #include <string.h>
 
@@ -254,7 +255,7 @@ void stage_rename_apply(const struct command_context *context, const struct pipe
     }
     if (has_renamed) {
         move_revisions(&succession, context->stamp_ms);
-        move_holds(&succession, context->stamp_ms);
+        move_holds(&succession, context->now_ms);
         move_open_promotions(&succession);
     }
     pipeline_release(before);
@@ -285,7 +286,8 @@ static void warn_of_end(const struct succession *succession, size_t i, json_t *w
                     ? ", or upgrade all nodes before you rename a stage"
                     : ""));
     }
-    HOLD_FOR_EACH (hold, succession->txn, catalog_last_stamp(succession->txn)) {
+    HOLD_FOR_EACH (hold, succession->txn,
+                   stamp_time(succession->txn, catalog_last_stamp(succession->txn))) {
         if (names_stage(succession, &hold, i)) {
             json_array_append_new(warnings,
                                   json_sprintf("stage %s of pipeline %s has an active %s, which "

@@ -94,7 +94,7 @@ bool pending_change_next(struct table_cursor *cursor, struct bytes pipeline, uin
         out->body = unpack_bin(&in, PACKED_MAX);
         out->pipelines = unpack_bin(&in, PACKED_MAX);
         record_check(&in, TABLE_PIPELINES);
-        if (now_ms < out->change.until_ms &&
+        if (now_ms < policy_change_end(cursor->txn, &out->change) &&
             (pipeline.size == 0 || names_pipeline(out, pipeline))) {
             return true;
         }
@@ -128,7 +128,7 @@ static size_t drop_ended(struct catalog_txn *txn, struct bytes pipeline, uint64_
 
     buffer_init(&ended, (size_t)PENDING_CHANGES_MAX * (PENDING_CHANGE_SUBJECT_MAX + 8));
     PENDING_CHANGE_FOR_EACH (pending, txn, pipeline, 0) {
-        if (pending.change.until_ms <= by_ms) {
+        if (policy_change_end(txn, &pending.change) <= by_ms) {
             pack_string(&ended, pending.change.subject);
         } else {
             n_left++;
@@ -301,7 +301,8 @@ static bool resume(const struct command_context *context, const struct pending_c
     buffer_append(&vote->memory, value); /* The people are needed after tables have changed. */
     policy_change_read(buffer_view(&vote->memory), &stored);
     if (!digest_equal(&stored.revision, &pending->revision) ||
-        context->stamp_ms >= stored.until_ms || policy_change_has_lapsed(context->txn, &stored)) {
+        context->now_ms >= policy_change_end(context->txn, &stored) ||
+        policy_change_has_lapsed(context->txn, &stored)) {
         return false;
     }
     stored.subject = vote->change.subject;
@@ -319,7 +320,7 @@ static void save(const struct command_context *context, const struct tally *tall
     pack_uint(&document, tally->pending->kind);
     pack_bin(&document, tally->pending->body);
     pack_bin(&document, buffer_view(&tally->pipelines));
-    if (drop_ended(context->txn, BYTES_NONE, context->stamp_ms) >= PENDING_CHANGES_MAX ||
+    if (drop_ended(context->txn, BYTES_NONE, context->now_ms) >= PENDING_CHANGES_MAX ||
         buffer_status(&document) != OK || buffer_status(&tally->pipelines) != OK) {
         (void)outcome_fail(tally->outcome, ERROR_TOO_LARGE,
                            "too many changes are waiting for approval: approve or reject some "

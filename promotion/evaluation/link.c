@@ -169,7 +169,7 @@ enum error stage_enter(const struct command_context *context, const struct stage
                        const struct promotion *promotion, struct reason *why)
 {
     struct command_context acting = *context;
-    enum error error = stage_admit(context->txn, stage, promotion, context->stamp_ms, why);
+    enum error error = stage_admit(context->txn, stage, promotion, context->now_ms, why);
 
     acting.promotion = promotion->id;
     for (size_t i = 0; i < promotion_size(promotion) && error == OK; i++) {

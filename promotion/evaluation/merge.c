@@ -298,7 +298,7 @@ static void merge(const struct merging *merging, const struct promotion *promoti
                            "attachment.merge: the manifest is not what both stages have");
         return;
     }
-    if (merge_admit(context->txn, promotion, &wanted, context->stamp_ms, &why) != OK ||
+    if (merge_admit(context->txn, promotion, &wanted, context->now_ms, &why) != OK ||
         bring_theirs(merging, &why) != OK) {
         (void)outcome_fail(outcome, ERROR_CONFLICT, "%s", why.text);
         return;

@@ -6,6 +6,7 @@
 #include "promotion/releases/succession.h"
 #include "promotion/releases/withdrawals.h"
 #include "store/catalog/level.h"
+#include "store/catalog/stamps.h"
 
 #include <stdio.h>
 
@@ -21,7 +22,8 @@ static bool find_cause(struct catalog_txn *txn, const struct stage *stage,
     char digest[DIGEST_TEXT_MAX];
     struct release later;
 
-    if (withdrawal_is_in_force(&withdrawal) && withdrawal.time_ms + OVERTAKEN_MS <= now_ms) {
+    if (withdrawal_is_in_force(&withdrawal) &&
+        stamp_age(txn, withdrawal.time_ms, now_ms) >= OVERTAKEN_MS) {
         digest_format(&item->root, digest);
         snprintf(out, CAUSE_SIZE, BYTES_FMT "@%.19s is withdrawn", BYTES_ARG(item->source), digest);
         return true;
@@ -44,7 +46,8 @@ bool overtaken_check_fails(struct catalog_txn *txn, const struct stage *stage,
     char cause[CAUSE_SIZE] = "";
 
     /* A promotion that is only planned has no time yet. */
-    if (promotion->created_ms == 0 || now_ms < promotion->created_ms + OVERTAKEN_MS ||
+    if (promotion->created_ms == 0 ||
+        stamp_age(txn, promotion->created_ms, now_ms) < OVERTAKEN_MS ||
         !(promotion_is(promotion, KIND_PROMOTE) || promotion_is(promotion, KIND_AUTOMATIC)) ||
         catalog_level(txn) < LEVEL_RELEASES) {
         return false;

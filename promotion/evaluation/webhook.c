@@ -258,7 +258,7 @@ static void keep_answer(struct answering *answering, const struct webhook_settin
     snprintf(gate, sizeof gate, "%.*s", BYTES_ARG(answering->gate));
     is_known = webhook_find(context->txn, answering->promotion->id, gate, &before) == OK &&
                digest_equal(&before.plan_hash, &answer->plan_hash);
-    if (is_known && before.until_ms != 0 && before.until_ms <= context->stamp_ms) {
+    if (is_known && before.until_ms != 0 && before.until_ms <= context->now_ms) {
         if (before.state == WEBHOOK_ASKED) {
             (void)outcome_fail(
                 answering->outcome, ERROR_CONFLICT,
@@ -271,7 +271,7 @@ static void keep_answer(struct answering *answering, const struct webhook_settin
         return;
     }
     was_failed = is_known && before.state == WEBHOOK_FAILED;
-    answer->until_ms = end_of(settings, answer->state, context->stamp_ms);
+    answer->until_ms = end_of(settings, answer->state, context->now_ms);
     answer->round_ms = is_decision(answer->state) ? context->stamp_ms
                        : is_known                 ? before.round_ms
                                                   : 0;

@@ -9,6 +9,7 @@
 #include "promotion/record/promotion.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/repository_record.h"
+#include "store/catalog/stamps.h"
 
 #include <stdio.h>
 
@@ -92,8 +93,9 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
             snprintf(out->next, sizeof out->next, "push it again");
             return;
         }
-        age = input->now_ms > manifest.since_ms ? input->now_ms - manifest.since_ms : 0;
-        since = catalog_in_stage_since(input->txn, item->source, manifest.since_ms);
+        age = stamp_age(input->txn, manifest.since_ms, input->now_ms);
+        since = stamp_time(input->txn,
+                           catalog_in_stage_since(input->txn, item->source, manifest.since_ms));
         stayed = input->now_ms > since ? input->now_ms - since : 0;
         oldest = age > oldest ? age : oldest;
         if (settings->max_ms > 0 && age > settings->max_ms) {

@@ -27,6 +27,7 @@
 #include "store/catalog/level.h"
 #include "store/catalog/name_set.h"
 #include "store/catalog/origins.h"
+#include "store/catalog/stamps.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -241,7 +242,8 @@ static bool approval_counts(struct catalog_txn *txn, const struct approvals_sett
     if (!approval->is_approval || !digest_equal(&approval->plan_hash, &promotion->plan_hash)) {
         return false;
     }
-    if (settings->expire_ms > 0 && approval->time_ms + settings->expire_ms <= now_ms) {
+    if (settings->expire_ms > 0 &&
+        stamp_age(txn, approval->time_ms, now_ms) >= settings->expire_ms) {
         return false;
     }
     return role_may_approve(settings, role_of(txn, promotion, approval->actor)) &&

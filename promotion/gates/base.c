@@ -13,6 +13,7 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/stamps.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -129,8 +130,7 @@ static void search_base(const struct gate_input *input, struct bytes base,
         }
         (void)image_walk(input->txn, repository, &interval.digest, visit_base, search);
         if (search->is_found && settings->has_max_age && interval.to_index != 0 &&
-            input->now_ms > interval.to_ms &&
-            input->now_ms - interval.to_ms > settings->max_age_ms) {
+            stamp_age(input->txn, interval.to_ms, input->now_ms) > settings->max_age_ms) {
             search->is_found = false;
             search->is_old = true;
         }

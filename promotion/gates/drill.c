@@ -11,6 +11,7 @@
 #include "store/catalog/level.h"
 #include "store/catalog/members.h"
 #include "store/catalog/sites.h"
+#include "store/catalog/stamps.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -208,7 +209,7 @@ static void decide_kind(const struct gate_input *input, const char *kind, struct
         way_out(input, kind, out);
         return;
     }
-    age_ms = input->now_ms > newest.record.time_ms ? input->now_ms - newest.record.time_ms : 0;
+    age_ms = stamp_age(input->txn, newest.record.time_ms, input->now_ms);
     duration_format(age_ms, age);
     duration_format(settings->max_age_ms, limit);
     if (age_ms > settings->max_age_ms) {

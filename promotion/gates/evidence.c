@@ -27,6 +27,7 @@
 #include "promotion/record/promotion.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/level.h"
+#include "store/catalog/stamps.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -258,9 +259,11 @@ static uint64_t pushed_time(const struct evidence_case *one, const struct eviden
     /* Anyone can put a signed statement into a new envelope, which does not make it newer. */
     if (fact->statement.algorithm != 0 &&
         finding_statement_time(one->input->txn, &fact->statement, &time_ms) == OK) {
-        return time_ms;
+        return stamp_time(one->input->txn, time_ms);
     }
-    return catalog_blob(one->input->txn, &fact->blob, &blob) == OK ? blob.created_ms : 0;
+    return catalog_blob(one->input->txn, &fact->blob, &blob) == OK
+               ? stamp_time(one->input->txn, blob.created_ms)
+               : 0;
 }
 
 uint64_t evidence_credible_time(const struct evidence_case *one, const struct evidence_fact *fact,

@@ -24,6 +24,7 @@
 #include "store/catalog/level.h"
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/scans/scans.h"
+#include "store/catalog/stamps.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -77,7 +78,8 @@ static bool is_current(const struct gate_input *input, const struct scanner_reco
 {
     const struct vulnerabilities_settings *settings = input->gate->settings;
     const struct kept_result *result = &scan->row.result;
-    uint64_t scan_ends_ms = end_of(result->time_ms, settings->scanned_within_ms);
+    uint64_t scan_ends_ms =
+        end_of(stamp_time(input->txn, result->time_ms), settings->scanned_within_ms);
     uint64_t database_ends_ms = end_of(result->database_ms, scan->db_max_age_ms);
 
     scan->ends_ms = scan_ends_ms < database_ends_ms ? scan_ends_ms : database_ends_ms;
@@ -88,10 +90,10 @@ static bool is_current(const struct gate_input *input, const struct scanner_reco
         scan->ends_ms = scan->database_from_ms;
     } else if (result->time_ms < scanner->lists_from_ms) {
         scan->need = NEED_LAYERS;
-        scan->ends_ms = scanner->lists_from_ms;
+        scan->ends_ms = stamp_time(input->txn, scanner->lists_from_ms);
     } else if (may_learn_gaps(input, result)) {
         scan->need = NEED_GAPS;
-        scan->ends_ms = catalog_level_since(input->txn, LEVEL_VERIFIED);
+        scan->ends_ms = stamp_time(input->txn, catalog_level_since(input->txn, LEVEL_VERIFIED));
     } else {
         return true;
     }
@@ -262,12 +264,14 @@ void registry_scans_judge(struct evidence_case *one, struct vex *vex, struct reg
 static uint64_t waits_since(const struct gate_input *input, const struct registry_scan *scan)
 {
     const struct promotion *promotion = input->promotion;
-    uint64_t since_ms = promotion->id.size > 0 ? promotion->created_ms : input->now_ms;
+    uint64_t since_ms = promotion->id.size > 0 ? promotion->created_ms
+                                               : stamp_at(input->txn, input->now_ms);
     struct policy_record policy;
 
     if (policy_find(input->txn, promotion->pipeline, &policy) == OK && policy.time_ms > since_ms) {
         since_ms = policy.time_ms;
     }
+    since_ms = stamp_time(input->txn, since_ms);
     return scan->ends_ms > since_ms ? scan->ends_ms : since_ms;
 }
 

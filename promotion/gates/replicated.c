@@ -16,6 +16,7 @@
 #include "store/catalog/member_labels.h"
 #include "store/catalog/placement.h"
 #include "store/catalog/sites.h"
+#include "store/catalog/stamps.h"
 
 #include <stdio.h>
 
@@ -120,8 +121,9 @@ static void count_closure(const struct gate_input *input, const struct site_reco
                           const struct promotion_item *item, struct copies_count *count)
 {
     const struct replicated_settings *settings = input->gate->settings;
-    uint64_t since_ms = input->now_ms > settings->within_ms ? input->now_ms - settings->within_ms
-                                                            : 0;
+    uint64_t since_ms = input->now_ms > settings->within_ms
+                            ? stamp_at(input->txn, input->now_ms - settings->within_ms)
+                            : 0;
     bool is_standby = site != NULL && site->is_standby;
 
     for (size_t i = 0; i < item->closure.n; i++) {

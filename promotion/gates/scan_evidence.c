@@ -20,6 +20,7 @@
 #include "promotion/record/scan_exceptions.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/scans/scans.h"
+#include "store/catalog/stamps.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -190,7 +191,7 @@ void scan_evidence_add_result(struct evidence_case *one, const struct scan_recor
         add_report(one,
                    json_pack("{s:o, s:o, s:o, s:o, s:o}", "scanner", json_of_text(row->scanner),
                              "tool_version", json_of_text(result->tool_version), "scanned",
-                             json_of_time(result->time_ms), "database_time",
+                             stamp_json(one->input->txn, result->time_ms), "database_time",
                              json_of_time(result->database_ms), "findings",
                              findings_of(one, &result->findings)),
                    details, scan_gaps_of(details, true));

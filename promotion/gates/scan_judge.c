@@ -22,6 +22,7 @@
 #include "promotion/record/scan_exceptions.h"
 #include "store/catalog/level.h"
 #include "store/catalog/scans/scans.h"
+#include "store/catalog/stamps.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -555,7 +556,9 @@ static void hold_briefly(struct evidence_case *one, const struct scan_record *ro
 {
     const struct gate_input *input = one->input;
     uint64_t created_ms = input->promotion->created_ms;
-    uint64_t until_ms = (row->result.time_ms > created_ms ? row->result.time_ms : created_ms) +
+    uint64_t until_ms = stamp_time(input->txn, row->result.time_ms > created_ms
+                                                   ? row->result.time_ms
+                                                   : created_ms) +
                         WARN_WAIT_MS;
 
     if (input->gate->mode != GATE_ENFORCE && promotion_is(input->promotion, KIND_AUTOMATIC) &&

@@ -21,6 +21,7 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/stamps.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -230,7 +231,7 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
         }
     }
     CHECK(youngest != NULL);
-    age = input->now_ms > newest ? input->now_ms - newest : 0;
+    age = stamp_age(input->txn, newest, input->now_ms);
     duration_format(age, soaked);
     duration_format(settings->min_ms, wanted);
     snprintf(out->text, sizeof out->text, "%.*s is in %.*s for %s, of %s wanted",
@@ -238,7 +239,7 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
     if (age < settings->min_ms) {
         duration_format(settings->min_ms - age, rest);
         gate_refuse(out, GATE_PENDING, "SOAK_TOO_SHORT");
-        out->ready_ms = newest + settings->min_ms;
+        out->ready_ms = stamp_time(input->txn, newest) + settings->min_ms;
         snprintf(out->next, sizeof out->next, "wait %s more; nothing else to do", rest);
     }
 }

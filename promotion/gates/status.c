@@ -20,6 +20,7 @@
 #include "store/catalog/access/users.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/level.h"
+#include "store/catalog/stamps.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -155,9 +156,10 @@ static struct report find_report(const struct gate_input *input, const struct di
             continue;
         }
         report.is_found = true;
-        report.is_fresh =
-            (status.until_ms == 0 || now_ms < status.until_ms) &&
-            (wanted->max_age_ms == 0 || now_ms - status.time_ms <= wanted->max_age_ms);
+        report.is_fresh = (status.until_ms == 0 ||
+                           now_ms < stamp_deadline(input->txn, status.time_ms, status.until_ms)) &&
+                          (wanted->max_age_ms == 0 ||
+                           stamp_age(input->txn, status.time_ms, now_ms) <= wanted->max_age_ms);
         report.status = status;
     }
     return report;

@@ -7,6 +7,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/name.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -171,7 +172,7 @@ static void note_holds(struct comparison *comparison)
     const struct hold_follower *follower = comparison->follower;
     struct hold hold;
 
-    HOLD_FOR_EACH (hold, comparison->txn, follower->asked_ms) {
+    HOLD_FOR_EACH (hold, comparison->txn, stamp_time(comparison->txn, follower->asked_ms)) {
         comparison->room -= comparison->room > 0;
         if (hold_is_of_mirror(&hold, bytes_of_string(follower->mirror))) {
             json_object_setn_new(comparison->here, (const char *)hold.id.data, hold.id.size,
@@ -214,7 +215,7 @@ static void want_hidden(struct comparison *comparison, const json_t *list)
         }
         json_array_append(json_object_get(comparison->hidden, fingerprint), entry);
     }
-    HOLD_FOR_EACH (hold, comparison->txn, follower->asked_ms) {
+    HOLD_FOR_EACH (hold, comparison->txn, stamp_time(comparison->txn, follower->asked_ms)) {
         if (hold_is_of_mirror(&hold, bytes_of_string(follower->mirror))) {
             want_if_hidden(comparison, &hold.digest);
         }

@@ -23,7 +23,7 @@ struct command_id;
 struct hold_follower {
     const char *mirror;
     const char *repository; /* One of the mirror's, with the remote's name. */
-    uint64_t asked_ms;      /* The log's time before the list was requested: newer holds stay. */
+    uint64_t asked_ms;      /* A stamp from before the list was requested: newer holds stay. */
 };
 
 /* A quarantine to set, or to lift. */

@@ -18,6 +18,7 @@
 #include "store/catalog/content/platforms.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 /* A collection may drop an index whose platforms are not stored yet: one that arrived after its
@@ -29,7 +30,7 @@ void apply_collect_after_holds(const struct command_context *context, struct unp
     struct hold hold;
 
     buffer_init(&ids, SIZE_MAX / 8);
-    HOLD_FOR_EACH (hold, context->txn, context->stamp_ms) {
+    HOLD_FOR_EACH (hold, context->txn, context->now_ms) {
         if (hold.kind == HOLD_QUARANTINE && (!hold.has_platforms || hold.unread.size > 0)) {
             buffer_append(&ids, hold.id);
         }
@@ -88,12 +89,15 @@ static json_t *hold_details(const struct hold *hold)
 static void take_out_ended(const struct command_context *context)
 {
     uint8_t ids[16][PROMOTION_ID_SIZE];
+    uint64_t by_ms = table_count(context->txn, TABLE_HOLDS) < HOLDS_MAX
+                         ? stamp_settled_time(context->txn, context->now_ms)
+                         : context->now_ms;
     struct hold hold;
     size_t n = 0;
 
     TABLE_FOR_EACH (row, context->txn, TABLE_HOLDS) {
         hold_read(row.key, row.value, &hold);
-        if (hold_has_ended(&hold, context->stamp_ms)) {
+        if (hold_has_ended(&hold, by_ms)) {
             memcpy(ids[n++], row.key.data, PROMOTION_ID_SIZE);
         }
         if (n == sizeof ids / sizeof ids[0]) {
@@ -127,7 +131,7 @@ void hold_automatic(const struct command_context *context, const struct promotio
         table_count(context->txn, TABLE_HOLDS) < HOLDS_MAX / 2) {
         repository = rollback->items[0].target;
     }
-    HOLD_FOR_EACH (hold, context->txn, context->stamp_ms) {
+    HOLD_FOR_EACH (hold, context->txn, context->now_ms) {
         if (hold.kind == HOLD_AUTOMATIC && bytes_equal(hold.pipeline, rollback->pipeline) &&
             bytes_equal(hold.stage, rollback->to) &&
             (hold.repositories.size == 0 || bytes_equal(hold.repositories, repository))) {

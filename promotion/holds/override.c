@@ -18,6 +18,7 @@
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
 #include "store/catalog/level.h"
+#include "store/catalog/stamps.h"
 
 #include <stdio.h>
 
@@ -58,7 +59,7 @@ static bool override_counts(struct catalog_txn *txn, const struct stage *stage,
                             uint64_t now_ms)
 {
     return digest_equal(&override->plan_hash, &promotion->plan_hash) &&
-           now_ms < override->until_ms &&
+           now_ms < stamp_deadline(txn, override->time_ms, override->until_ms) &&
            approvers_include(txn, &stage->override, override->actor) &&
            gates_may_approve(txn, promotion, override->actor, override->time_ms);
 }
@@ -235,7 +236,7 @@ static enum error find_freezes(const struct command_context *context, const stru
                     "in its override setting",
                     stage->name);
     }
-    request->n_freezes = holds_find_freezes(context->txn, promotion, context->stamp_ms,
+    request->n_freezes = holds_find_freezes(context->txn, promotion, context->now_ms,
                                             request->freezes, EXEMPTION_FREEZES_MAX);
     if (request->n_freezes == 0) {
         return fail(why, ERROR_NOT_ELIGIBLE,
@@ -250,7 +251,8 @@ static enum error find_freezes(const struct command_context *context, const stru
     return OK;
 }
 
-static json_t *override_details(const struct override *override, const char *text)
+static json_t *override_details(struct catalog_txn *txn, const struct override *override,
+                                const char *text)
 {
     char plan[DIGEST_TEXT_MAX];
     json_t *gates = json_stringn((const char *) override->gates.data, override->gates.size);
@@ -259,7 +261,8 @@ static json_t *override_details(const struct override *override, const char *tex
     digest_format(&override->plan_hash, plan);
     return json_pack("{s:o, s:o, s:s, s:I, s:s}", "gates", gates != NULL ? gates : json_null(),
                      "reason", reason != NULL ? reason : json_null(), "plan_hash", plan, "until_ms",
-                     (json_int_t) override->until_ms, "text", text);
+                     (json_int_t)stamp_deadline(txn, override->time_ms, override->until_ms), "text",
+                     text);
 }
 
 static bool is_exemption(const struct override *override)
@@ -340,7 +343,7 @@ static void save_request(const struct command_context *context, struct promotion
     promotion_save(context->txn, promotion);
     for (size_t i = first; i < end; i++) {
         audit_append(context, "override.given", promotion->pipeline, promotion->id,
-                     override_details(&given[i], ""));
+                     override_details(context->txn, &given[i], ""));
     }
     apply_answer(outcome, promotion->id, OK, "", "", false);
 }
@@ -381,7 +384,7 @@ static void give(const struct command_context *context, struct promotion *promot
     } else {
         override->gates = override->gates.size > 0 ? override->gates : BYTES_LITERAL("freeze");
         audit_append(context, "override.refused", promotion->pipeline, promotion->id,
-                     override_details(override, why.text));
+                     override_details(context->txn, override, why.text));
         apply_answer(outcome, promotion->id, ERROR_NOT_ELIGIBLE, "NOT_ELIGIBLE", why.text, false);
     }
     pipeline_release(pipeline);

@@ -74,7 +74,7 @@ static bool is_open_to_people(const struct evaluation *evaluation, const struct 
 static json_t *approvers_of(const struct command_context *context,
                             const struct promotion *promotion, const struct evaluation *evaluation)
 {
-    struct gate_input input = {context->txn, NULL, NULL, promotion, context->stamp_ms};
+    struct gate_input input = {context->txn, NULL, NULL, promotion, context->now_ms};
     json_t *approvers = json_array();
     struct pipeline *pipeline;
     struct reason why;
@@ -104,7 +104,7 @@ void apply_promotion_await(const struct command_context *context, struct unpacke
     if (!body_check(body, outcome) || !apply_load_open(context, id, &promotion, outcome)) {
         return;
     }
-    evaluate_stored(context->txn, &promotion, context->stamp_ms, &evaluation);
+    evaluate_stored(context->txn, &promotion, context->now_ms, &evaluation);
     if (awaited_is_due(context->txn, &promotion, &evaluation)) {
         json_t *details = apply_plan_details(&promotion);
         char plan[DIGEST_TEXT_MAX];

@@ -99,13 +99,13 @@ static enum error enter(const struct command_context *context, const struct pipe
 
     /* Before anything changes, so that the gates see what they have just decided on. */
     if (catalog_level(context->txn) >= LEVEL_VERIFIED) {
-        scans = scan_evidence_of(context->txn, stage, promotion, context->stamp_ms);
+        scans = scan_evidence_of(context->txn, stage, promotion, context->now_ms);
     }
     error = stage_enter(context, stage, promotion, why);
     if (error == OK) {
         release_count(context, pipeline, promotion);
         status_keep_checks(context->txn, pipeline_stage(pipeline, promotion->to), promotion,
-                           context->stamp_ms);
+                           context->now_ms);
         kept_scans_save(context->txn, promotion->id, scans);
     }
     json_decref(scans);
@@ -272,7 +272,7 @@ static void commit_open(const struct command_context *context, struct promotion 
     if (storage_code_is_note(promotion->code)) {
         promotion->code = promotion->text = BYTES_LITERAL("");
     }
-    evaluate_stored(context->txn, promotion, context->stamp_ms, &evaluation);
+    evaluate_stored(context->txn, promotion, context->now_ms, &evaluation);
     if (evaluation.reservation != RESERVATION_KEEP) {
         change_reservations(context, promotion, &evaluation, outcome);
         return;

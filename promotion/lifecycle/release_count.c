@@ -9,6 +9,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/name.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/statistics/statistics.h"
 
 /* When the item's image first came into a stage before the last one. */
@@ -55,7 +56,8 @@ void release_count(const struct command_context *context, const struct pipeline 
         return;
     }
     for (size_t i = 0; i < promotion->n_items; i++) {
-        uint64_t ms = context->stamp_ms - arrival_ms(context, stage, &promotion->items[i]);
+        uint64_t ms = stamp_age(context->txn, arrival_ms(context, stage, &promotion->items[i]),
+                                context->now_ms);
 
         lead_ms = ms < lead_ms ? ms : lead_ms;
     }

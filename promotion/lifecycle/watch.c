@@ -73,6 +73,7 @@ struct promotion_watch {
     size_t n;
     size_t next;        /* Where the next turn begins. Any place in the list is correct. */
     uint64_t spaced_ms; /* The earliest time for the next of the evaluations that are spaced. */
+    uint64_t woken_ms;  /* The time of the last turn. */
     /* Of the current turn: topics that changed (0: empty slot), and other changes. */
     uint64_t *slots;
     bool has_topics, is_listed, are_copies, is_all;
@@ -178,16 +179,19 @@ static bool is_woken(const struct promotion_watch *watch, const struct watched *
 static void wake(struct promotion_watch *watch, const struct watch_turn *turn)
 {
     uint64_t now_ms = turn->now_ms;
+    bool was_set_back = now_ms + WATCH_PERIOD_MS < watch->woken_ms;
     size_t i;
 
-    /* It is too far ahead if the clock has jumped back. */
+    watch->woken_ms = now_ms;
     if (watch->spaced_ms < now_ms || watch->spaced_ms > now_ms + watch->n * turn->spacing_ms) {
         watch->spaced_ms = now_ms;
     }
     for (i = 0; i < watch->n; i++) {
         struct watched *watched = &watch->list[i];
 
-        if (*slot_of(watch, watched->own) != 0) {
+        if (was_set_back) {
+            watched->due_ms = watched->bucket_check_ms = 0;
+        } else if (*slot_of(watch, watched->own) != 0) {
             watched->due_ms = now_ms + WATCH_HEAD_START_MS;
         } else if (is_woken(watch, watched)) {
             watched->due_ms = 0;

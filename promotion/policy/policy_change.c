@@ -14,6 +14,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -62,6 +63,11 @@ void policy_change_read(struct bytes value, struct policy_change *out)
     CHECK(unpack_end(&in) == OK);
 }
 
+uint64_t policy_change_end(struct catalog_txn *txn, const struct policy_change *change)
+{
+    return stamp_deadline(txn, change->time_ms, change->until_ms);
+}
+
 bool policy_change_has_lapsed(struct catalog_txn *txn, const struct policy_change *change)
 {
     return !auth_context_rights_last(txn, change->author, change->time_ms, change->rights);
@@ -82,8 +88,9 @@ enum error policy_change_find(struct catalog_txn *txn, struct bytes name, uint64
         return ERROR_NOT_FOUND;
     }
     policy_change_read(value, out);
-    return digest_equal(&out->base, &record.revision) && now_ms < out->until_ms ? OK
-                                                                                : ERROR_NOT_FOUND;
+    return digest_equal(&out->base, &record.revision) && now_ms < policy_change_end(txn, out)
+               ? OK
+               : ERROR_NOT_FOUND;
 }
 
 unsigned policy_change_count(struct catalog_txn *txn, const struct policy_change *change,

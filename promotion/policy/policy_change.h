@@ -41,6 +41,8 @@ struct policy_change {
  * Borrowed. */
 enum error policy_change_find(struct catalog_txn *txn, struct bytes name, uint64_t now_ms,
                               struct policy_change *out) MUST_USE;
+/* The time of day at which it expires. */
+uint64_t policy_change_end(struct catalog_txn *txn, const struct policy_change *change);
 /* Was the author removed or disabled since the proposal, or has lost a right that it took? Then
  * nobody can approve the change, and the same proposal starts a new one. */
 bool policy_change_has_lapsed(struct catalog_txn *txn, const struct policy_change *change);

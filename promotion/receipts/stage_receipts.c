@@ -19,6 +19,7 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/name.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -103,7 +104,7 @@ bool stage_receipt_is_wanted(const struct command_context *context,
     RECEIPTED_PART_FOR_EACH (part, image) {
         if (digest_equal(&part, subject)) {
             return image->is_active && receipt_of(context->txn, image, subject).algorithm == 0 &&
-                   judge(context->txn, image, context->stamp_ms) == IMAGE_ADMITTED;
+                   judge(context->txn, image, context->now_ms) == IMAGE_ADMITTED;
         }
     }
     return false;
@@ -155,7 +156,7 @@ void stage_receipts_settle(const struct command_context *context, const struct d
     if (!receipted_image_load(context->txn, id, &image)) {
         return;
     }
-    standing = judge(context->txn, &image, context->stamp_ms);
+    standing = judge(context->txn, &image, context->now_ms);
     if (standing == IMAGE_ADMITTED) {
         if (!image.is_active) {
             image.is_active = true;
@@ -416,8 +417,8 @@ static json_t *overridden_gates(const struct promotion *promotion)
 }
 
 /* It names no people, since everybody who deploys can read it. */
-static json_t *statement_of(const struct receipted_image *image, const struct promotion *promotion,
-                            const struct digest *part)
+static json_t *statement_of(struct catalog_txn *txn, const struct receipted_image *image,
+                            const struct promotion *promotion, const struct digest *part)
 {
     char hex[DIGEST_HEX_MAX];
 
@@ -432,7 +433,7 @@ static json_t *statement_of(const struct receipted_image *image, const struct pr
         "predicate", "pipeline", json_of_text(image->pipeline), "stage", json_of_text(image->stage),
         "image", json_of_digest(&image->root), "promotion", json_of_text(promotion->id),
         "plan_hash", json_of_digest(&promotion->plan_hash), "committed",
-        json_of_time(promotion->committed_ms), "overridden", overridden_gates(promotion));
+        stamp_json(txn, promotion->committed_ms), "overridden", overridden_gates(promotion));
 }
 
 static void want_receipts(struct catalog_txn *txn, const struct receipted_image *image,
@@ -452,7 +453,7 @@ static void want_receipts(struct catalog_txn *txn, const struct receipted_image 
 
             wanted->image = image->id;
             wanted->subject = part;
-            wanted->statement = statement_of(image, &promotion, &part);
+            wanted->statement = statement_of(txn, image, &promotion, &part);
             kept_scans_show(scans, &(struct scanned_part){image->repository, &image->root, &part},
                             SCANS_MAX, json_object_get(wanted->statement, "predicate"));
             snprintf(wanted->repository, sizeof wanted->repository, BYTES_FMT,

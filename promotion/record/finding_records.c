@@ -11,6 +11,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 /* TABLE_EVIDENCE: subject, revision of the keys, evidence -> [time, verifier, facts, refusals]; and
@@ -80,10 +81,10 @@ uint64_t finding_newest_verifier(struct catalog_txn *txn)
     return number_get(txn, TABLE_EVIDENCE, verifier_key);
 }
 
-static bool is_over(const struct finding *finding, uint64_t newest_revision, uint64_t now_ms)
+static bool is_over(struct catalog_txn *txn, const struct finding *finding, uint64_t now_ms)
 {
-    return now_ms >= finding->time_ms + FINDING_KEPT_MS ||
-           finding->verifier_revision < newest_revision;
+    return stamp_age(txn, finding->time_ms, now_ms) >= FINDING_KEPT_MS ||
+           finding->verifier_revision < finding_newest_verifier(txn);
 }
 
 enum error finding_find(struct catalog_txn *txn, const struct finding_place *place, uint64_t now_ms,
@@ -100,7 +101,7 @@ enum error finding_find(struct catalog_txn *txn, const struct finding_place *pla
     }
     *out = (struct finding){.evidence = place->evidence};
     read_record(value, out);
-    return is_over(out, finding_newest_verifier(txn), now_ms) ? ERROR_NOT_FOUND : OK;
+    return is_over(txn, out, now_ms) ? ERROR_NOT_FOUND : OK;
 }
 
 struct table_cursor finding_cursor(struct catalog_txn *txn, const struct digest *subject,
@@ -116,7 +117,7 @@ bool finding_next(struct table_cursor *cursor, uint64_t now_ms, struct finding *
 {
     while (table_cursor_next(cursor)) {
         read_record(cursor->value, out);
-        if (!is_over(out, finding_newest_verifier(cursor->txn), now_ms)) {
+        if (!is_over(cursor->txn, out, now_ms)) {
             return true;
         }
     }
@@ -150,7 +151,7 @@ void finding_visit(struct catalog_txn *txn, const struct digest *subject, uint64
         if (take_digest(&key, &place.subject) && take_digest(&key, &place.trust) &&
             take_digest(&key, &place.evidence)) {
             read_record(row.value, &finding);
-            if (!is_over(&finding, finding_newest_verifier(txn), now_ms)) {
+            if (!is_over(txn, &finding, now_ms)) {
                 visit(data, &place, finding.facts);
             }
         }

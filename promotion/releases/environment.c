@@ -13,6 +13,7 @@
 #include "store/catalog/history_lifetimes.h"
 #include "store/catalog/prune_marks.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 bool environment_has_reached(const struct environment_instant *instant, uint64_t time_ms,
@@ -122,7 +123,7 @@ enum error environment_check_kept(struct catalog_txn *txn, const struct environm
     if (complete_ms == 0) {
         return OK;
     }
-    clock_format(complete_ms, time);
+    clock_format(stamp_time(txn, complete_ms), time);
     return fail(why, ERROR_NOT_FOUND,
                 "the content of stage %s at that time is no longer known, because its tag history "
                 "only goes back to %s (see caisson gc show)",

@@ -19,6 +19,7 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/scans/scans.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -278,7 +279,8 @@ static const char *outcome_name(bool is_incomplete, size_t n_findings)
 }
 
 /* The document takes counts and gaps. */
-static json_t *report_json(const struct report *report, json_t *counts, json_t *gaps)
+static json_t *report_json(struct catalog_txn *txn, const struct report *report, json_t *counts,
+                           json_t *gaps)
 {
     const struct kept_result *result = report->result;
     const json_t *details = report->details;
@@ -292,7 +294,7 @@ static json_t *report_json(const struct report *report, json_t *counts, json_t *
 
     json_object_set_new(document, "incomplete", gaps);
     if (result != NULL) {
-        json_object_set_new(document, "time", json_of_time(result->time_ms));
+        json_object_set_new(document, "time", stamp_json(txn, result->time_ms));
         json_object_set_new(document, "database_time", json_of_time(result->database_ms));
         json_object_set_new(document, "system", json_of_text_or_null(result->system));
         json_object_set_new(document, "packages", json_integer((json_int_t)result->n_packages));
@@ -300,11 +302,12 @@ static json_t *report_json(const struct report *report, json_t *counts, json_t *
     return document;
 }
 
-static void sum_report(struct reading *reading, const struct report *report)
+static void sum_report(struct catalog_txn *txn, struct reading *reading,
+                       const struct report *report)
 {
     struct sum *sum = container_of(reading, struct sum, reading);
     json_t *gaps = scan_gaps_json(report->details, report->result != NULL);
-    json_t *counts = json_object(), *document = report_json(report, counts, gaps);
+    json_t *counts = json_object(), *document = report_json(txn, report, counts, gaps);
     bool is_incomplete = json_array_size(gaps) > 0 ||
                          json_object_get(report->details, "nothing") != NULL ||
                          json_object_get(report->details, "vulnerabilities") == NULL;
@@ -348,11 +351,11 @@ static void sum_missing(struct sum *sum, const struct image_manifest *manifest)
             sum->n_waiting += scanner_covers(scan->txn, &scanner, scan->repository);
         } else if (row.has_failure) {
             json_array_append_new(
-                sum->failures,
-                json_pack("{s:o, s:o, s:o, s:o}", "platform",
-                          json_of_text_or_null(bytes_of_string(manifest->platform)), "signer",
-                          json_of_text(row.scanner), "time", json_of_time(row.failure.time_ms),
-                          "cause", json_of_text(row.failure.cause)));
+                sum->failures, json_pack("{s:o, s:o, s:o, s:o}", "platform",
+                                         json_of_text_or_null(bytes_of_string(manifest->platform)),
+                                         "signer", json_of_text(row.scanner), "time",
+                                         stamp_json(scan->txn, row.failure.time_ms), "cause",
+                                         json_of_text(row.failure.cause)));
         }
     }
 }

@@ -185,7 +185,7 @@ static void write_record(const struct news *news, json_t *place, json_t *change,
     /* An exception for one repository must not mark an event about several. */
     if (json_object_get(place, "other_places") == NULL) {
         json_t *exceptions = scan_exceptions_for(
-            news->context->txn, json_member_bytes(place, "repository"), news->context->stamp_ms);
+            news->context->txn, json_member_bytes(place, "repository"), news->context->now_ms);
 
         scan_exceptions_mark(news->context->txn, exceptions, NULL, details);
         json_decref(exceptions);

@@ -17,10 +17,11 @@
 #include "promotion/record/promotion.h"
 #include "promotion/views/approval_advice.h"
 #include "store/catalog/name.h"
+#include "store/catalog/stamps.h"
 
 #include <stdio.h>
 
-json_t *view_hold(const struct hold *hold)
+json_t *view_hold(struct catalog_txn *txn, const struct hold *hold)
 {
     return json_pack(
         "{s:o, s:s, s:o, s:o, s:o, s:o, s:s, s:o, s:o, s:o, s:o}", "id", json_of_text(hold->id),
@@ -28,7 +29,7 @@ json_t *view_hold(const struct hold *hold)
         json_of_text(hold->stage), "repositories", json_of_text(hold->repositories), "digest",
         json_of_digest(&hold->digest), "mode", hold->blocks_pull ? "block-pull" : "block-promotion",
         "reason", json_of_text(hold->reason), "by", json_of_text(hold->actor), "since",
-        json_of_time(hold->time_ms), "until", json_of_time(hold->until_ms));
+        stamp_json(txn, hold->time_ms), "until", json_of_time(hold->until_ms));
 }
 
 /* Webhooks are objects with this type at any depth: gates may hold gates. */
@@ -116,23 +117,26 @@ void view_add_leaving(const struct promotion *promotion, json_t *object)
     json_object_set_new(object, "deleted_tags", deleted);
 }
 
-static json_t *view_approval(const struct promotion *promotion, const struct approval *approval)
+static json_t *view_approval(struct catalog_txn *txn, const struct promotion *promotion,
+                             const struct approval *approval)
 {
     return json_pack("{s:o, s:s, s:o, s:o, s:o, s:b}", "actor", json_of_text(approval->actor),
                      "decision", approval->is_approval ? "approve" : "reject", "comment",
                      json_of_text(approval->comment), "plan_hash",
-                     json_of_digest(&approval->plan_hash), "time", json_of_time(approval->time_ms),
-                     "is_for_this_plan", digest_equal(&approval->plan_hash, &promotion->plan_hash));
+                     json_of_digest(&approval->plan_hash), "time",
+                     stamp_json(txn, approval->time_ms), "is_for_this_plan",
+                     digest_equal(&approval->plan_hash, &promotion->plan_hash));
 }
 
-static json_t *view_override(const struct promotion *promotion, const struct override *override)
+static json_t *view_override(struct catalog_txn *txn, const struct promotion *promotion,
+                             const struct override *override)
 {
-    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:b}", "actor", json_of_text(override->actor),
-                     "gates", json_of_text(override->gates), "reason",
-                     json_of_text(override->reason), "plan_hash",
-                     json_of_digest(&override->plan_hash), "time", json_of_time(override->time_ms),
-                     "until", json_of_time(override->until_ms), "is_for_this_plan",
-                     digest_equal(&override->plan_hash, &promotion->plan_hash));
+    return json_pack(
+        "{s:o, s:o, s:o, s:o, s:o, s:o, s:b}", "actor", json_of_text(override->actor), "gates",
+        json_of_text(override->gates), "reason", json_of_text(override->reason), "plan_hash",
+        json_of_digest(&override->plan_hash), "time", stamp_json(txn, override->time_ms), "until",
+        json_of_time(stamp_deadline(txn, override->time_ms, override->until_ms)),
+        "is_for_this_plan", digest_equal(&override->plan_hash, &promotion->plan_hash));
 }
 
 /* The tags that a commit moved: {"prod/shop/web:stable": {"from", "to"}}. */
@@ -386,7 +390,8 @@ json_t *view_summary(const struct promotion *promotion, const struct evaluation 
     return summary;
 }
 
-json_t *view_promotion(const struct promotion *promotion, const struct evaluation *evaluation)
+json_t *view_promotion(struct catalog_txn *txn, const struct promotion *promotion,
+                       const struct evaluation *evaluation)
 {
     json_t *items = json_array(), *approvals = json_array(), *overrides = json_array(), *value;
     size_t i;
@@ -395,10 +400,10 @@ json_t *view_promotion(const struct promotion *promotion, const struct evaluatio
         json_array_append_new(items, view_item(&promotion->items[i]));
     }
     for (i = 0; i < promotion->n_approvals; i++) {
-        json_array_append_new(approvals, view_approval(promotion, &promotion->approvals[i]));
+        json_array_append_new(approvals, view_approval(txn, promotion, &promotion->approvals[i]));
     }
     for (i = 0; i < promotion->n_overrides; i++) {
-        json_array_append_new(overrides, view_override(promotion, &promotion->overrides[i]));
+        json_array_append_new(overrides, view_override(txn, promotion, &promotion->overrides[i]));
     }
     value = json_pack(
         "{s:o, s:o, s:o, s:o, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}",
@@ -407,7 +412,7 @@ json_t *view_promotion(const struct promotion *promotion, const struct evaluatio
         json_of_text(promotion->kind), "state", view_state(promotion, evaluation), "code",
         json_of_text(promotion->code), "summary", view_summary(promotion, evaluation), "requester",
         json_of_text(promotion->requester), "reason", json_of_text(promotion->reason), "created",
-        json_of_time(promotion->created_ms), "updated", json_of_time(promotion->updated_ms),
+        stamp_json(txn, promotion->created_ms), "updated", stamp_json(txn, promotion->updated_ms),
         "plan_hash", json_of_digest(&promotion->plan_hash), "policy_revision",
         json_of_digest(&promotion->policy_revision), "items", items, "approvals", approvals,
         "overrides", overrides);
@@ -424,7 +429,7 @@ json_t *view_promotion(const struct promotion *promotion, const struct evaluatio
     if (promotion->state == PROMOTION_COMMITTED) {
         json_object_set_new(value, "revision", json_integer((json_int_t)promotion->stage_revision));
         json_object_set_new(value, "raft_index", json_integer((json_int_t)promotion->commit_index));
-        json_object_set_new(value, "committed", json_of_time(promotion->committed_ms));
+        json_object_set_new(value, "committed", stamp_json(txn, promotion->committed_ms));
         json_object_set_new(value, "committer", json_of_text(promotion->committer));
         json_object_set_new(value, "moved", view_moved(promotion));
         json_object_set_new(value, "gates", view_kept_gates(promotion));

@@ -15,13 +15,14 @@ struct reason;
 struct stage;
 
 /* A freeze or a quarantine. */
-json_t *view_hold(const struct hold *hold);
+json_t *view_hold(struct catalog_txn *txn, const struct hold *hold);
 /* A pipeline's document. Unless is_whole, URLs of webhooks are cut after the host, since the rest
  * may be a secret; pipeline.put refuses such a URL. */
 json_t *view_document(struct bytes document, bool is_whole);
 
 /* A promotion with its gates; without them if evaluation is NULL. */
-json_t *view_promotion(const struct promotion *promotion, const struct evaluation *evaluation);
+json_t *view_promotion(struct catalog_txn *txn, const struct promotion *promotion,
+                       const struct evaluation *evaluation);
 /* If images leave the stage by this promotion, add these members to the object:
  *
  *   withdrawn      [{"repository", "digest"}]

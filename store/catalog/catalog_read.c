@@ -52,6 +52,9 @@ uint64_t catalog_last_stamp(struct catalog_txn *txn)
     struct bytes value;
     uint64_t time_ms;
 
+    if (txn->is_write) { /* The stored one depends on how this node groups its commits. */
+        return txn->catalog->state.stamp_ms;
+    }
     if (table_get(txn, TABLE_META, BYTES_LITERAL("state"), &value) != OK) {
         return 0;
     }

@@ -54,7 +54,8 @@ struct table_cursor repository_rows(struct catalog_txn *txn, enum table table,
 struct bytes catalog_next_repository(struct catalog_txn *txn, struct bytes last,
                                      struct bytes prefix);
 
-/* The stamp of the newest command in this view (store/catalog/stamps.h). */
+/* The stamp of the newest command in this view (store/catalog/stamps.h). In apply, that is the
+ * current command. */
 uint64_t catalog_last_stamp(struct catalog_txn *txn);
 
 /* The number of records in a node's catalog, for a command that runs beside the node or while it is

@@ -151,10 +151,12 @@ uint64_t stamp_at(struct catalog_txn *txn, uint64_t time_ms)
 
 uint64_t stamp_now(struct catalog_txn *txn, uint64_t now_ms)
 {
+    uint64_t last_ms = catalog_last_stamp(txn);
     struct clock_record clock;
 
     clock_read(txn, &clock);
-    return now_ms + (uint64_t)lead_of(&clock);
+    now_ms += (uint64_t)lead_of(&clock);
+    return now_ms > last_ms ? now_ms : last_ms;
 }
 
 uint64_t stamp_deadline(struct catalog_txn *txn, uint64_t stamp_ms, uint64_t end_ms)

@@ -39,7 +39,7 @@ static json_t *listing(const char *content)
 {
     const struct hold hold = quarantine_of(content);
 
-    return json_pack("{s:[o]}", "holds", view_hold(&hold));
+    return json_pack("{s:[o]}", "holds", view_hold(NULL, &hold));
 }
 
 /* Take over the answer, which was requested at asked_ms. */
@@ -95,7 +95,7 @@ static json_t *holds_of(struct catalog_fixture *site)
 
     catalog_read(site->catalog, &txn);
     HOLD_FOR_EACH (hold, &txn, site->time_ms) {
-        json_array_append_new(holds, view_hold(&hold));
+        json_array_append_new(holds, view_hold(&txn, &hold));
     }
     catalog_read_end(&txn);
     return json_pack("{s:o}", "holds", holds);
@@ -216,7 +216,7 @@ static void test_follow__room_is_left_for_own_holds(void **state)
 
         snprintf(name, sizeof name, "%u", i);
         hold = quarantine_of(name);
-        json_array_append_new(holds, view_hold(&hold));
+        json_array_append_new(holds, view_hold(NULL, &hold));
     }
     assert_int_equal(follow(&site, json_pack("{s:o}", "holds", holds)), ERROR_TOO_LARGE);
     assert_true(is_blocked(&site, WEB, "0"));

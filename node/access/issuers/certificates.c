@@ -172,7 +172,8 @@ bool certificate_login_counts(const struct certificate_login *login, struct cata
     struct identity_provider provider;
     struct user_record user;
 
-    if (now_ms >= login->checked_ms + CERTIFICATE_CHECK_MS) {
+    if (now_ms >= login->checked_ms + CERTIFICATE_CHECK_MS ||
+        now_ms + CERTIFICATE_CHECK_MS < login->checked_ms) {
         return false;
     }
     if (login->user[0] == '\0') {

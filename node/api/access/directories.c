@@ -15,6 +15,7 @@
 #include "node/http/exchange.h"
 #include "store/catalog/access/providers.h"
 #include "store/catalog/level.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 /* Stored in the record, besides the password. */
@@ -24,7 +25,7 @@ static const char *const settings_keys[] = {"url",         "user",       "base",
 
 /* --- GET -------------------------------------------------------------------------------------- */
 
-static json_t *directory_json(const struct identity_provider *provider)
+static json_t *directory_json(struct catalog_txn *txn, const struct identity_provider *provider)
 {
     static const char *const states[] = {
         [PROVIDER_ANSWERS] = "answers", [PROVIDER_SILENT] = "silent", [PROVIDER_LOST] = "lost"};
@@ -39,7 +40,7 @@ static json_t *directory_json(const struct identity_provider *provider)
         json_decref(settings);
     }
     if (provider->state != PROVIDER_ANSWERS) {
-        clock_format(provider->silent_ms, since);
+        clock_format(stamp_time(txn, provider->silent_ms), since);
         json_object_set_new(object, "silent_since", json_string(since));
     }
     return object;
@@ -52,7 +53,7 @@ static enum error directories_view(struct api_call *call)
 
     PROVIDER_FOR_EACH (provider, call->txn) {
         if (provider.kind == PROVIDER_DIRECTORY) {
-            json_array_append_new(list, directory_json(&provider));
+            json_array_append_new(list, directory_json(call->txn, &provider));
         }
     }
     call->answer = json_pack("{s:o}", "directories", list);
@@ -73,7 +74,7 @@ static enum error directory_view(struct api_call *call)
     enum error error = find(call->txn, call->name, &provider, call->why);
 
     if (error == OK) {
-        call->answer = directory_json(&provider);
+        call->answer = directory_json(call->txn, &provider);
     }
     return error;
 }

@@ -22,6 +22,7 @@
 #include "store/catalog/access/providers.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/level.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -69,7 +70,8 @@ static json_t *authority_json(const struct identity_provider *provider)
 }
 
 /* NULL: the provider is a directory. */
-static json_t *issuer_json(struct worker *worker, const struct identity_provider *provider)
+static json_t *issuer_json(struct catalog_txn *txn, struct worker *worker,
+                           const struct identity_provider *provider)
 {
     struct issuer issuer;
     struct reason problem;
@@ -98,7 +100,7 @@ static json_t *issuer_json(struct worker *worker, const struct identity_provider
         json_object_set_new(object, "jwks", keys);
     }
     if (n_keys > 0) {
-        clock_format(provider->keys_ms, fetched);
+        clock_format(stamp_time(txn, provider->keys_ms), fetched);
         set_text(object, "fetched", fetched);
     }
     if (keys_problem(worker->issuers, provider->name, &problem)) {
@@ -114,7 +116,7 @@ static enum error issuers_view(struct api_call *call)
     json_t *list = json_array();
 
     PROVIDER_FOR_EACH (provider, call->txn) {
-        json_t *issuer = issuer_json(call->worker, &provider);
+        json_t *issuer = issuer_json(call->txn, call->worker, &provider);
 
         if (issuer != NULL) {
             json_array_append_new(list, issuer);
@@ -345,7 +347,7 @@ static void fetched_cb(struct keys_wait *wait)
 
     catalog_read(call->worker->catalog, &txn);
     if (catalog_provider(&txn, call->name, &provider) == OK) {
-        issuer = issuer_json(call->worker, &provider);
+        issuer = issuer_json(&txn, call->worker, &provider);
     }
     catalog_read_end(&txn);
     if (issuer != NULL) {

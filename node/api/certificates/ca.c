@@ -14,6 +14,7 @@
 #include "node/core/route.h"
 #include "store/catalog/access/authorities.h"
 #include "store/catalog/members.h"
+#include "store/catalog/stamps.h"
 
 #include <string.h>
 
@@ -60,7 +61,7 @@ static json_t *authority_json(struct catalog_txn *txn, struct bytes certificate,
     json_object_update_new(authority,
                            json_pack("{s:s, s:s, s:o, s:o}", "id", text, "state",
                                      replaced_ms == 0 ? "present" : "former", "replaced",
-                                     replaced_ms == 0 ? json_null() : json_of_time(replaced_ms),
+                                     replaced_ms == 0 ? json_null() : stamp_json(txn, replaced_ms),
                                      "nodes", members_of(txn, id)));
     return authority;
 }

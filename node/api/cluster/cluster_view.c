@@ -33,6 +33,7 @@
 #include "store/catalog/level.h"
 #include "store/catalog/members.h"
 #include "store/catalog/placement.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #include <inttypes.h>
@@ -308,11 +309,13 @@ void cluster_view_take(struct worker *worker, struct cluster_view *view)
         }
     }
     catalog_placement(&txn, &view->placement);
-    sites_view_of(&txn, &view->log, agreed_time_ms(worker), &view->sites);
+    sites_view_of(&txn, &view->log, agreed_stamp_ms(worker), &view->sites);
     fill_versions(&txn, view);
     certificates_take(&txn, view);
-    count_copies(&txn, agreed_time_ms(worker), view);
+    count_copies(&txn, agreed_stamp_ms(worker), view);
     catalog_collected(&txn, &view->collection.last);
+    view->collection.last.began_ms = stamp_time(&txn, view->collection.last.began_ms);
+    view->collection.last.ended_ms = stamp_time(&txn, view->collection.last.ended_ms);
     for (size_t i = 0; i < HISTORY_PARTS; i++) {
         view->history_records[i] = history_count(&txn, (enum history_part)i);
     }

@@ -10,6 +10,7 @@
 #include "base/json.h"
 #include "node/api/exports/signing_keys.h"
 #include "node/api/operation.h"
+#include "node/core/log_time.h"
 #include "node/core/route.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
@@ -19,6 +20,7 @@
 #include "promotion/record/drill_result.h"
 #include "promotion/record/promotion.h"
 #include "promotion/record/signing_key.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 /* --- reading ---------------------------------------------------------------------------------- */
@@ -32,7 +34,7 @@ static json_t *record_json(struct catalog_txn *txn, const struct drill_record *r
                     signature_is_valid(key.public_key, record->document, record->signature);
 
     hex_format(key.public_key, key_text);
-    clock_format(record->time_ms, time);
+    clock_format(stamp_time(txn, record->time_ms), time);
     return json_pack("{s:o, s:s, s:I, s:o, s:b, s:b, s:s, s:s}", "id", json_of_text(record->id),
                      "recorded", time, "index", (json_int_t)record->index, "actor",
                      json_of_text(record->actor), "passed", (int)record->is_passed, "proven",
@@ -150,7 +152,7 @@ static enum error drill_post(struct api_call *call)
     struct buffer document;
     enum error error;
 
-    promotion_id_make(clock_wall_ms(), id);
+    promotion_id_make(agreed_stamp_ms(call->worker), id);
     buffer_init(&document, DRILL_DOCUMENT_MAX);
     error = complete(call, id, &document);
     if (error == OK && signing_key_need(call, &key)) {

@@ -109,7 +109,7 @@ void sites_view_of(struct catalog_txn *txn, const struct consensus_status *log, 
 
 void sites_view_take(struct worker *worker, struct sites_view *out)
 {
-    uint64_t now_ms = agreed_time_ms(worker);
+    uint64_t now_ms = agreed_stamp_ms(worker);
     struct consensus_status log;
     struct catalog_txn txn;
 

@@ -1,5 +1,4 @@
 #include "store/catalog/content/read_only.h"
-
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/json.h"
@@ -8,6 +7,7 @@
 #include "node/api/operation.h"
 #include "node/api/pattern.h"
 #include "node/api/readable.h"
+#include "store/catalog/stamps.h"
 
 static enum error read_only_list(struct api_call *call)
 {
@@ -16,10 +16,11 @@ static enum error read_only_list(struct api_call *call)
 
     READ_ONLY_FOR_EACH (mode, call->txn) {
         if (pattern_is_readable(call->exchange, call->txn, mode.glob)) {
-            json_array_append_new(
-                list, json_pack("{s:o, s:o, s:o, s:o}", "repositories", json_of_text(mode.glob),
-                                "text", json_of_text(mode.text), "since",
-                                json_of_time(mode.since_ms), "by", json_of_text(mode.actor)));
+            json_array_append_new(list, json_pack("{s:o, s:o, s:o, s:o}", "repositories",
+                                                  json_of_text(mode.glob), "text",
+                                                  json_of_text(mode.text), "since",
+                                                  stamp_json(call->txn, mode.since_ms), "by",
+                                                  json_of_text(mode.actor)));
         }
     }
     call->answer = json_pack("{s:o}", "read_only", list);

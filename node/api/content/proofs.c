@@ -11,6 +11,7 @@
 #include "base/text/document.h"
 #include "node/api/image_digest.h"
 #include "node/api/operation.h"
+#include "node/core/log_time.h"
 #include "node/core/route.h"
 #include "node/http/exchange.h"
 #include "node/http/remote_name.h"
@@ -25,6 +26,7 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/members.h"
 #include "store/catalog/name.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #include <inttypes.h>
@@ -105,7 +107,7 @@ static enum error proof_post(struct api_call *call)
         return error;
     }
     random_bytes(challenge, sizeof challenge);
-    promotion_id_make(clock_wall_ms(), proof);
+    promotion_id_make(agreed_stamp_ms(call->worker), proof);
     command_proof_ask(call->command, call->id, call->actor, bytes_of_string(proof),
                       request.repository, &request.digest, bytes_of(challenge, sizeof challenge));
     exchange_set_header(call->exchange, "Location", "/api/v1/proofs/%s", proof);
@@ -117,12 +119,12 @@ static enum error proof_post(struct api_call *call)
 
 /* --- showing ---------------------------------------------------------------------------------- */
 
-static json_t *proof_json(const struct proof *proof)
+static json_t *proof_json(struct catalog_txn *txn, const struct proof *proof)
 {
     return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:I, s:I}", "id", json_of_text(proof->id),
                      "repository", json_of_text(proof->repository), "digest",
                      json_of_digest(&proof->root), "closure", json_of_digest(&proof->closure),
-                     "actor", json_of_text(proof->actor), "time", json_of_time(proof->time_ms),
+                     "actor", json_of_text(proof->actor), "time", stamp_json(txn, proof->time_ms),
                      "blobs", (json_int_t)proof->n, "bytes", (json_int_t)proof->bytes);
 }
 
@@ -133,14 +135,14 @@ static enum error proofs_list(struct api_call *call)
 
     PROOF_FOR_EACH (proof, call->txn) {
         if (exchange_may(call->exchange, ACTION_PULL, proof.repository)) {
-            json_array_insert_new(list, 0, proof_json(&proof));
+            json_array_insert_new(list, 0, proof_json(call->txn, &proof));
         }
     }
     call->answer = json_pack("{s:o}", "proofs", list);
     return OK;
 }
 
-static json_t *statement_json(const struct proof_statement *statement)
+static json_t *statement_json(struct catalog_txn *txn, const struct proof_statement *statement)
 {
     char signature[2 * SIGNATURE_SIZE + 1];
     json_t *document = NULL, *object;
@@ -154,7 +156,7 @@ static json_t *statement_json(const struct proof_statement *statement)
         json_sprintf("%016" PRIx64, statement->member), "name", json_object_get(document, "name"),
         "blobs", json_object_get(document, "blobs"), "bytes", json_object_get(document, "bytes"),
         "root", json_object_get(document, "root"), "damaged", json_object_get(document, "damaged"),
-        "time", json_of_time(statement->time_ms), "signature", signature, "document",
+        "time", stamp_json(txn, statement->time_ms), "signature", signature, "document",
         json_of_text(statement->document));
     json_decref(document);
     return object;
@@ -177,7 +179,7 @@ static size_t count_cold(struct catalog_txn *txn, const struct proof *proof)
 
 static json_t *proof_whole(struct catalog_txn *txn, const struct proof *proof)
 {
-    json_t *object = proof_json(proof), *statements = json_array(), *waiting = json_array();
+    json_t *object = proof_json(txn, proof), *statements = json_array(), *waiting = json_array();
     struct proof_statement statement;
     struct member_record member;
     char key_text[2 * SIGNATURE_KEY_SIZE + 1] = "";
@@ -188,7 +190,7 @@ static json_t *proof_whole(struct catalog_txn *txn, const struct proof *proof)
         hex_format(key.public_key, key_text);
     }
     PROOF_STATEMENT_FOR_EACH (statement, txn, proof->id) {
-        json_array_append_new(statements, statement_json(&statement));
+        json_array_append_new(statements, statement_json(txn, &statement));
     }
     /* Copies in the standby site do not count, so nobody has to wait for its statements. */
     MEMBER_FOR_EACH (member, txn) {

@@ -27,6 +27,7 @@
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/members.h"
 #include "store/catalog/placement.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #include <inttypes.h>
@@ -186,7 +187,7 @@ static void add_members(struct catalog_txn *txn, const struct blob_record *recor
                            json_of_text(member.name));
         if (proven != NULL) {
             json_object_set_new(object, "belongs", json_boolean(is_wanted));
-            json_object_set_new(object, "proven", json_of_time(*proven));
+            json_object_set_new(object, "proven", stamp_json(txn, *proven));
         }
         json_array_append_new(proven != NULL ? holders : missing, object);
     }
@@ -201,7 +202,7 @@ static const char *blob_state(const struct blob_record *record, const struct pla
                                                                           : "replicated";
 }
 
-static json_t *unreadable_json(const struct bucket_record *bucket,
+static json_t *unreadable_json(struct catalog_txn *txn, const struct bucket_record *bucket,
                                const struct unreadable_object *object)
 {
     char key[OBJECT_KEY_MAX];
@@ -209,7 +210,7 @@ static json_t *unreadable_json(const struct bucket_record *bucket,
     object_key(bucket, &object->name, key);
     return json_pack("{s:s, s:s, s:s, s:s, s:o}", "state", "unreadable", "key", key, "cause",
                      fault_cause_name(object->fault.cause), "reason", object->fault.text, "since",
-                     json_of_time(object->since_ms));
+                     stamp_json(txn, object->since_ms));
 }
 
 /* Its object in the bucket; NULL: it has none, and wants none. */
@@ -228,7 +229,7 @@ static json_t *object_json(struct catalog_txn *txn, const struct digest *digest,
         return json_pack("{s:s}", "state", "waiting");
     }
     if (catalog_unreadable(txn, &name, &unreadable)) {
-        return unreadable_json(&bucket, &unreadable);
+        return unreadable_json(txn, &bucket, &unreadable);
     }
     object_key(&bucket, &name, key);
     return json_pack("{s:s, s:s}", "state", record->has_object ? "stored" : "lost", "key", key);
@@ -254,7 +255,7 @@ static json_t *blob_json(struct catalog_txn *txn, const struct digest *digest,
     return json_pack(
         "{s:s, s:o, s:o, s:o, s:s, s:b, s:o, s:o, s:o, s:o, s:b, s:o*}", "digest", text, "size",
         json_number(record->size), "generation", json_number(record->generation), "created",
-        json_of_time(record->created_ms), "state", blob_state(record, &state), "is_complete",
+        stamp_json(txn, record->created_ms), "state", blob_state(record, &state), "is_complete",
         (int)(state.right == state.wanted), "copies", json_number(state.wanted), "holders", holders,
         "missing", missing, "used_by", uses, "used_by_is_complete",
         (int)(json_array_size(uses) < USES_MAX), "object", object_json(txn, digest, record));
@@ -293,7 +294,7 @@ static json_t *unreadable_objects_json(struct catalog_txn *txn)
     }
     OBJECT_UNREADABLE_FOR_EACH(object, txn, &(struct digest){0})
     {
-        json_array_append_new(list, unreadable_json(&bucket, &object));
+        json_array_append_new(list, unreadable_json(txn, &bucket, &object));
         if (json_array_size(list) == UNREADABLE_MAX) {
             break;
         }

@@ -20,6 +20,7 @@
 #include "store/catalog/audit/transfers.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/name.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 struct image {
@@ -113,7 +114,9 @@ static json_t *annotations_of(const struct api_call *call, const struct image *i
         return NULL;
     }
     time_ms = catalog_tag_rank(call->txn, repository, image->tag, &tag).earliest_ms;
-    return time_ms == TAG_DATE_UNKNOWN ? NULL : json_pack("{s:o}", "pushed", json_of_time(time_ms));
+    return time_ms == TAG_DATE_UNKNOWN
+               ? NULL
+               : json_pack("{s:o}", "pushed", stamp_json(call->txn, time_ms));
 }
 
 static json_t *subject_of(const struct api_call *call, const struct image *image)

@@ -14,6 +14,7 @@
 #include "promotion/evidence/signature.h"
 #include "promotion/record/signing_key.h"
 #include "store/catalog/access/known_keys.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 /* --- this cluster's key ----------------------------------------------------------------------- */
@@ -72,7 +73,7 @@ static enum error signing_keys_view(struct api_call *call)
     KNOWN_KEY_FOR_EACH (key, call->txn) {
         json_t *object = known_key_json(&key);
 
-        json_object_set_new(object, "added", json_of_time(key.time_ms));
+        json_object_set_new(object, "added", stamp_json(call->txn, key.time_ms));
         json_object_set_new(object, "by", json_of_text(key.actor));
         json_array_append_new(keys, object);
     }

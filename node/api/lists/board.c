@@ -276,7 +276,7 @@ static json_t *freezes_json(struct board *board, const struct stage *stage, uint
             (hold.stage.size == 0 || bytes_equal_string(hold.stage, stage->name)) &&
             may_meet(hold.repositories, stage) &&
             pattern_is_readable(board->exchange, board->txn, hold.repositories)) {
-            json_array_append_new(list, view_hold(&hold));
+            json_array_append_new(list, view_hold(board->txn, &hold));
         }
     }
     return list;

@@ -26,6 +26,7 @@
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/remotes.h"
 #include "store/catalog/repositories/resolution.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 #include "store/catalog/virtuals/names.h"
 #include "store/catalog/virtuals/virtuals.h"
@@ -152,7 +153,7 @@ static void add_chart(struct listing *listing, struct bytes tag, uint64_t since_
 {
     struct bytes name = name_of(listing, notes);
     json_t *chart = json_pack("{s:s, s:o, s:o}", "apiVersion", "v2", "version", version_json(tag),
-                              "created", json_of_time(since_ms));
+                              "created", stamp_json(listing->txn, since_ms));
     json_t *paths = listing->of_remotes;
 
     json_object_set_new(chart, "name", json_of_text(name));
@@ -396,7 +397,7 @@ static json_t *index_json(struct api_call *call, struct bytes folder, bool may_a
         return NULL;
     }
     return json_pack("{s:s, s:o, s:o}", "apiVersion", "v1", "generated",
-                     json_of_time(catalog_last_stamp(call->txn)), "entries", entries);
+                     stamp_json(call->txn, catalog_last_stamp(call->txn)), "entries", entries);
 }
 
 /* The route has resolved the folder as if it were a repository's name. That is right only for the

@@ -14,6 +14,7 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/name.h"
+#include "store/catalog/stamps.h"
 
 /* GET /images: the images of a repository, with a tag or without, by digest. The platforms of an
  * index and attachments count as images only if they have a tag of their own. */
@@ -33,7 +34,7 @@ static json_t *image_json(struct catalog_txn *txn, struct bytes repository,
         return NULL;
     }
     image = json_pack("{s:o, s:o, s:o, s:o}", "digest", json_of_digest(digest), "tags", tags,
-                      "since", json_of_time(manifest->since_ms), "by",
+                      "since", stamp_json(txn, manifest->since_ms), "by",
                       json_of_text(manifest->pusher));
     image_measures_add(txn, repository, digest, image);
     return image;

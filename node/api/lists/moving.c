@@ -15,6 +15,7 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
 #include "promotion/views/view.h"
+#include "store/catalog/stamps.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -201,7 +202,7 @@ static json_t *promotion_json(struct moving *moving, struct one *one, size_t i)
                       json_of_text(promotion->kind), "tag",
                       n_tags > 0 ? json_of_text(item->tags[0].name) : json_null(), "digest",
                       json_of_digest(&item->root), "requester", json_of_text(promotion->requester),
-                      "since", json_of_time(promotion->created_ms));
+                      "since", stamp_json(moving->txn, promotion->created_ms));
     json_object_set_new(value, "version",
                         promotion_item_version(moving->txn, &moving->access, item));
     for (size_t k = 0; k < n_tags; k++) {

@@ -25,6 +25,7 @@
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/rules.h"
 #include "store/catalog/name.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/statistics/statistics.h"
 #include "store/catalog/table.h"
 
@@ -111,17 +112,18 @@ static json_t *repository_json(struct listing *listing, const struct repository_
     if (listing->is_visitor) {
         rule.pipeline = rule.stage = BYTES_NONE;
     }
-    object = json_pack(
-        "{s:o, s:I, s:I, s:n, s:o, s:o, s:b, s:b, s:b, s:o, s:o?, s:I, s:o}", "name",
-        json_of_text(name), "tags", (json_int_t)row->values[COLUMN_TAGS], "bytes",
-        (json_int_t)row->values[COLUMN_BYTES], "newest", "pipeline",
-        json_of_text_or_null(rule.pipeline), "stage", json_of_text_or_null(rule.stage),
-        "may_promote", access_view_may(&listing->access, ACTION_PROMOTE, name), "may_push",
-        may_write(listing, ACTION_PUSH, name), "may_delete",
-        may_write(listing, ACTION_DELETE, name), "kind",
-        has_tag ? json_of_text(kind_of(txn, name, &digest)) : json_null(), "description",
-        has_tag ? description_of(listing, name, &digest) : NULL, "pulls",
-        (json_int_t)row->values[COLUMN_PULLS], "pulled", json_of_time(row->values[COLUMN_PULLED]));
+    object = json_pack("{s:o, s:I, s:I, s:n, s:o, s:o, s:b, s:b, s:b, s:o, s:o?, s:I, s:o}", "name",
+                       json_of_text(name), "tags", (json_int_t)row->values[COLUMN_TAGS], "bytes",
+                       (json_int_t)row->values[COLUMN_BYTES], "newest", "pipeline",
+                       json_of_text_or_null(rule.pipeline), "stage",
+                       json_of_text_or_null(rule.stage), "may_promote",
+                       access_view_may(&listing->access, ACTION_PROMOTE, name), "may_push",
+                       may_write(listing, ACTION_PUSH, name), "may_delete",
+                       may_write(listing, ACTION_DELETE, name), "kind",
+                       has_tag ? json_of_text(kind_of(txn, name, &digest)) : json_null(),
+                       "description", has_tag ? description_of(listing, name, &digest) : NULL,
+                       "pulls", (json_int_t)row->values[COLUMN_PULLS], "pulled",
+                       stamp_json(txn, row->values[COLUMN_PULLED]));
     repository_summary_add(&(struct tags_view){txn, &listing->access, name}, stage, object);
     if (listing->is_visitor) {
         json_object_set_new(json_object_get(object, "newest"), "by", json_string(""));
@@ -130,16 +132,16 @@ static json_t *repository_json(struct listing *listing, const struct repository_
     return object;
 }
 
-static json_t *folder_json(const struct repository_row *row)
+static json_t *folder_json(struct catalog_txn *txn, const struct repository_row *row)
 {
     return json_pack(
         "{s:o, s:o, s:I, s:I, s:I, s:o, s:I, s:o}", "name",
         json_of_text(bytes_slice(row->name, 0, row->name.size - 1)), "common",
         json_of_text(bytes_slice(row->common, 0, row->common.size - 1)), "repositories",
         (json_int_t)row->repositories, "tags", (json_int_t)row->values[COLUMN_TAGS], "bytes",
-        (json_int_t)row->values[COLUMN_BYTES], "pushed", json_of_time(row->values[COLUMN_PUSHED]),
-        "pulls", (json_int_t)row->values[COLUMN_PULLS], "pulled",
-        json_of_time(row->values[COLUMN_PULLED]));
+        (json_int_t)row->values[COLUMN_BYTES], "pushed",
+        stamp_json(txn, row->values[COLUMN_PUSHED]), "pulls", (json_int_t)row->values[COLUMN_PULLS],
+        "pulled", stamp_json(txn, row->values[COLUMN_PULLED]));
 }
 
 /* --- the rows --------------------------------------------------------------------------------- */
@@ -253,7 +255,7 @@ static json_t *page_json(struct listing *listing)
         const struct repository_row *row = &listing->rows.all[i];
 
         if (row->repositories > 0) {
-            json_array_append_new(folders, folder_json(row));
+            json_array_append_new(folders, folder_json(listing->txn, row));
         } else {
             json_array_append_new(repositories, repository_json(listing, row));
         }

@@ -22,6 +22,7 @@
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/name.h"
 #include "store/catalog/repositories/digests.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #include <string.h>
@@ -98,7 +99,7 @@ static void search_tags(struct search *search, struct bytes repository)
                               json_pack("{s:o, s:o, s:o, s:o}", "repository",
                                         json_of_text(repository), "tag", json_of_text(tag),
                                         "digest", json_of_digest(&record.digest), "since",
-                                        json_of_time(record.time_ms)));
+                                        stamp_json(search->txn, record.time_ms)));
     }
 }
 

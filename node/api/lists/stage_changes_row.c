@@ -13,6 +13,7 @@
 #include "promotion/record/rejections.h"
 #include "promotion/releases/difference.h"
 #include "store/catalog/access/rights.h"
+#include "store/catalog/stamps.h"
 
 /* The JSON of a row, except for its scans. promotion/releases/difference.h decides its content. */
 
@@ -131,7 +132,7 @@ static void add_rejection(const struct change_pair *pair, const struct release_o
     json_object_set_new(release, "rejection",
                         json_pack("{s:o, s:o, s:o, s:o}", "promotion", json_of_text(promotion.id),
                                   "by", json_of_text(actor), "time",
-                                  json_of_time(promotion.updated_ms), "comment",
+                                  stamp_json(pair->txn, promotion.updated_ms), "comment",
                                   json_of_text_or_null(comment)));
     json_object_set_new(release, "detail",
                         json_sprintf("%s by " BYTES_FMT "%s" BYTES_FMT, offer->why.text,

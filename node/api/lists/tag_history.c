@@ -15,6 +15,7 @@
 #include "store/catalog/history_lifetimes.h"
 #include "store/catalog/name.h"
 #include "store/catalog/prune_marks.h"
+#include "store/catalog/stamps.h"
 
 #include <jansson.h>
 
@@ -32,9 +33,10 @@ static json_t *interval_json(const struct api_call *call, const struct tags_view
         "{s:o, s:o, s:b, s:o, s:o, s:o, s:o, s:o}", "digest", json_of_digest(&interval->digest),
         "version", image_version_json(in, &interval->digest), "is_present",
         (int)(catalog_manifest(in->txn, in->repository, &interval->digest, &manifest) == OK),
-        "since", json_of_time(interval->from_ms), "by", actor_json(call, interval->from_actor),
-        "promotion", json_of_text_or_null(interval->from_promotion), "until",
-        interval->to_index != 0 ? json_of_time(interval->to_ms) : json_null(), "deleted_by",
+        "since", stamp_json(in->txn, interval->from_ms), "by",
+        actor_json(call, interval->from_actor), "promotion",
+        json_of_text_or_null(interval->from_promotion), "until",
+        interval->to_index != 0 ? stamp_json(in->txn, interval->to_ms) : json_null(), "deleted_by",
         was_deleted ? actor_json(call, interval->to_actor) : json_null());
 }
 
@@ -69,7 +71,7 @@ enum error tag_history_add(struct api_call *call, struct bytes tag, const struct
         later.since_ms = interval.from_ms;
     }
     if (cut.time_ms > 0) {
-        json_object_set_new(call->answer, "history_cut_until", json_of_time(cut.time_ms));
+        json_object_set_new(call->answer, "history_cut_until", stamp_json(call->txn, cut.time_ms));
     }
     return OK;
 }

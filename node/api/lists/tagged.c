@@ -19,6 +19,7 @@
 #include "store/catalog/content/newest.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/wanted_copies.h"
+#include "store/catalog/stamps.h"
 
 /* Limits of the search for one list entry. */
 #define ATTACHED_MAX 1000u  /* Newer tags to skip, all of attachments. */
@@ -79,7 +80,7 @@ static json_t *tag_summary_json(const struct tags_view *in, struct releases *rel
                    : image_channels_json(in, stage, &record.digest);
     return json_pack(
         "{s:o, s:o, s:o, s:o, s:o, s:b, s:o, s:s*}", "tag", json_of_text(tag), "digest",
-        json_of_digest(&record.digest), "since", json_of_time(record.time_ms), "by",
+        json_of_digest(&record.digest), "since", stamp_json(in->txn, record.time_ms), "by",
         json_of_text(record.actor), "version", version, "has_version_tag", (int)(choice.rank > 0),
         "channels", channels, "state",
         releases != NULL ? release_state_name(releases_state_of(releases, &record.digest)) : NULL);

@@ -22,6 +22,7 @@
 #include "store/catalog/content/tag_expiries.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/name.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 /* GET /repositories/{name}/tags: each tag with the details for a table. */
@@ -64,7 +65,7 @@ static json_t *pushed_json(struct listing *listing, struct bytes name)
     struct tag_record tag;
 
     return catalog_tag(listing->txn, listing->repository, name, &tag) == OK && !tag.date.is_loose
-               ? json_of_time(tag_order_ms(&tag))
+               ? stamp_json(listing->txn, tag_order_ms(&tag))
                : json_null();
 }
 
@@ -79,9 +80,10 @@ static json_t *tag_json(struct listing *listing, struct bytes tag)
     }
     ends_ms = catalog_tag_expiry(listing->txn, listing->repository, tag);
     entry = json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o*, s:o*}", "tag", json_of_text(tag),
-                      "digest", json_of_digest(&now.digest), "since", json_of_time(now.from_ms),
-                      "pushed", pushed_json(listing, tag), "by", json_of_text(now.from_actor),
-                      "promotion", json_of_text_or_null(now.from_promotion), "also_in",
+                      "digest", json_of_digest(&now.digest), "since",
+                      stamp_json(listing->txn, now.from_ms), "pushed", pushed_json(listing, tag),
+                      "by", json_of_text(now.from_actor), "promotion",
+                      json_of_text_or_null(now.from_promotion), "also_in",
                       also_in_json(listing->exchange, listing->txn, listing->repository, tag,
                                    &now.digest, ALSO_MAX),
                       "ends", ends_ms > 0 ? json_of_time(ends_ms) : NULL, "vulnerabilities",

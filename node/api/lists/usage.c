@@ -13,6 +13,7 @@
 #include "store/catalog/name.h"
 #include "store/catalog/repositories/resolution.h"
 #include "store/catalog/repositories/shares.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #include <inttypes.h>
@@ -52,12 +53,13 @@ static bool count_one(struct listing *listing, struct bytes name)
         return false;
     }
     catalog_usage(listing->txn, name, &usage);
-    json_array_append_new(
-        listing->list,
-        json_pack("{s:o, s:I, s:I, s:I, s:I, s:o, s:o}", "name", json_of_text(name), "bytes",
-                  (json_int_t)usage.bytes, "alone", (json_int_t)share->alone, "together",
-                  (json_int_t)share->together, "tags", (json_int_t)usage.tags, "pushed",
-                  json_of_time(share->pushed_ms), "pulled", json_of_time(share->pulled_ms)));
+    json_array_append_new(listing->list,
+                          json_pack("{s:o, s:I, s:I, s:I, s:I, s:o, s:o}", "name",
+                                    json_of_text(name), "bytes", (json_int_t)usage.bytes, "alone",
+                                    (json_int_t)share->alone, "together",
+                                    (json_int_t)share->together, "tags", (json_int_t)usage.tags,
+                                    "pushed", stamp_json(listing->txn, share->pushed_ms), "pulled",
+                                    stamp_json(listing->txn, share->pulled_ms)));
     listing->place = (struct share_place){0};
     listing->share = (struct share){0};
     return true;

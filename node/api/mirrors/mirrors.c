@@ -18,6 +18,7 @@
 #include "store/catalog/remotes/mirror_settings.h"
 #include "store/catalog/remotes/remote_settings.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #include <stdlib.h>
@@ -37,7 +38,7 @@ static struct showing *showing_create(const struct api_call *call)
     struct showing *showing = memory_zero(sizeof *showing);
 
     showing->txn = call->txn;
-    showing->now_ms = agreed_time_ms(call->worker);
+    showing->now_ms = agreed_stamp_ms(call->worker);
     showing->n = catalog_mirror_progress(call->txn, showing->progress, MIRRORS_MAX);
     return showing;
 }
@@ -82,7 +83,7 @@ static json_t *state_json(struct showing *showing, const struct mirror_record *m
     return json_pack("{s:I, s:I, s:I, s:b, s:o, s:I, s:I, s:s*}", "repositories",
                      (json_int_t)progress->repositories, "tags", (json_int_t)progress->tags,
                      "failed", (json_int_t)progress->failed, "is_empty", (int)progress->is_empty,
-                     "complete", json_of_time(progress->good_ms), "lag_seconds",
+                     "complete", stamp_json(showing->txn, progress->good_ms), "lag_seconds",
                      (json_int_t)mirror_lag_s(progress, showing->now_ms), "pulls",
                      (json_int_t)state.pulls, "waits", cause_of_wait(showing->txn, mirror));
 }
@@ -136,14 +137,14 @@ json_t *mirrors_export(struct catalog_txn *txn)
 
 /* --- status ----------------------------------------------------------------------------------- */
 
-static json_t *sync_json(const struct mirrored *record)
+static json_t *sync_json(struct catalog_txn *txn, const struct mirrored *record)
 {
     return json_pack(
         "{s:o, s:I, s:I, s:o, s:o, s:o}", "repository",
         bytes_equal_string(record->repository, MIRROR_LIST) ? json_null()
                                                             : json_of_text(record->repository),
         "tags", (json_int_t)mirrored_tags_count(record), "images", (json_int_t)record->images,
-        "time", json_of_time(record->synced_ms), "complete", json_of_time(record->good_ms),
+        "time", stamp_json(txn, record->synced_ms), "complete", stamp_json(txn, record->good_ms),
         "trouble", json_of_text_or_null(record->trouble));
 }
 
@@ -162,13 +163,13 @@ static enum error mirror_status(struct api_call *call)
     syncs = json_array();
     MIRRORED_FOR_EACH (record, call->txn) {
         if (bytes_equal(record.mirror, call->name)) {
-            json_array_append_new(syncs, sync_json(&record));
+            json_array_append_new(syncs, sync_json(call->txn, &record));
         }
     }
     quarantines = json_array();
     HOLD_FOR_EACH (hold, call->txn, showing->now_ms) {
         if (hold_is_of_mirror(&hold, call->name)) {
-            json_array_append_new(quarantines, view_hold(&hold));
+            json_array_append_new(quarantines, view_hold(call->txn, &hold));
         }
     }
     call->answer = json_pack("{s:o, s:o, s:o, s:o}", "mirror", json_of_text(call->name), "state",

@@ -22,6 +22,7 @@
 #include "store/catalog/name.h"
 #include "store/catalog/origins.h"
 #include "store/catalog/prune_marks.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #include <arpa/inet.h>
@@ -161,11 +162,11 @@ static json_t *document_of(struct bytes text)
     return document != NULL ? document : json_null();
 }
 
-static json_t *entry_json(const struct audit_record *record, bool is_whole)
+static json_t *entry_json(struct catalog_txn *txn, const struct audit_record *record, bool is_whole)
 {
     json_t *entry = json_pack(
         "{s:I, s:o, s:I, s:o, s:o, s:o, s:o, s:o, s:o}", "number", (json_int_t)record->number,
-        "time", json_of_time(record->time_ms), "raft_index", (json_int_t)record->index, "actor",
+        "time", stamp_json(txn, record->time_ms), "raft_index", (json_int_t)record->index, "actor",
         json_of_text(record->actor), "kind", json_of_text(record->kind), "pipeline",
         json_of_text(record->pipeline), "promotion", json_of_text(record->subject), "details",
         document_of(record->details), "previous", json_of_digest(&record->previous));
@@ -207,7 +208,7 @@ static bool examine(struct listing *listing, const struct audit_record *record)
     listing->last = record->number;
     if (is_wanted(listing, record) &&
         (listing->caller == NULL || is_for(listing->caller, listing->txn, record))) {
-        json_t *entry = entry_json(record, listing->caller == NULL);
+        json_t *entry = entry_json(listing->txn, record, listing->caller == NULL);
 
         if (listing->wants_sentences) {
             json_object_set_new(entry, "sentence", sentence_json(listing->txn, record));
@@ -350,17 +351,20 @@ static enum error read_from(struct listing *listing, struct reason *why)
     return OK;
 }
 
-/* Leaves *ms alone if the query lacks the key. */
+/* Reads a time as a stamp. Leaves *ms alone if the query lacks the key. */
 static enum error read_time(struct api_call *call, const char *key, uint64_t *ms)
 {
     struct bytes text;
 
-    if (exchange_query(call->exchange, key, 0, &text) &&
-        instant_parse(text, agreed_time_ms(call->worker), ms, NULL) != OK) {
+    if (!exchange_query(call->exchange, key, 0, &text)) {
+        return OK;
+    }
+    if (instant_parse(text, agreed_time_ms(call->worker), ms, NULL) != OK) {
         return fail(call->why, ERROR_INVALID,
                     "%s must be a time such as 2026-11-23T18:00:00Z, or a duration such as 2h",
                     key);
     }
+    *ms = stamp_at(call->txn, *ms);
     return OK;
 }
 
@@ -430,7 +434,8 @@ static enum error read_cut(struct api_call *call, const struct listing *listing,
     }
     AUDIT_FOR_EACH (first, call->txn, mark.n) {
         *out = json_pack("{s:I, s:o, s:o}", "number", (json_int_t)mark.n, "time",
-                         json_of_time(mark.time_ms), "digest", json_of_digest(&first.previous));
+                         stamp_json(call->txn, mark.time_ms), "digest",
+                         json_of_digest(&first.previous));
         break;
     }
     return OK;

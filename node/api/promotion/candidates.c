@@ -25,6 +25,7 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/name.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -91,10 +92,10 @@ static json_t *view_stage(const struct residence *residence, const struct stage 
         n++;
         if (access_view_may(residence->access, ACTION_PULL, buffer_view(&name))) {
             tags = tags_json(residence->txn, buffer_view(&name), &item->digest);
-            json_array_append_new(images, json_pack("{s:o, s:o, s:o, s:o}", "repo",
-                                                    json_of_text(buffer_view(&name)), "digest",
-                                                    json_of_digest(&item->digest), "tags", tags,
-                                                    "since", json_of_time(manifest.since_ms)));
+            json_array_append_new(
+                images, json_pack("{s:o, s:o, s:o, s:o}", "repo", json_of_text(buffer_view(&name)),
+                                  "digest", json_of_digest(&item->digest), "tags", tags, "since",
+                                  stamp_json(residence->txn, manifest.since_ms)));
         }
     }
     buffer_release(&name);
@@ -124,7 +125,7 @@ static json_t *view_candidate(const struct access_view *access, struct catalog_t
     }
     return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o}", "id", json_of_digest(&candidate->id), "name",
                      json_of_text(candidate->name), "by", json_of_text(candidate->actor), "time",
-                     json_of_time(candidate->time_ms), "images", images, "stages", stages);
+                     stamp_json(txn, candidate->time_ms), "images", images, "stages", stages);
 }
 
 /* --- GET -------------------------------------------------------------------------------------- */

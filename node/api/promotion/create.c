@@ -66,7 +66,7 @@ static void propose_create(struct promotion_call *call)
     struct buffer command = api_command();
     struct command_id id;
 
-    promotion_id_make(agreed_time_ms(exchange_worker(call->exchange)), call->id);
+    promotion_id_make(agreed_stamp_ms(exchange_worker(call->exchange)), call->id);
     command_id_make(&id);
     if (call->body.stages.n > 1) {
         linked_call_write_create(call, &id, key, &command);
@@ -109,7 +109,7 @@ static void dry_run(struct promotion_call *call)
 
     promotion_init(&promotion, request->n_items + request->n_leaving);
     promotion.requester = exchange_actor(call->exchange);
-    promotion.created_ms = promotion.updated_ms = agreed_time_ms(exchange_worker(call->exchange));
+    promotion.created_ms = promotion.updated_ms = agreed_stamp_ms(exchange_worker(call->exchange));
     catalog_read(exchange_worker(call->exchange)->catalog, &txn);
     error = policy_load(&txn, request->pipeline, &pipeline, &why);
     if (error == OK) {

@@ -25,6 +25,7 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/origins.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -76,7 +77,7 @@ static void add_promotion(struct about *about, struct bytes id)
                       "pipeline", json_of_text(promotion.pipeline), "to",
                       json_of_text(promotion.to), "kind", json_of_text(promotion.kind), "state",
                       promotion_state_name(promotion.state), "updated",
-                      json_of_time(promotion.updated_ms)));
+                      stamp_json(about->txn, promotion.updated_ms)));
     }
     promotion_release(&promotion);
 }
@@ -107,8 +108,9 @@ static bool add_residence(struct about *about, struct bytes repository)
             about->residence,
             json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "repository", json_of_text(repository),
                       "stage", json_of_text_or_null(rule.stage), "tag", json_of_text(interval.tag),
-                      "from", json_of_time(interval.from_ms), "to", json_of_time(interval.to_ms),
-                      "by", json_of_text(interval.from_actor), "promotion",
+                      "from", stamp_json(about->txn, interval.from_ms), "to",
+                      stamp_json(about->txn, interval.to_ms), "by",
+                      json_of_text(interval.from_actor), "promotion",
                       interval.from_promotion.size > 0 ? json_of_text(interval.from_promotion)
                                                        : json_null()));
         if (interval.from_promotion.size > 0) {
@@ -245,7 +247,7 @@ static json_t *statuses_json(const struct about *about)
             list, json_pack("{s:o, s:o, s:s, s:o, s:o}", "context", json_of_text(status.context),
                             "reporter", json_of_text(status.reporter), "state",
                             status_state_name(status.state), "url", json_of_text(status.url),
-                            "time", json_of_time(status.time_ms)));
+                            "time", stamp_json(about->txn, status.time_ms)));
     }
     return list;
 }
@@ -262,7 +264,7 @@ static json_t *holds_json(const struct about *about)
                 json_pack("{s:o, s:s, s:o, s:b, s:o, s:o}", "id", json_of_text(hold.id), "kind",
                           hold_kind_name(hold.kind), "reason", json_of_text(hold.reason),
                           "blocks_pull", (int)hold.blocks_pull, "actor", json_of_text(hold.actor),
-                          "time", json_of_time(hold.time_ms)));
+                          "time", stamp_json(about->txn, hold.time_ms)));
         }
     }
     return list;

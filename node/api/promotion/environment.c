@@ -26,6 +26,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/name.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 /* The content of a stage, now or earlier, and the difference between two stages. */
@@ -81,6 +82,7 @@ enum error query_instant(struct api_call *call, const struct pipeline *pipeline,
                 call->why, ERROR_INVALID,
                 "at must be a time such as 2026-11-23T18:00:00+01:00, or a duration such as 2h");
         }
+        out->time_ms = stamp_at(call->txn, out->time_ms);
     }
     return OK;
 }
@@ -127,12 +129,13 @@ static bool is_selected(struct catalog_txn *txn, const struct stage *stage,
            !digest_equal(&now.digest, &interval->digest);
 }
 
-static json_t *tag_json(const struct tags_view *in, const struct tag_interval *interval,
-                        enum selection selection, bool wants_versions)
+static json_t *tag_json(struct catalog_txn *txn, const struct tags_view *in,
+                        const struct tag_interval *interval, enum selection selection,
+                        bool wants_versions)
 {
     json_t *tag = json_pack(
         "{s:o, s:o, s:o, s:o, s:o}", "name", json_of_text(interval->tag), "digest",
-        json_of_digest(&interval->digest), "since", json_of_time(interval->from_ms), "by",
+        json_of_digest(&interval->digest), "since", stamp_json(txn, interval->from_ms), "by",
         json_of_text(interval->from_actor), "promotion", json_of_text(interval->from_promotion));
 
     if (wants_versions || selection == RESTORED_TAGS) {
@@ -229,7 +232,8 @@ static json_t *repositories_json(struct api_call *call, const struct pipeline *p
             json_array_append_new(repositories, json_pack("{s:o, s:o}", "name",
                                                           json_of_text(repository), "tags", tags));
         }
-        json_array_append_new(tags, tag_json(&(struct tags_view){call->txn, &access, repository},
+        json_array_append_new(tags, tag_json(call->txn,
+                                             &(struct tags_view){call->txn, &access, repository},
                                              &tag.interval, selection, wants_versions));
         if (selection == RESTORED_TAGS) {
             scan.repository = repository;
@@ -292,11 +296,11 @@ struct comparison {
     struct list_page page; /* The number of a position is is_back. */
 };
 
-static json_t *image_json(const struct digest *digest, uint64_t since_ms)
+static json_t *image_json(struct catalog_txn *txn, const struct digest *digest, uint64_t since_ms)
 {
     return digest->algorithm == 0 ? json_null()
                                   : json_pack("{s:o, s:o}", "digest", json_of_digest(digest),
-                                              "since", json_of_time(since_ms));
+                                              "since", stamp_json(txn, since_ms));
 }
 
 /* other: the same repository in the other stage. */
@@ -320,8 +324,8 @@ static void compare_tag(struct comparison *comparison, const struct environment_
                         &(struct list_position){is_back, here->repository, tag})) {
         return;
     }
-    ours = image_json(&here->interval.digest, here->interval.from_ms);
-    theirs = image_json(&there.digest, there.time_ms);
+    ours = image_json(call->txn, &here->interval.digest, here->interval.from_ms);
+    theirs = image_json(call->txn, &there.digest, there.time_ms);
     json_array_append_new(comparison->differences,
                           json_pack("{s:o, s:o, s:o, s:o, s:o}", "from",
                                     json_of_text(is_back ? other : here->repository), "to",

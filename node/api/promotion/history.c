@@ -16,6 +16,7 @@
 #include "store/catalog/history_lifetimes.h"
 #include "store/catalog/name.h"
 #include "store/catalog/prune_marks.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #include <jansson.h>
@@ -121,7 +122,7 @@ static json_t *history_json(struct api_call *call, const char *pipeline, const c
     return json_pack("{s:s, s:s, s:o, s:o, s:o*}", "pipeline", pipeline, "stage", stage,
                      "revisions", list, "last",
                      revision > 0 ? json_integer((json_int_t)revision + 1) : json_null(),
-                     "cut_until", mark.n > 0 ? json_of_time(mark.time_ms) : NULL);
+                     "cut_until", mark.n > 0 ? stamp_json(call->txn, mark.time_ms) : NULL);
 }
 
 enum error environment_history(struct api_call *call)

@@ -219,10 +219,10 @@ static json_t *quarantine_json(struct api_call *call, const struct hold *hold)
     }
     platforms_release(&platforms);
     if (json_array_size(readable) > 0) {
-        object = view_hold(hold);
+        object = view_hold(call->txn, hold);
         json_object_set(object, "platforms", readable);
     } else if (digest_is_readable(call->exchange, call->txn, &hold->digest)) {
-        object = view_hold(hold);
+        object = view_hold(call->txn, hold);
     }
     json_decref(readable);
     return object;
@@ -243,7 +243,7 @@ static enum error holds_list(struct api_call *call)
             json_array_append_new(list, quarantine);
         } else if (!is_quarantine &&
                    pattern_is_readable(call->exchange, call->txn, hold.repositories)) {
-            json_array_append_new(list, view_hold(&hold));
+            json_array_append_new(list, view_hold(call->txn, &hold));
         } else if (is_quarantine && hidden != NULL) {
             json_array_append_new(hidden, view_hidden_hold(&hold));
         }

@@ -34,7 +34,7 @@ enum error stage_import_post(struct api_call *call)
     if (error != OK) {
         return error;
     }
-    promotion_id_make(agreed_time_ms(call->worker), promotion);
+    promotion_id_make(agreed_stamp_ms(call->worker), promotion);
     command_stage_import(call->command, call->id, call->actor, bytes_of_string(promotion),
                          exchange_repository(call->exchange, from), repository);
     call->answer = json_pack("{s:s}", "promotion", promotion);

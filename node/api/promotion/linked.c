@@ -76,7 +76,7 @@ void linked_call_write_create(const struct promotion_call *call, const struct co
                               struct bytes key, struct buffer *out)
 {
     const struct promotion_body *body = &call->body;
-    uint64_t now_ms = agreed_time_ms(exchange_worker(call->exchange));
+    uint64_t now_ms = agreed_stamp_ms(exchange_worker(call->exchange));
     char ids[LINKED_MAX * PROMOTION_ID_SIZE + 1];
 
     for (size_t i = 0; i < body->stages.n; i++) {

@@ -18,6 +18,7 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
 #include "promotion/views/view.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 /* GET /promotions: those that the caller may see, filtered, in either order. */
@@ -211,6 +212,7 @@ static enum error read_since(struct api_call *call, struct listing *listing)
                     "since must be a date such as 2026-11-23, a time such as "
                     "2026-11-23T18:00:00+01:00, or a duration such as 7d");
     }
+    listing->since_ms = stamp_at(call->txn, listing->since_ms);
     if (listing->since_ms > ID_EARLIER_MAX_MS) {
         promotion_id_make(listing->since_ms - ID_EARLIER_MAX_MS, listing->id_floor);
         listing->id_floor[ID_TIME_DIGITS] = '\0';

@@ -31,6 +31,7 @@
 #include "store/catalog/access/rights.h"
 #include "store/catalog/command.h"
 #include "store/catalog/level.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 /* Pipelines: their documents. */
@@ -51,12 +52,12 @@ enum error pipeline_list(struct api_call *call)
                      pending_change_find(call->txn, policy.name, NULL, now_ms, &pending);
 
         json_array_append_new(
-            list,
-            json_pack("{s:o, s:I, s:o, s:o, s:o, s:o, s:b}", "name", json_of_text(policy.name),
-                      "number", (json_int_t)policy.number, "revision",
-                      json_of_digest(&policy.revision), "changed", json_of_time(policy.time_ms),
-                      "by", json_of_text(policy.actor), "document",
-                      view_document(policy.document, is_whole), "change_waits", (int)waits));
+            list, json_pack("{s:o, s:I, s:o, s:o, s:o, s:o, s:b}", "name",
+                            json_of_text(policy.name), "number", (json_int_t)policy.number,
+                            "revision", json_of_digest(&policy.revision), "changed",
+                            stamp_json(call->txn, policy.time_ms), "by", json_of_text(policy.actor),
+                            "document", view_document(policy.document, is_whole), "change_waits",
+                            (int)waits));
         if (bytes_equal(api_query(call, "yaml"), policy.name)) {
             pipeline_yaml_add(json_array_get(list, json_array_size(list) - 1));
         }
@@ -119,11 +120,12 @@ enum error pipeline_list_revisions(struct api_call *call)
     number = before > 0 && before - 1 < record.number ? before - 1 : record.number;
     for (; number > 0 && json_array_size(list) < n; number--) {
         if (policy_find_number(call->txn, call->name, number, &record) == OK) {
-            json_array_append_new(
-                list, json_pack("{s:I, s:o, s:o, s:o, s:I}", "number", (json_int_t)number,
-                                "revision", json_of_digest(&record.revision), "changed",
-                                json_of_time(record.time_ms), "by", json_of_text(record.actor),
-                                "raft_index", (json_int_t)record.index));
+            json_array_append_new(list, json_pack("{s:I, s:o, s:o, s:o, s:I}", "number",
+                                                  (json_int_t)number, "revision",
+                                                  json_of_digest(&record.revision), "changed",
+                                                  stamp_json(call->txn, record.time_ms), "by",
+                                                  json_of_text(record.actor), "raft_index",
+                                                  (json_int_t)record.index));
         }
     }
     call->answer = json_pack("{s:o, s:o}", "name", json_of_text(call->name), "revisions", list);

@@ -37,6 +37,7 @@
 #include "store/catalog/history_lifetimes.h"
 #include "store/catalog/retention/retention_rules.h"
 #include "store/catalog/scans/scanners.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 /* New documents and pending changes (promotion/changes/vote.h) that wait for approval: show one,
@@ -82,10 +83,11 @@ static json_t *change_json(const struct showing *showing, const struct policy_ch
         "{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:I, s:I, s:o, s:o}", "name",
         json_of_text(showing->name), "revision", json_of_digest(&change->revision), "base",
         json_of_digest(&showing->in_force->revision), "author", json_of_text(change->author),
-        "time", json_of_time(change->time_ms), "until", json_of_time(change->until_ms), "people",
-        policy_change_people(change), "agreed", (json_int_t)policy_change_count(txn, change, rule),
-        "wanted", (json_int_t)rule->min, "may", may_json(txn, change, rule, showing->actor),
-        "document", view_document(document, showing->is_whole));
+        "time", stamp_json(txn, change->time_ms), "until",
+        json_of_time(policy_change_end(txn, change)), "people", policy_change_people(change),
+        "agreed", (json_int_t)policy_change_count(txn, change, rule), "wanted",
+        (json_int_t)rule->min, "may", may_json(txn, change, rule, showing->actor), "document",
+        view_document(document, showing->is_whole));
     enum replacement replacement =
         showing->is_whole ? change_find_replacement(txn, showing->in_force, change, showing->now_ms)
                           : REPLACES_UNKNOWN;

@@ -57,7 +57,7 @@ static json_t *subjects_of(const struct promotion *promotion)
 
 static json_t *statement_of(const struct api_call *call, const struct promotion *promotion)
 {
-    json_t *record = view_promotion(promotion, NULL);
+    json_t *record = view_promotion(call->txn, promotion, NULL);
     json_t *scans = kept_scans_load(call->txn, promotion->id);
 
     kept_scans_show(scans, NULL, SCANS_MAX, record);

@@ -27,6 +27,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/history_lifetimes.h"
 #include "store/catalog/prune_marks.h"
+#include "store/catalog/stamps.h"
 
 /* A page ends after this much work, which is counted in bytes of JSON. */
 #define PAGE_WORK   ((size_t)256 * 1024)
@@ -111,7 +112,7 @@ static enum error position_begin(struct api_call *call, struct bytes pipeline,
                                  const struct stage *stage, json_t **out)
 {
     uint64_t newest = promotion_stage_revision(call->txn, pipeline, call->name);
-    uint64_t newest_ms = committed_ms(call, pipeline, newest);
+    uint64_t newest_ms = stamp_time(call->txn, committed_ms(call, pipeline, newest));
     uint64_t now_ms = agreed_time_ms(call->worker), since_ms = 0, until_ms;
     json_int_t first, last;
     struct bytes given;
@@ -128,15 +129,17 @@ static enum error position_begin(struct api_call *call, struct bytes pipeline,
     if (since_ms >= until_ms) {
         return fail(call->why, ERROR_INVALID, "since must be earlier than until");
     }
+    since_ms = stamp_at(call->txn, since_ms);
+    until_ms = stamp_at(call->txn, until_ms);
     first = (json_int_t)first_revision_since(call, pipeline, since_ms);
     last = (json_int_t)last_revision_before(call, pipeline, until_ms);
     *out = json_pack("{s:{s:s, s:o, s:o, s:o, s:o, s:I, s:I, s:o, s:o, s:I}, s:i, s:n, s:I, "
                      "s:{s:i, s:i, s:i, s:i, s:i, s:i}}",
                      "report", "cluster", call->worker->self->cluster, "pipeline",
                      json_of_text(pipeline), "stage", json_of_text(call->name), "since",
-                     json_of_time(since_ms), "until", json_of_time(until_ms), "first_revision",
-                     first, "last_revision", last, "created", json_of_time(now_ms), "created_by",
-                     json_of_text(call->actor), "raft_index",
+                     stamp_json(call->txn, since_ms), "until", stamp_json(call->txn, until_ms),
+                     "first_revision", first, "last_revision", last, "created",
+                     json_of_time(now_ms), "created_by", json_of_text(call->actor), "raft_index",
                      (json_int_t)catalog_txn_index(call->txn), "page", 1, "previous", "revision",
                      first, "totals", "releases", 0, "abridged", 0, "cut", 0, "hidden", 0,
                      "checks_lost", 0, "pipeline_changes", 0);

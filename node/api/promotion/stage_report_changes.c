@@ -11,6 +11,7 @@
 #include "promotion/record/revisions.h"
 #include "promotion/views/view.h"
 #include "store/catalog/audit/trail.h"
+#include "store/catalog/stamps.h"
 
 #include <string.h>
 
@@ -159,7 +160,7 @@ json_t *stage_report_change(struct catalog_txn *txn, struct bytes pipeline, stru
     audit = stage_report_find_audit(txn, &after.record, &unused);
     change = json_pack("{s:I, s:o, s:o, s:o, s:O?, s:O?, s:O?, s:o, s:o, s:o, s:o, s:o}", "number",
                        (json_int_t)number, "revision", json_of_digest(&after.record.revision),
-                       "time", json_of_time(after.record.time_ms), "by",
+                       "time", stamp_json(txn, after.record.time_ms), "by",
                        json_of_text(after.record.actor), "agreed", json_object_get(audit, "agreed"),
                        "stage_before", json_object_get(before.stage, "name"), "stage",
                        json_object_get(after.stage, "name"), "gates_added",

@@ -14,6 +14,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/repository_record.h"
 #include "store/catalog/name.h"
+#include "store/catalog/stamps.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -228,13 +229,13 @@ void stage_report_add_periods(struct catalog_txn *txn, struct bytes pipeline,
         const struct period *period = &walk.periods[--walk.n_periods];
 
         json_array_append_new(list, json_pack("{s:s, s:o, s:o}", "reason", period->reason, "since",
-                                              json_of_time(period->since_ms), "until",
-                                              json_of_time(period->until_ms)));
+                                              stamp_json(txn, period->since_ms), "until",
+                                              stamp_json(txn, period->until_ms)));
     }
     json_object_set_new(report, "repositories", json_of_text(stage->repos.text));
     json_object_set_new(report, "unguarded", list);
     if (policy_find_number(txn, pipeline, 1, &record) == OK && record.time_ms > since_ms) {
-        json_object_set_new(report, "pipeline_created", json_of_time(record.time_ms));
+        json_object_set_new(report, "pipeline_created", stamp_json(txn, record.time_ms));
     }
 }
 

@@ -14,6 +14,7 @@
 #include "promotion/record/promotion.h"
 #include "promotion/record/statuses.h"
 #include "promotion/views/view.h"
+#include "store/catalog/stamps.h"
 
 #include <stdlib.h>
 
@@ -126,7 +127,8 @@ static json_t *check_json(struct checks *checks, const struct promotion_item *it
     if (status.time_ms > 0 && !is_replaced) {
         report = json_pack("{s:o, s:s, s:o, s:o}", "reporter", json_of_text(status.reporter),
                            "state", status_state_name(status.state), "url",
-                           json_of_text(status.url), "time", json_of_time(status.time_ms));
+                           json_of_text(status.url), "time",
+                           stamp_json(checks->txn, status.time_ms));
     }
     /* A gate that passed had a report, which was then cut from the history. */
     is_lost = is_replaced || (report == NULL && checks->has_passed && !checks->is_all_kept);
@@ -218,7 +220,7 @@ json_t *stage_report_release(struct catalog_txn *txn, const struct promotion *pr
                              struct report_policy *policy)
 {
     const json_t *stage = stage_then(txn, promotion, policy);
-    json_t *release = view_promotion(promotion, NULL);
+    json_t *release = view_promotion(txn, promotion, NULL);
     json_t *scans = kept_scans_load(txn, promotion->id);
     /* The record of an import has only its first images. */
     bool may_lack_images = promotion_is(promotion, KIND_IMPORT) &&

@@ -9,6 +9,7 @@
 #include "node/api/promotion/promotion.h"
 #include "node/api/readable.h"
 #include "node/core/route.h"
+#include "store/catalog/stamps.h"
 
 #include <string.h>
 #include <strings.h>
@@ -106,13 +107,14 @@ static enum error status_post(struct api_call *call)
     return OK;
 }
 
-static json_t *status_json(const struct status_record *status)
+static json_t *status_json(struct catalog_txn *txn, const struct status_record *status)
 {
     return json_pack("{s:o, s:o, s:s, s:o, s:o, s:o, s:o}", "context",
                      json_of_text(status->context), "reporter", json_of_text(status->reporter),
                      "state", status_state_name(status->state), "url", json_of_text(status->url),
                      "description", json_of_text(status->description), "time",
-                     json_of_time(status->time_ms), "until", json_of_time(status->until_ms));
+                     stamp_json(txn, status->time_ms), "until",
+                     json_of_time(stamp_deadline(txn, status->time_ms, status->until_ms)));
 }
 
 static enum error statuses_list(struct api_call *call)
@@ -128,7 +130,7 @@ static enum error statuses_list(struct api_call *call)
     list = json_array();
     if (digest_is_readable(call->exchange, call->txn, &digest)) {
         STATUS_FOR_EACH (status, call->txn, &digest) {
-            json_array_append_new(list, status_json(&status));
+            json_array_append_new(list, status_json(call->txn, &status));
         }
     }
     call->answer = json_pack("{s:o, s:o}", "digest", json_of_digest(&digest), "statuses", list);

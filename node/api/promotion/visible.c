@@ -328,7 +328,7 @@ json_t *promotion_visible_view(struct exchange *exchange, struct catalog_txn *tx
                                const struct promotion *promotion,
                                const struct evaluation *evaluation)
 {
-    json_t *document = view_promotion(promotion, evaluation);
+    json_t *document = view_promotion(txn, promotion, evaluation);
     json_t *items = json_object_get(document, "items"), *moved = json_object_get(document, "moved");
     struct access_view access;
     struct hidden hidden;

@@ -12,6 +12,7 @@
 #include "promotion/releases/kept_tags.h"
 #include "promotion/releases/withdrawals.h"
 #include "store/catalog/name.h"
+#include "store/catalog/stamps.h"
 
 #include <stdio.h>
 
@@ -32,7 +33,7 @@ json_t *withdrawn_by_json(struct catalog_txn *txn, struct bytes repository,
     value = json_pack("{s:o, s:I, s:o, s:o, s:o}", "promotion", json_of_text(rollback.id),
                       "revision", (json_int_t)rollback.stage_revision, "requester",
                       json_of_text(rollback.requester), "reason", json_of_text(rollback.reason),
-                      "time", json_of_time(rollback.committed_ms));
+                      "time", stamp_json(txn, rollback.committed_ms));
     promotion_release(&rollback);
     return value;
 }

@@ -19,6 +19,7 @@
 #include "promotion/wording/remedy.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/users.h"
+#include "store/catalog/stamps.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -120,7 +121,7 @@ static bool approval_finishes(struct exchange *exchange, struct catalog_txn *txn
         (struct approval){.actor = exchange_actor(exchange),
                           .is_approval = true,
                           .plan_hash = promotion->plan_hash,
-                          .time_ms = now_ms};
+                          .time_ms = stamp_now(txn, now_ms)};
     for (size_t i = 0; i < evaluation->n_gates && passes; i++) {
         passes = would_pass(txn, stage, &approved, &evaluation->gates[i], now_ms);
     }

@@ -27,6 +27,7 @@
 #include "store/catalog/content/quota.h"
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/stamps.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -93,10 +94,10 @@ static json_t *state_json(struct worker *worker, struct catalog_txn *txn,
     state = json_pack("{s:I, s:I, s:b}", "bytes", (json_int_t)usage.bytes, "tags",
                       (json_int_t)usage.tags, "anonymous", is_public(worker, txn, remote->name));
     if (remote->frozen_ms > 0) {
-        json_object_set_new(state, "frozen",
-                            json_pack("{s:o, s:o, s:o}", "since", json_of_time(remote->frozen_ms),
-                                      "by", json_of_text(remote->frozen_by), "reason",
-                                      json_of_text(remote->frozen_why)));
+        json_object_set_new(
+            state, "frozen",
+            json_pack("{s:o, s:o, s:o}", "since", stamp_json(txn, remote->frozen_ms), "by",
+                      json_of_text(remote->frozen_by), "reason", json_of_text(remote->frozen_why)));
     }
     if (remote->is_ending) {
         json_object_set_new(state, "ending", json_true());
@@ -273,7 +274,7 @@ enum error remote_list_gone(struct api_call *call)
         }
         json_array_append_new(
             list, json_pack("{s:o, s:o, s:o}", "repository", json_of_text(gone.repository), "tag",
-                            json_of_text(gone.tag), "since", json_of_time(gone.gone_ms)));
+                            json_of_text(gone.tag), "since", stamp_json(call->txn, gone.gone_ms)));
     }
     list_page_end(call, &page, json_pack("{s:o}", "gone", list));
     return OK;
@@ -293,7 +294,7 @@ enum error remote_list_blocked(struct api_call *call)
     BLOCKED_FOR_EACH (blocked, call->txn, remote.name) {
         json_array_append_new(
             list, json_pack("{s:o, s:o, s:o, s:o}", "digest", json_of_digest(&blocked.digest),
-                            "time", json_of_time(blocked.time_ms), "by",
+                            "time", stamp_json(call->txn, blocked.time_ms), "by",
                             json_of_text(blocked.actor), "reason", json_of_text(blocked.why)));
     }
     call->answer = json_pack("{s:o}", "drops", list);

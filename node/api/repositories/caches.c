@@ -14,6 +14,7 @@
 #include "store/catalog/content/rules.h"
 #include "store/catalog/matching.h"
 #include "store/catalog/name.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #define PLACE "the cache"
@@ -33,7 +34,7 @@ static enum error cache_list(struct api_call *call)
                 list, json_pack("{s:o, s:I, s:I, s:I, s:o}", "repositories", json_of_text(glob),
                                 "max_bytes", (json_int_t)quota.max_bytes, "bytes",
                                 (json_int_t)quota.used.bytes, "tags", (json_int_t)quota.used.tags,
-                                "since", json_of_time(since_ms)));
+                                "since", stamp_json(call->txn, since_ms)));
         }
     }
     call->answer = json_pack("{s:o}", "caches", list);

@@ -19,6 +19,7 @@
 #include "store/catalog/name.h"
 #include "store/catalog/repositories/manifest_commands.h"
 #include "store/catalog/repositories/removal.h"
+#include "store/catalog/stamps.h"
 
 #include <stdlib.h>
 
@@ -148,10 +149,10 @@ static json_t *deletion_json(const struct api_call *call)
 {
     const struct deletion *deletion = call->state;
 
-    return json_pack("{s:o, s:I, s:I, s:o, s:b}", "repository", json_of_text(call->name), "tags",
-                     (json_int_t)deletion->sum.tags, "manifests",
-                     (json_int_t)deletion->sum.manifests, "since", json_of_time(deletion->since_ms),
-                     "is_done", (int)deletion->sum.is_done);
+    return json_pack(
+        "{s:o, s:I, s:I, s:o, s:b}", "repository", json_of_text(call->name), "tags",
+        (json_int_t)deletion->sum.tags, "manifests", (json_int_t)deletion->sum.manifests, "since",
+        stamp_json(call->txn, deletion->since_ms), "is_done", (int)deletion->sum.is_done);
 }
 
 static enum error image_delete(struct api_call *call)

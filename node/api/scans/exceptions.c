@@ -20,6 +20,7 @@
 #include "store/catalog/audit/changes/exception_records.h"
 #include "store/catalog/command.h"
 #include "store/catalog/scans/exceptions.h"
+#include "store/catalog/stamps.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -45,7 +46,7 @@ static json_t *exception_json(const struct api_call *call, const struct exceptio
 
     json_object_update_new(
         object, json_pack("{s:o, s:o, s:s}", "author", json_of_text(exception->author), "changed",
-                          json_of_time(exception->time_ms), "state",
+                          stamp_json(call->txn, exception->time_ms), "state",
                           states[exception_state_at(exception, agreed_time_ms(call->worker))]));
     return object;
 }

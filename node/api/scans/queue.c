@@ -27,6 +27,7 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/scans/scans.h"
+#include "store/catalog/stamps.h"
 
 #define ROWS_DEFAULT 50u
 #define ROWS_MAX     300u   /* The answer must fit through another node (PROXY_ANSWER_MAX). */
@@ -170,7 +171,7 @@ static void list_failures(struct listing *listing)
         }
         if (row != NULL &&
             catalog_scan(desk->txn, &entry->digest, desk->scanner.name, &record) == OK) {
-            json_object_set_new(row, "time", json_of_time(record.failure.time_ms));
+            json_object_set_new(row, "time", stamp_json(desk->txn, record.failure.time_ms));
             json_object_set_new(row, "cause", json_of_text(record.failure.cause));
         }
     }
@@ -341,10 +342,11 @@ static enum error read_request(struct api_call *call, struct request *out)
     if (!repository_name_is_valid(out->repository) || digest_parse(digest, &out->digest) != OK) {
         return fail(call->why, ERROR_INVALID, "a scan needs the repository and digest of an image");
     }
-    out->since_ms = catalog_last_stamp(call->txn);
+    out->since_ms = stamp_time(call->txn, catalog_last_stamp(call->txn));
     if (since.size > 0 && clock_parse(since, &out->since_ms) != OK) {
         return fail(call->why, ERROR_INVALID, "since must be a value from an earlier response");
     }
+    out->since_ms = stamp_at(call->txn, out->since_ms);
     out->repository = exchange_repository(call->exchange, out->repository);
     error = exchange_check_action(call->exchange, ACTION_PULL, out->repository, call->why);
     error = error != OK ? error
@@ -366,7 +368,7 @@ static enum error request_post(struct api_call *call)
         return error;
     }
     call->answer =
-        json_pack("{s:o, s:o, s:o}", "since", json_of_time(request.since_ms), "scans",
+        json_pack("{s:o, s:o, s:o}", "since", stamp_json(call->txn, request.since_ms), "scans",
                   request.scans = json_array(), "absent",
                   image_scan_absent_json(call->txn, request.repository, &request.digest));
     scan_queue_enter(call->worker->upkeep->scans, &visit);

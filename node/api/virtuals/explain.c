@@ -9,6 +9,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/virtuals/owners.h"
 #include "store/catalog/virtuals/virtuals.h"
 
@@ -126,8 +127,8 @@ static json_t *explain(struct explanation *explanation)
                      is_found ? json_of_text(record->members[i].name) : json_null(), "repository",
                      is_found ? repository_json(explanation, i) : json_null(), "state",
                      states[explanation->owner.state], "since",
-                     json_of_time(explanation->owner.since_ms), "because", because, "members",
-                     members_json(explanation));
+                     stamp_json(explanation->txn, explanation->owner.since_ms), "because", because,
+                     "members", members_json(explanation));
 }
 
 /* A caller who may pull from the serving member may know its name. */

@@ -9,13 +9,14 @@
 #include "node/api/operation.h"
 #include "node/http/exchange.h"
 #include "store/catalog/name.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/virtuals/virtuals.h"
 
 #define PLACE "the virtual repository"
 
 /* --- showing ---------------------------------------------------------------------------------- */
 
-static json_t *virtual_json(const struct virtual_record *record)
+static json_t *virtual_json(struct catalog_txn *txn, const struct virtual_record *record)
 {
     json_t *members = json_array(), *claims = json_object();
 
@@ -35,7 +36,7 @@ static json_t *virtual_json(const struct virtual_record *record)
     }
     return json_pack("{s:o, s:o, s:o, s:o, s:o}", "name", json_of_text(record->name), "members",
                      members, "claims", claims, "push", json_of_text_or_null(record->push),
-                     "changed", json_of_time(record->changed_ms));
+                     "changed", stamp_json(txn, record->changed_ms));
 }
 
 static enum error virtual_show(struct api_call *call)
@@ -45,7 +46,7 @@ static enum error virtual_show(struct api_call *call)
     if (catalog_virtual(call->txn, call->name, &record) != OK) {
         return api_not_found(call, "virtual repository", "virtual");
     }
-    call->answer = virtual_json(&record);
+    call->answer = virtual_json(call->txn, &record);
     return OK;
 }
 
@@ -55,7 +56,7 @@ static enum error virtual_list(struct api_call *call)
     struct virtual_record record;
 
     VIRTUAL_FOR_EACH (record, call->txn) {
-        json_array_append_new(all, virtual_json(&record));
+        json_array_append_new(all, virtual_json(call->txn, &record));
     }
     call->answer = json_pack("{s:o}", "virtuals", all);
     return OK;
@@ -67,7 +68,7 @@ json_t *virtuals_export(struct catalog_txn *txn)
     struct virtual_record record;
 
     VIRTUAL_FOR_EACH (record, txn) {
-        json_t *object = virtual_json(&record);
+        json_t *object = virtual_json(txn, &record);
 
         json_object_del(object, "changed");
         if (record.push.size == 0) {

@@ -37,6 +37,7 @@
 #include "store/catalog/access/providers.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -520,7 +521,7 @@ static bool take_turn(struct pass *pass, struct catalog_txn *txn, const struct i
         if (known.is_in_doubt && known.token.size == 0 && lapse_ms > ISSUER_DOUBT_MS) {
             lapse_ms = ISSUER_DOUBT_MS;
         }
-        turn->is_overdue = known.confirmed_ms + lapse_ms <= now_ms;
+        turn->is_overdue = stamp_age(txn, known.confirmed_ms, now_ms) >= lapse_ms;
         /* Failures for other people must not end this one's access. */
         may_ask = (pass->n_failures < FAILURES_MOST || turn->is_overdue) &&
                   refresh_unseal(txn, issuer, known.token, &turn->refresh);

@@ -144,7 +144,7 @@ static void prover_forget(struct prover *prover)
 static void prover_poll(struct prover *prover)
 {
     struct catalog_txn txn;
-    uint64_t now_ms = agreed_time_ms(prover->worker);
+    uint64_t now_ms = agreed_stamp_ms(prover->worker);
     struct proof proof;
 
     catalog_read(prover->worker->catalog, &txn);
@@ -328,7 +328,7 @@ static void prover_tell_again(struct prover *prover)
 
     catalog_read(prover->worker->catalog, &txn);
     is_wanted = proof_find(&txn, bytes_of_string(prover->id), &proof) == OK &&
-                is_waiting(prover, &txn, &proof, agreed_time_ms(prover->worker));
+                is_waiting(prover, &txn, &proof, agreed_stamp_ms(prover->worker));
     catalog_read_end(&txn);
     if (is_wanted) {
         prover_tell(prover);

@@ -35,6 +35,7 @@
 #include "store/catalog/changes.h"
 #include "store/catalog/command.h"
 #include "store/catalog/level.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -136,7 +137,8 @@ static void tell_state(struct recheck *recheck, const char *name, bool answers)
     if (catalog_provider(&txn, bytes_of_string(name), &provider) == OK) {
         if (!answers) {
             state = provider.state != PROVIDER_ANSWERS &&
-                            provider.silent_ms + RECHECK_LOST_MS <= agreed_time_ms(recheck->worker)
+                            stamp_age(&txn, provider.silent_ms, agreed_time_ms(recheck->worker)) >=
+                                RECHECK_LOST_MS
                         ? PROVIDER_LOST
                         : PROVIDER_SILENT;
         }
@@ -500,7 +502,7 @@ static uint64_t age_of(const struct plan *plan, const struct identity_provider *
 
 void recheck_ages(struct recheck *recheck, recheck_visit visit, void *data)
 {
-    uint64_t agreed_ms = agreed_time_ms(recheck->worker);
+    uint64_t agreed_ms = agreed_stamp_ms(recheck->worker);
     struct identity_provider provider;
     struct catalog_txn txn;
 

@@ -15,6 +15,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/level.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/statistics/statistics.h"
 #include "store/catalog/table.h"
 
@@ -87,7 +88,8 @@ static void take_stored(struct reporter *reporter, struct catalog_txn *txn)
 {
     uint64_t bytes = catalog_stored_bytes(txn), before = 0;
 
-    (void)statistics_stored_by(txn, &statistics_days, catalog_last_stamp(txn) / statistics_days.ms,
+    (void)statistics_stored_by(txn, &statistics_days,
+                               stamp_time(txn, catalog_last_stamp(txn)) / statistics_days.ms,
                                &before);
     if (bytes != before) {
         reporter->sums[reporter->n_sums++].figure =

@@ -15,6 +15,7 @@
 #include "store/catalog/access/token_keys.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #include <stdlib.h>
@@ -75,7 +76,7 @@ void cluster_token_key_ensure(struct exchange *exchange, void (*cb)(struct excha
 
     catalog_read(worker->catalog, &txn);
     is_fresh = catalog_token_key(&txn, 0, &key) == OK &&
-               agreed_time_ms(worker) < key.made_ms + TOKEN_KEY_MS;
+               stamp_now(&txn, agreed_time_ms(worker)) < key.made_ms + TOKEN_KEY_MS;
     catalog_read_end(&txn);
     if (is_fresh) {
         cb(exchange);

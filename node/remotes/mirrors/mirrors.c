@@ -232,7 +232,7 @@ static unsigned begin_syncs(struct turn *turn)
 
 static unsigned run_turn(struct mirrors *mirrors, const struct consensus_status *log)
 {
-    struct turn turn = {.mirrors = mirrors, .now_ms = agreed_time_ms(mirrors->worker), .log = log};
+    struct turn turn = {.mirrors = mirrors, .now_ms = agreed_stamp_ms(mirrors->worker), .log = log};
     unsigned n = 0;
 
     catalog_read(mirrors->worker->catalog, &turn.txn);

@@ -269,7 +269,7 @@ void apply_join_token_put(const struct command_context *context, struct unpacker
                            "a join token requires a SHA-256 hash and at least one use");
         return;
     }
-    tokens_expire(context, context->stamp_ms);
+    tokens_expire(context, context->now_ms);
     if (table_count(context->txn, TABLE_JOIN_TOKENS) >= TOKENS_MAX) {
         (void)outcome_fail(outcome, ERROR_TOO_LARGE,
                            "the limit of %d join tokens is reached: wait until some expire",
@@ -333,7 +333,7 @@ static bool token_spend(const struct command_context *context, struct bytes sha2
     if (sha256.size == JOIN_TOKEN_SHA256_SIZE &&
         table_get(context->txn, TABLE_JOIN_TOKENS, sha256, &value) == OK) {
         join_token_record_unpack(value, &token);
-        if (token.expires_ms > context->stamp_ms && token.uses > 0) {
+        if (token.expires_ms > context->now_ms && token.uses > 0) {
             token.uses--;
             join_token_store(context->txn, sha256, &token);
             return true;

@@ -18,6 +18,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #include <ctype.h>
@@ -40,6 +41,14 @@ void key_unpack(struct bytes hash, struct bytes value, struct login_key *out)
     record_check(&in, TABLE_KEYS);
 }
 
+static void key_read(struct catalog_txn *txn, struct bytes hash, struct bytes value,
+                     struct login_key *out)
+{
+    key_unpack(hash, value, out);
+    out->ends_ms = stamp_deadline(txn, out->made_ms, out->ends_ms);
+    out->made_ms = stamp_time(txn, out->made_ms);
+}
+
 enum error catalog_key(struct catalog_txn *txn, struct bytes hash, struct login_key *out)
 {
     struct bytes value;
@@ -47,14 +56,14 @@ enum error catalog_key(struct catalog_txn *txn, struct bytes hash, struct login_
     if (hash.size != KEY_HASH_SIZE || table_get(txn, TABLE_KEYS, hash, &value) != OK) {
         return ERROR_NOT_FOUND;
     }
-    key_unpack(hash, value, out);
+    key_read(txn, hash, value, out);
     return OK;
 }
 
 enum error catalog_key_starting(struct catalog_txn *txn, struct bytes prefix, struct login_key *out)
 {
     ROW_FOR_EACH (row, table_cursor_under(txn, TABLE_KEYS, prefix)) {
-        key_unpack(row.key, row.value, out);
+        key_read(txn, row.key, row.value, out);
         return OK;
     }
     return ERROR_NOT_FOUND;
@@ -255,7 +264,9 @@ void apply_key_put(const struct command_context *context, struct unpacker *body,
     if (catalog_key_named(context->txn, key.name, &old) == OK) {
         key_remove(context->txn, key.name);
     }
-    if (remove_ended(context->txn, key.owner, context->stamp_ms) < KEYS_MAX) {
+    if (remove_ended(context->txn, key.owner, stamp_settled_time(context->txn, context->now_ms)) <
+            KEYS_MAX ||
+        remove_ended(context->txn, key.owner, context->now_ms) < KEYS_MAX) {
         key_store(context->txn, &key);
     } else {
         (void)outcome_fail(outcome, ERROR_DENIED,

@@ -26,7 +26,7 @@ struct login_key {
     struct bytes owner;
     struct bytes name;   /* "alice@laptop"; for a robot's key, the first characters of its text. */
     struct bytes limits; /* Packed grants (store/catalog/access/rights.h); empty: none. */
-    uint64_t made_ms, ends_ms;
+    uint64_t made_ms, ends_ms; /* Times of day. */
 };
 
 /* The key of a person with this hash. Borrowed from the transaction. */
@@ -63,7 +63,7 @@ void command_key_delete(struct buffer *out, const struct command_id *id, struct 
 
 /* Remove all keys of an owner who was removed or has a new password. */
 void keys_forget(const struct command_context *context, struct bytes owner);
-/* Read a record of TABLE_KEYS. */
+/* Read a record of TABLE_KEYS. Its times stay stamps. */
 void key_unpack(struct bytes hash, struct bytes value, struct login_key *out);
 
 #endif

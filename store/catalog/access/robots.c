@@ -15,6 +15,7 @@
 #include "store/catalog/apply.h"
 #include "store/catalog/command.h"
 #include "store/catalog/level.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #include <string.h>
@@ -71,6 +72,8 @@ enum error catalog_robot_key(struct catalog_txn *txn, struct bytes hash, struct 
         return ERROR_NOT_FOUND;
     }
     robot_key_unpack(hash, value, out);
+    out->ends_ms = stamp_deadline(txn, out->made_ms, out->ends_ms);
+    out->made_ms = stamp_time(txn, out->made_ms);
     return OK;
 }
 
@@ -244,8 +247,6 @@ void command_robot_rotate(struct buffer *out, const struct command_id *id, struc
 /* A copy of a key for robot.rotate, because records move when the table changes. */
 struct kept_key {
     uint8_t hash[ROBOT_KEY_HASH_SIZE];
-    uint8_t name[ROBOT_KEY_NAME_MAX];
-    size_t name_size;
     uint64_t made_ms, ends_ms;
 };
 
@@ -257,8 +258,7 @@ static size_t keep_keys(struct catalog_txn *txn, struct bytes robot,
 
     for (i = 0; i < n; i++) {
         memcpy(out[i].hash, keys[i].hash.data, ROBOT_KEY_HASH_SIZE);
-        memcpy(out[i].name, keys[i].name.data, keys[i].name.size);
-        out[i].name_size = keys[i].name.size;
+
         out[i].made_ms = keys[i].made_ms;
         out[i].ends_ms = keys[i].ends_ms;
     }
@@ -277,7 +277,7 @@ static size_t drop_oldest(const struct command_context *context, struct kept_key
     for (i = 1; i < n; i++) {
         first = keys[i].ends_ms < keys[first].ends_ms ? i : first;
     }
-    if (keys[first].ends_ms > context->stamp_ms) {
+    if (keys[first].ends_ms > context->now_ms) {
         return n;
     }
     CHECK(table_delete(context->txn, TABLE_ROBOT_KEYS,
@@ -286,24 +286,37 @@ static size_t drop_oldest(const struct command_context *context, struct kept_key
     return n - 1;
 }
 
+/* A revocation must not depend on the time, which may be wrong. */
+static void revoke_all(struct catalog_txn *txn, const struct kept_key *keys, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        CHECK(table_delete(txn, TABLE_ROBOT_KEYS, bytes_of(keys[i].hash, ROBOT_KEY_HASH_SIZE)) ==
+              OK);
+    }
+}
+
+static void shorten(struct catalog_txn *txn, const struct kept_key *key, uint64_t by_ms)
+{
+    struct bytes hash = bytes_of(key->hash, ROBOT_KEY_HASH_SIZE), value;
+    struct robot_key stored;
+
+    CHECK(table_get(txn, TABLE_ROBOT_KEYS, hash, &value) == OK);
+    robot_key_unpack(hash, value, &stored);
+    stored.ends_ms -= by_ms;
+    key_store(txn, &stored);
+}
+
 /* Add the new key, and let the others end after overlap_ms at the latest. */
 static void rotate(const struct command_context *context, struct robot_key *key,
                    struct kept_key *keys, size_t n, uint64_t overlap_ms)
 {
+    uint64_t last_ms = context->now_ms + overlap_ms;
     uint8_t hashes[HASHES_SIZE];
-    size_t i;
 
-    for (i = 0; i < n; i++) {
-        struct robot_key old = {.hash = bytes_of(keys[i].hash, ROBOT_KEY_HASH_SIZE),
-                                .owner = key->owner,
-                                .name = bytes_of(keys[i].name, keys[i].name_size),
-                                .made_ms = keys[i].made_ms,
-                                .ends_ms = keys[i].ends_ms};
-
+    for (size_t i = 0; i < n; i++) {
         memcpy(hashes + i * ROBOT_KEY_HASH_SIZE, keys[i].hash, ROBOT_KEY_HASH_SIZE);
-        if (old.ends_ms > context->stamp_ms + overlap_ms) {
-            old.ends_ms = context->stamp_ms + overlap_ms;
-            key_store(context->txn, &old);
+        if (keys[i].ends_ms > last_ms) {
+            shorten(context->txn, &keys[i], keys[i].ends_ms - last_ms);
         }
     }
     memcpy(hashes + n * ROBOT_KEY_HASH_SIZE, key->hash.data, ROBOT_KEY_HASH_SIZE);
@@ -338,6 +351,10 @@ void apply_robot_rotate(const struct command_context *context, struct unpacker *
     life_ms = life_ms > 0 ? life_ms : keys[n - 1].ends_ms - keys[n - 1].made_ms;
     overlap_ms = overlap_ms < ROBOT_KEY_LIFE_MAX ? overlap_ms : ROBOT_KEY_LIFE_MAX;
     key.ends_ms = context->stamp_ms + life_ms;
+    if (overlap_ms == 0 && catalog_level(context->txn) >= LEVEL_RELEASES) {
+        revoke_all(context->txn, keys, n);
+        n = 0;
+    }
     n = drop_oldest(context, keys, n);
     if (n == ROBOT_KEYS_MAX) {
         (void)outcome_fail(outcome, ERROR_CONFLICT,

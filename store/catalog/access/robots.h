@@ -22,10 +22,10 @@ struct user_record;
 #define ROBOT_KEY_LIFE_MAX  (3650ull * 24 * 3600 * 1000)
 
 struct robot_key {
-    struct bytes hash;  /* SHA-256 of the key's text. */
-    struct bytes owner; /* The robot. */
-    struct bytes name;  /* The first characters of the key's text, to tell it from others. */
-    uint64_t made_ms, ends_ms;
+    struct bytes hash;         /* SHA-256 of the key's text. */
+    struct bytes owner;        /* The robot. */
+    struct bytes name;         /* The first characters of the key's text, to tell it from others. */
+    uint64_t made_ms, ends_ms; /* Times of day. */
 };
 
 /* Is it a robot, or the user of a trust rule (store/catalog/access/trust.h)? */
@@ -44,8 +44,8 @@ size_t catalog_robot_keys(struct catalog_txn *txn, struct bytes robot,
 void command_robot_put(struct buffer *out, const struct command_id *id, struct bytes actor,
                        const struct user_record *user, struct bytes key_hash, struct bytes key_name,
                        uint64_t life_ms);
-/* A further key; the others end after overlap_ms at the latest. life_ms 0: as long as that of the
- * newest key. */
+/* A further key; the others end after overlap_ms at the latest, or are deleted if that is 0.
+ * life_ms 0: as long as that of the newest key. */
 void command_robot_rotate(struct buffer *out, const struct command_id *id, struct bytes actor,
                           struct bytes robot, struct bytes key_hash, struct bytes key_name,
                           uint64_t life_ms, uint64_t overlap_ms);
@@ -55,7 +55,7 @@ void command_robot_delete(struct buffer *out, const struct command_id *id, struc
 
 /* --- for the catalog's own files -------------------------------------------------------------- */
 
-/* Read a record of TABLE_ROBOT_KEYS; hash: its key. */
+/* Read a record of TABLE_ROBOT_KEYS; hash: its key. Its times stay stamps. */
 void robot_key_unpack(struct bytes hash, struct bytes value, struct robot_key *out);
 
 /* May user.put write this? Fails the outcome if it gives a robot a password, or takes its person

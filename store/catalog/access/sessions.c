@@ -7,8 +7,10 @@
 #include "base/error.h"
 #include "base/pack.h"
 #include "store/catalog/apply.h"
+#include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/level.h"
 #include "store/catalog/table.h"
 
 /* The most old ids that one command removes: more than the one it adds, so that the table
@@ -19,7 +21,10 @@ bool catalog_session_has_ended(struct catalog_txn *txn, struct bytes session)
 {
     struct bytes value;
 
-    return table_get(txn, TABLE_ENDED_SESSIONS, session, &value) == OK;
+    /* Stamps never go back, so a session stays ended after its id has left the table. */
+    return table_get(txn, TABLE_ENDED_SESSIONS, session, &value) == OK ||
+           (catalog_level(txn) >= LEVEL_RELEASES &&
+            key_number(session, 0) + SESSION_MOST_MS < catalog_last_stamp(txn));
 }
 
 void command_session_end(struct buffer *out, const struct command_id *id, struct bytes actor,

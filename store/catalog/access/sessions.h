@@ -5,8 +5,8 @@
 #include "base/error.h"
 
 /* Browser sessions that were ended early. The sessions themselves are in cookies
- * (node/access/session.h); an id begins with the time when its session began, 8 bytes big-endian,
- * and no session lasts longer than SESSION_MOST_MS, however often it is renewed. */
+ * (node/access/session.h); an id begins with the stamp at which its session began, 8 bytes
+ * big-endian, and no session lasts longer than SESSION_MOST_MS, however often it is renewed. */
 
 struct catalog_txn;
 struct command_id;

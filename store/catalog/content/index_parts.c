@@ -7,6 +7,7 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/level.h"
+#include "store/catalog/stamps.h"
 
 #include <string.h>
 
@@ -204,7 +205,7 @@ bool tag_is_being_pushed(struct catalog_txn *txn, struct bytes repository, struc
 
     return catalog_level(txn) >= LEVEL_VERIFIED && tag_may_await_index(txn, repository, tag) &&
            catalog_tag(txn, repository, tag, &record) == OK && bytes_equal(record.actor, actor) &&
-           now_ms <= record.time_ms + PART_MS;
+           stamp_age(txn, record.time_ms, now_ms) <= PART_MS;
 }
 
 bool tag_has_just_got_part(struct catalog_txn *txn, struct bytes repository, struct bytes tag,
@@ -213,7 +214,8 @@ bool tag_has_just_got_part(struct catalog_txn *txn, struct bytes repository, str
     struct tag_record record;
 
     return catalog_tag(txn, repository, tag, &record) == OK && bytes_equal(record.actor, actor) &&
-           now_ms <= record.time_ms + PART_MS && index_lists(txn, repository, &record.digest, part);
+           stamp_age(txn, record.time_ms, now_ms) <= PART_MS &&
+           index_lists(txn, repository, &record.digest, part);
 }
 
 bool index_only_attests(struct catalog_txn *txn, struct bytes repository,

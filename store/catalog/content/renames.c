@@ -29,6 +29,7 @@
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/remotes.h"
 #include "store/catalog/stage_rules.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/statistics/statistics.h"
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
@@ -65,8 +66,7 @@ static void alias_store(struct catalog_txn *txn, const struct alias *alias)
 
 bool alias_has_ended(struct catalog_txn *txn, const struct alias *alias)
 {
-    /* Use the command's own time, because the stored time of the last one differs between nodes. */
-    return alias->until_ms <= (txn->is_write ? command_stamp(txn) : catalog_last_stamp(txn));
+    return alias->until_ms <= stamp_time(txn, catalog_last_stamp(txn));
 }
 
 static bool counts(struct catalog_txn *txn, const struct alias *alias)
@@ -114,7 +114,7 @@ static void aliases_follow(const struct command_context *context, struct bytes f
 
         CHECK(error == OK);
         alias_unpack(table_key_view(&name), value, &alias);
-        if (alias.until_ms <= context->stamp_ms) {
+        if (alias.until_ms <= stamp_settled_time(context->txn, context->now_ms)) {
             (void)table_delete(txn, TABLE_ALIASES, alias.name);
         } else if (bytes_equal(alias.repository, from)) {
             alias.repository = to;
@@ -340,7 +340,7 @@ static bool has_open_promotion(const struct command_context *context, struct byt
 {
     struct lease lease;
 
-    LEASE_FOR_EACH (lease, context->txn, repository, NULL, context->stamp_ms) {
+    LEASE_FOR_EACH (lease, context->txn, repository, NULL, context->now_ms) {
         if (bytes_starts_with(lease.holder, BYTES_LITERAL(LEASE_PROMOTION))) {
             return true;
         }
@@ -467,9 +467,9 @@ void apply_repository_rename(const struct command_context *context, struct unpac
     newest_rename(context->txn, from, to);
     users_rename(context->txn, from, to);
     if (alias_ms > 0) {
-        alias_store(context->txn, &(struct alias){from, to, context->stamp_ms + alias_ms});
+        alias_store(context->txn, &(struct alias){from, to, context->now_ms + alias_ms});
     }
-    audit_rename(context, from, to, alias_ms > 0 ? context->stamp_ms + alias_ms : 0);
+    audit_rename(context, from, to, alias_ms > 0 ? context->now_ms + alias_ms : 0);
 }
 
 /* --- alias.delete: [name] --------------------------------------------------------------------- */

@@ -439,7 +439,7 @@ bool record_part(const struct command_context *context, enum command_kind comman
 {
     const struct noun *noun = &nouns[change->table];
     show_record show = noun->show != NULL ? noun->show : audited_tables[change->table].show;
-    struct shown shown = {.object = part->name};
+    struct shown shown = {.txn = context->txn, .object = part->name};
     struct bytes value = BYTES_NONE;
     bool exists = table_get(context->txn, change->table, change->key, &value) == OK;
 

@@ -367,7 +367,7 @@ static bool auth_context_allows(struct command_context *context, struct bytes pa
         return true;
     }
     outcome->error = auth_context_unpack(packed, &auth) == OK
-                         ? auth_context_check(context->txn, &auth, context->stamp_ms, &outcome->why)
+                         ? auth_context_check(context->txn, &auth, context->now_ms, &outcome->why)
                          : fail(&outcome->why, ERROR_INVALID,
                                 "cannot decode the authentication context of the command");
     if (outcome->error == OK) {

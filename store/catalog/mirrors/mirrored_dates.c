@@ -12,6 +12,7 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/stamps.h"
 
 void command_mirror_dated(struct buffer *out, const struct command_id *id, struct bytes actor,
                           struct bytes repository, struct bytes tag, const struct digest *digest,
@@ -51,7 +52,7 @@ void apply_mirror_dated(const struct command_context *context, struct unpacker *
     repository = unpack_string(body, NAME_MAX_SIZE);
     tag = unpack_string(body, TAG_MAX_SIZE);
     unpack_digest(body, &digest);
-    date_ms = unpack_uint(body);
+    date_ms = stamp_at(txn, unpack_uint(body));
     /* While tag.order runs, it would add the tag a second time. */
     if (body_check(body, outcome) && catalog_tag(txn, repository, tag, &record) == OK &&
         remote_of_repository(txn, repository, NULL) && !catalog_order_is_due(txn) &&

@@ -28,6 +28,7 @@
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/placement.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #define TAGS_MAX        1000
@@ -326,8 +327,9 @@ void apply_manifest_put(const struct command_context *context, struct unpacker *
     }
     for (i = 0; i < put.n_tags; i++) {
         struct bytes tag = unpack_string(&put.tags, TAG_MAX_SIZE);
+        const struct tag_date date = {stamp_at(context->txn, put.date.ms), put.date.is_loose};
 
-        tag_set_dated(context, put.repository, tag, &put.digest, put.date);
+        tag_set_dated(context, put.repository, tag, &put.digest, date);
         if (put.date.ms == 0) { /* Copying an image again does not make it new. */
             tag_push_note(context, put.repository, tag);
         }

@@ -80,7 +80,7 @@ static bool has_newer_result(struct catalog_txn *txn, const struct scan_record *
 static bool database_check(const struct command_context *context, uint64_t database_ms,
                            struct outcome *outcome)
 {
-    if (database_ms > context->stamp_ms + DATABASE_AHEAD_MAX_MS) {
+    if (database_ms > context->now_ms + DATABASE_AHEAD_MAX_MS) {
         (void)outcome_fail(outcome, ERROR_INVALID,
                            "the time of the database is more than a day in the future");
         return false;

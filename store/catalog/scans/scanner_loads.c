@@ -194,7 +194,7 @@ void apply_scanner_loaded(const struct command_context *context, struct unpacker
         unpack_array_of(body, 2);
         unpack_digest(body, &loaded.digests[i]);
         loaded.built_ms[i] = unpack_uint(body);
-        is_ahead = is_ahead || loaded.built_ms[i] > context->stamp_ms + AHEAD_MAX_MS;
+        is_ahead = is_ahead || loaded.built_ms[i] > context->now_ms + AHEAD_MAX_MS;
     }
     if (!body_check(body, outcome)) {
         return;

@@ -14,6 +14,7 @@
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #define HOUR_MS ((uint64_t)3600 * 1000)
@@ -123,14 +124,14 @@ static void drop_old(struct catalog_txn *txn, const struct statistics_step *step
 static void step_add(const struct command_context *context, const struct statistics_step *step,
                      const struct figure *figure)
 {
-    uint64_t period = context->stamp_ms / step->ms, before = 0;
+    uint64_t period = context->now_ms / step->ms, before = 0;
     struct table_key key = figure_key(step, period, figure->statistic, figure->subject);
 
     if (figure->statistic != STATISTIC_STORED) {
         before = number_get(context->txn, TABLE_STATISTICS, table_key_view(&key));
     }
     number_put(context->txn, TABLE_STATISTICS, table_key_view(&key), sum_of(before, figure->value));
-    drop_old(context->txn, step, period);
+    drop_old(context->txn, step, stamp_settled_time(context->txn, context->now_ms) / step->ms);
 }
 
 void statistics_add(const struct command_context *context, const struct figure *figure)

@@ -113,7 +113,7 @@ static void record_change(const struct command_context *context, const struct un
                           enum command_kind command)
 {
     const struct audited *table = &audited_tables[change->table];
-    struct shown before = {.fields = NULL}, after = {.fields = NULL};
+    struct shown before = {.txn = context->txn}, after = {.txn = context->txn};
     struct bytes value = BYTES_NONE;
     bool exists = table_get(context->txn, change->table, change->key, &value) == OK;
     const char *kind = !exists           ? removal_kind(context->txn, change->table, command)

@@ -37,6 +37,7 @@
 #include "store/catalog/member_labels.h"
 #include "store/catalog/members.h"
 #include "store/catalog/sites.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 #include "store/catalog/undo.h"
 
@@ -309,7 +310,13 @@ static void show_token_key(struct shown *out, struct bytes key, struct bytes val
     (void)value;
     (void)other;
     buffer_append_string(&out->object, "token-key");
-    out->fields = json_pack("{s:o}", "made", time_of(key_number(key, 0)));
+    out->fields = json_pack("{s:o}", "made", time_of(stamp_time(out->txn, key_number(key, 0))));
+}
+
+static json_t *key_times_json(struct catalog_txn *txn, uint64_t made_ms, uint64_t ends_ms)
+{
+    return json_pack("{s:o, s:o}", "made", time_of(stamp_time(txn, made_ms)), "ends",
+                     time_of(stamp_deadline(txn, made_ms, ends_ms)));
 }
 
 /* The record's key is the hash of the robot's key. The start of its text, which lists show, is left
@@ -322,8 +329,7 @@ static void show_robot_key(struct shown *out, struct bytes key, struct bytes val
     (void)other;
     robot_key_unpack(key, value, &robot_key);
     buffer_append(&out->object, robot_key.owner);
-    out->fields = json_pack("{s:o, s:o}", "made", time_of(robot_key.made_ms), "ends",
-                            time_of(robot_key.ends_ms));
+    out->fields = key_times_json(out->txn, robot_key.made_ms, robot_key.ends_ms);
 }
 
 static void show_key(struct shown *out, struct bytes key, struct bytes value, struct bytes other)
@@ -333,8 +339,7 @@ static void show_key(struct shown *out, struct bytes key, struct bytes value, st
     (void)other;
     key_unpack(key, value, &record);
     buffer_append(&out->object, record.name);
-    out->fields =
-        json_pack("{s:o, s:o}", "made", time_of(record.made_ms), "ends", time_of(record.ends_ms));
+    out->fields = key_times_json(out->txn, record.made_ms, record.ends_ms);
 }
 
 static void show_trust(struct shown *out, struct bytes key, struct bytes value, struct bytes other)

@@ -12,6 +12,7 @@ struct undo_change;
 
 /* A record's name, and JSON. */
 struct shown {
+    struct catalog_txn *txn; /* For converting stamps. */
     struct buffer object;
     json_t *fields;
 };
