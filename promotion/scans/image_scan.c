@@ -302,12 +302,12 @@ static json_t *report_json(struct catalog_txn *txn, const struct report *report,
     return document;
 }
 
-static void sum_report(struct catalog_txn *txn, struct reading *reading,
-                       const struct report *report)
+static void sum_report(struct reading *reading, const struct report *report)
 {
     struct sum *sum = container_of(reading, struct sum, reading);
     json_t *gaps = scan_gaps_json(report->details, report->result != NULL);
-    json_t *counts = json_object(), *document = report_json(txn, report, counts, gaps);
+    json_t *counts = json_object(),
+           *document = report_json(reading->scan->txn, report, counts, gaps);
     bool is_incomplete = json_array_size(gaps) > 0 ||
                          json_object_get(report->details, "nothing") != NULL ||
                          json_object_get(report->details, "vulnerabilities") == NULL;

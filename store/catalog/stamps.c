@@ -1,4 +1,4 @@
-/* TABLE_META "clock" -> [jump's stamp, jump's size, [[after, back, open until], ...]]
+/* TABLE_META "clock" -> [[[after, back, open until], ...], [[size, stamp], ...]]
  *
  * A stamp becomes a time of day by passing through the corrections, oldest first. */
 
@@ -18,11 +18,12 @@
 
 #define CLOCK_KEY       BYTES_LITERAL("clock")
 #define CORRECTIONS_MAX 32u
+#define JUMPS_MAX       8u
 #define DAY_MS          (24ll * 3600 * 1000)
 /* Stamps may be this far ahead without a correction, because leaders' clocks differ a little, and
  * because a busy cluster uses more than one stamp in a millisecond. */
 #define TOLERANCE_MS (60ll * 1000)
-/* Within this time, two changes of the clocks count as a mistake and its correction. */
+/* Clocks that return within this time from the past are taken to have been wrong. */
 #define MISTAKE_MS (7 * DAY_MS)
 
 struct correction {
@@ -33,12 +34,15 @@ struct correction {
     int64_t open_until_ms;
 };
 
+/* A step forward between two commands. It may be an idle time, which apply cannot tell apart. */
+struct jump {
+    int64_t size_ms, stamp_ms; /* The stamp is that of the second command. */
+};
+
 struct clock_record {
-    /* The largest recent step forward between two commands, and the stamp after it. It may be an
-     * idle time, which apply cannot tell from a jump. */
-    int64_t jump_ms, jump_stamp_ms;
     struct correction corrections[CORRECTIONS_MAX];
-    size_t n;
+    struct jump jumps[JUMPS_MAX]; /* Each is later and smaller than the one before. */
+    size_t n, n_jumps;
 };
 
 static void clock_read(struct catalog_txn *txn, struct clock_record *out)
@@ -46,20 +50,23 @@ static void clock_read(struct catalog_txn *txn, struct clock_record *out)
     struct unpacker in;
     struct bytes value;
 
-    out->jump_ms = out->jump_stamp_ms = 0;
-    out->n = 0;
+    out->n = out->n_jumps = 0;
     if (table_get(txn, TABLE_META, CLOCK_KEY, &value) != OK) {
         return;
     }
     unpack_start(&in, value);
-    unpack_array_of(&in, 3);
-    out->jump_stamp_ms = (int64_t)unpack_uint(&in);
-    out->jump_ms = (int64_t)unpack_uint(&in);
+    unpack_array_of(&in, 2);
     for (size_t n = unpack_array(&in); out->n < n && out->n < CORRECTIONS_MAX; out->n++) {
         unpack_array_of(&in, 3);
         out->corrections[out->n].after_ms = (int64_t)unpack_uint(&in);
         out->corrections[out->n].back_ms = (int64_t)unpack_uint(&in);
         out->corrections[out->n].open_until_ms = (int64_t)unpack_uint(&in);
+    }
+    for (size_t n = unpack_array(&in); out->n_jumps < n && out->n_jumps < JUMPS_MAX;
+         out->n_jumps++) {
+        unpack_array_of(&in, 2);
+        out->jumps[out->n_jumps].size_ms = (int64_t)unpack_uint(&in);
+        out->jumps[out->n_jumps].stamp_ms = (int64_t)unpack_uint(&in);
     }
     record_check(&in, TABLE_META);
 }
@@ -68,16 +75,20 @@ static void clock_write(struct catalog_txn *txn, const struct clock_record *cloc
 {
     struct buffer value;
 
-    buffer_init(&value, 32 * (CORRECTIONS_MAX + 1));
-    pack_array(&value, 3);
-    pack_uint(&value, (uint64_t)clock->jump_stamp_ms);
-    pack_uint(&value, (uint64_t)clock->jump_ms);
+    buffer_init(&value, (size_t)32 * (CORRECTIONS_MAX + JUMPS_MAX));
+    pack_array(&value, 2);
     pack_array(&value, clock->n);
     for (size_t i = 0; i < clock->n; i++) {
         pack_array(&value, 3);
         pack_uint(&value, (uint64_t)clock->corrections[i].after_ms);
         pack_uint(&value, (uint64_t)clock->corrections[i].back_ms);
         pack_uint(&value, (uint64_t)clock->corrections[i].open_until_ms);
+    }
+    pack_array(&value, clock->n_jumps);
+    for (size_t i = 0; i < clock->n_jumps; i++) {
+        pack_array(&value, 2);
+        pack_uint(&value, (uint64_t)clock->jumps[i].size_ms);
+        pack_uint(&value, (uint64_t)clock->jumps[i].stamp_ms);
     }
     CHECK(buffer_status(&value) == OK);
     table_put(txn, TABLE_META, CLOCK_KEY, buffer_view(&value));
@@ -168,13 +179,16 @@ uint64_t stamp_deadline(struct catalog_txn *txn, uint64_t stamp_ms, uint64_t end
 
 uint64_t stamp_settled_time(struct catalog_txn *txn, uint64_t now_ms)
 {
+    int64_t settled_ms = (int64_t)now_ms;
     struct clock_record clock;
 
     clock_read(txn, &clock);
-    return clock.jump_ms > DAY_MS && clock.jump_ms < (int64_t)now_ms &&
-                   (int64_t)now_ms + lead_of(&clock) < clock.jump_stamp_ms + DAY_MS
-               ? now_ms - (uint64_t)clock.jump_ms
-               : now_ms;
+    for (size_t i = 0; i < clock.n_jumps && clock.jumps[i].size_ms > DAY_MS; i++) {
+        if ((int64_t)now_ms + lead_of(&clock) < clock.jumps[i].stamp_ms + DAY_MS) {
+            settled_ms -= clock.jumps[i].size_ms;
+        }
+    }
+    return settled_ms > 0 ? (uint64_t)settled_ms : 0;
 }
 
 /* --- following the clocks --------------------------------------------------------------------- */
@@ -208,19 +222,20 @@ static bool take_back(struct clock_record *clock, int64_t last_ms, int64_t now_m
 static bool correct(struct clock_record *clock, int64_t last_ms, int64_t now_ms)
 {
     int64_t lead_ms = lead_of(clock), back_ms = last_ms + 1 - lead_ms - now_ms;
-    int64_t jumped_at_ms = clock->jump_stamp_ms - lead_ms - back_ms;
     struct correction correction = {now_ms - 1, back_ms, last_ms + MISTAKE_MS};
+    size_t n = clock->n_jumps;
 
     if (back_ms <= TOLERANCE_MS) {
         return false;
     }
-    if (clock->jump_ms > back_ms - TOLERANCE_MS && last_ms < clock->jump_stamp_ms + MISTAKE_MS) {
+    while (n > 0 && clock->jumps[n - 1].size_ms < back_ms - TOLERANCE_MS) {
+        n--;
+    }
+    /* If they return into a time that a jump has skipped, then that jump was the mistake. */
+    if (n > 0 && clock->jumps[n - 1].stamp_ms - lead_ms > now_ms) {
+        clock->n_jumps = --n;
+        correction.after_ms = clock->jumps[n].stamp_ms - lead_ms - back_ms - 1;
         correction.open_until_ms = 0;
-        /* If the clocks were wrong for less time than they were wrong by, the start is known. */
-        if (jumped_at_ms + back_ms > now_ms && jumped_at_ms < now_ms) {
-            correction.after_ms = jumped_at_ms - 1;
-        }
-        clock->jump_ms = 0;
     }
     add_correction(clock, correction);
     return true;
@@ -230,17 +245,18 @@ static bool correct(struct clock_record *clock, int64_t last_ms, int64_t now_ms)
 static bool step_forward(struct clock_record *clock, int64_t last_ms, int64_t now_ms)
 {
     int64_t lead_ms = lead_of(clock), step_ms = now_ms + lead_ms - last_ms;
-    bool has_caught_up = lead_ms > 0 && now_ms > last_ms;
 
-    if (has_caught_up) {
+    if (step_ms <= TOLERANCE_MS) {
+        return false;
+    }
+    if (lead_ms > 0 && now_ms > last_ms) {
         add_correction(clock, (struct correction){last_ms - lead_ms, -lead_ms, 0});
     }
-    if (step_ms <= TOLERANCE_MS ||
-        (step_ms < clock->jump_ms && last_ms < clock->jump_stamp_ms + MISTAKE_MS)) {
-        return has_caught_up;
+    while (clock->n_jumps == JUMPS_MAX ||
+           (clock->n_jumps > 0 && clock->jumps[clock->n_jumps - 1].size_ms <= step_ms)) {
+        clock->n_jumps--;
     }
-    clock->jump_ms = step_ms;
-    clock->jump_stamp_ms = now_ms + lead_of(clock);
+    clock->jumps[clock->n_jumps++] = (struct jump){step_ms, now_ms + lead_of(clock)};
     return true;
 }
 
