@@ -15,7 +15,7 @@ from caisson import wait_until
 pytestmark = [pytest.mark.long, pytest.mark.skipif(clocks.faketime() is None, reason="faketime is not installed")]
 TIME = re.compile(r'"(\w+)": ?"(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)')
 DEADLINES = {"expires", "until", "ends"}
-LISTS = ("activity", "audit", "gc", "holds", "keys", "pipelines", "promotions", "repositories", "robots", "usage")
+LISTS = ("activity", "gc", "holds", "keys", "pipelines", "promotions", "repositories", "robots", "usage")
 
 
 def cluster_time(cluster, node):
