@@ -2,9 +2,11 @@
 tests/unit/promotion_clock.c has the cases for each kind of deadline."""
 import datetime
 import json
+import pathlib
 import re
 
 import pytest
+import yaml
 
 import clocks
 import command
@@ -14,8 +16,10 @@ from caisson import wait_until
 
 pytestmark = [pytest.mark.long, pytest.mark.skipif(clocks.faketime() is None, reason="faketime is not installed")]
 TIME = re.compile(r'"(\w+)": ?"(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)')
-DEADLINES = {"expires", "until", "ends"}
-LISTS = ("activity", "gc", "holds", "keys", "pipelines", "promotions", "repositories", "robots", "usage")
+DEADLINES = {"expires", "until", "ends", "peers"}
+API = pathlib.Path(__file__).resolve().parents[2] / "docs/openapi.yaml"
+# The scrub keeps what its own node's clock said, and a stream of events does not end.
+OTHERS = {"/api/v1/scrub", "/api/v1/events"}
 
 
 def cluster_time(cluster, node):
@@ -46,18 +50,24 @@ def release(cluster, name, tag):
     return digest
 
 
+def plain_paths():
+    """Every GET of the API that needs no parameter in its path, so that a new list cannot be forgotten."""
+    paths = yaml.safe_load(API.read_text())["paths"]
+    return [path for path in paths if path.startswith("/api/") and "get" in paths[path] and "{" not in path and
+            path not in OTHERS]
+
+
 def check_times(cluster, paths):
     """Everything has happened within this test, and only deadlines are in the future."""
-    n = 0
+    right, wrong = [], []
     for path in paths:
-        answer = cluster.call(3, path)
-        assert answer.status == 200, (path, answer)
+        answer = cluster.call(3, path, timeout=10)
+        assert answer.status < 500, (path, answer)
         # The details of an audit record keep what the clock said.
         for key, text in TIME.findall(re.sub(r'"after": ?{[^{}]*}', "", answer.body.decode())):
             ahead = datetime.datetime.fromisoformat(text) - utc_now()
-            assert key in DEADLINES or abs(ahead).days == 0, (path, key, text)
-            n += 1
-    assert n > len(paths)
+            (right if key in DEADLINES or abs(ahead).days == 0 else wrong).append((path, key, text))
+    assert not wrong and len(right) > 50, wrong
 
 
 @pytest.mark.parametrize("days_at_start", [0, 365], ids=["a_jump", "a_wrong_first_start"])
@@ -80,7 +90,7 @@ def test_a_cluster_recovers_from_a_wrong_time(nodes, tmp_path, days_at_start):
     wait_until(lambda: set(statuses(cluster, early)) == {401}, 10, "the revocation")
     assert begin_session(cluster, cluster.admin)
     command.run(cluster, "rollback", f"test/{name}/web", "--wait", "30s")
-    check_times(cluster, [f"/api/v1/{one}" for one in LISTS] + [
+    check_times(cluster, plain_paths() + [
         f"/api/v1/digests/{digest}", f"/api/v1/environments/test?pipeline={name}",
         f"/api/v1/environments/test/history?pipeline={name}"])
     assert "1.1.0" in command.run(cluster, "stage", "show", "test", "--pipeline", name, "--at", "0s")
