@@ -3,6 +3,10 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/turn_cause.h"
+#include "node/core/control/batch_pause.h"
+#include "node/core/self.h"
+#include "node/core/worker.h"
+#include "raft/consensus.h"
 
 #include <string.h>
 
@@ -16,9 +20,32 @@ void periodic_init_in(const char *file, struct periodic *job, uv_loop_t *loop,
 {
     const char *folder = strstr(file, "node/");
 
-    *job = (struct periodic){.state = PERIODIC_RUNNING, .tick = tick, .release = release};
+    *job = (struct periodic){
+        .state = PERIODIC_RUNNING, .id = JOBS_N, .tick = tick, .release = release};
     job->name = folder != NULL ? folder + strlen("node/") : file;
     CHECK(uv_timer_init(loop, &job->timer) == 0);
+}
+
+void periodic_identify(struct periodic *job, enum job_id id, struct worker *worker)
+{
+    PRE(id < JOBS_N && (worker != NULL || !job_kinds[id].leader_only));
+    job->id = id;
+    job->worker = worker;
+}
+
+bool periodic_leads(const struct periodic *job)
+{
+    struct consensus_status status;
+
+    PRE(job->worker != NULL);
+    control_status(job->worker->control, &status);
+    return status.role == ROLE_LEADER && status.has_quorum &&
+           (job_kinds[job->id].is_awaited || !self_is_stopping(job->worker->self));
+}
+
+static bool is_in_charge(const struct periodic *job)
+{
+    return !job_kinds[job->id].leader_only || periodic_leads(job);
 }
 
 /* --- ticks ------------------------------------------------------------------------------------ */
@@ -27,6 +54,7 @@ static void timer_cb(uv_timer_t *timer)
 {
     struct periodic *job = container_of(timer, struct periodic, timer);
     uint64_t now_ms = uv_now(timer->loop), began_ns, pause_ms;
+    bool was_busy = periodic_is_busy(job);
 
     PRE(job->state == PERIODIC_RUNNING);
     if (now_ms < job->paused_until_ms) {
@@ -38,6 +66,9 @@ static void timer_cb(uv_timer_t *timer)
     (void)turn_set_cause(TURN_CAUSE("job", job->name));
     job->tick(job);
     (void)turn_set_cause(TURN_OTHER);
+    if (job->id != JOBS_N && !was_busy && !periodic_is_busy(job) && is_in_charge(job)) {
+        job_record_idle(job->id, clock_monotonic_ms());
+    }
     pause_ms = 2 * ((clock_monotonic_ns() - began_ns) / NS_PER_MS);
     if (pause_ms >= PAUSE_MIN_MS) {
         uv_update_time(timer->loop);
@@ -98,15 +129,25 @@ static void close_if_drained(struct periodic *job)
     }
 }
 
+static void record_wait(const struct periodic *job)
+{
+    if (job->id != JOBS_N) {
+        job_record_wait(job->id, periodic_is_busy(job) ? clock_monotonic_ms() : 0);
+    }
+}
+
 void periodic_begin(struct periodic *job)
 {
-    job->n_work++;
+    if (job->n_work++ == 0) {
+        record_wait(job);
+    }
 }
 
 bool periodic_end(struct periodic *job)
 {
     PRE(job->n_work > 0);
     job->n_work--;
+    record_wait(job);
     close_if_drained(job);
     return job->state == PERIODIC_RUNNING;
 }
@@ -129,4 +170,73 @@ void periodic_close(struct periodic *job, void (*closed_cb)(void *data), void *d
 bool periodic_is_closing(const struct periodic *job)
 {
     return job->state != PERIODIC_RUNNING;
+}
+
+/* --- outcomes and proposals ------------------------------------------------------------------- */
+
+void periodic_record(struct periodic *job, const char *step, const char *why)
+{
+    PRE(job->worker != NULL);
+    if (why == NULL ||
+        (is_in_charge(job) && !periodic_is_closing(job) && !self_is_stopping(job->worker->self))) {
+        job_record(job->id, step, why, clock_monotonic_ms());
+    }
+}
+
+struct buffer *periodic_command(struct periodic_proposal *proposal)
+{
+    PRE(!proposal->is_pending);
+    command_id_make(&proposal->id);
+    buffer_init(&proposal->request.bytes, COMMAND_SIZE_MAX);
+    return &proposal->request.bytes;
+}
+
+/* Returns the current term, or 0 if this node hears no majority. */
+static uint64_t working_term(const struct periodic *job)
+{
+    struct consensus_status status;
+
+    control_status(job->worker->control, &status);
+    return status.has_quorum ? status.progress.term : 0;
+}
+
+static void proposed_cb(struct control_propose *request, enum error error,
+                        const struct command_result *result)
+{
+    struct periodic_proposal *proposal = container_of(request, struct periodic_proposal, request);
+    struct periodic *job = proposal->job;
+
+    if (error == OK && (result->error == OK || proposal->may_be_refused)) {
+        periodic_record(job, proposal->step, NULL);
+    } else if (error == OK && result->error != ERROR_UNSUPPORTED) {
+        periodic_record(job, proposal->step,
+                        result->why.text[0] != '\0' ? result->why.text : error_text(result->error));
+    } else if (error != OK && error != ERROR_CANCELED && proposal->term != 0 &&
+               proposal->term == working_term(job)) {
+        /* The texts of ERROR_UNAVAILABLE are for clients, and would blame the quorum. */
+        periodic_record(job, proposal->step,
+                        error == ERROR_UNAVAILABLE ? "the Raft log did not apply it in time"
+                                                   : error_text(error));
+    }
+    if (!job_kinds[job->id].is_awaited) {
+        job->paused_until_ms = uv_now(job->timer.loop) + batch_pause_ms(request);
+    }
+    proposal->is_pending = false;
+    (void)periodic_end(job);
+    if (proposal->cb != NULL) {
+        proposal->cb(proposal, error, result);
+    }
+}
+
+void periodic_propose(struct periodic *job, struct periodic_proposal *proposal, const char *step,
+                      periodic_proposal_cb cb)
+{
+    PRE(job->worker != NULL && !proposal->is_pending);
+    proposal->is_pending = true;
+    proposal->job = job;
+    proposal->step = step;
+    proposal->term = working_term(job);
+    proposal->cb = cb;
+    periodic_begin(job);
+    control_propose(job->worker, &proposal->request, proposed_cb);
 }

@@ -1,7 +1,11 @@
-/* The timer and the closing sequence of background jobs. */
+/* The timer, the closing sequence, the proposals and the health of background jobs. */
 
 #include "base/assert.h"
+#include "base/clock.h"
+#include "node/core/control/batch_pause.h"
 #include "node/core/periodic.h"
+#include "node/core/self.h"
+#include "node/core/worker.h"
 #include "tests/lib/test.h"
 
 #include <uv.h>
@@ -127,12 +131,180 @@ static void test_periodic__leaves_the_loop_to_others_after_a_long_tick(void **st
     assert_closes(&owner);
 }
 
+/* --- proposals and health. Records last as long as the process, so each test has its own job. - */
+
+static struct consensus_status log_status;
+static struct self self;
+static struct worker worker = {.self = &self};
+
+void control_status(struct control *control, struct consensus_status *out)
+{
+    (void)control;
+    *out = log_status;
+}
+
+void control_propose(struct worker *from, struct control_propose *request, control_propose_cb cb)
+{
+    request->worker = from;
+    request->begun_ms = uv_now(&from->loop);
+    request->cb = cb;
+}
+
+static void lead(void)
+{
+    log_status = (struct consensus_status){.role = ROLE_LEADER, .has_quorum = true};
+    log_status.progress.term = 2;
+    self.is_stopping = false;
+}
+
+static void job_open(struct owner *owner, enum job_id id)
+{
+    *owner = (struct owner){.ticks = 0};
+    lead();
+    assert_int_equal(uv_loop_init(&worker.loop), 0);
+    periodic_open(&owner->job, id, &worker, tick, release);
+}
+
+static void job_tick(struct owner *owner)
+{
+    periodic_after(&owner->job, 0);
+    assert_int_equal(uv_run(&worker.loop, UV_RUN_DEFAULT), 0);
+}
+
+static void job_close(struct owner *owner)
+{
+    periodic_close(&owner->job, closed_cb, owner);
+    assert_int_equal(uv_run(&worker.loop, UV_RUN_DEFAULT), 0);
+    assert_int_equal(uv_loop_close(&worker.loop), 0);
+}
+
+static struct job_health health_after(enum job_id id, uint64_t ms)
+{
+    struct job_health health;
+
+    job_health(id, log_status.role == ROLE_LEADER, clock_monotonic_ms() + ms, &health);
+    return health;
+}
+
+static void test_periodic__only_a_real_failure_of_a_proposal_counts(void **state)
+{
+    static const struct {
+        enum error error, refusal;
+        bool may_be_refused, loses_term, loses_quorum, stops, counts;
+    } cases[] = {
+        {OK, OK, .counts = false},
+        {OK, ERROR_INVALID, .counts = true},
+        {OK, ERROR_INVALID, .may_be_refused = true},
+        {OK, ERROR_UNSUPPORTED, .counts = false},
+        {ERROR_TOO_LARGE, .may_be_refused = true, .counts = true},
+        {ERROR_UNAVAILABLE, .counts = true},
+        {ERROR_UNAVAILABLE, .loses_term = true},
+        {ERROR_UNAVAILABLE, .loses_quorum = true},
+        {ERROR_UNAVAILABLE, .stops = true},
+        {ERROR_CANCELED, .counts = false},
+    };
+    struct owner owner;
+    uint64_t n = 0, began_ms;
+
+    (void)state;
+    job_open(&owner, JOB_RETENTION);
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct periodic_proposal proposal = {.may_be_refused = cases[i].may_be_refused};
+        const struct command_result result = {.error = cases[i].refusal};
+
+        lead();
+        (void)periodic_command(&proposal);
+        periodic_propose(&owner.job, &proposal, "remove tags", NULL);
+        assert_true(proposal.is_pending && periodic_is_busy(&owner.job));
+        log_status.progress.term += cases[i].loses_term;
+        log_status.has_quorum = !cases[i].loses_quorum;
+        self.is_stopping = cases[i].stops;
+        proposal.request.cb(&proposal.request, cases[i].error,
+                            cases[i].error == OK ? &result : NULL);
+        assert_false(proposal.is_pending || periodic_is_busy(&owner.job));
+        n += cases[i].counts;
+        assert_int_equal(health_after(JOB_RETENTION, 0).n_errors, n);
+    }
+    began_ms = uv_now(&worker.loop);
+    job_tick(&owner);
+    assert_true(uv_now(&worker.loop) - began_ms >= BATCH_PAUSE_MIN_MS);
+    job_close(&owner);
+}
+
+static void test_periodic__a_job_fails_until_the_same_step_succeeds(void **state)
+{
+    struct owner owner;
+
+    (void)state;
+    job_open(&owner, JOB_COLLECTION);
+    periodic_record(&owner.job, "expire", "no room");
+    assert_int_equal(health_after(JOB_COLLECTION, 0).state, JOB_OK);
+    periodic_record(&owner.job, "collect", NULL);
+    periodic_record(&owner.job, "expire", "no room");
+    periodic_record(&owner.job, "collect", NULL);
+    job_tick(&owner); /* It waits for its next attempt. */
+    assert_int_equal(health_after(JOB_COLLECTION, 0).state, JOB_FAILING);
+    assert_int_equal(health_after(JOB_COLLECTION, 0).success_ms, 0);
+    /* It is no longer failing if the step is not needed again, or if another node has the work. */
+    assert_int_equal(health_after(JOB_COLLECTION, job_kinds[JOB_COLLECTION].retry_ms + 1).state,
+                     JOB_OK);
+    log_status.role = ROLE_FOLLOWER;
+    assert_int_equal(health_after(JOB_COLLECTION, 0).state, JOB_STANDBY);
+    lead();
+    periodic_record(&owner.job, "expire", NULL);
+    assert_int_equal(health_after(JOB_COLLECTION, 0).state, JOB_OK);
+    assert_string_equal(health_after(JOB_COLLECTION, 0).error.text, "could not expire: no room");
+    job_close(&owner);
+}
+
+static void test_periodic__an_idle_job_succeeds_and_endless_work_is_stuck(void **state)
+{
+    uint64_t late_ms = job_kinds[JOB_HISTORY].work_ms + 1;
+    struct owner owner;
+
+    (void)state;
+    job_open(&owner, JOB_HISTORY);
+    log_status.role = ROLE_FOLLOWER;
+    job_tick(&owner);
+    lead();
+    periodic_begin(&owner.job);
+    job_tick(&owner);
+    assert_int_equal(health_after(JOB_HISTORY, 0).success_ms, 0);
+    assert_int_equal(health_after(JOB_HISTORY, 0).state, JOB_OK);
+    assert_int_equal(health_after(JOB_HISTORY, late_ms).state, JOB_STUCK);
+    assert_true(periodic_end(&owner.job));
+    job_tick(&owner);
+    assert_int_not_equal(health_after(JOB_HISTORY, 0).success_ms, 0);
+    assert_int_equal(health_after(JOB_HISTORY, late_ms).state, JOB_OK);
+    job_close(&owner);
+}
+
+static void test_periodic__leading_needs_a_quorum_and_ends_with_a_stop(void **state)
+{
+    struct owner owner;
+
+    (void)state;
+    job_open(&owner, JOB_EXCEPTIONS);
+    assert_true(periodic_leads(&owner.job));
+    self.is_stopping = true;
+    assert_false(periodic_leads(&owner.job));
+    periodic_identify(&owner.job, JOB_PROMOTIONS, &worker); /* Clients wait for this one. */
+    assert_true(periodic_leads(&owner.job));
+    log_status.has_quorum = false;
+    assert_false(periodic_leads(&owner.job));
+    job_close(&owner);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_periodic__ticks_as_planned),
         cmocka_unit_test(test_periodic__leaves_the_loop_to_others_after_a_long_tick),
         cmocka_unit_test(test_periodic__a_close_waits_for_all_work_and_ends_the_ticks),
+        cmocka_unit_test(test_periodic__only_a_real_failure_of_a_proposal_counts),
+        cmocka_unit_test(test_periodic__a_job_fails_until_the_same_step_succeeds),
+        cmocka_unit_test(test_periodic__an_idle_job_succeeds_and_endless_work_is_stuck),
+        cmocka_unit_test(test_periodic__leading_needs_a_quorum_and_ends_with_a_stop),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
