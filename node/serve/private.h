@@ -84,6 +84,7 @@ struct node {
     struct worker *workers;
     struct content *contents; /* One for each worker. */
     unsigned n_workers;
+    size_t n_closed_jobs;
     /* cli_files.c: each worker uses only its own row. */
     struct cli_file cli_files[NODE_WORKERS_MAX][CLI_ARCHITECTURES];
     /* node.c: the control thread is the main thread. */

@@ -61,11 +61,7 @@
 /* Uploads that a member passes on may stall longer, so that the client's own node ends them. */
 #define STALL_MARGIN_MS 30000u
 
-/* The worker threads, and the tasks of worker 0. These close one after the other:
- *
- *   survey --> lookout --> readiness --> site link --> remotes --> cold --> bucket --> recheck -->
- *   copy trimmer --> prover --> file deleter --> retention job --> collector --> scrub --> filer
- * --> repair --> mirrors --> promoter --> acme --> fence --> uploads */
+/* The worker threads, and the background jobs of worker 0. */
 
 #define AUTHORITIES_MAX 64u /* Connections for each worker. */
 
@@ -294,195 +290,69 @@ void node_workers_start(struct node *node)
 
 /* --- closing ---------------------------------------------------------------------------------- */
 
-static void uploads_closed_cb(void *data)
-{
-    struct worker *worker = data;
-
-    worker->done_cb(worker);
-}
-
-static void fence_closed_cb(void *data)
-{
-    struct worker *worker = data;
-
-    uploads_close(worker->node->uploads, uploads_closed_cb, worker);
-}
-
-static void acme_closed_cb(void *data)
-{
-    struct worker *worker = data;
-
-    fence_sender_close(worker->node->fence, fence_closed_cb, worker);
-}
-
-static void promoter_closed_cb(void *data)
-{
-    struct worker *worker = data;
-
-    acme_close(worker->node->acme, acme_closed_cb, worker);
-}
-
-static void mirrors_closed_cb(void *data)
-{
-    struct worker *worker = data;
-
-    promoter_stop(worker->node->promoter, promoter_closed_cb, worker);
-}
-
 /* The promoter's copies and loads may still arrive, and then find no repair. */
-static void repair_closed_cb(void *data)
+static void forget_repair(struct content *first, void (*closed_cb)(void *data), void *data)
 {
-    struct worker *worker = data;
-
-    worker->content->repair = NULL;
-    mirrors_close(worker->node->mirrors, mirrors_closed_cb, worker);
+    first->repair = NULL;
+    closed_cb(data);
 }
 
-static void filer_closed_cb(void *data)
+/* The jobs in the order in which they close: X(function, member of struct node). Each begins to
+ * close when the one before it has closed, so until then a job may use those below it. */
+#define CLOSING_ORDER(X)                                                                           \
+    X(stage_verifier_close, verifier)                                                              \
+    X(stage_survey_close, upkeep.survey)                                                           \
+    X(lookout_close, upkeep.lookout)                                                               \
+    X(readiness_close, upkeep.readiness)                                                           \
+    X(site_link_close, site_link)                                                                  \
+    X(remotes_close, remotes)                                                                      \
+    X(cold_close, cold)                                                                            \
+    X(bucket_close, bucket)                                                                        \
+    X(event_sender_close, upkeep.sender)                                                           \
+    X(scan_queue_close, upkeep.scans)                                                              \
+    X(reporter_close, upkeep.reporter)                                                             \
+    X(recheck_close, upkeep.recheck)                                                               \
+    X(copy_trimmer_close, upkeep.trimmer)                                                          \
+    X(prover_close, upkeep.prover)                                                                 \
+    X(file_deleter_close, upkeep.deleter)                                                          \
+    X(history_pruner_close, upkeep.pruner)                                                         \
+    X(retention_job_close, upkeep.retention)                                                       \
+    X(collector_close, upkeep.collector)                                                           \
+    X(clock_job_close, upkeep.clock)                                                               \
+    X(scrub_close, upkeep.scrub)                                                                   \
+    X(filer_close, filer)                                                                          \
+    X(repair_close, repair)                                                                        \
+    X(forget_repair, contents)                                                                     \
+    X(mirrors_close, mirrors)                                                                      \
+    X(promoter_stop, promoter)                                                                     \
+    X(acme_close, acme)                                                                            \
+    X(fence_sender_close, fence)                                                                   \
+    X(uploads_close, uploads)
+
+/* The functions take pointers of different types, so the table needs a wrapper for each. */
+#define X(function, member)                                                                        \
+    static void function##_step(struct node *node, void (*closed_cb)(void *data))                  \
+    {                                                                                              \
+        function(node->member, closed_cb, node);                                                   \
+    }
+CLOSING_ORDER(X)
+#undef X
+
+static void (*const closing_steps[])(struct node *node, void (*closed_cb)(void *data)) = {
+#define X(function, member) function##_step,
+    CLOSING_ORDER(X)
+#undef X
+};
+
+static void close_next(void *data)
 {
-    struct worker *worker = data;
+    struct node *node = data;
 
-    repair_close(worker->node->repair, repair_closed_cb, worker);
-}
-
-static void scrub_closed_cb(void *data)
-{
-    struct worker *worker = data;
-
-    filer_close(worker->node->filer, filer_closed_cb, worker);
-}
-
-static void clock_job_closed_cb(void *data)
-{
-    struct worker *worker = data;
-
-    scrub_close(worker->node->upkeep.scrub, scrub_closed_cb, worker);
-}
-
-static void collector_closed_cb(void *data)
-{
-    struct worker *worker = data;
-
-    clock_job_close(worker->node->upkeep.clock, clock_job_closed_cb, worker);
-}
-
-static void retention_job_closed_cb(void *data)
-{
-    struct worker *worker = data;
-
-    collector_close(worker->node->upkeep.collector, collector_closed_cb, worker);
-}
-
-static void history_pruner_closed_cb(void *data)
-{
-    struct worker *worker = data;
-
-    retention_job_close(worker->node->upkeep.retention, retention_job_closed_cb, worker);
-}
-
-static void file_deleter_closed_cb(void *data)
-{
-    struct worker *worker = data;
-
-    history_pruner_close(worker->node->upkeep.pruner, history_pruner_closed_cb, worker);
-}
-
-static void prover_closed_cb(void *data)
-{
-    struct worker *worker = data;
-
-    file_deleter_close(worker->node->upkeep.deleter, file_deleter_closed_cb, worker);
-}
-
-static void copy_trimmer_closed_cb(void *data)
-{
-    struct worker *worker = data;
-
-    prover_close(worker->node->upkeep.prover, prover_closed_cb, worker);
-}
-
-static void recheck_closed_cb(void *data)
-{
-    struct worker *worker = data;
-
-    copy_trimmer_close(worker->node->upkeep.trimmer, copy_trimmer_closed_cb, worker);
-}
-
-static void reporter_closed_cb(void *data)
-{
-    struct worker *worker = data;
-
-    recheck_close(worker->node->upkeep.recheck, recheck_closed_cb, worker);
-}
-
-static void scans_closed_cb(void *data)
-{
-    struct worker *worker = data;
-
-    reporter_close(worker->node->upkeep.reporter, reporter_closed_cb, worker);
-}
-
-static void sender_closed_cb(void *data)
-{
-    struct worker *worker = data;
-
-    scan_queue_close(worker->node->upkeep.scans, scans_closed_cb, worker);
-}
-
-static void bucket_closed_cb(void *data)
-{
-    struct worker *worker = data;
-
-    event_sender_close(worker->node->upkeep.sender, sender_closed_cb, worker);
-}
-
-static void cold_closed_cb(void *data)
-{
-    struct worker *worker = data;
-
-    bucket_close(worker->node->bucket, bucket_closed_cb, worker);
-}
-
-static void remotes_closed_cb(void *data)
-{
-    struct worker *worker = data;
-
-    cold_close(worker->node->cold, cold_closed_cb, worker);
-}
-
-static void site_link_closed_cb(void *data)
-{
-    struct worker *worker = data;
-
-    remotes_close(worker->node->remotes, remotes_closed_cb, worker);
-}
-
-static void readiness_closed_cb(void *data)
-{
-    struct worker *worker = data;
-
-    site_link_close(worker->node->site_link, site_link_closed_cb, worker);
-}
-
-static void lookout_closed_cb(void *data)
-{
-    struct worker *worker = data;
-
-    readiness_close(worker->node->upkeep.readiness, readiness_closed_cb, worker);
-}
-
-static void survey_closed_cb(void *data)
-{
-    struct worker *worker = data;
-
-    lookout_close(worker->node->upkeep.lookout, lookout_closed_cb, worker);
-}
-
-static void verifier_closed_cb(void *data)
-{
-    struct worker *worker = data;
-
-    stage_survey_close(worker->node->upkeep.survey, survey_closed_cb, worker);
+    if (node->n_closed_jobs < sizeof closing_steps / sizeof closing_steps[0]) {
+        closing_steps[node->n_closed_jobs++](node, close_next);
+    } else {
+        node->workers[0].done_cb(&node->workers[0]);
+    }
 }
 
 static void tasks_close_run(struct task *task)
@@ -491,7 +361,7 @@ static void tasks_close_run(struct task *task)
 
     issuers_watch_stop(worker->issuers);
     mirrors_stop(worker->node->mirrors);
-    stage_verifier_close(worker->node->verifier, verifier_closed_cb, worker);
+    close_next(worker->node);
 }
 
 void node_tasks_close(struct node *node, void (*done_cb)(struct worker *worker))
