@@ -73,6 +73,12 @@ void job_record_idle(enum job_id job, uint64_t now_ms)
     job_record(job, "", NULL, now_ms);
 }
 
+void job_record_standby(enum job_id job)
+{
+    record_lock(job)->failed_step = NULL;
+    pthread_mutex_unlock(&lock);
+}
+
 void job_record_wait(enum job_id job, uint64_t since_ms)
 {
     record_lock(job)->waiting_ms = since_ms;

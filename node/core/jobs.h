@@ -54,6 +54,8 @@ struct job_health {
 void job_record(enum job_id job, const char *step, const char *why, uint64_t now_ms);
 /* The job had nothing to do. That is a success, unless it may be waiting to repeat a step. */
 void job_record_idle(enum job_id job, uint64_t now_ms);
+/* Another node is in charge of the job now, which ends the failure on this one. */
+void job_record_standby(enum job_id job);
 /* The job has been waiting for its work in flight since since_ms, or has none if that is 0. */
 void job_record_wait(enum job_id job, uint64_t since_ms);
 void job_health(enum job_id job, bool is_leader, uint64_t now_ms, struct job_health *out);

@@ -66,7 +66,9 @@ static void timer_cb(uv_timer_t *timer)
     (void)turn_set_cause(TURN_CAUSE("job", job->name));
     job->tick(job);
     (void)turn_set_cause(TURN_OTHER);
-    if (job->id != JOBS_N && !was_busy && !periodic_is_busy(job) && is_in_charge(job)) {
+    if (job->id != JOBS_N && !is_in_charge(job)) {
+        job_record_standby(job->id);
+    } else if (job->id != JOBS_N && !was_busy && !periodic_is_busy(job)) {
         job_record_idle(job->id, clock_monotonic_ms());
     }
     pause_ms = 2 * ((clock_monotonic_ns() - began_ns) / NS_PER_MS);

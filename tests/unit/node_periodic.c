@@ -254,6 +254,13 @@ static void test_periodic__a_job_fails_until_the_same_step_succeeds(void **state
     periodic_record(&owner.job, "expire", NULL);
     assert_int_equal(health_after(JOB_COLLECTION, 0).state, JOB_OK);
     assert_string_equal(health_after(JOB_COLLECTION, 0).error.text, "could not expire: no room");
+    /* A failure from an earlier time as the leader does not return. */
+    periodic_record(&owner.job, "expire", "no room");
+    periodic_record(&owner.job, "expire", "no room");
+    log_status.role = ROLE_FOLLOWER;
+    job_tick(&owner);
+    lead();
+    assert_int_equal(health_after(JOB_COLLECTION, 0).state, JOB_OK);
     job_close(&owner);
 }
 
