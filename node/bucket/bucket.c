@@ -367,7 +367,7 @@ struct bucket *bucket_open(struct worker *home)
     PRE(home->number == 0);
     bucket->home = home;
     CHECK(uv_mutex_init(&bucket->lock) == 0);
-    periodic_init(&bucket->job, &home->loop, tick, NULL);
+    periodic_open(&bucket->job, JOB_BUCKET_CHECKS, home, tick, NULL);
     periodic_after(&bucket->job, 0);
     bucket->verifier = verifier_open(bucket);
     owner_open(bucket);

@@ -288,7 +288,7 @@ struct cache_evictor *cache_evictor_open(struct worker *home)
     struct cache_evictor *evictor = memory_zero(sizeof *evictor);
 
     evictor->home = home;
-    periodic_init(&evictor->job, &home->loop, tick, release);
+    periodic_open(&evictor->job, JOB_BUCKET_CACHE, home, tick, release);
     return evictor;
 }
 

@@ -13,7 +13,6 @@
 #include "node/bucket/owner.h"
 #include "node/bucket/private.h"
 #include "node/bucket/put.h"
-#include "node/core/control/control.h"
 #include "node/core/log_time.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
@@ -42,7 +41,7 @@ struct remover {
     struct periodic job;
     enum remover_state state;
     struct owner_wait wait;
-    struct control_propose propose;
+    struct periodic_proposal propose;
     struct lane lanes[LANES];
     struct object_record batch[OBJECTS_BATCH_MAX];
     struct object_name gone[OBJECTS_BATCH_MAX];
@@ -66,13 +65,13 @@ static bool has_parts(const struct object_record *object)
 
 /* --- the end of a batch ----------------------------------------------------------------------- */
 
-static void told_cb(struct control_propose *propose, enum error error,
+static void told_cb(struct periodic_proposal *propose, enum error error,
                     const struct command_result *result)
 {
     struct remover *remover = container_of(propose, struct remover, propose);
 
     remover->state = REMOVER_IDLE;
-    if (periodic_end(&remover->job) && error == OK && result->error == OK &&
+    if (!periodic_is_closing(&remover->job) && error == OK && result->error == OK &&
         remover->n == OBJECTS_BATCH_MAX) {
         periodic_after(&remover->job, 0);
     }
@@ -81,7 +80,6 @@ static void told_cb(struct control_propose *propose, enum error error,
 static void end_batch(struct remover *remover)
 {
     struct bucket *bucket = remover->bucket;
-    struct command_id id;
 
     remover->state = REMOVER_IDLE;
     remover->skip += remover->n_failed;
@@ -92,13 +90,10 @@ static void end_batch(struct remover *remover)
         return;
     }
     bucket->deletes = (struct setback){0};
-    command_id_make(&id);
-    buffer_init(&remover->propose.bytes, COMMAND_SIZE_MAX);
-    command_bucket_gone(&remover->propose.bytes, &id, bucket->home->self->id, remover->gone,
-                        remover->n_gone);
+    command_bucket_gone(periodic_command(&remover->propose), &remover->propose.id,
+                        bucket->home->self->id, remover->gone, remover->n_gone);
     remover->state = REMOVER_TELLING;
-    periodic_begin(&remover->job);
-    control_propose(bucket->home, &remover->propose, told_cb);
+    periodic_propose(&remover->job, &remover->propose, "record deleted objects", told_cb);
 }
 
 /* --- one name --------------------------------------------------------------------------------- */
@@ -202,15 +197,13 @@ static void asked_cb(struct owner_wait *wait, enum bucket_owner owner)
 void remover_tick(struct remover *remover)
 {
     struct bucket *bucket = remover->bucket;
-    struct consensus_status log;
 
     if (remover->state != REMOVER_IDLE || !setback_is_over(bucket, &bucket->deletes) ||
         self_is_stopping(bucket->home->self) || !bucket_may_write(bucket, NULL)) {
         return;
     }
-    control_status(bucket->home->control, &log);
     remover->n = 0;
-    if (log.role == ROLE_LEADER && log.has_quorum) {
+    if (periodic_leads(&remover->job)) {
         choose(remover);
     }
     if (remover->n == 0) {
@@ -242,7 +235,7 @@ struct remover *remover_open(struct bucket *bucket)
     struct remover *remover = memory_zero(sizeof *remover);
 
     remover->bucket = bucket;
-    periodic_init(&remover->job, &bucket->home->loop, go_on, release);
+    periodic_open(&remover->job, JOB_BUCKET_DELETION, bucket->home, go_on, release);
     return remover;
 }
 

@@ -4,11 +4,9 @@
 #include "base/memory.h"
 #include "node/bucket/private.h"
 #include "node/bucket/survey.h"
-#include "node/core/control/control.h"
 #include "node/core/log_time.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
-#include "raft/consensus.h"
 #include "store/catalog/bucket/objects.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
@@ -35,8 +33,7 @@ struct retrier {
     uint64_t n_known;                    /* Objects to try, at the last look. */
     uint64_t pause_ms;                   /* Between rounds. */
     uint64_t round_ms, wish_ms, rest_ms; /* Nothing of that kind, or at all, begins before then. */
-    struct control_propose propose;
-    bool is_proposing;
+    struct periodic_proposal propose;
 };
 
 void retrier_wish(struct bucket *bucket, const struct digest *digest)
@@ -95,11 +92,9 @@ static uint64_t count_to_try(struct bucket *bucket)
 static bool is_round_due(struct retrier *retrier, uint64_t now_ms)
 {
     uint64_t soon_ms = now_ms + bucket_time_ms(ROUND_MIN_MS);
-    struct consensus_status log;
     uint64_t n;
 
-    control_status(retrier->bucket->home->control, &log);
-    n = log.role == ROLE_LEADER && log.has_quorum ? count_to_try(retrier->bucket) : 0;
+    n = periodic_leads(&retrier->job) ? count_to_try(retrier->bucket) : 0;
     if (n > retrier->n_known) {
         retrier->pause_ms = ROUND_MIN_MS;
         if (retrier->n_known == 0 || retrier->round_ms > soon_ms) {
@@ -110,17 +105,6 @@ static bool is_round_due(struct retrier *retrier, uint64_t now_ms)
     return n > 0 && now_ms >= retrier->round_ms;
 }
 
-static void proposed_cb(struct control_propose *propose, enum error error,
-                        const struct command_result *result)
-{
-    struct retrier *retrier = container_of(propose, struct retrier, propose);
-
-    (void)error; /* The next tick tries again. */
-    (void)result;
-    retrier->is_proposing = false;
-    (void)periodic_end(&retrier->job);
-}
-
 /* Pauses between rewrites are measured in the time of the newest command, which stands still in an
  * idle cluster. So while lost objects wait for new ones, the leader adds a command without names.
  */
@@ -128,13 +112,10 @@ static void move_time(struct retrier *retrier)
 {
     struct worker *home = retrier->bucket->home;
     struct objects_count count = {0};
-    struct consensus_status log;
     struct catalog_txn txn;
-    struct command_id id;
 
-    control_status(home->control, &log);
-    if (log.role != ROLE_LEADER || !log.has_quorum || retrier->is_proposing ||
-        periodic_is_closing(&retrier->job) || self_is_stopping(home->self)) {
+    if (!periodic_leads(&retrier->job) || retrier->propose.is_pending ||
+        periodic_is_closing(&retrier->job)) {
         return;
     }
     catalog_read(home->catalog, &txn);
@@ -144,12 +125,9 @@ static void move_time(struct retrier *retrier)
     }
     catalog_read_end(&txn);
     if (count.missing.blobs > 0 && count.waiting.blobs > 0) {
-        command_id_make(&id);
-        buffer_init(&retrier->propose.bytes, COMMAND_SIZE_MAX);
-        command_bucket_abandon(&retrier->propose.bytes, &id, home->self->id, NULL, 0);
-        retrier->is_proposing = true;
-        periodic_begin(&retrier->job);
-        control_propose(home, &retrier->propose, proposed_cb);
+        command_bucket_abandon(periodic_command(&retrier->propose), &retrier->propose.id,
+                               home->self->id, NULL, 0);
+        periodic_propose(&retrier->job, &retrier->propose, "advance the time of the log", NULL);
     }
 }
 
@@ -193,7 +171,7 @@ struct retrier *retrier_open(struct bucket *bucket)
     struct retrier *retrier = memory_zero(sizeof *retrier);
 
     retrier->bucket = bucket;
-    periodic_init(&retrier->job, &bucket->home->loop, go_on, release);
+    periodic_open(&retrier->job, JOB_BUCKET_RETRIES, bucket->home, go_on, release);
     return retrier;
 }
 

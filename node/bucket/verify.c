@@ -22,6 +22,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#define VERIFY_STEP "verify the bucket"
+
 /* A take-over:
  *
  *   disown --> write owner.json --> wait --> survey --> bucket.put
@@ -49,7 +51,7 @@ struct verifier {
     bool is_running;
     struct survey *survey; /* NULL: none is under way. */
     struct survey_result result;
-    struct control_propose propose;
+    struct periodic_proposal propose;
     struct reason why_pruned; /* Why the survey of a prune ended early; "": it did not. */
     /* See recheck(). */
     struct survey *recheck;
@@ -138,6 +140,10 @@ static void finish(struct verifier *verifier, const char *why)
     if (why != NULL) {
         LOG_WARN("the verification of the bucket did not finish: %s", why);
     }
+    /* A user who ordered it sees a failure, and may have named another bucket. */
+    if (verifier->actor == NULL || (why == NULL && !verifier->options.is_of_copy)) {
+        periodic_record(&verifier->job, VERIFY_STEP, why);
+    }
     uv_mutex_lock(&verifier->lock);
     snprintf(verifier->report.why.text, sizeof verifier->report.why.text, "%s",
              why != NULL ? why : "");
@@ -151,12 +157,11 @@ static void finish(struct verifier *verifier, const char *why)
     publish(verifier, VERIFY_OVER);
 }
 
-static void owned_cb(struct control_propose *request, enum error error,
+static void owned_cb(struct periodic_proposal *request, enum error error,
                      const struct command_result *result)
 {
     struct verifier *verifier = container_of(request, struct verifier, propose);
 
-    (void)periodic_end(&verifier->job);
     finish(verifier, error != OK           ? error_text(error)
                      : result->error != OK ? result->why.text
                                            : NULL);
@@ -166,7 +171,6 @@ static void own(struct verifier *verifier)
 {
     struct bucket *bucket = verifier->bucket;
     const struct bucket_record *current = bucket_current(bucket);
-    struct command_id id;
 
     if (current == NULL || !bucket_is_same_place(current, &verifier->place.record)) {
         finish(verifier, "the cluster no longer uses this bucket");
@@ -176,12 +180,9 @@ static void own(struct verifier *verifier)
         finish(verifier, bucket->watch.why.text);
         return;
     }
-    command_id_make(&id);
-    buffer_init(&verifier->propose.bytes, COMMAND_SIZE_MAX);
-    command_bucket_put(&verifier->propose.bytes, &id, bytes_of_string(verifier->actor), current,
-                       true);
-    periodic_begin(&verifier->job);
-    control_propose(bucket->home, &verifier->propose, owned_cb);
+    command_bucket_put(periodic_command(&verifier->propose), &verifier->propose.id,
+                       bytes_of_string(verifier->actor), current, true);
+    periodic_propose(&verifier->job, &verifier->propose, "record the take-over", owned_cb);
 }
 
 static void seized_cb(void *data, const struct trial_outcome *outcome)
@@ -209,12 +210,12 @@ static void seize(struct verifier *verifier)
 static void survey_now(struct periodic *job);
 
 /* The first command of a take-over or a prune. */
-static void began_cb(struct control_propose *request, enum error error,
+static void began_cb(struct periodic_proposal *request, enum error error,
                      const struct command_result *result)
 {
     struct verifier *verifier = container_of(request, struct verifier, propose);
 
-    if (!periodic_end(&verifier->job)) {
+    if (periodic_is_closing(&verifier->job)) {
         finish(verifier, "the node is stopping");
     } else if (error != OK || result->error != OK) {
         finish(verifier, error != OK ? error_text(error) : result->why.text);
@@ -227,22 +228,17 @@ static void began_cb(struct control_propose *request, enum error error,
 
 static void disown(struct verifier *verifier)
 {
-    struct command_id id;
-
-    command_id_make(&id);
-    buffer_init(&verifier->propose.bytes, COMMAND_SIZE_MAX);
-    command_bucket_disown(&verifier->propose.bytes, &id, bytes_of_string(verifier->actor));
-    periodic_begin(&verifier->job);
-    control_propose(verifier->bucket->home, &verifier->propose, began_cb);
+    command_bucket_disown(periodic_command(&verifier->propose), &verifier->propose.id,
+                          bytes_of_string(verifier->actor));
+    periodic_propose(&verifier->job, &verifier->propose, "begin the take-over", began_cb);
 }
 
-static void pruned_cb(struct control_propose *request, enum error error,
+static void pruned_cb(struct periodic_proposal *request, enum error error,
                       const struct command_result *result)
 {
     struct verifier *verifier = container_of(request, struct verifier, propose);
     struct reason *why = &verifier->why_pruned;
 
-    (void)periodic_end(&verifier->job);
     if (why->text[0] == '\0' && (error != OK || result->error != OK)) {
         fail(why, ERROR_UNAVAILABLE, "cannot record what was deleted: %s",
              error != OK ? error_text(error) : result->why.text);
@@ -253,15 +249,11 @@ static void pruned_cb(struct control_propose *request, enum error error,
 /* deleted NULL: the prune begins. */
 static void record_prune(struct verifier *verifier, const struct blobs_count *deleted)
 {
-    struct command_id id;
-
-    command_id_make(&id);
-    buffer_init(&verifier->propose.bytes, COMMAND_SIZE_MAX);
-    command_bucket_prune(&verifier->propose.bytes, &id, bytes_of_string(verifier->actor),
-                         verifier->options.prunes_other_clusters, deleted);
-    periodic_begin(&verifier->job);
-    control_propose(verifier->bucket->home, &verifier->propose,
-                    deleted != NULL ? pruned_cb : began_cb);
+    command_bucket_prune(periodic_command(&verifier->propose), &verifier->propose.id,
+                         bytes_of_string(verifier->actor), verifier->options.prunes_other_clusters,
+                         deleted);
+    periodic_propose(&verifier->job, &verifier->propose, "record the pruning",
+                     deleted != NULL ? pruned_cb : began_cb);
 }
 
 static void surveyed_cb(void *data, const struct reason *why)
@@ -324,14 +316,6 @@ static void wake_run(struct task *task)
 
 /* --- without being asked ---------------------------------------------------------------------- */
 
-static bool leads(const struct bucket *bucket)
-{
-    struct consensus_status status;
-
-    control_status(bucket->home->control, &status);
-    return status.role == ROLE_LEADER;
-}
-
 /* By the calendar, so that restarts and elections do not put it off. */
 static void verify_weekly(struct verifier *verifier, const struct bucket_record *record)
 {
@@ -342,7 +326,7 @@ static void verify_weekly(struct verifier *verifier, const struct bucket_record 
     if (!status.has_quorum) { /* The next leader begins it. */
         return;
     }
-    if (week != verifier->week && status.role == ROLE_LEADER) {
+    if (week != verifier->week && periodic_leads(&verifier->job)) {
         (void)!bucket_verify_start(verifier->bucket, &(struct verify_order){.place = record}, NULL,
                                    NULL);
     }
@@ -356,10 +340,8 @@ static void rechecked_cb(void *data, const struct reason *why)
     verifier->recheck = NULL;
     verifier->recheck_ms = uv_now(&verifier->bucket->home->loop) +
                            bucket_time_ms(why != NULL ? RETRY_MS : DAY_MS);
-    if (periodic_end(&verifier->job) && why != NULL) {
-        LOG_WARN("the verification of the bucket did not finish, and will be retried: %s",
-                 why->text);
-    }
+    (void)periodic_end(&verifier->job);
+    periodic_record(&verifier->job, VERIFY_STEP, why != NULL ? why->text : NULL);
 }
 
 /* The bucket's owner deletes objects that a restored or recovered cluster still counts on. So that
@@ -371,7 +353,7 @@ static void recheck(struct verifier *verifier, const struct bucket_record *recor
 
     if (verifier->recheck == NULL && uv_now(&home->loop) >= verifier->recheck_ms &&
         !bytes_equal_string(record->owner, home->self->cluster) && !verifier->is_running &&
-        leads(verifier->bucket)) {
+        periodic_leads(&verifier->job)) {
         periodic_begin(&verifier->job);
         verifier->recheck = survey_start(home, record, &(struct survey_options){0},
                                          &verifier->rechecked, rechecked_cb, verifier);
@@ -405,7 +387,7 @@ static void claim_if_new(struct verifier *verifier, const struct bucket_record *
         verifier->settled = bucket->moves;
         return;
     }
-    if (record->is_read_only || !leads(bucket)) {
+    if (record->is_read_only || !periodic_leads(&verifier->job)) {
         return;
     }
     verifier->settled = bucket->moves;
@@ -442,9 +424,10 @@ struct verifier *verifier_open(struct bucket *bucket)
     verifier->bucket = bucket;
     verifier->week = clock_wall_ms() / WEEK_MS;
     verifier->report.step = VERIFY_OVER;
+    verifier->propose.may_be_refused = true; /* The user who asked sees the refusal. */
     verifier->wake.run = wake_run;
     CHECK(uv_mutex_init(&verifier->lock) == 0);
-    periodic_init(&verifier->job, &bucket->home->loop, survey_now, NULL);
+    periodic_open(&verifier->job, JOB_BUCKET_VERIFICATION, bucket->home, survey_now, NULL);
     return verifier;
 }
 

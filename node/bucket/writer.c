@@ -61,8 +61,7 @@ struct writer {
     struct item items[ITEMS_MAX];
     unsigned n_puts;
     struct transfer_limit limit;
-    struct control_propose propose;
-    bool is_proposing;
+    struct periodic_proposal propose;
     uint64_t retry_ms;    /* No proposal before this time. */
     uint64_t writable_ms; /* When the bucket could last be written. */
     /* Finding content. */
@@ -127,14 +126,13 @@ static bool has_rival(const struct writer *writer, const struct digest *digest)
 
 /* --- proposals -------------------------------------------------------------------------------- */
 
-static void proposed_cb(struct control_propose *propose, enum error error,
+static void proposed_cb(struct periodic_proposal *propose, enum error error,
                         const struct command_result *result)
 {
     struct writer *writer = container_of(propose, struct writer, propose);
     bool is_applied = error == OK && result->error == OK;
 
-    writer->is_proposing = false;
-    if (!periodic_end(&writer->job)) {
+    if (periodic_is_closing(&writer->job)) {
         return;
     }
     for (struct item *item = writer->items; item < writer->items + ITEMS_MAX; item++) {
@@ -151,17 +149,12 @@ static void propose(struct writer *writer,
                                    const struct object_name *names, size_t n),
                     const struct object_name *names, size_t n)
 {
-    struct command_id id;
-
-    if (n == 0 || writer->is_proposing) {
+    if (n == 0 || writer->propose.is_pending) {
         return;
     }
-    command_id_make(&id);
-    buffer_init(&writer->propose.bytes, COMMAND_SIZE_MAX);
-    encode(&writer->propose.bytes, &id, writer->home->self->id, names, n);
-    writer->is_proposing = true;
-    periodic_begin(&writer->job);
-    control_propose(writer->home, &writer->propose, proposed_cb);
+    encode(periodic_command(&writer->propose), &writer->propose.id, writer->home->self->id, names,
+           n);
+    periodic_propose(&writer->job, &writer->propose, "record objects of the bucket", proposed_cb);
 }
 
 static void tell_stored(struct writer *writer)
@@ -183,15 +176,15 @@ static size_t survey(struct writer *writer, struct catalog_txn *txn,
                      const struct consensus_status *log, struct object_name out[OBJECTS_BATCH_MAX])
 {
     uint64_t now_ms = log_time_now(writer->home->log_time);
+    bool is_leader = periodic_leads(&writer->job);
     struct object_record object;
     size_t n = 0;
 
     writer->n_rivals = 0;
     OBJECT_BEGUN_FOR_EACH(object, txn)
     {
-        bool is_left = log->role == ROLE_LEADER &&
-                       (object.since_ms + OBJECT_BEGUN_MAX_MS < now_ms ||
-                        !catalog_holder_is_live(txn, object.writer));
+        bool is_left = is_leader && (object.since_ms + OBJECT_BEGUN_MAX_MS < now_ms ||
+                                     !catalog_holder_is_live(txn, object.writer));
 
         if (object.writer == log->id) {
             const struct item *item = find_item(writer, &object.name.digest);
@@ -388,8 +381,9 @@ static void work(struct writer *writer, bool may_write)
     if (uv_now(&writer->home->loop) >= writer->retry_ms && log.has_quorum) {
         tell_stored(writer);
         propose(writer, command_bucket_abandon, left, n_left);
-        if (!writer->is_proposing && may_start && writer->is_due && writer->n_puts < PUTS_AT_ONCE &&
-            count_items(writer, ITEM_QUEUED) == 0 && count_items(writer, ITEM_FREE) > 0) {
+        if (!writer->propose.is_pending && may_start && writer->is_due &&
+            writer->n_puts < PUTS_AT_ONCE && count_items(writer, ITEM_QUEUED) == 0 &&
+            count_items(writer, ITEM_FREE) > 0) {
             begin_more(writer, &txn, &log);
         }
     }
@@ -414,7 +408,7 @@ static void step(struct periodic *job)
             put_continue(item->put);
         }
     }
-    if (bucket->exists && !writer->is_proposing && !self_is_stopping(writer->home->self)) {
+    if (bucket->exists && !writer->propose.is_pending && !self_is_stopping(writer->home->self)) {
         work(writer, may_write);
     }
     if (count_items(writer, ITEM_FREE) < ITEMS_MAX) {
@@ -449,7 +443,7 @@ struct writer *writer_open(struct bucket *bucket)
     writer->bucket = bucket;
     writer->home = bucket->home;
     writer->helped_ms = uv_now(&writer->home->loop);
-    periodic_init(&writer->job, &writer->home->loop, step, release);
+    periodic_open(&writer->job, JOB_BUCKET_WRITES, writer->home, step, release);
     return writer;
 }
 

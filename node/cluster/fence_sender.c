@@ -27,7 +27,7 @@
 struct fence_sender {
     struct worker *worker;
     struct periodic job;
-    struct control_propose propose;
+    struct periodic_proposal propose;
     uint64_t done[MEMBERS_MAX];
     size_t n_done;
     size_t next_target; /* Where the next round begins. */
@@ -39,32 +39,28 @@ struct fence_sender {
 
 static void propose_next(struct fence_sender *sender);
 
-static void proposed_cb(struct control_propose *propose, enum error error,
+static void proposed_cb(struct periodic_proposal *propose, enum error error,
                         const struct command_result *result)
 {
     struct fence_sender *sender = container_of(propose, struct fence_sender, propose);
 
     (void)result;
-    if (periodic_end(&sender->job) && error == OK) {
+    if (!periodic_is_closing(&sender->job) && error == OK) {
         propose_next(sender);
     }
 }
 
 static void propose_next(struct fence_sender *sender)
 {
-    struct command_id id;
     char actor[80];
 
     if (sender->n_done == 0 || self_is_stopping(sender->worker->self)) {
         return;
     }
-    command_id_make(&id);
     snprintf(actor, sizeof actor, "node/%016" PRIx64, sender->worker->self->id);
-    buffer_init(&sender->propose.bytes, COMMAND_SIZE_MAX);
-    command_fence_end(&sender->propose.bytes, &id, bytes_of_string(actor),
-                      sender->done[--sender->n_done], false);
-    periodic_begin(&sender->job);
-    control_propose(sender->worker, &sender->propose, proposed_cb);
+    command_fence_end(periodic_command(&sender->propose), &sender->propose.id,
+                      bytes_of_string(actor), sender->done[--sender->n_done], false);
+    periodic_propose(&sender->job, &sender->propose, "record that a node has left", proposed_cb);
 }
 
 static void send_work(uv_work_t *work)
@@ -191,8 +187,9 @@ struct fence_sender *fence_sender_open(struct worker *first)
     struct fence_sender *sender = memory_zero(sizeof *sender);
 
     sender->worker = first;
+    sender->propose.may_be_refused = true; /* Another node may have been first. */
     buffer_init(&sender->notice, FENCE_NOTICE_MAX);
-    periodic_init(&sender->job, &first->loop, tick, release);
+    periodic_open(&sender->job, JOB_FENCING, first, tick, release);
     periodic_every(&sender->job, ROUND_MS);
     return sender;
 }

@@ -3,14 +3,11 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
-#include "base/log.h"
 #include "node/content/content.h"
-#include "node/core/control/control.h"
 #include "node/core/peers/peers.h"
 #include "node/core/periodic.h"
 #include "node/core/worker.h"
 #include "promotion/record/bad_copies.h"
-#include "raft/consensus.h"
 #include "store/blobs/blob_store.h"
 #include "store/blobs/findings.h"
 #include "store/catalog/command.h"
@@ -23,19 +20,14 @@ void damage_report_init(struct damage_report *report, struct worker *worker, str
 }
 
 /* Without a quorum the report is repeated later; a refused report is dropped. */
-static void proposed_cb(struct control_propose *request, enum error error,
+static void proposed_cb(struct periodic_proposal *request, enum error error,
                         const struct command_result *result)
 {
     struct damage_report *report = container_of(request, struct damage_report, propose);
 
-    report->is_proposing = false;
-    periodic_end(report->job);
-    if (error != OK) {
-        return;
-    }
-    report->n = 0;
-    if (result->error != OK) {
-        LOG_WARN("bad copies could not be recorded in the audit trail: %s", result->why.text);
+    (void)result;
+    if (error == OK) {
+        report->n = 0;
     }
 }
 
@@ -43,21 +35,19 @@ static void propose(struct damage_report *report)
 {
     struct bad_copy copies[BLOB_FINDINGS_MAX];
 
-    PRE(report->n > 0 && !report->is_proposing);
+    PRE(report->n > 0 && !report->propose.is_pending);
     for (size_t i = 0; i < report->n; i++) {
         copies[i] = (struct bad_copy){report->findings[i].digest, report->findings[i].is_missing};
     }
-    buffer_init(&report->propose.bytes, COMMAND_SIZE_MAX);
-    command_copies_bad(&report->propose.bytes, &report->id, peers_self(report->worker->peers),
-                       copies, report->n);
-    report->is_proposing = true;
-    periodic_begin(report->job);
-    control_propose(report->worker, &report->propose, proposed_cb);
+    command_copies_bad(periodic_command(&report->propose), &report->id,
+                       peers_self(report->worker->peers), copies, report->n);
+    periodic_propose(report->job, &report->propose, "record bad copies in the audit trail",
+                     proposed_cb);
 }
 
 void damage_report_tick(struct damage_report *report)
 {
-    if (report->is_proposing) {
+    if (report->propose.is_pending) {
         return;
     }
     if (report->n == 0) {

@@ -1,7 +1,6 @@
 #ifndef NODE_CONTENT_DAMAGE_REPORT_H
 #define NODE_CONTENT_DAMAGE_REPORT_H
 
-#include "node/core/control/control.h"
 #include "node/core/periodic.h"
 #include "store/blobs/blob_store.h"
 #include "store/catalog/command.h"
@@ -17,8 +16,7 @@ struct damage_report {
     /* Private. */
     struct worker *worker;
     struct periodic *job; /* The owner's: a proposal counts as its work. */
-    bool is_proposing;
-    struct control_propose propose;
+    struct periodic_proposal propose;
     struct command_id id;
     struct blob_finding findings[BLOB_FINDINGS_MAX]; /* Being proposed. */
     size_t n;

@@ -26,7 +26,6 @@
 #include "node/core/periodic.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
-#include "raft/consensus.h"
 #include "store/blobs/place.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
@@ -70,7 +69,7 @@ struct filer {
     struct round *round; /* NULL: none is in progress. */
     struct control_read read;
     struct pool_work work;
-    struct control_propose propose;
+    struct periodic_proposal propose;
     size_t n_proposed;
     struct failing_shards failing; /* The pool has it with the round. */
     bool is_failing;               /* That was logged. */
@@ -181,12 +180,12 @@ static void round_end(struct filer *filer)
 
 static void report(struct filer *filer);
 
-static void reported_cb(struct control_propose *propose, enum error error,
+static void reported_cb(struct periodic_proposal *propose, enum error error,
                         const struct command_result *result)
 {
     struct filer *filer = container_of(propose, struct filer, propose);
 
-    if (!periodic_end(&filer->job)) {
+    if (periodic_is_closing(&filer->job)) {
         return;
     }
     if (error != OK) {
@@ -204,7 +203,6 @@ static void report(struct filer *filer)
 {
     struct round *round = filer->round;
     size_t left = round->n_held - round->n_reported;
-    struct command_id id;
 
     /* While leadership moves, a proposal would delay the stop. */
     if (left == 0 || self_is_draining(filer->worker->self)) {
@@ -212,12 +210,11 @@ static void report(struct filer *filer)
         return;
     }
     filer->n_proposed = left < REPORT_MAX ? left : REPORT_MAX;
-    command_id_make(&id);
-    buffer_init(&filer->propose.bytes, COMMAND_SIZE_MAX);
-    command_blob_holders(&filer->propose.bytes, &id, filer->worker->self->id,
-                         round->held + round->n_reported, filer->n_proposed, true, round->as_of_ms);
-    periodic_begin(&filer->job);
-    control_propose(filer->worker, &filer->propose, reported_cb);
+    command_blob_holders(periodic_command(&filer->propose), &filer->propose.id,
+                         filer->worker->self->id, round->held + round->n_reported,
+                         filer->n_proposed, true, round->as_of_ms);
+    periodic_propose(&filer->job, &filer->propose, "record the files of small content",
+                     reported_cb);
 }
 
 /* A lack of space has its own reports. */
@@ -312,7 +309,7 @@ struct filer *filer_open(struct worker *worker)
 
     PRE(worker->number == 0);
     filer->worker = worker;
-    periodic_init(&filer->job, &worker->loop, tick, release);
+    periodic_open(&filer->job, JOB_SMALL_CONTENT, worker, tick, release);
     periodic_after(&filer->job, TICK_MS);
     return filer;
 }

@@ -33,11 +33,9 @@
 #include "node/content/transfer_rate.h"
 #include "node/content/uploads.h"
 #include "node/content/wanted_copies.h"
-#include "node/core/control/control.h"
 #include "node/core/peers/peers.h"
 #include "node/core/periodic.h"
 #include "node/core/worker.h"
-#include "raft/consensus.h"
 #include "store/blobs/blob_store.h"
 #include "store/blobs/read.h"
 #include "store/catalog/catalog_read.h"
@@ -102,8 +100,7 @@ struct repair {
     struct member_share share;
     struct fetch_slot slots[REPAIR_FETCHES_MAX];
     unsigned n_busy;
-    struct control_propose propose;
-    bool is_proposing;
+    struct periodic_proposal propose;
     atomic_bool is_quiet;
     struct holder_updates notes;
     struct damage_report damage;
@@ -182,17 +179,13 @@ void repair_status(struct repair *repair, struct repair_status *out)
 static void repair_tell(struct repair *repair);
 static void walk_if_due(struct repair *repair, uint64_t now);
 
-static void repair_propose_cb(struct control_propose *propose, enum error error,
+static void repair_propose_cb(struct periodic_proposal *propose, enum error error,
                               const struct command_result *result)
 {
     struct repair *repair = container_of(propose, struct repair, propose);
 
-    repair->is_proposing = false;
-    periodic_end(&repair->job);
     holder_updates_done(&repair->notes, error == OK);
     if (error != OK || result->error != OK) {
-        LOG_WARN("the locations of blobs could not be recorded in the Raft log: %s",
-                 error != OK ? error_text(error) : result->why.text);
         return; /* The next tick tries again. */
     }
     repair->told_index = result->index;
@@ -218,14 +211,13 @@ static size_t still_missing(struct repair *repair, struct digest *digests, size_
 static void repair_tell(struct repair *repair)
 {
     struct digest digests[REPAIR_BATCH_MAX];
-    struct command_id id;
     bool is_present = true;
     uint64_t node = 0, as_of_ms = 0;
     size_t n;
 
     /* While leadership moves, a proposal would delay the stop. Later walks find unreported facts
      * again. */
-    if (repair->is_proposing || periodic_is_closing(&repair->job) ||
+    if (repair->propose.is_pending || periodic_is_closing(&repair->job) ||
         atomic_load(&repair->is_quiet)) {
         return;
     }
@@ -238,12 +230,10 @@ static void repair_tell(struct repair *repair)
         holder_updates_done(&repair->notes, true);
         return; /* The next tick takes the other notes. */
     }
-    command_id_make(&id);
-    buffer_init(&repair->propose.bytes, COMMAND_SIZE_MAX);
-    command_blob_holders(&repair->propose.bytes, &id, node, digests, n, is_present, as_of_ms);
-    repair->is_proposing = true;
-    periodic_begin(&repair->job);
-    control_propose(repair->worker, &repair->propose, repair_propose_cb);
+    command_blob_holders(periodic_command(&repair->propose), &repair->propose.id, node, digests, n,
+                         is_present, as_of_ms);
+    periodic_propose(&repair->job, &repair->propose, "record the locations of blobs",
+                     repair_propose_cb);
 }
 
 /* --- progress and rates ----------------------------------------------------------------------- */
@@ -432,7 +422,7 @@ static void repair_walk(struct repair *repair, uint64_t now)
 static bool may_walk(struct repair *repair, uint64_t now)
 {
     return list_is_empty(&repair->queue) && (repair->n_busy == 0 || repair->is_standby) &&
-           !repair->is_proposing &&
+           !repair->propose.is_pending &&
            (now >= repair->next_walk_ms || repair->cursor.size > 0 ||
             repair->move_cursor.size > 0) &&
            holder_updates_count(&repair->notes) == 0 &&
@@ -760,7 +750,7 @@ struct repair *repair_open(const struct repair_options *options)
         repair->slots[i].repair = repair;
     }
     CHECK(uv_mutex_init(&repair->lock) == 0);
-    periodic_init(&repair->job, &options->worker->loop, tick, release);
+    periodic_open(&repair->job, JOB_REPAIR, options->worker, tick, release);
     periodic_every(&repair->job, REPAIR_TICK_MS);
     return repair;
 }

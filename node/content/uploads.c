@@ -101,6 +101,7 @@ struct uploads *uploads_open(const struct uploads_options *options)
     list_init(&uploads->accounts);
     CHECK(uv_mutex_init(&uploads->lock) == 0);
     periodic_init(&uploads->sweep, options->loop, sweep_tick, release);
+    periodic_identify(&uploads->sweep, JOB_UPLOADS, NULL);
     periodic_every(&uploads->sweep, uploads->idle_ms < SWEEP_MS ? uploads->idle_ms : SWEEP_MS);
     uv_unref((uv_handle_t *)&uploads->sweep.timer);
     uploads_return(uploads);

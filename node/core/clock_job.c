@@ -19,17 +19,8 @@
 struct clock_job {
     struct worker *worker;
     struct periodic job;
-    struct control_propose propose;
+    struct periodic_proposal propose;
 };
-
-/* After a failure the entry is still needed, so the next tick tries again. */
-static void proposed_cb(struct control_propose *request, enum error error,
-                        const struct command_result *result)
-{
-    (void)error;
-    (void)result;
-    (void)periodic_end(request->data);
-}
 
 static void tick(struct periodic *job)
 {
@@ -37,21 +28,17 @@ static void tick(struct periodic *job)
     struct worker *worker = clock->worker;
     struct consensus_status status;
     struct catalog_txn txn;
-    struct command_id id;
     bool is_due;
 
     control_status(worker->control, &status);
     catalog_read(worker->catalog, &txn);
     log_time_tell(worker->log_time, catalog_last_stamp(&txn), status.clock_offset_ms);
-    is_due = status.role == ROLE_LEADER && catalog_level(&txn) >= LEVEL_RELEASES &&
+    is_due = periodic_leads(job) && catalog_level(&txn) >= LEVEL_RELEASES &&
              stamps_need_check(&txn, agreed_time_ms(worker));
     catalog_read_end(&txn);
     if (is_due && !periodic_is_busy(job)) {
-        periodic_begin(job);
-        command_id_make(&id);
-        buffer_init(&clock->propose.bytes, COMMAND_SIZE_MAX);
-        command_clock_check(&clock->propose.bytes, &id);
-        control_propose(worker, &clock->propose, proposed_cb);
+        command_clock_check(periodic_command(&clock->propose), &clock->propose.id);
+        periodic_propose(job, &clock->propose, "record the corrected time", NULL);
     }
 }
 
@@ -65,8 +52,7 @@ struct clock_job *clock_job_open(struct worker *worker)
     struct clock_job *clock = memory_zero(sizeof *clock);
 
     clock->worker = worker;
-    clock->propose.data = &clock->job;
-    periodic_init(&clock->job, &worker->loop, tick, release);
+    periodic_open(&clock->job, JOB_CLOCK, worker, tick, release);
     periodic_every(&clock->job, TICK_MS);
     return clock;
 }

@@ -79,9 +79,8 @@ struct event_sender {
     bool is_confirming;
     uint64_t asked_term;       /* In which it was asked for. */
     uint64_t trusted_until_ms; /* On the steady clock, like all times here. */
-    struct control_propose progress;
+    struct periodic_proposal progress;
     struct webhook_progress unstored[WEBHOOKS_MAX]; /* During a turn. */
-    bool is_storing;
     uint64_t store_due_ms;
     uint64_t turn_ms; /* The time of the last turn. */
     void (*closed_cb)(void *data);
@@ -258,37 +257,28 @@ void event_sender_counts(struct event_sender *sender, struct bytes webhook,
 /* --- progress --------------------------------------------------------------------------------- */
 
 /* The next turn finds again what could not be stored. */
-static void stored_cb(struct control_propose *request, enum error error,
+static void stored_cb(struct periodic_proposal *request, enum error error,
                       const struct command_result *result)
 {
-    struct event_sender *sender = container_of(request, struct event_sender, progress);
-
     (void)error;
     (void)result;
-    sender->is_storing = false;
-    if (periodic_end(&sender->job)) {
-        periodic_soon(&sender->job, 0);
-    }
+    periodic_soon(&container_of(request, struct event_sender, progress)->job, 0);
 }
 
 static void store_progress(struct event_sender *sender, size_t n, uint64_t now_ms)
 {
-    struct command_id id;
-
-    if (n == 0 || sender->is_storing) {
+    if (n == 0 || sender->progress.is_pending) {
         return;
     }
     if (now_ms < sender->store_due_ms) {
         periodic_soon(&sender->job, sender->store_due_ms - now_ms);
         return;
     }
-    sender->is_storing = true;
     sender->store_due_ms = now_ms + PROGRESS_MS;
-    command_id_make(&id);
-    buffer_init(&sender->progress.bytes, COMMAND_SIZE_MAX);
-    command_webhook_progress(&sender->progress.bytes, &id, sender->unstored, n);
-    periodic_begin(&sender->job);
-    control_propose(sender->worker, &sender->progress, stored_cb);
+    command_webhook_progress(periodic_command(&sender->progress), &sender->progress.id,
+                             sender->unstored, n);
+    periodic_propose(&sender->job, &sender->progress, "record which events were delivered",
+                     stored_cb);
 }
 
 /* --- leading ---------------------------------------------------------------------------------- */
@@ -379,7 +369,7 @@ static void turn(struct periodic *job)
     catalog_read(sender->worker->catalog, &txn);
     match_receivers(sender, &txn);
     has_webhooks = !list_is_empty(&sender->receivers);
-    set_term(sender, has_webhooks && status.role == ROLE_LEADER ? status.progress.term : 0);
+    set_term(sender, has_webhooks && periodic_leads(job) ? status.progress.term : 0);
     if (sender->term == 0) {
         if (has_webhooks) {
             periodic_soon(job, ROLE_POLL_MS);
@@ -434,7 +424,7 @@ struct event_sender *event_sender_open(struct worker *worker)
         .tables = settings, .n_tables = 1, .cb = catalog_changed, .data = sender};
     sender->work.tables = work;
     sender->work.n_tables = sizeof work / sizeof work[0];
-    periodic_init(&sender->job, &worker->loop, turn, NULL);
+    periodic_open(&sender->job, JOB_EVENTS, worker, turn, NULL);
     periodic_after(&sender->job, 0);
     catalog_listen(worker->catalog, &sender->settings);
     return sender;

@@ -12,7 +12,6 @@
 #include "base/memory.h"
 #include "node/content/pull_check.h"
 #include "node/content/upkeep/reporter.h"
-#include "node/core/control/control.h"
 #include "node/core/log_time.h"
 #include "node/core/periodic.h"
 #include "node/core/worker.h"
@@ -30,7 +29,6 @@
 #include "promotion/lifecycle/commands.h"
 #include "promotion/lifecycle/watch.h"
 #include "promotion/record/promotion.h"
-#include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/changes.h"
 #include "store/catalog/command.h"
@@ -94,7 +92,7 @@ struct attempt {
     bool is_of_bucket;
     uint64_t began_ms;        /* Monotonic. */
     struct pull_check *check; /* NULL: it has ended. */
-    struct control_propose propose;
+    struct periodic_proposal propose;
 };
 
 struct promoter {
@@ -114,7 +112,7 @@ struct promoter {
     atomic_bool has_changed;
     bool is_told; /* The message has arrived. */
     struct periodic job;
-    struct control_propose propose;
+    struct periodic_proposal propose;
     char due[TURN_MAX][PROMOTION_ID_SIZE + 1];
     size_t n, next;
     struct list attempts;
@@ -128,62 +126,41 @@ struct promoter {
     size_t n_taken;            /* Changes taken in this turn. */
     uint64_t turn_ms, next_ms; /* The last turn, by steady clock; the next, by wall clock. */
     bool is_busy;              /* A proposal is in flight, and no turn may start. */
+    unsigned n_closed;
     void (*closed_cb)(void *data);
     void *closed_data;
 };
 
-static void migration_closed_cb(void *data)
+/* Closes the parts one after the other. Each calls this function again when it has closed. */
+static void close_next(void *data)
 {
     struct promoter *promoter = data;
 
-    promotion_watch_close(promoter->watch);
-    automatic_watch_close(promoter->automatic);
-    if (promoter->closed_cb != NULL) {
+    switch (promoter->n_closed++) {
+    case 0:
+        webhooks_close(promoter->webhooks, close_next, promoter);
+        break;
+    case 1:
+        attachments_close(promoter->attachments, close_next, promoter);
+        break;
+    case 2:
+        receipter_close(promoter->receipter, close_next, promoter);
+        break;
+    case 3:
+        exception_notices_close(promoter->notices, close_next, promoter);
+        break;
+    case 4:
+        remote_watch_close(promoter->remotes, close_next, promoter);
+        break;
+    case 5:
+        scan_migration_close(promoter->migration, close_next, promoter);
+        break;
+    default:
+        promotion_watch_close(promoter->watch);
+        automatic_watch_close(promoter->automatic);
         promoter->closed_cb(promoter->closed_data);
+        free(promoter);
     }
-    free(promoter);
-}
-
-static void remotes_closed_cb(void *data)
-{
-    struct promoter *promoter = data;
-
-    scan_migration_close(promoter->migration, migration_closed_cb, promoter);
-}
-
-static void notices_closed_cb(void *data)
-{
-    struct promoter *promoter = data;
-
-    remote_watch_close(promoter->remotes, remotes_closed_cb, promoter);
-}
-
-static void receipter_closed_cb(void *data)
-{
-    struct promoter *promoter = data;
-
-    exception_notices_close(promoter->notices, notices_closed_cb, promoter);
-}
-
-static void attachments_closed_cb(void *data)
-{
-    struct promoter *promoter = data;
-
-    receipter_close(promoter->receipter, receipter_closed_cb, promoter);
-}
-
-static void webhooks_closed_cb(void *data)
-{
-    struct promoter *promoter = data;
-
-    attachments_close(promoter->attachments, attachments_closed_cb, promoter);
-}
-
-static void job_closed_cb(void *data)
-{
-    struct promoter *promoter = data;
-
-    webhooks_close(promoter->webhooks, webhooks_closed_cb, promoter);
 }
 
 static void propose_next(struct promoter *promoter);
@@ -198,21 +175,21 @@ static void log_decision(enum error error, const struct command_result *result)
     }
 }
 
-static void proposed_cb(struct control_propose *request, enum error error,
+static void proposed_cb(struct periodic_proposal *request, enum error error,
                         const struct command_result *result)
 {
-    struct promoter *promoter = request->data;
+    struct promoter *promoter = container_of(request, struct promoter, propose);
 
     log_decision(error, result);
-    if (periodic_end(&promoter->job)) {
+    if (!periodic_is_closing(&promoter->job)) {
         propose_next(promoter);
     }
 }
 
-static void taken_cb(struct control_propose *request, enum error error,
+static void taken_cb(struct periodic_proposal *request, enum error error,
                      const struct command_result *result)
 {
-    struct promoter *promoter = request->data;
+    struct promoter *promoter = container_of(request, struct promoter, propose);
     struct promotion_result taken;
 
     if (error != OK || result->error != OK) {
@@ -221,7 +198,7 @@ static void taken_cb(struct control_propose *request, enum error error,
     } else if (promotion_result_read(result->body, &taken) == OK && taken.id.size > 0) {
         LOG_INFO("promotion %.*s: requested automatically", BYTES_ARG(taken.id));
     }
-    if (periodic_end(&promoter->job)) {
+    if (!periodic_is_closing(&promoter->job)) {
         propose_next(promoter);
     }
 }
@@ -229,20 +206,17 @@ static void taken_cb(struct control_propose *request, enum error error,
 /* Returns false if there is no new change, or this turn has taken enough. */
 static bool take_next(struct promoter *promoter)
 {
-    struct buffer *command = &promoter->propose.bytes;
-
     if (promoter->n_taken >= TURN_MAX) {
         return false;
     }
-    buffer_init(command, COMMAND_SIZE_MAX);
-    if (!automatic_watch_next(promoter->automatic, agreed_stamp_ms(promoter->worker), command)) {
-        buffer_release(command);
+    if (!automatic_watch_next(promoter->automatic, agreed_stamp_ms(promoter->worker),
+                              periodic_command(&promoter->propose))) {
         return false;
     }
     promoter->n_taken++;
     FAILPOINT("promoter.before_take");
-    periodic_begin(&promoter->job);
-    control_propose(promoter->worker, &promoter->propose, taken_cb);
+    periodic_propose(&promoter->job, &promoter->propose, "request an automatic promotion",
+                     taken_cb);
     return true;
 }
 
@@ -260,29 +234,18 @@ static void attempt_end(struct attempt *attempt)
     }
 }
 
-static void attempt_proposed_cb(struct control_propose *request, enum error error,
+static void attempt_proposed_cb(struct periodic_proposal *request, enum error error,
                                 const struct command_result *result)
 {
     log_decision(error, result);
-    attempt_end(request->data);
+    attempt_end(container_of(request, struct attempt, propose));
 }
 
-/* False: the check has nothing to propose, and command is left empty. */
-static bool make_command(struct pull_check *check, struct buffer *command)
-{
-    buffer_init(command, COMMAND_SIZE_MAX);
-    if (!pull_check_command(check, BYTES_LITERAL("caisson"), command)) {
-        buffer_release(command);
-        return false;
-    }
-    return true;
-}
-
-static void propose_commit(struct promoter *promoter, struct control_propose *request,
-                           control_propose_cb cb)
+static void propose_commit(struct promoter *promoter, struct periodic_proposal *request,
+                           periodic_proposal_cb cb)
 {
     FAILPOINT("promoter.before_propose");
-    control_propose(promoter->worker, request, cb);
+    periodic_propose(&promoter->job, request, "commit a promotion", cb);
 }
 
 static void checked_cb(void *data)
@@ -292,7 +255,8 @@ static void checked_cb(void *data)
     struct pull_check *check = attempt->check;
 
     attempt->check = NULL;
-    if (periodic_is_closing(&promoter->job) || !make_command(check, &attempt->propose.bytes)) {
+    if (periodic_is_closing(&promoter->job) ||
+        !pull_check_command(check, BYTES_LITERAL("caisson"), periodic_command(&attempt->propose))) {
         attempt_end(attempt);
         return;
     }
@@ -324,7 +288,7 @@ static bool attempt_start(struct promoter *promoter, struct catalog_txn *txn,
         return false;
     }
     attempt->promoter = promoter;
-    attempt->propose.data = attempt;
+    attempt->propose.may_be_refused = true;
     attempt->is_of_bucket = evaluation->awaits_bucket;
     attempt->began_ms = clock_monotonic_ms();
     snprintf(attempt->id, sizeof attempt->id, BYTES_FMT, BYTES_ARG(promotion->id));
@@ -343,22 +307,19 @@ static bool consider(struct promoter *promoter, struct catalog_txn *txn,
 {
     struct evaluation evaluation;
     struct attempt *running;
-    struct command_id id;
 
     evaluate_stored(txn, promotion, agreed_time_ms(promoter->worker), &evaluation);
     running = find_attempt(promoter, promotion->id, evaluation.awaits_bucket);
     if (running != NULL) {
         return running->check != NULL &&
                clock_monotonic_ms() - running->began_ms >= CHECK_SLOW_MS &&
-               make_command(running->check, command);
+               pull_check_command(running->check, BYTES_LITERAL("caisson"), command);
     }
     if (attempt_start(promoter, txn, promotion, &evaluation)) {
         return false;
     }
-    command_id_make(&id);
-    buffer_init(command, COMMAND_SIZE_MAX);
-    command_promotion_commit_checked(command, &id, BYTES_LITERAL("caisson"), promotion->id,
-                                     &(struct digest){0}, catalog_level(txn));
+    command_promotion_commit_checked(command, &promoter->propose.id, BYTES_LITERAL("caisson"),
+                                     promotion->id, &(struct digest){0}, catalog_level(txn));
     return true;
 }
 
@@ -374,43 +335,40 @@ static bool commit_next(struct promoter *promoter)
 
         catalog_read(promoter->worker->catalog, &txn);
         if (promotion_load(&txn, id, &promotion) == OK) {
-            has_command = consider(promoter, &txn, &promotion, &promoter->propose.bytes);
+            has_command =
+                consider(promoter, &txn, &promotion, periodic_command(&promoter->propose));
             promotion_release(&promotion);
         }
         catalog_read_end(&txn);
     }
     if (has_command) {
-        periodic_begin(&promoter->job);
         propose_commit(promoter, &promoter->propose, proposed_cb);
     }
     return has_command || promoter->current != NULL;
 }
 
-static void awaited_cb(struct control_propose *request, enum error error,
+static void awaited_cb(struct periodic_proposal *request, enum error error,
                        const struct command_result *result)
 {
-    struct promoter *promoter = request->data;
+    struct promoter *promoter = container_of(request, struct promoter, propose);
 
     (void)error;
     (void)result;
-    if (periodic_end(&promoter->job)) {
+    if (!periodic_is_closing(&promoter->job)) {
         propose_next(promoter);
     }
 }
 
 static bool await_next(struct promoter *promoter)
 {
-    struct command_id id;
-
     if (promoter->next_awaited == promoter->n_awaited) {
         return false;
     }
-    command_id_make(&id);
-    buffer_init(&promoter->propose.bytes, COMMAND_SIZE_MAX);
-    command_promotion_await(&promoter->propose.bytes, &id, BYTES_LITERAL("caisson"),
+    command_promotion_await(periodic_command(&promoter->propose), &promoter->propose.id,
+                            BYTES_LITERAL("caisson"),
                             bytes_of_string(promoter->awaited[promoter->next_awaited++]));
-    periodic_begin(&promoter->job);
-    control_propose(promoter->worker, &promoter->propose, awaited_cb);
+    periodic_propose(&promoter->job, &promoter->propose, "record that a promotion waits",
+                     awaited_cb);
     return true;
 }
 
@@ -536,9 +494,7 @@ static void turn(struct promoter *promoter)
 static void tick(struct periodic *job)
 {
     struct promoter *promoter = container_of(job, struct promoter, job);
-    struct consensus_status status;
 
-    control_status(promoter->worker->control, &status);
     if (promoter->current != NULL && promoter->current->check != NULL) {
         promoter->current = NULL;
         propose_next(promoter);
@@ -547,7 +503,7 @@ static void tick(struct periodic *job)
     if (promoter->is_busy) {
         return; /* The last proposal starts the timer again. */
     }
-    if (status.role == ROLE_LEADER) {
+    if (periodic_leads(job)) {
         turn(promoter);
     } else {
         automatic_watch_follow(promoter->automatic, agreed_stamp_ms(promoter->worker));
@@ -600,7 +556,8 @@ struct promoter *promoter_start(struct worker *worker)
     struct promoter *promoter = memory_zero(sizeof *promoter);
 
     promoter->worker = worker;
-    promoter->propose.data = promoter->verify.data = promoter;
+    promoter->verify.data = promoter;
+    promoter->propose.may_be_refused = true; /* A refusal concerns only its promotion. */
     promoter->watch = promotion_watch_open(worker->catalog);
     promoter->automatic = automatic_watch_open(worker->catalog);
     promoter->webhooks = webhooks_open(worker);
@@ -611,7 +568,7 @@ struct promoter *promoter_start(struct worker *worker)
     promoter->migration = scan_migration_open(worker);
     promoter->changed.run = changed_cb;
     list_init(&promoter->attempts);
-    periodic_init(&promoter->job, &worker->loop, tick, NULL);
+    periodic_open(&promoter->job, JOB_PROMOTIONS, worker, tick, NULL);
     periodic_after(&promoter->job, TICK_MS);
     promoter->listener = (struct change_listener){.cb = catalog_changed, .data = promoter};
     catalog_listen(worker->catalog, &promoter->listener);
@@ -626,7 +583,7 @@ void promoter_stop(struct promoter *promoter, void (*stopped_cb)(void *data), vo
     }
     promoter->closed_cb = stopped_cb;
     promoter->closed_data = data;
-    periodic_close(&promoter->job, job_closed_cb, promoter);
+    periodic_close(&promoter->job, close_next, promoter);
     if (promoter->is_verifying) {
         verify_cancel(&promoter->verify);
     }

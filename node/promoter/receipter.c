@@ -5,7 +5,6 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "base/log.h"
 #include "base/memory.h"
 #include "node/content/manifest_parse.h"
 #include "node/content/replicate.h"
@@ -29,6 +28,8 @@
 
 #include <stdlib.h>
 #include <string.h>
+
+#define STORE_STEP "store a receipt"
 
 /* A step does a bounded part of each kind of work at once; the next begins when all of it is over:
  *
@@ -63,8 +64,7 @@ struct receipter {
     struct table_key place;
     bool is_active; /* A step is planned or under way. */
     bool has_failed;
-    struct reason trouble; /* The last one in the node's log. */
-    struct control_propose settle, key;
+    struct periodic_proposal settle, key;
 };
 
 /* One receipt; it frees itself. */
@@ -76,37 +76,28 @@ struct making {
     struct replicate replicates[RECEIPT_PIECES];
     size_t n_replicating;
     bool has_failed;
-    struct control_propose propose;
+    struct periodic_proposal propose;
 };
 
 /* --- the end of a step ------------------------------------------------------------------------ */
-
-static void note_failure(struct receipter *receipter, const char *text)
-{
-    receipter->has_failed = true;
-    if (strcmp(receipter->trouble.text, text) != 0) {
-        (void)fail(&receipter->trouble, ERROR_UNAVAILABLE, "%s", text);
-        LOG_WARN("stage receipts are delayed: %s", text);
-    }
-}
 
 /* Receipts that cannot be stored must not slow down a review, which withdraws others. */
 static void work_over(struct receipter *receipter)
 {
     bool pauses = receipter->has_failed && !receipter->review.is_running;
 
-    if (periodic_end(&receipter->job) && !periodic_is_busy(&receipter->job)) {
+    if (!periodic_is_busy(&receipter->job)) {
         periodic_after(&receipter->job, pauses ? RETRY_MS : STEP_GAP_MS);
     }
 }
 
-static void proposed_cb(struct control_propose *request, enum error error,
+static void proposed_cb(struct periodic_proposal *request, enum error error,
                         const struct command_result *result)
 {
-    if (error != OK || result->error != OK) {
-        note_failure(request->data, error != OK ? error_text(error) : result->why.text);
-    }
-    work_over(request->data);
+    struct receipter *receipter = container_of(request->job, struct receipter, job);
+
+    receipter->has_failed |= error != OK || result->error != OK;
+    work_over(receipter);
 }
 
 /* --- one receipt ------------------------------------------------------------------------------ */
@@ -119,7 +110,7 @@ static void making_free(struct making *making)
     free(making);
 }
 
-static void stored_cb(struct control_propose *request, enum error error,
+static void stored_cb(struct periodic_proposal *request, enum error error,
                       const struct command_result *result)
 {
     proposed_cb(request, error, result);
@@ -133,7 +124,6 @@ static void propose_receipt(struct making *making)
     struct buffer references;
     struct manifest manifest;
     struct manifest_put put;
-    struct command_id id;
     struct reason why;
 
     CHECK(manifest_parse(buffer_view(&making->contents[RECEIPT_MANIFEST]),
@@ -145,13 +135,12 @@ static void propose_receipt(struct making *making)
     made->facts.artifact_type = put.artifact_type;
     made->facts.annotations = put.annotations;
     made->facts.references = buffer_view(&references);
-    command_id_make(&id);
-    buffer_init(&making->propose.bytes, COMMAND_SIZE_MAX);
-    command_stage_receipt_store(&making->propose.bytes, &id, &making->wanted, making->pieces);
+    command_stage_receipt_store(periodic_command(&making->propose), &making->propose.id,
+                                &making->wanted, making->pieces);
     buffer_release(&references);
     manifest_release(&manifest);
-    making->propose.data = making->receipter;
-    control_propose(making->receipter->worker, &making->propose, stored_cb);
+    periodic_propose(&making->receipter->job, &making->propose, STORE_STEP, stored_cb);
+    (void)periodic_end(&making->receipter->job); /* The proposal is now the work in flight. */
 }
 
 static void replicated_cb(struct replicate *request, enum error error, const struct reason *why)
@@ -165,14 +154,15 @@ static void replicated_cb(struct replicate *request, enum error error, const str
         piece->n_holders = request->n_holders;
         piece->as_of_ms = request->as_of_ms;
     } else {
-        making->has_failed = true;
-        note_failure(receipter, why->text);
+        making->has_failed = receipter->has_failed = true;
+        periodic_record(&receipter->job, STORE_STEP, why->text);
     }
     if (--making->n_replicating > 0) {
         return;
     }
     if (making->has_failed || periodic_is_closing(&receipter->job)) {
         making_free(making);
+        (void)periodic_end(&receipter->job);
         work_over(receipter);
     } else {
         propose_receipt(making);
@@ -280,14 +270,6 @@ static void review_some(struct review *review, struct catalog_txn *txn, uint64_t
     }
 }
 
-static struct buffer *begin_command(struct receipter *receipter, struct control_propose *request)
-{
-    periodic_begin(&receipter->job);
-    request->data = receipter;
-    buffer_init(&request->bytes, COMMAND_SIZE_MAX);
-    return &request->bytes;
-}
-
 static void step(struct receipter *receipter)
 {
     uint64_t now_ms = agreed_time_ms(receipter->worker);
@@ -295,7 +277,6 @@ static void step(struct receipter *receipter)
     struct stage_receipts_work work;
     struct signing_key key;
     struct catalog_txn txn;
-    struct command_id id;
     size_t n = 0;
     bool has_key;
 
@@ -315,14 +296,14 @@ static void step(struct receipter *receipter)
         making_start(makings[i]);
     }
     if (work.n_wanted > 0 && !has_key) {
-        key_command(begin_command(receipter, &receipter->key), BYTES_LITERAL("caisson"),
+        key_command(periodic_command(&receipter->key), BYTES_LITERAL("caisson"),
                     command_signing_key_put);
-        control_propose(receipter->worker, &receipter->key, proposed_cb);
+        periodic_propose(&receipter->job, &receipter->key, "create the signing key", proposed_cb);
     }
     if (work.n_unsettled > 0 || work.has_unsearched) {
-        command_id_make(&id);
-        command_stage_receipts_settle(begin_command(receipter, &receipter->settle), &id, &work);
-        control_propose(receipter->worker, &receipter->settle, proposed_cb);
+        command_stage_receipts_settle(periodic_command(&receipter->settle), &receipter->settle.id,
+                                      &work);
+        periodic_propose(&receipter->job, &receipter->settle, "settle receipts", proposed_cb);
     }
 }
 
@@ -332,13 +313,12 @@ static void tick(struct periodic *job)
     struct consensus_status status;
 
     control_status(receipter->worker->control, &status);
-    if (status.role != ROLE_LEADER) {
+    if (!periodic_leads(job)) {
         receipter->is_active = false;
         return;
     }
     if (!receipter->has_failed) {
         table_key_init(&receipter->place);
-        receipter->trouble.text[0] = '\0';
     }
     receipter->has_failed = false;
     review_if_changed(receipter, status.progress.term);
@@ -378,7 +358,7 @@ struct receipter *receipter_open(struct worker *worker)
     struct receipter *receipter = memory_zero(sizeof *receipter);
 
     receipter->worker = worker;
-    periodic_init(&receipter->job, &worker->loop, tick, release);
+    periodic_open(&receipter->job, JOB_RECEIPTS, worker, tick, release);
     return receipter;
 }
 

@@ -4,7 +4,7 @@
 #include "base/digest.h"
 #include "base/list.h"
 #include "base/text/name.h"
-#include "node/core/control/control.h"
+#include "node/core/periodic.h"
 #include "node/remotes/images/image_fetch.h"
 #include "node/remotes/tags.h"
 #include "store/catalog/name.h"
@@ -44,7 +44,7 @@ struct lane {
     struct remote_watch *watch;
     struct remote_tag_request request;
     struct image_fetch fetch;
-    struct control_propose propose;
+    struct periodic_proposal propose;
     /* Private. Tags that earlier turns handled: turns that asked the registry, and others. */
     size_t n_asked, n_read;
     size_t n_passed; /* Those of them that this turn has skipped. */

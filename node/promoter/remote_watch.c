@@ -138,10 +138,10 @@ static void log_request(const struct watched_tag *tag, struct bytes promotion)
     }
 }
 
-static void proposed_cb(struct control_propose *request, enum error error,
+static void proposed_cb(struct periodic_proposal *request, enum error error,
                         const struct command_result *result)
 {
-    struct lane *lane = request->data;
+    struct lane *lane = container_of(request, struct lane, propose);
     const struct watched_tag *tag = current(lane);
     struct promotion_result created;
     struct digest key;
@@ -175,7 +175,6 @@ static void propose(struct lane *lane)
                                               .items = &item,
                                               .n_items = 1};
     char promotion[PROMOTION_ID_SIZE + 1], key[sizeof KEY_PREFIX + 64], actor[REMOTE_NAME_MAX + 8];
-    struct command_id id;
     struct digest hash;
 
     make_key(lane->watch, tag, &lane->fetch.root, &hash);
@@ -183,12 +182,11 @@ static void propose(struct lane *lane)
     hex_format(bytes_of(hash.raw, 32), key + sizeof KEY_PREFIX - 1);
     snprintf(actor, sizeof actor, "remote/%s", lane->remote);
     promotion_id_make(agreed_stamp_ms(lane->watch->worker), promotion);
-    command_id_make(&id);
-    buffer_init(&lane->propose.bytes, COMMAND_SIZE_MAX);
-    command_promotion_create(&lane->propose.bytes, &id, bytes_of_string(actor),
-                             bytes_of_string(promotion), &request, bytes_of_string(key), &hash);
-    lane->propose.data = lane;
-    control_propose(lane->watch->worker, &lane->propose, proposed_cb);
+    command_promotion_create(periodic_command(&lane->propose), &lane->propose.id,
+                             bytes_of_string(actor), bytes_of_string(promotion), &request,
+                             bytes_of_string(key), &hash);
+    lane->propose.may_be_refused = true;
+    periodic_propose(&lane->watch->job, &lane->propose, "request a promotion", proposed_cb);
 }
 
 static void fetched_cb(struct image_fetch *fetch)
@@ -315,7 +313,7 @@ static void tick(struct periodic *job)
     struct consensus_status status;
 
     control_status(watch->worker->control, &status);
-    watch->is_leading = status.role == ROLE_LEADER;
+    watch->is_leading = periodic_leads(job);
     if (status.progress.term != watch->term) {
         /* A new leader first asks all registries, even if it was already the leader at the last
          * turn, in an earlier term. */
@@ -346,7 +344,7 @@ struct remote_watch *remote_watch_open(struct worker *worker)
 
     watch->worker = worker;
     list_init(&watch->lanes);
-    periodic_init(&watch->job, &worker->loop, tick, release);
+    periodic_open(&watch->job, JOB_REMOTE_WATCH, worker, tick, release);
     periodic_every(&watch->job, TURN_MS);
     return watch;
 }

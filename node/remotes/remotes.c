@@ -58,7 +58,7 @@ struct remotes *remotes_open(const struct remotes_options *options)
     remotes->records = records_open(remotes);
     remotes->evictor = evictor_open(remotes, options->evict_interval_ms);
     remotes->uses = uses_open(remotes, options->uses_interval_ms);
-    periodic_init(&remotes->job, &remotes->home->loop, tick, release);
+    periodic_open(&remotes->job, JOB_CACHES, remotes->home, tick, release);
     periodic_every(&remotes->job, REMOTES_TICK_MS);
     return remotes;
 }

@@ -9,14 +9,11 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/list.h"
-#include "base/log.h"
 #include "base/map.h"
 #include "base/memory.h"
-#include "node/core/control/control.h"
 #include "node/core/log_time.h"
 #include "node/core/worker.h"
 #include "node/remotes/private.h"
-#include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/caches.h"
@@ -58,8 +55,7 @@ struct uses {
     uint64_t next_ms, cache_ms;
     /* Set for caches, whose evictions depend on pulls: the build will push soon. */
     atomic_bool is_urgent;
-    struct control_propose propose;
-    bool is_proposing;
+    struct periodic_proposal propose;
     uv_mutex_t lock; /* Protects the fields below. */
     struct map map;
     struct list ages; /* Oldest first. */
@@ -171,18 +167,10 @@ static void settle(struct uses *uses, bool is_done)
     uv_mutex_unlock(&uses->lock);
 }
 
-static void proposed_cb(struct control_propose *propose, enum error error,
+static void proposed_cb(struct periodic_proposal *propose, enum error error,
                         const struct command_result *result)
 {
-    struct uses *uses = container_of(propose, struct uses, propose);
-    struct remotes *remotes = uses->remotes;
-
-    if (error == OK && result->error != OK) {
-        LOG_DEBUG("pulls were not recorded: %s", result->why.text);
-    }
-    uses->is_proposing = false;
-    settle(uses, error == OK && result->error == OK);
-    remotes_end(remotes);
+    settle(container_of(propose, struct uses, propose), error == OK && result->error == OK);
 }
 
 /* Names are borrowed until settle() or sift(). */
@@ -260,7 +248,7 @@ static bool is_due(struct uses *uses)
 {
     uint64_t now = clock_monotonic_ms();
 
-    return !uses->is_proposing &&
+    return !uses->propose.is_pending &&
            (now >= uses->next_ms || (now >= uses->cache_ms && atomic_load(&uses->is_urgent)));
 }
 
@@ -270,7 +258,6 @@ void uses_tick(struct uses *uses)
     struct remotes *remotes = uses->remotes;
     uint64_t now_ms;
     struct taken *taken;
-    struct command_id id;
 
     if (!is_due(uses)) {
         return;
@@ -283,13 +270,9 @@ void uses_tick(struct uses *uses)
     uses->next_ms = clock_monotonic_ms() + (taken->n == BATCH ? SOON_MS : pause_ms);
     sift(uses, taken, now_ms);
     if (taken->n > 0) {
-        command_id_make(&id);
-        buffer_init(&uses->propose.bytes, COMMAND_SIZE_MAX);
-        command_remote_used(&uses->propose.bytes, &id, BYTES_LITERAL("caisson"), now_ms,
-                            taken->names, taken->n);
-        uses->is_proposing = true;
-        remotes_begin(remotes);
-        control_propose(remotes->home, &uses->propose, proposed_cb);
+        command_remote_used(periodic_command(&uses->propose), &uses->propose.id,
+                            BYTES_LITERAL("caisson"), now_ms, taken->names, taken->n);
+        periodic_propose(&remotes->job, &uses->propose, "record pulls", proposed_cb);
     }
     free(taken);
 }

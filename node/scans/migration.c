@@ -7,11 +7,9 @@
 #include "base/json.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "node/core/control/control.h"
 #include "node/core/periodic.h"
 #include "node/core/worker.h"
 #include "node/scans/blob_save.h"
-#include "raft/consensus.h"
 #include "store/catalog/access/account_name.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
@@ -49,34 +47,27 @@ struct scan_migration {
     struct digest image, details;
     char scanner[ACCOUNT_NAME_MAX + 1];
     struct scan_save save;
-    struct control_propose propose;
+    struct periodic_proposal propose;
 };
 
 static void row_over(struct scan_migration *migration, const char *failure)
 {
-    char image[DIGEST_TEXT_MAX];
-
     scan_save_release(&migration->save);
     migration->n_migrated += failure == NULL;
-    if (failure != NULL) {
-        digest_format(&migration->image, image);
-        LOG_WARN("the scan result of %s for %s remains in the metadata database, and moving it "
-                 "will be retried: %s",
-                 migration->scanner, image, failure);
-    }
+    periodic_record(&migration->job, "move a scan result out of the metadata database", failure);
     if (periodic_end(&migration->job)) {
         periodic_after(&migration->job, failure == NULL ? BUSY_MS : IDLE_MS);
     }
 }
 
-static void proposed_cb(struct control_propose *request, enum error error,
+static void proposed_cb(struct periodic_proposal *request, enum error error,
                         const struct command_result *result)
 {
     /* ERROR_CONFLICT: a new result has replaced the row. */
-    row_over(request->data, error != OK ? error_text(error)
-                            : result->error != OK && result->error != ERROR_CONFLICT
-                                ? result->why.text
-                                : NULL);
+    row_over(container_of(request, struct scan_migration, propose),
+             error != OK                                              ? error_text(error)
+             : result->error != OK && result->error != ERROR_CONFLICT ? result->why.text
+                                                                      : NULL);
 }
 
 static void saved_cb(struct scan_save *save, enum error error, const struct reason *why)
@@ -84,7 +75,6 @@ static void saved_cb(struct scan_save *save, enum error error, const struct reas
     struct scan_migration *migration = container_of(save, struct scan_migration, save);
     struct scanner_record scanner;
     struct catalog_txn txn;
-    struct command_id id;
 
     if (error != OK) {
         row_over(migration, why->text);
@@ -93,15 +83,14 @@ static void saved_cb(struct scan_save *save, enum error error, const struct reas
     catalog_read(migration->worker->catalog, &txn);
     error = catalog_scanner(&txn, bytes_of_string(migration->scanner), &scanner);
     if (error == OK) {
-        command_id_make(&id);
-        buffer_init(&migration->propose.bytes, COMMAND_SIZE_MAX);
-        command_scan_migrate(&migration->propose.bytes, &id, BYTES_LITERAL("caisson"), &scanner,
-                             &migration->image, &migration->details, buffer_view(&save->summary),
-                             &save->blobs);
+        command_scan_migrate(periodic_command(&migration->propose), &migration->propose.id,
+                             BYTES_LITERAL("caisson"), &scanner, &migration->image,
+                             &migration->details, buffer_view(&save->summary), &save->blobs);
     }
     catalog_read_end(&txn);
     if (error == OK) {
-        control_propose(migration->worker, &migration->propose, proposed_cb);
+        periodic_propose(&migration->job, &migration->propose, "record a moved scan result",
+                         proposed_cb);
     } else {
         row_over(migration, "its scanner was deleted");
     }
@@ -178,14 +167,12 @@ static void end_pass(struct scan_migration *migration)
 static void tick(struct periodic *job)
 {
     struct scan_migration *migration = container_of(job, struct scan_migration, job);
-    struct consensus_status status;
     enum step step = STEP_IDLE;
     struct catalog_txn txn;
 
-    control_status(migration->worker->control, &status);
     catalog_read(migration->worker->catalog, &txn);
     if (catalog_level(&txn) >= LEVEL_VERIFIED) {
-        step = look_on(migration, &txn, status.role == ROLE_LEADER);
+        step = look_on(migration, &txn, periodic_leads(job));
     }
     catalog_read_end(&txn);
     if (step == STEP_PREPARED) {
@@ -208,8 +195,8 @@ struct scan_migration *scan_migration_open(struct worker *worker)
     struct scan_migration *migration = memory_zero(sizeof *migration);
 
     migration->worker = worker;
-    migration->propose.data = migration;
-    periodic_init(&migration->job, &worker->loop, tick, release);
+    migration->propose.may_be_refused = true; /* row_over() records the outcome of a row. */
+    periodic_open(&migration->job, JOB_SCAN_MIGRATION, worker, tick, release);
     periodic_after(&migration->job, IDLE_MS);
     return migration;
 }

@@ -47,7 +47,7 @@ struct scan_queue {
     struct worker *worker;
     /* Of the first worker's thread. */
     struct periodic job;
-    struct control_propose failure;
+    struct periodic_proposal failure;
     /* Under the lock. */
     uv_mutex_t lock;
     uint64_t term; /* In which this node leads and has scanners; 0: it does not. */
@@ -271,7 +271,7 @@ void scan_queue_enter(struct scan_queue *queue, struct scan_visit *visit)
 
     control_status(queue->worker->control, &status);
     look_in(queue, visit);
-    visit->is_leader = status.role == ROLE_LEADER;
+    visit->is_leader = periodic_leads(&queue->job);
     has_scanners = table_count(&visit->txn, TABLE_SCANNERS) > 0;
     if (visit->now_ms + SCAN_ABSENT_MS < queue->visited_ms) {
         set_term(queue, 0); /* The clocks were set back, so its claims and surveys would not end. */
@@ -372,16 +372,6 @@ struct scan_place scan_desk_place(const struct scan_desk *desk, const struct dig
 
 /* --- the timer -------------------------------------------------------------------------------- */
 
-static void failure_recorded_cb(struct control_propose *request, enum error error,
-                                const struct command_result *result)
-{
-    struct scan_queue *queue = container_of(request, struct scan_queue, failure);
-
-    (void)error;
-    (void)result;
-    (void)periodic_end(&queue->job);
-}
-
 /* An image that kills its workers would otherwise be handed out for ever. It stays among the lost
  * until the catalog has the failure, or a late result. */
 static void record_lost(struct scan_queue *queue, const struct scan_desk *desk)
@@ -394,7 +384,6 @@ static void record_lost(struct scan_queue *queue, const struct scan_desk *desk)
         .database_ms = line->database_ms};
     struct digest digest = entry->digest;
     struct scan_record row;
-    struct command_id id;
 
     if (!scan_is_possible(desk->txn, &desk->scanner, &digest) ||
         (catalog_scan(desk->txn, &digest, desk->scanner.name, &row) == OK &&
@@ -402,12 +391,9 @@ static void record_lost(struct scan_queue *queue, const struct scan_desk *desk)
         scan_roster_done(desk, &digest);
         return;
     }
-    command_id_make(&id);
-    buffer_init(&queue->failure.bytes, COMMAND_SIZE_MAX);
-    command_scan_failure(&queue->failure.bytes, &id, desk->scanner.name, &desk->scanner, &digest,
-                         &failure);
-    periodic_begin(&queue->job);
-    control_propose(queue->worker, &queue->failure, failure_recorded_cb);
+    command_scan_failure(periodic_command(&queue->failure), &queue->failure.id, desk->scanner.name,
+                         &desk->scanner, &digest, &failure);
+    periodic_propose(&queue->job, &queue->failure, "record a failed scan", NULL);
 }
 
 static void tick(struct periodic *job)
@@ -441,7 +427,7 @@ struct scan_queue *scan_queue_open(struct worker *worker)
     queue->worker = worker;
     CHECK(uv_mutex_init(&queue->lock) == 0);
     list_init(&queue->rosters);
-    periodic_init(&queue->job, &worker->loop, tick, NULL);
+    periodic_open(&queue->job, JOB_SCAN_QUEUE, worker, tick, NULL);
     periodic_after(&queue->job, IDLE_MS);
     return queue;
 }

@@ -279,7 +279,7 @@ struct readiness *readiness_open(struct worker *first)
     readiness->worker = first;
     CHECK(uv_mutex_init(&readiness->lock) == 0);
     publish(readiness, STAGE_STARTED, "checking whether the other nodes can reach this node");
-    periodic_init(&readiness->job, &first->loop, tick, NULL);
+    periodic_open(&readiness->job, JOB_READINESS, first, tick, NULL);
     roll_call_init(&readiness->call, first, &readiness->job);
     arrears_init(&readiness->arrears, first);
     periodic_after(&readiness->job, 0);

@@ -16,7 +16,6 @@
 #include "node/core/worker.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
-#include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/machine/catalog.h"
 #include "store/catalog/table.h"
@@ -60,14 +59,6 @@ struct stage_survey {
 };
 
 /* --- the survey ------------------------------------------------------------------------------- */
-
-static bool is_leading(struct worker *worker)
-{
-    struct consensus_status status;
-
-    control_status(worker->control, &status);
-    return status.role == ROLE_LEADER && status.has_quorum;
-}
 
 static bool has_pipelines(struct worker *worker)
 {
@@ -160,7 +151,7 @@ static void tick(struct periodic *job)
     if (periodic_is_busy(job) || now_ms >= atomic_load(&survey->wanted_until_ms)) {
         return;
     }
-    if (!has_pipelines(worker) || !is_leading(worker)) {
+    if (!has_pipelines(worker) || !periodic_leads(&survey->job)) {
         publish(survey, (struct result){0});
         survey->repeats_ms = 0;
         return;
@@ -183,7 +174,7 @@ struct stage_survey *stage_survey_open(struct worker *first)
     survey->read.data = survey;
     survey->tour.finished = add_row;
     CHECK(uv_mutex_init(&survey->lock) == 0);
-    periodic_init(&survey->job, &first->loop, tick, NULL);
+    periodic_open(&survey->job, JOB_STAGE_METRICS, first, tick, NULL);
     periodic_every(&survey->job, TICK_MS);
     return survey;
 }
@@ -239,7 +230,7 @@ static void print_row(struct buffer *out, enum figure figure, const struct row *
 void stage_metrics(struct worker *worker, struct buffer *out)
 {
     struct stage_survey *survey = worker->upkeep->survey;
-    bool is_leader = is_leading(worker), has_result;
+    bool is_leader = periodic_leads(&survey->job), has_result;
     uint64_t age_ms;
 
     atomic_store(&survey->wanted_until_ms, clock_monotonic_ms() + WANTED_MS);

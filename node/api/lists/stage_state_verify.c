@@ -9,14 +9,12 @@
 #include "node/api/lists/stage_state.h"
 #include "node/api/lists/stage_state_image.h"
 #include "node/api/lists/stage_state_tour.h"
-#include "node/core/control/control.h"
 #include "node/core/periodic.h"
 #include "node/core/worker.h"
 #include "node/promoter/verify.h"
 #include "promotion/evaluation/evidence_wanted.h"
 #include "promotion/evaluation/regate.h"
 #include "promotion/policy/pipeline.h"
-#include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/changes.h"
 #include "store/catalog/table.h"
@@ -180,10 +178,8 @@ static void start_if_due(struct stage_verifier *verifier)
 static void tick(struct periodic *job)
 {
     struct stage_verifier *verifier = container_of(job, struct stage_verifier, job);
-    struct consensus_status status;
 
-    control_status(verifier->worker->control, &status);
-    if (status.role == ROLE_LEADER && status.has_quorum) {
+    if (periodic_leads(job)) {
         start_if_due(verifier);
     } else {
         verifier->is_running = verifier->has_failed = false;
@@ -214,7 +210,7 @@ struct stage_verifier *stage_verifier_open(struct worker *first)
     verifier->tried = json_object();
     verifier->tour = (struct stage_tour){
         .walk.examine = has_nothing_due, .is_wanted = needs_evidence, .finished = note_gates};
-    periodic_init(&verifier->job, &first->loop, tick, release);
+    periodic_open(&verifier->job, JOB_STAGE_EVIDENCE, first, tick, release);
     periodic_after(&verifier->job, TICK_MS);
     return verifier;
 }

@@ -19,11 +19,9 @@
 #include "node/core/cluster_seal.h"
 #include "node/core/config.h"
 #include "node/core/config_tls.h"
-#include "node/core/control/control.h"
 #include "node/core/periodic.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
-#include "raft/consensus.h"
 #include "store/catalog/access/acme.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
@@ -32,6 +30,8 @@
 
 #include <stdlib.h>
 #include <string.h>
+
+#define ORDER_STEP "get a certificate"
 
 /* On the leader, a periodic job of one worker that orders and renews the certificate for clients.
  *
@@ -68,7 +68,7 @@ struct acme {
     struct periodic job; /* An order borrows its timer. */
     struct order order;
     struct buffer account_key; /* PEM, while there is an order. */
-    struct control_propose propose;
+    struct periodic_proposal propose;
     struct held held;
     unsigned failures;
     unsigned early_renewals; /* In a row. */
@@ -118,6 +118,7 @@ static void fail_order(struct acme *acme, const char *why, uint64_t asked_ms)
 
     acme->again_ms = clock_monotonic_ms() + pause_ms;
     duration_format(pause_ms, pause);
+    periodic_record(&acme->job, ORDER_STEP, why);
     LOG_ERROR("could not get a TLS certificate from %s: %s. The next attempt is in %s",
               acme->config->acme_directory, why, pause);
 }
@@ -144,7 +145,8 @@ struct acme *acme_open(struct worker *worker)
 
     acme->worker = worker;
     acme->config = worker->self->config;
-    periodic_init(&acme->job, &worker->loop, tick, release);
+    acme->propose.may_be_refused = true; /* proposed_cb() decides about a refusal. */
+    periodic_open(&acme->job, JOB_CERTIFICATE, worker, tick, release);
     if (config_has_acme(acme->config)) {
         rest(acme);
     }
@@ -153,12 +155,12 @@ struct acme *acme_open(struct worker *worker)
 
 /* --- proposing -------------------------------------------------------------------------------- */
 
-static void proposed_cb(struct control_propose *propose, enum error error,
+static void proposed_cb(struct periodic_proposal *propose, enum error error,
                         const struct command_result *result)
 {
     struct acme *acme = container_of(propose, struct acme, propose);
 
-    if (!periodic_end(&acme->job)) {
+    if (periodic_is_closing(&acme->job)) {
         return;
     }
     if (error != OK) {
@@ -167,6 +169,7 @@ static void proposed_cb(struct control_propose *propose, enum error error,
         fail_order(acme, result->why.text, 0);
     } else {
         acme->failures = 0;
+        periodic_record(&acme->job, ORDER_STEP, NULL);
     }
     rest(acme);
 }
@@ -175,7 +178,6 @@ static void propose(struct acme *acme, enum acme_part part, struct bytes text, s
                     struct bytes source)
 {
     struct acme_record record = {.text = text, .source = source};
-    struct command_id id;
     struct buffer sealed;
 
     buffer_init(&sealed, ACME_KEY_MAX);
@@ -187,13 +189,12 @@ static void propose(struct acme *acme, enum acme_part part, struct bytes text, s
         return;
     }
     record.key = buffer_view(&sealed);
-    command_id_make(&id);
-    buffer_init(&acme->propose.bytes, COMMAND_SIZE_MAX);
-    command_acme_put(&acme->propose.bytes, &id, BYTES_LITERAL("caisson"), part, &record);
+    command_acme_put(periodic_command(&acme->propose), &acme->propose.id, BYTES_LITERAL("caisson"),
+                     part, &record);
     buffer_release(&sealed);
     acme->state = ACME_PROPOSES;
-    periodic_begin(&acme->job);
-    control_propose(acme->worker, &acme->propose, proposed_cb);
+    periodic_propose(&acme->job, &acme->propose, "store the account or the certificate",
+                     proposed_cb);
 }
 
 static void make_account(struct acme *acme)
@@ -379,11 +380,7 @@ static enum need find_need(struct acme *acme, struct buffer *sealed)
 
 static bool may_poll(const struct acme *acme)
 {
-    struct consensus_status log;
-
-    control_status(acme->worker->control, &log);
-    return log.role == ROLE_LEADER && log.has_quorum && !self_is_stopping(acme->worker->self) &&
-           clock_monotonic_ms() >= acme->again_ms;
+    return periodic_leads(&acme->job) && clock_monotonic_ms() >= acme->again_ms;
 }
 
 static void tick(struct periodic *job)

@@ -26,14 +26,12 @@
 #include "node/content/copy_time.h"
 #include "node/content/repair.h"
 #include "node/content/wanted_copies.h"
-#include "node/core/control/batch_pause.h"
 #include "node/core/control/control.h"
 #include "node/core/peers/peers.h"
 #include "node/core/periodic.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
 #include "promotion/lifecycle/release_migration.h"
-#include "raft/consensus.h"
 #include "store/blobs/marks.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
@@ -99,7 +97,7 @@ struct copy_trimmer {
     struct repair *repair;
     enum copy_trimmer_state state;
     struct periodic job;
-    struct control_propose propose;
+    struct periodic_proposal propose;
     struct control_read read;
     uv_work_t work;
     struct release batch[RELEASE_BATCH];
@@ -217,7 +215,7 @@ static void batch_read(struct copy_trimmer *trimmer)
 
 /* --- telling ---------------------------------------------------------------------------------- */
 
-static void told_cb(struct control_propose *propose, enum error error,
+static void told_cb(struct periodic_proposal *propose, enum error error,
                     const struct command_result *result)
 {
     struct copy_trimmer *trimmer = container_of(propose, struct copy_trimmer, propose);
@@ -228,14 +226,10 @@ static void told_cb(struct control_propose *propose, enum error error,
     if (error != OK && trimmer->n > 0) {
         trimmer->is_caught_up = false;
     }
-    if (!periodic_end(&trimmer->job)) {
+    if (periodic_is_closing(&trimmer->job)) {
         return; /* The next start removes the released copies. */
     }
-    if (!is_told) {
-        periodic_after(&trimmer->job, RELEASE_POLL_MS);
-    } else { /* Without a batch of copies, it was a step of propose_step(). */
-        periodic_after(&trimmer->job, trimmer->n == 0 ? batch_pause_ms(propose) : 0);
-    }
+    periodic_after(&trimmer->job, is_told ? 0 : RELEASE_POLL_MS);
 }
 
 static void batch_tell(struct copy_trimmer *trimmer)
@@ -244,26 +238,23 @@ static void batch_tell(struct copy_trimmer *trimmer)
     uint64_t self = peers_self(trimmer->worker->peers);
     struct digest digests[RELEASE_BATCH];
     struct catalog_txn txn;
-    struct command_id id;
 
     for (size_t i = 0; i < trimmer->n; i++) {
         digests[i] = trimmer->batch[i].digest;
         evidence[i] = trimmer->batch[i].evidence;
     }
-    command_id_make(&id);
-    buffer_init(&trimmer->propose.bytes, COMMAND_SIZE_MAX);
     catalog_read(trimmer->worker->catalog, &txn);
     if (catalog_level(&txn) >= LEVEL_VERIFIED) {
-        command_blob_release_confirmed(&trimmer->propose.bytes, &id, self, digests, evidence,
-                                       trimmer->n);
+        command_blob_release_confirmed(periodic_command(&trimmer->propose), &trimmer->propose.id,
+                                       self, digests, evidence, trimmer->n);
     } else {
-        command_blob_release(&trimmer->propose.bytes, &id, self, digests, trimmer->n);
+        command_blob_release(periodic_command(&trimmer->propose), &trimmer->propose.id, self,
+                             digests, trimmer->n);
     }
     catalog_read_end(&txn);
     free(evidence);
     trimmer->state = TRIMMER_TELLING;
-    periodic_begin(&trimmer->job);
-    control_propose(trimmer->worker, &trimmer->propose, told_cb);
+    periodic_propose(&trimmer->job, &trimmer->propose, "give up surplus copies", told_cb);
 }
 
 /* --- confirming ------------------------------------------------------------------------------- */
@@ -498,20 +489,13 @@ static bool propose_step(struct copy_trimmer *trimmer,
                          void (*encode)(struct buffer *out, const struct command_id *id,
                                         struct bytes actor))
 {
-    struct consensus_status status;
-    struct command_id id;
-
-    control_status(trimmer->worker->control, &status);
-    if (status.role != ROLE_LEADER) {
+    if (!periodic_leads(&trimmer->job)) {
         return false;
     }
     trimmer->n = 0;
-    command_id_make(&id);
-    buffer_init(&trimmer->propose.bytes, COMMAND_SIZE_MAX);
-    encode(&trimmer->propose.bytes, &id, BYTES_LITERAL("caisson"));
+    encode(periodic_command(&trimmer->propose), &trimmer->propose.id, BYTES_LITERAL("caisson"));
     trimmer->state = TRIMMER_TELLING;
-    periodic_begin(&trimmer->job);
-    control_propose(trimmer->worker, &trimmer->propose, told_cb);
+    periodic_propose(&trimmer->job, &trimmer->propose, "convert or recount the metadata", told_cb);
     return true;
 }
 
@@ -612,7 +596,7 @@ struct copy_trimmer *copy_trimmer_open(struct worker *worker, struct repair *rep
     PRE(worker->number == 0);
     trimmer->worker = worker;
     trimmer->repair = repair;
-    periodic_init(&trimmer->job, &worker->loop, tick, release);
+    periodic_open(&trimmer->job, JOB_SURPLUS_COPIES, worker, tick, release);
     periodic_after(&trimmer->job, RELEASE_POLL_MS);
     return trimmer;
 }

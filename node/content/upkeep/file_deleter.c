@@ -22,13 +22,11 @@
 #include "node/content/copy_time.h"
 #include "node/content/repair.h"
 #include "node/content/uploads.h"
-#include "node/core/control/control.h"
 #include "node/core/log_time.h"
 #include "node/core/peers/peers.h"
 #include "node/core/periodic.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
-#include "raft/consensus.h"
 #include "store/blobs/blob_store.h"
 #include "store/blobs/marks.h"
 #include "store/blobs/read.h"
@@ -57,13 +55,14 @@ struct file_deleter {
     unsigned quarantine_days;
     struct periodic job;
     struct drop cursor; /* The last drop handled. */
-    unsigned shard;
-    bool is_working, is_proposing; /* Both may be in flight at once. */
-    struct control_propose propose;
+    unsigned shard, failed_shard;
+    bool is_working; /* A proposal may be in flight at the same time. */
+    struct periodic_proposal propose;
     uv_work_t work; /* While it runs, the pool owns the fields below. */
     struct drop drops[DELETER_BATCH];
     size_t n_drops;
     uint64_t files, bytes;
+    struct reason why;                     /* The text is empty unless the work failed. */
     uint64_t before_ms, touched_before_ms; /* Files are old if marked and touched before. */
     struct digest unknown[UNKNOWN_MAX];
     size_t n_unknown;
@@ -117,6 +116,7 @@ static void drops_work(uv_work_t *work)
     struct file_deleter *deleter = container_of(work, struct file_deleter, work);
 
     deleter->files = deleter->bytes = 0;
+    deleter->why.text[0] = '\0';
     for (size_t i = 0; i < deleter->n_drops; i++) {
         struct reason why = {""};
         uint64_t size = 0;
@@ -127,7 +127,7 @@ static void drops_work(uv_work_t *work)
             deleter->files++;
             deleter->bytes += size;
         } else if (error != ERROR_NOT_FOUND && error != ERROR_EXISTS) {
-            LOG_WARN("a deleted blob remains on the disk until the next start: %s", why.text);
+            deleter->why = why; /* The file remains until the next start. */
         }
     }
 }
@@ -139,6 +139,8 @@ static void drops_work_cb(uv_work_t *work, int result)
     CHECK(result == 0);
     deleter->is_working = false;
     periodic_end(&deleter->job);
+    periodic_record(&deleter->job, "delete a file",
+                    deleter->why.text[0] != '\0' ? deleter->why.text : NULL);
     uv_mutex_lock(&deleter->lock);
     deleter->status.files += deleter->files;
     deleter->status.bytes += deleter->bytes;
@@ -252,13 +254,12 @@ static void walk_work(uv_work_t *work)
 {
     struct file_deleter *deleter = container_of(work, struct file_deleter, work);
     struct walk walk = {.deleter = deleter};
-    struct reason why;
 
     deleter->n_unknown = deleter->n_strays = 0;
     catalog_read(deleter->worker->catalog, &walk.txn);
     if (blob_shard_visit(deleter->worker->content->blobs, deleter->shard, walk_visit, &walk,
-                         &why) != OK) {
-        LOG_WARN("the disk sweep skipped a directory: %s", why.text);
+                         &deleter->why) == OK) {
+        deleter->why.text[0] = '\0';
     }
     if (deleter->seeks_lost) {
         lost_seek(&walk);
@@ -270,28 +271,29 @@ static void walk_work(uv_work_t *work)
     strays_claim(deleter);
 }
 
-static void proposed_cb(struct control_propose *propose, enum error error,
+static void proposed_cb(struct periodic_proposal *propose, enum error error,
                         const struct command_result *result)
 {
-    struct file_deleter *deleter = container_of(propose, struct file_deleter, propose);
-
-    deleter->is_proposing = false;
-    periodic_end(&deleter->job);
-    if (error != OK || result->error != OK) {
-        LOG_DEBUG("files that are not in the metadata database are left for the next sweep");
-    }
-    file_deleter_next(deleter);
+    (void)error; /* The next walk finds the files again. */
+    (void)result;
+    file_deleter_next(container_of(propose, struct file_deleter, propose));
 }
 
 static void walk_work_cb(uv_work_t *work, int result)
 {
     struct file_deleter *deleter = container_of(work, struct file_deleter, work);
-    struct command_id id;
     char actor[32];
 
     CHECK(result == 0);
     deleter->is_working = false;
     periodic_end(&deleter->job);
+    if (deleter->why.text[0] != '\0') {
+        deleter->failed_shard = deleter->shard;
+    }
+    if (deleter->shard == deleter->failed_shard) { /* Other directories must not hide a failure. */
+        periodic_record(&deleter->job, "search a directory for unknown files",
+                        deleter->why.text[0] != '\0' ? deleter->why.text : NULL);
+    }
     deleter->shard = (deleter->shard + 1) % BLOB_SHARDS;
     /* It then counts as a normal copy: kept, or released if there are enough. */
     for (size_t i = 0; i < deleter->n_strays && !periodic_is_closing(&deleter->job); i++) {
@@ -306,14 +308,10 @@ static void walk_work_cb(uv_work_t *work, int result)
     uv_mutex_lock(&deleter->lock);
     deleter->status.unknown += deleter->n_unknown;
     uv_mutex_unlock(&deleter->lock);
-    command_id_make(&id);
     snprintf(actor, sizeof actor, "node/%016" PRIx64, peers_self(deleter->worker->peers));
-    buffer_init(&deleter->propose.bytes, COMMAND_SIZE_MAX);
-    command_drop_unknown(&deleter->propose.bytes, &id, bytes_of_string(actor), deleter->unknown,
-                         deleter->n_unknown);
-    deleter->is_proposing = true;
-    periodic_begin(&deleter->job);
-    control_propose(deleter->worker, &deleter->propose, proposed_cb);
+    command_drop_unknown(periodic_command(&deleter->propose), &deleter->propose.id,
+                         bytes_of_string(actor), deleter->unknown, deleter->n_unknown);
+    periodic_propose(&deleter->job, &deleter->propose, "record unknown files", proposed_cb);
 }
 
 static void walk_start(struct file_deleter *deleter)
@@ -358,7 +356,7 @@ static void file_deleter_next(struct file_deleter *deleter)
         periodic_begin(&deleter->job);
         CHECK(uv_queue_work(&deleter->worker->loop, &deleter->work, drops_work, drops_work_cb) ==
               0);
-    } else if (!deleter->is_proposing && now >= deleter->next_walk_ms) {
+    } else if (!deleter->propose.is_pending && now >= deleter->next_walk_ms) {
         deleter->next_walk_ms = now + deleter->interval_ms;
         walk_start(deleter);
     }
@@ -385,7 +383,7 @@ void file_deleter_open(const struct file_deleter_options *options, struct file_d
     deleter->quarantine_days = options->quarantine_days;
     deleter->next_walk_ms = clock_monotonic_ms() + options->interval_ms;
     CHECK(uv_mutex_init(&deleter->lock) == 0);
-    periodic_init(&deleter->job, &options->worker->loop, tick, release);
+    periodic_open(&deleter->job, JOB_FILE_DELETION, options->worker, tick, release);
     tick_ms = options->interval_ms < DELETER_TICK_MS ? options->interval_ms : DELETER_TICK_MS;
     periodic_every(&deleter->job, tick_ms);
     *out = deleter;

@@ -25,7 +25,6 @@
 #include "node/content/content.h"
 #include "node/content/repair.h"
 #include "node/content/wanted_copies.h"
-#include "node/core/control/control.h"
 #include "node/core/log_time.h"
 #include "node/core/peers/peers.h"
 #include "node/core/periodic.h"
@@ -36,7 +35,6 @@
 #include "promotion/record/promotion.h"
 #include "promotion/record/proof.h"
 #include "promotion/record/signing_key.h"
-#include "raft/consensus.h"
 #include "store/blobs/scan.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
@@ -78,7 +76,7 @@ struct prover {
     bool is_done;
     enum error error;
     struct reason why;
-    struct control_propose propose;
+    struct periodic_proposal propose;
     bool is_key; /* The proposal is the cluster's key. */
     /* The log says that this node is no longer a member. Its own catalog may never learn that, and
      * its id does not come back. */
@@ -267,19 +265,17 @@ static void statement_write(struct prover *prover, struct buffer *out)
 
 static void prover_tell(struct prover *prover);
 
-static void told_cb(struct control_propose *propose, enum error error,
+static void told_cb(struct periodic_proposal *propose, enum error error,
                     const struct command_result *result)
 {
     struct prover *prover = container_of(propose, struct prover, propose);
-    bool goes_on = periodic_end(&prover->job);
+    bool goes_on = !periodic_is_closing(&prover->job);
 
     if (error != OK && goes_on) {
         prover->state = PROVER_UNHEARD; /* Keep the findings for another attempt. */
         return;
     }
     if (error != OK || result->error != OK) {
-        LOG_WARN("proof %s: the statement could not be written to the Raft log: %s", prover->id,
-                 error != OK ? error_text(error) : result->why.text);
         prover->has_left = error == OK && result->error == ERROR_DENIED;
     } else if (prover->is_key && goes_on) {
         prover_tell(prover);
@@ -295,29 +291,27 @@ static void prover_tell(struct prover *prover)
     uint8_t signature[SIGNATURE_SIZE];
     uint64_t self = peers_self(prover->worker->peers);
     struct buffer document;
-    struct command_id id;
     struct signing_key key;
     struct catalog_txn txn;
 
-    buffer_init(&prover->propose.bytes, COMMAND_SIZE_MAX);
     buffer_init(&document, PROOF_STATEMENT_MAX);
     catalog_read(prover->worker->catalog, &txn);
     prover->is_key = signing_key_find(&txn, &key) != OK;
     if (prover->is_key) {
-        key_command(&prover->propose.bytes, BYTES_LITERAL("node"), command_signing_key_put);
+        key_command(periodic_command(&prover->propose), BYTES_LITERAL("node"),
+                    command_signing_key_put);
     } else {
-        command_id_make(&id);
         statement_write(prover, &document);
         CHECK(buffer_status(&document) == OK);
         signature_sign(key.private_key.data, buffer_view(&document), signature);
-        command_proof_answer(&prover->propose.bytes, &id, self, bytes_of_string(prover->id),
-                             buffer_view(&document), bytes_of(signature, sizeof signature));
+        command_proof_answer(periodic_command(&prover->propose), &prover->propose.id, self,
+                             bytes_of_string(prover->id), buffer_view(&document),
+                             bytes_of(signature, sizeof signature));
     }
     catalog_read_end(&txn);
     buffer_release(&document);
     prover->state = PROVER_TELLING;
-    periodic_begin(&prover->job);
-    control_propose(prover->worker, &prover->propose, told_cb);
+    periodic_propose(&prover->job, &prover->propose, "record the statement of a proof", told_cb);
 }
 
 static void prover_tell_again(struct prover *prover)
@@ -404,7 +398,7 @@ struct prover *prover_open(struct worker *worker, struct repair *repair)
     PRE(worker->number == 0);
     prover->worker = worker;
     prover->repair = repair;
-    periodic_init(&prover->job, &worker->loop, tick, release);
+    periodic_open(&prover->job, JOB_PROOFS, worker, tick, release);
     periodic_every(&prover->job, PROVER_POLL_MS);
     return prover;
 }

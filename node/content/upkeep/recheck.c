@@ -23,12 +23,10 @@
 #include "node/access/issuers/refresh.h"
 #include "node/access/provider_failures.h"
 #include "node/content/upkeep/issuer_recheck.h"
-#include "node/core/control/control.h"
 #include "node/core/log_time.h"
 #include "node/core/periodic.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
-#include "raft/consensus.h"
 #include "store/catalog/access/external_identities.h"
 #include "store/catalog/access/providers.h"
 #include "store/catalog/catalog_read.h"
@@ -64,7 +62,6 @@ struct recheck {
     uv_mutex_t lock; /* Guards plans, for recheck_ages(). */
     struct plan plans[PLANS_MAX];
     struct plan *plan;        /* Of the directory that is being asked; NULL: none. */
-    bool is_telling;          /* Its state is being stored. */
     struct plan *issuer_plan; /* Likewise of an issuer. */
     char last[ACTOR_MAX + 1]; /* The next batch starts after this user. */
     /* People of this pass who keep their access: the directory shows their state, or hides it. */
@@ -72,7 +69,7 @@ struct recheck {
     struct reason hidden; /* What cannot be read. */
     struct known_person people[RECHECK_PEOPLE];
     struct directory_lookup lookup;
-    struct control_propose propose;
+    struct periodic_proposal propose;
 };
 
 static void ask(struct recheck *recheck);
@@ -106,30 +103,11 @@ static void issuer_pass_cb(void *data, bool is_good)
     periodic_end(&recheck->job);
 }
 
-static void propose(struct recheck *recheck, control_propose_cb cb)
-{
-    recheck->propose.data = recheck;
-    periodic_begin(&recheck->job);
-    control_propose(recheck->worker, &recheck->propose, cb);
-}
-
-static void state_cb(struct control_propose *request, enum error error,
-                     const struct command_result *result)
-{
-    struct recheck *recheck = request->data;
-
-    (void)error; /* The next pass tries again. */
-    (void)result;
-    recheck->is_telling = false;
-    periodic_end(&recheck->job);
-}
-
 /* Store the directory's state if it has changed. */
 static void tell_state(struct recheck *recheck, const char *name, bool answers)
 {
     struct identity_provider provider;
     struct catalog_txn txn;
-    struct command_id id;
     enum provider_state state = PROVIDER_ANSWERS;
     bool is_new = false;
 
@@ -147,12 +125,9 @@ static void tell_state(struct recheck *recheck, const char *name, bool answers)
     }
     catalog_read_end(&txn);
     if (is_new) {
-        command_id_make(&id);
-        buffer_init(&recheck->propose.bytes, COMMAND_SIZE_MAX);
-        command_provider_state(&recheck->propose.bytes, &id, BYTES_LITERAL("caisson"),
-                               bytes_of_string(name), state);
-        recheck->is_telling = true;
-        propose(recheck, state_cb);
+        command_provider_state(periodic_command(&recheck->propose), &recheck->propose.id,
+                               BYTES_LITERAL("caisson"), bytes_of_string(name), state);
+        periodic_propose(&recheck->job, &recheck->propose, "record the state of a directory", NULL);
     }
 }
 
@@ -194,12 +169,12 @@ static void conclude(struct recheck *recheck)
 
 /* --- a batch ---------------------------------------------------------------------------------- */
 
-static void written_cb(struct control_propose *request, enum error error,
+static void written_cb(struct periodic_proposal *request, enum error error,
                        const struct command_result *result)
 {
-    struct recheck *recheck = request->data;
+    struct recheck *recheck = container_of(request, struct recheck, propose);
 
-    if (!periodic_end(&recheck->job)) {
+    if (periodic_is_closing(&recheck->job)) {
         return;
     }
     if (error != OK || result->error != OK) {
@@ -247,7 +222,6 @@ static void answered_cb(struct directory_lookup *lookup)
     struct external_identity changed[RECHECK_PEOPLE];
     struct bytes provider = bytes_of_string(lookup->provider);
     struct catalog_txn txn;
-    struct command_id id;
     size_t n = 0, i;
 
     if (!periodic_end(&recheck->job)) {
@@ -273,11 +247,9 @@ static void answered_cb(struct directory_lookup *lookup)
         return;
     }
     LOG_INFO("the directory %s reports changes for %zu users", lookup->provider, n);
-    command_id_make(&id);
-    buffer_init(&recheck->propose.bytes, COMMAND_SIZE_MAX);
-    command_external_check(&recheck->propose.bytes, &id, BYTES_LITERAL("caisson"), provider,
-                           changed, n);
-    propose(recheck, written_cb);
+    command_external_check(periodic_command(&recheck->propose), &recheck->propose.id,
+                           BYTES_LITERAL("caisson"), provider, changed, n);
+    periodic_propose(&recheck->job, &recheck->propose, "record the changes of users", written_cb);
 }
 
 /* Fill the lookup with the provider's next people. After a full batch, move on recheck->last. */
@@ -421,15 +393,13 @@ static void tick(struct periodic *job)
 {
     struct recheck *recheck = container_of(job, struct recheck, job);
     struct plan *directory = NULL, *issuer = NULL;
-    struct consensus_status status;
     struct catalog_txn txn;
     uint64_t mappings_change;
 
-    control_status(recheck->worker->control, &status);
     if (recheck->worker->self->is_stopping) {
         return;
     }
-    if (status.role != ROLE_LEADER) {
+    if (!periodic_leads(job)) {
         uv_mutex_lock(&recheck->lock);
         drop_plans(recheck, NULL);
         uv_mutex_unlock(&recheck->lock);
@@ -439,7 +409,7 @@ static void tick(struct periodic *job)
     catalog_read(recheck->worker->catalog, &txn);
     uv_mutex_lock(&recheck->lock);
     drop_plans(recheck, &txn);
-    if (recheck->plan == NULL && !recheck->is_telling) {
+    if (recheck->plan == NULL && !recheck->propose.is_pending) {
         directory = find_due(recheck, &txn, PROVIDER_DIRECTORY, mappings_change);
     }
     if (recheck->issuer_plan == NULL) {
@@ -478,7 +448,7 @@ struct recheck *recheck_open(struct worker *worker, struct directories *director
     recheck->worker = worker;
     recheck->directories = directories;
     CHECK(uv_mutex_init(&recheck->lock) == 0);
-    periodic_init(&recheck->job, &worker->loop, tick, release);
+    periodic_open(&recheck->job, JOB_USER_CHECKS, worker, tick, release);
     periodic_every(&recheck->job, POLL_MS);
     return recheck;
 }

@@ -36,7 +36,7 @@ struct reporter {
     struct command_id id;
     struct tally_sum sums[STATISTICS_ADD_MAX];
     size_t n_sums;
-    struct control_propose propose;
+    struct periodic_proposal propose;
     unsigned n_tallies, turn;
     struct tally *tallies[]; /* By worker. */
 };
@@ -118,7 +118,7 @@ static void take(struct reporter *reporter, bool is_leader)
     command_id_make(&reporter->id);
 }
 
-static void proposed_cb(struct control_propose *propose, enum error error,
+static void proposed_cb(struct periodic_proposal *propose, enum error error,
                         const struct command_result *result)
 {
     struct reporter *reporter = container_of(propose, struct reporter, propose);
@@ -131,9 +131,7 @@ static void proposed_cb(struct control_propose *propose, enum error error,
     if (has_more) {
         reporter->due_ms = 0;
     }
-    if (periodic_end(&reporter->job)) {
-        periodic_after(&reporter->job, has_more ? SOON_MS : TICK_MS);
-    }
+    periodic_after(&reporter->job, has_more ? SOON_MS : TICK_MS);
 }
 
 static void propose(struct reporter *reporter)
@@ -143,10 +141,9 @@ static void propose(struct reporter *reporter)
     for (size_t i = 0; i < reporter->n_sums; i++) {
         figures[i] = reporter->sums[i].figure;
     }
-    buffer_init(&reporter->propose.bytes, COMMAND_SIZE_MAX);
-    command_statistics_add(&reporter->propose.bytes, &reporter->id, figures, reporter->n_sums);
-    periodic_begin(&reporter->job);
-    control_propose(reporter->home, &reporter->propose, proposed_cb);
+    command_statistics_add(periodic_command(&reporter->propose), &reporter->id, figures,
+                           reporter->n_sums);
+    periodic_propose(&reporter->job, &reporter->propose, "record statistics", proposed_cb);
 }
 
 static void tick(struct periodic *job)
@@ -158,7 +155,7 @@ static void tick(struct periodic *job)
     if (status.has_quorum && is_due(reporter)) {
         reporter->due_ms = clock_monotonic_ms() + REPORT_MS;
         if (reporter->n_sums == 0) {
-            take(reporter, status.role == ROLE_LEADER);
+            take(reporter, periodic_leads(job));
         }
         if (reporter->n_sums > 0) {
             propose(reporter);
@@ -178,7 +175,7 @@ struct reporter *reporter_open(struct worker *home, unsigned n_workers)
     for (unsigned i = 0; i < n_workers; i++) {
         reporter->tallies[i] = tally_open();
     }
-    periodic_init(&reporter->job, &home->loop, tick, NULL);
+    periodic_open(&reporter->job, JOB_STATISTICS, home, tick, NULL);
     periodic_after(&reporter->job, TICK_MS);
     return reporter;
 }

@@ -255,15 +255,11 @@ static bool pass_poll(struct scrub *scrub, bool *is_found)
 static void step_work(uv_work_t *work)
 {
     struct scrub *scrub = container_of(work, struct scrub, work);
-    struct reason why;
 
     scrub->n = 0;
     scrub->is_done = true;
     if (scrub->saves) {
-        if (scrub_state_save(scrub->directory, &scrub->state, &why) != OK) {
-            LOG_WARN("scrub: the progress could not be saved: %s", why.text);
-        }
-        scrub->error = OK;
+        scrub->error = scrub_state_save(scrub->directory, &scrub->state, &scrub->why);
         return;
     }
     scrub->error = OK;
@@ -288,8 +284,8 @@ static void blob_over(struct scrub *scrub)
         scrub_found(scrub, false);
     } else if (scrub->error == ERROR_NOT_FOUND) {
         scrub->is_missing = is_held_here(scrub->worker, &scrub->digest);
-    } else if (scrub->error != OK) {
-        LOG_WARN("scrub: a blob could not be read: %s", scrub->why.text);
+    } else {
+        periodic_record(&scrub->job, "read a blob", scrub->error != OK ? scrub->why.text : NULL);
     }
 }
 
@@ -301,7 +297,10 @@ static void step_work_cb(uv_work_t *work, int result)
     CHECK(result == 0);
     periodic_end(&scrub->job);
     scrub->saves = false;
-    if (!was_saving) {
+    if (was_saving) {
+        periodic_record(&scrub->job, "save its progress",
+                        scrub->error != OK ? scrub->why.text : NULL);
+    } else {
         scrub->state.pass.bytes += scrub->n;
         if (scrub->error != OK || scrub->is_done) {
             blob_over(scrub);
@@ -438,7 +437,7 @@ void scrub_open(const struct scrub_options *options, struct scrub **out)
         scrub->state.rate = scrub->default_rate;
     }
     CHECK(uv_mutex_init(&scrub->lock) == 0);
-    periodic_init(&scrub->job, &options->worker->loop, tick, release);
+    periodic_open(&scrub->job, JOB_SCRUB, options->worker, tick, release);
     scrub_wait(scrub, SCRUB_IDLE_MS);
     *out = scrub;
 }

@@ -6,7 +6,6 @@
 #include "base/durable.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "base/log.h"
 #include "base/memory.h"
 #include "base/pool.h"
 #include "node/core/control/control.h"
@@ -41,7 +40,7 @@ struct site_link {
     const char *directory;
     struct periodic job;
     struct control_read read;
-    bool is_asking, is_saving, has_warned;
+    bool is_asking, is_saving;
     int64_t asked_ms;
     struct proof loaded;  /* From the file, until the catalog has reached its index. */
     struct proof waiting; /* The next one to save. */
@@ -105,11 +104,8 @@ static void save_cb(struct pool_work *work)
 {
     struct site_link *link = container_of(work, struct site_link, save);
 
-    if (link->save_status != OK && !link->has_warned) {
-        LOG_WARN("after a restart, this node will overestimate the age of its data: %s",
-                 link->save_why.text);
-    }
-    link->has_warned = link->save_status != OK;
+    periodic_record(&link->job, "save the age of its data",
+                    link->save_status != OK ? link->save_why.text : NULL);
     link->is_saving = false;
     (void)periodic_end(&link->job);
 }
@@ -189,7 +185,7 @@ struct site_link *site_link_open(struct worker *first, const char *directory)
     atomic_init(&link->current_at_ms, NEVER);
     atomic_init(&link->asking_since_ms, now_ms());
     load(link);
-    periodic_init(&link->job, &first->loop, tick, NULL);
+    periodic_open(&link->job, JOB_SITE_LINK, first, tick, NULL);
     periodic_every(&link->job, TICK_MS);
     return link;
 }

@@ -283,7 +283,7 @@ struct mirrors *mirrors_open(struct worker *worker)
 
     mirrors->worker = worker;
     list_init(&mirrors->syncs);
-    periodic_init(&mirrors->job, &worker->loop, tick, release);
+    periodic_open(&mirrors->job, JOB_MIRRORS, worker, tick, release);
     periodic_after(&mirrors->job, TURN_MS);
     return mirrors;
 }
