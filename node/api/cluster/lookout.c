@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "base/resolver.h"
 #include "base/stream/stream.h"
+#include "node/api/cluster/job_view.h"
 #include "node/api/cluster/readiness.h"
 #include "node/content/content.h"
 #include "node/content/repair.h"
@@ -183,6 +184,7 @@ static uint64_t own_troubles(struct worker *worker, const struct consensus_statu
     troubles |= repair.is_full ? TROUBLE_REPAIR_FULL : 0;
     troubles |= space.total_bytes > 0 && space.free_files < DURABLE_FILES_KEPT ? TROUBLE_NO_INODES
                                                                                : 0;
+    troubles |= jobs_have_trouble(log) ? TROUBLE_JOB_FAILS : 0;
     troubles |= log->states_differ > 0 ? TROUBLE_STATES_DIFFER : 0;
     troubles |= readiness_has_content(worker->upkeep->readiness) ? 0 : TROUBLE_IN_ARREARS;
     for (size_t i = 0; i < log->n_members; i++) {
@@ -216,7 +218,7 @@ struct lookout *lookout_open(struct worker *first)
     struct lookout *lookout = memory_zero(sizeof *lookout);
 
     lookout->worker = first;
-    periodic_init(&lookout->job, &first->loop, tick, release);
+    periodic_open(&lookout->job, JOB_HEALTH, first, tick, release);
     periodic_after(&lookout->job, 0);
     return lookout;
 }

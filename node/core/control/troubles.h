@@ -14,6 +14,7 @@ enum trouble {
     TROUBLE_STATES_DIFFER = 1 << 4, /* Another member had another state at the same entry. */
     TROUBLE_IN_ARREARS = 1 << 5,    /* It may still lack content from before its start. */
     TROUBLE_SEES_CLONE = 1 << 6,    /* TROUBLE_ABOUT() says of which member. */
+    TROUBLE_JOB_FAILS = 1 << 7,     /* A background job is failing or stuck. */
 };
 
 /* The upper half of the bits names a member by the lower half of its id. */
