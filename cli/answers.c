@@ -91,6 +91,7 @@ static const struct answer_form forms[] = {
     LIST("candidates/*", "images"),
     LIST("cluster", "members"),
     LIST("cluster/ca", "authorities"),
+    LIST("cluster/jobs", "nodes"),
     ONE("config", "settings"),
     {"POST", "/api/v1/config", "changes", true, NULL, NULL},
     PAGES("deleted", "deleted", by_last),

@@ -188,6 +188,43 @@ paths:
           description: The cluster as seen by this node
           content: {application/json: {schema: {$ref: '#/components/schemas/Cluster'}}}
         '401': {$ref: '#/components/responses/Errors'}
+  /api/v1/cluster/jobs:
+    get:
+      summary: List the background jobs of each node, with their last success and last error
+      description: Collected from the memory of all nodes that respond. Nodes of earlier versions are left out.
+      operationId: listClusterJobs
+      tags: [Cluster]
+      x-caisson-right: admin
+      responses:
+        '200':
+          description: The jobs
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [nodes]
+                properties:
+                  nodes:
+                    type: array
+                    items:
+                      type: object
+                      required: [name, jobs]
+                      properties:
+                        name: {type: string}
+                        jobs:
+                          type: array
+                          items:
+                            type: object
+                            required: [name, state, since, last_success, last_error_time, last_error, effect]
+                            properties:
+                              name: {type: string}
+                              state: {type: string, enum: [ok, not_leader, failing, stuck]}
+                              since: {type: string, format: date-time, nullable: true, description: When it began to fail or to wait}
+                              last_success: {type: string, format: date-time, nullable: true}
+                              last_error_time: {type: string, format: date-time, nullable: true}
+                              last_error: {type: string, nullable: true}
+                              effect: {type: string, description: What happens while the job fails}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/cluster/leader:
     post:
       summary: Transfer leadership to another member
@@ -6312,6 +6349,7 @@ components:
               build: {type: string, description: The commit it was built from; absent if it is not known}
               kept_free_bytes: {type: integer, description: Its free_space_mark; absent until it has reported}
               witness: {type: boolean, description: "The node is a witness, which stores content only as a substitute for other nodes. Absent for other nodes"}
+              has_failing_job: {type: boolean, description: 'True if a background job of the node is failing or stuck; otherwise absent'}
               held_blobs: {type: integer, description: What a witness holds now}
               held_bytes: {type: integer}
               health:

@@ -11,6 +11,7 @@
 #include "cli/doctor/findings.h"
 #include "cli/doctor/holds.h"
 #include "cli/doctor/issuers.h"
+#include "cli/doctor/jobs.h"
 #include "cli/doctor/keys.h"
 #include "cli/doctor/machine.h"
 #include "cli/doctor/patterns.h"
@@ -194,6 +195,7 @@ static void ask_cluster(const struct cli_client *client, struct findings *out)
         cluster_find(reply.body, out);
         cluster_layout_find(reply.body, out);
         bucket_find_lifecycle(reply.body, out);
+        background_jobs_ask(client, reply.body, out);
     } else if (code == CLI_OK) {
         find_refusal(client, &reply, out);
     } else {

@@ -17,6 +17,7 @@
 #include "node/api/bucket/bucket.h"
 #include "node/api/certificates/certificates.h"
 #include "node/api/cluster/cluster.h"
+#include "node/api/cluster/job_view.h"
 #include "node/api/cluster/reach.h"
 #include "node/api/cluster/sites.h"
 #include "node/api/cluster/take_over.h"
@@ -96,6 +97,7 @@
     routes_overlaps, \
     routes_join_tokens, \
     routes_leader, \
+    routes_jobs, \
     routes_members, \
     routes_sites, \
     routes_take_over, \
@@ -133,7 +135,6 @@
     routes_uploads, \
     routes_version, \
     routes_openapi
-/* clang-format on */
 
 const struct route *const routes_of_clients[] = {CLIENT_ROUTES, NULL};
 const struct route *const routes_of_authorities[] = {routes_challenge, NULL};
@@ -144,6 +145,7 @@ const struct route *const routes_of_peers[] = {routes_internal,
                                                routes_uploads_of_peers,
                                                routes_health_of_peers,
                                                routes_failures_of_peers,
+                                               routes_jobs_of_peers,
                                                routes_refusals_of_peers,
                                                routes_reach_of_peers,
                                                routes_join,
@@ -151,3 +153,4 @@ const struct route *const routes_of_peers[] = {routes_internal,
                                                routes_take_over_of_peers,
                                                CLIENT_ROUTES,
                                                NULL};
+/* clang-format on */

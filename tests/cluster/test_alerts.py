@@ -93,6 +93,8 @@ CASES = {
     "CaissonRemoteDown": ({'caisson_remote_up{remote="hub"}': "0x40"}, {'caisson_remote_up{remote="hub"}': "1x40"}),
     "CaissonMirrorLate": ({'caisson_mirror_lag_seconds{mirror="base"}': "180000x40"},
                           {'caisson_mirror_lag_seconds{mirror="base"}': "90000x40"}),
+    "CaissonJobFailing": ({'caisson_job_failing{name="scrub"}': "1x40"},
+                          {'caisson_job_failing{name="scrub"}': "0x20 1x10 0x10"}),
     "CaissonWebhookLate": ({'caisson_webhook_lag_seconds{webhook="chat"}': "0+60x40"},
                            {'caisson_webhook_lag_seconds{webhook="chat"}': "500x40"}),
     "CaissonScannerAbsent": ({'caisson_scan_workers{scanner="trivy"}': "0x40"},

@@ -371,6 +371,9 @@ static void add_health(json_t *object, const struct member_status *told)
     if (told != NULL && (told->troubles & TROUBLE_NO_INODES) != 0) {
         json_object_set_new(object, "out_of_inodes", json_true());
     }
+    if (told != NULL && (told->troubles & TROUBLE_JOB_FAILS) != 0) {
+        json_object_set_new(object, "has_failing_job", json_true());
+    }
 }
 
 static void add_labels(json_t *object, const struct cluster_view *view,

@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "node/api/cluster/cluster_view.h"
+#include "node/api/cluster/job_view.h"
 #include "node/api/cluster/readiness.h"
 #include "node/api/cluster/site_view.h"
 #include "node/api/cluster/take_over.h"
@@ -52,6 +53,7 @@ static void handle_metrics(struct exchange *exchange)
     remote_metrics(exchange_worker(exchange), &text);
     webhook_metrics(exchange_worker(exchange), &text);
     bucket_metrics(exchange_worker(exchange), &text);
+    job_metrics(exchange_worker(exchange), &text);
     scan_metrics(exchange_worker(exchange), &text);
     exchange_worker(exchange)->upkeep->survey_metrics(exchange_worker(exchange), &text);
     exchange_answer(exchange, 200, "text/plain; version=0.0.4; charset=utf-8", buffer_view(&text));

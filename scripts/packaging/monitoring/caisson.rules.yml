@@ -204,6 +204,13 @@ groups:
         annotations:
           summary: "The mirror {{ $labels.mirror }} has not been fully synchronized for {{ $value | humanizeDuration }}"
           action: Run "caisson mirror show {{ $labels.mirror }}" to see which repositories fail, and why.
+      - alert: CaissonJobFailing
+        expr: caisson_job_failing == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The background job {{ $labels.name }} on {{ $labels.instance }} is failing or stuck"
+          action: Run "caisson doctor" as an administrator to see the error and its effect.
       - alert: CaissonWebhookLate
         expr: min by (webhook) (caisson_webhook_lag_seconds) > 600
         for: 5m
