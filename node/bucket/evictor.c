@@ -20,7 +20,7 @@
 #include "node/content/uploads.h"
 #include "node/content/wanted_copies.h"
 #include "node/core/config.h"
-#include "node/core/periodic.h"
+#include "node/core/control/periodic.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
 #include "store/blobs/blob_store.h"

@@ -6,7 +6,7 @@
 #include "base/list.h"
 #include "node/bucket/bucket.h"
 #include "node/bucket/record_copy.h"
-#include "node/core/periodic.h"
+#include "node/core/control/periodic.h"
 #include "node/s3/s3.h"
 #include "store/catalog/bucket/bucket.h"
 

@@ -15,7 +15,7 @@
 #include "base/durable.h"
 #include "base/memory.h"
 #include "node/content/content.h"
-#include "node/core/periodic.h"
+#include "node/core/control/periodic.h"
 #include "node/core/worker.h"
 #include "node/s3/md5.h"
 #include "node/s3/s3.h"

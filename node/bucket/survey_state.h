@@ -8,7 +8,7 @@
 #include "node/bucket/record_copy.h"
 #include "node/bucket/survey.h"
 #include "node/core/control/control.h"
-#include "node/core/periodic.h"
+#include "node/core/control/periodic.h"
 #include "node/s3/s3.h"
 
 /* What the files of a survey share. */

@@ -12,7 +12,7 @@
 #include "node/bucket/record_copy.h"
 #include "node/bucket/trial.h"
 #include "node/core/control/control.h"
-#include "node/core/periodic.h"
+#include "node/core/control/periodic.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
 #include "raft/consensus.h"

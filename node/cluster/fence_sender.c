@@ -6,7 +6,7 @@
 #include "node/cluster/fence_notice.h"
 #include "node/cluster/member_calls.h"
 #include "node/core/control/control.h"
-#include "node/core/periodic.h"
+#include "node/core/control/periodic.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
 #include "store/catalog/catalog_read.h"

@@ -1,7 +1,7 @@
 #ifndef NODE_CONTENT_DAMAGE_REPORT_H
 #define NODE_CONTENT_DAMAGE_REPORT_H
 
-#include "node/core/periodic.h"
+#include "node/core/control/periodic.h"
 #include "store/blobs/blob_store.h"
 #include "store/catalog/command.h"
 

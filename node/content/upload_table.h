@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "base/list.h"
 #include "node/content/uploads.h"
-#include "node/core/periodic.h"
+#include "node/core/control/periodic.h"
 
 #include <uv.h>
 

@@ -16,7 +16,7 @@
 #include "node/content/upload_accounts.h"
 #include "node/content/upload_table.h"
 #include "node/content/uploads_left.h"
-#include "node/core/periodic.h"
+#include "node/core/control/periodic.h"
 #include "store/blobs/blob_store.h"
 #include "store/blobs/upload.h"
 

@@ -7,8 +7,8 @@
 #include <stdint.h>
 
 /* The names of the background jobs, and the last success and error of each in this process.
- * node/core/periodic.h records them. All functions are thread-safe, and all times are milliseconds
- * of clock_monotonic_ms(). */
+ * node/core/control/periodic.h records them. All functions are thread-safe, and all times are
+ * milliseconds of clock_monotonic_ms(). */
 
 enum job_id {
 #define JOB(id, ...) JOB_##id,

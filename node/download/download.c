@@ -34,7 +34,7 @@
 #include "base/piece.h"
 #include "node/content/content.h"
 #include "node/content/copy_time.h"
-#include "node/core/periodic.h"
+#include "node/core/control/periodic.h"
 #include "node/core/worker.h"
 #include "node/download/downloads.h"
 #include "node/download/growing_file.h"

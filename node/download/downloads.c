@@ -16,7 +16,7 @@
 #include "base/memory.h"
 #include "node/content/content.h"
 #include "node/content/uploads.h"
-#include "node/core/periodic.h"
+#include "node/core/control/periodic.h"
 #include "node/core/worker.h"
 #include "node/download/download.h"
 #include "node/download/growing_file.h"

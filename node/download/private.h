@@ -2,7 +2,7 @@
 #define NODE_DOWNLOAD_PRIVATE_H
 
 #include "base/list.h"
-#include "node/core/periodic.h"
+#include "node/core/control/periodic.h"
 #include "node/download/wrong.h"
 
 #include <stdatomic.h>

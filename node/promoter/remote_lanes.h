@@ -4,7 +4,7 @@
 #include "base/digest.h"
 #include "base/list.h"
 #include "base/text/name.h"
-#include "node/core/periodic.h"
+#include "node/core/control/periodic.h"
 #include "node/remotes/images/image_fetch.h"
 #include "node/remotes/tags.h"
 #include "store/catalog/name.h"

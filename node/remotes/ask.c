@@ -5,7 +5,7 @@
 #include "base/error.h"
 #include "base/list.h"
 #include "base/mailbox.h"
-#include "node/core/periodic.h"
+#include "node/core/control/periodic.h"
 #include "node/core/worker.h"
 #include "node/remotes/answer.h"
 #include "node/remotes/lookups.h"

@@ -1,7 +1,7 @@
 #ifndef NODE_REMOTES_PRIVATE_H
 #define NODE_REMOTES_PRIVATE_H
 
-#include "node/core/periodic.h"
+#include "node/core/control/periodic.h"
 #include "node/remotes/remotes.h"
 
 #include <stdatomic.h>

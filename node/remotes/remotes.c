@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
-#include "node/core/periodic.h"
+#include "node/core/control/periodic.h"
 #include "node/core/worker.h"
 #include "node/download/downloads.h"
 #include "node/download/private.h"

@@ -14,7 +14,7 @@
 #include "node/core/config.h"
 #include "node/core/config_changes.h"
 #include "node/core/config_tls.h"
-#include "node/core/periodic.h"
+#include "node/core/control/periodic.h"
 #include "node/core/traffic/traffic.h"
 #include "node/core/worker.h"
 #include "node/serve/node.h"

@@ -3,7 +3,7 @@
 
 #include "base/error.h"
 #include "base/mailbox.h"
-#include "node/core/periodic.h"
+#include "node/core/control/periodic.h"
 
 #include <stdbool.h>
 #include <uv.h>

@@ -3,9 +3,9 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
+#include "node/core/control/periodic.h"
 #include "node/core/peers/peers.h"
 #include "node/core/peers/request.h"
-#include "node/core/periodic.h"
 #include "node/core/worker.h"
 
 #include <stdio.h>

@@ -12,7 +12,7 @@
 #include "node/api/lists/stage_state_tour.h"
 #include "node/content/upkeep/upkeep.h"
 #include "node/core/control/control.h"
-#include "node/core/periodic.h"
+#include "node/core/control/periodic.h"
 #include "node/core/worker.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"

@@ -9,7 +9,7 @@
 #include "node/api/lists/stage_state.h"
 #include "node/api/lists/stage_state_image.h"
 #include "node/api/lists/stage_state_tour.h"
-#include "node/core/periodic.h"
+#include "node/core/control/periodic.h"
 #include "node/core/worker.h"
 #include "node/promoter/verify.h"
 #include "promotion/evaluation/evidence_wanted.h"

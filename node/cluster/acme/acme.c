@@ -19,7 +19,7 @@
 #include "node/core/cluster_seal.h"
 #include "node/core/config.h"
 #include "node/core/config_tls.h"
-#include "node/core/periodic.h"
+#include "node/core/control/periodic.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
 #include "store/catalog/access/acme.h"

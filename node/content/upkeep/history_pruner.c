@@ -16,7 +16,7 @@
 #include "node/content/upkeep/upkeep.h"
 #include "node/core/control/batch_pause.h"
 #include "node/core/control/control.h"
-#include "node/core/periodic.h"
+#include "node/core/control/periodic.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
 #include "promotion/retention/prune.h"

@@ -7,7 +7,7 @@
 #include "base/memory.h"
 #include "node/content/upkeep/upkeep.h"
 #include "node/core/control/control.h"
-#include "node/core/periodic.h"
+#include "node/core/control/periodic.h"
 #include "node/core/traffic/tally.h"
 #include "node/core/worker.h"
 #include "raft/consensus.h"

@@ -23,7 +23,7 @@ struct file_deleter;
 struct worker;
 
 struct upkeep {
-    struct clock_job *clock;      /* The agreed time: node/core/clock_job.h. */
+    struct clock_job *clock;      /* The agreed time: node/core/control/clock_job.h. */
     struct scrub *scrub;          /* Verifies all content: node/content/upkeep/scrub.h. */
     struct collector *collector;  /* Garbage collection: node/content/upkeep/collector.h. */
     struct file_deleter *deleter; /* Removes collected files: node/content/upkeep/file_deleter.h. */

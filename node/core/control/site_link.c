@@ -9,7 +9,7 @@
 #include "base/memory.h"
 #include "base/pool.h"
 #include "node/core/control/control.h"
-#include "node/core/periodic.h"
+#include "node/core/control/periodic.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
 #include "store/catalog/catalog_read.h"

@@ -1,5 +1,5 @@
-#ifndef NODE_CORE_PERIODIC_H
-#define NODE_CORE_PERIODIC_H
+#ifndef NODE_CORE_CONTROL_PERIODIC_H
+#define NODE_CORE_CONTROL_PERIODIC_H
 
 #include "node/core/control/control.h"
 #include "node/core/jobs.h"

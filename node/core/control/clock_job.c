@@ -1,10 +1,10 @@
-#include "node/core/clock_job.h"
+#include "node/core/control/clock_job.h"
 
 #include "base/assert.h"
 #include "base/memory.h"
 #include "node/core/control/control.h"
+#include "node/core/control/periodic.h"
 #include "node/core/log_time.h"
-#include "node/core/periodic.h"
 #include "node/core/worker.h"
 #include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"

@@ -1,4 +1,4 @@
-#include "node/core/periodic.h"
+#include "node/core/control/periodic.h"
 
 #include "base/assert.h"
 #include "base/clock.h"

@@ -1,5 +1,5 @@
-#ifndef NODE_CORE_CLOCK_JOB_H
-#define NODE_CORE_CLOCK_JOB_H
+#ifndef NODE_CORE_CONTROL_CLOCK_JOB_H
+#define NODE_CORE_CONTROL_CLOCK_JOB_H
 
 /* Keeps the node's agreed time (node/core/log_time.h) up to date. On the leader, it also writes an
  * entry when the clocks were corrected, so that an idle cluster notices that too
