@@ -28,7 +28,7 @@
 
 struct correction {
     int64_t after_ms; /* It applies to the times after this one. */
-    int64_t back_ms;  /* Negative if the time of day has caught up with the stamps. */
+    int64_t back_ms;  /* Negative if it moves them forward. */
     /* Nothing shows that the clocks were ahead, so it may be the mistake itself. Up to this stamp,
      * it is taken back if the clocks return. 0: it is final. */
     int64_t open_until_ms;
@@ -208,14 +208,24 @@ static void add_correction(struct clock_record *clock, struct correction correct
 /* Returns true if the clocks have returned from a time in the past. */
 static bool take_back(struct clock_record *clock, int64_t last_ms, int64_t now_ms)
 {
-    size_t n = clock->n;
+    struct correction wrong = {.back_ms = 0};
+    int64_t idle_ms, lead_ms;
 
     while (clock->n > 0 && last_ms < clock->corrections[clock->n - 1].open_until_ms &&
            now_ms + lead_of(clock) - clock->corrections[clock->n - 1].back_ms >
                last_ms - TOLERANCE_MS / 2) {
-        clock->n--;
+        wrong = clock->corrections[--clock->n];
     }
-    return clock->n < n;
+    lead_ms = lead_of(clock);
+    idle_ms = now_ms + lead_ms - last_ms - 1;
+    /* The stamps of that time continue the last one before it, so they lack an idle time between
+     * the two. Move them forward by it, but not the stamps that follow. */
+    if (idle_ms > TOLERANCE_MS && idle_ms < wrong.back_ms) {
+        add_correction(
+            clock, (struct correction){wrong.open_until_ms - MISTAKE_MS - lead_ms, -idle_ms, 0});
+        add_correction(clock, (struct correction){now_ms - 1, idle_ms, 0});
+    }
+    return wrong.back_ms > 0;
 }
 
 /* Returns true if the clocks were set back. */
@@ -231,11 +241,15 @@ static bool correct(struct clock_record *clock, int64_t last_ms, int64_t now_ms)
     while (n > 0 && clock->jumps[n - 1].size_ms < back_ms - TOLERANCE_MS) {
         n--;
     }
-    /* If they return into a time that a jump has skipped, then that jump was the mistake. */
+    /* If they return into a time that a jump has skipped, the correction applies from there. If
+     * both are of about the same size, that jump was the mistake. */
     if (n > 0 && clock->jumps[n - 1].stamp_ms - lead_ms > now_ms) {
-        clock->n_jumps = --n;
-        correction.after_ms = clock->jumps[n].stamp_ms - lead_ms - back_ms - 1;
-        correction.open_until_ms = 0;
+        int64_t idle_ms = clock->jumps[n - 1].size_ms - back_ms;
+
+        correction.after_ms = clock->jumps[n - 1].stamp_ms - lead_ms - back_ms - 1;
+        correction.open_until_ms = idle_ms < back_ms && idle_ms < DAY_MS ? 0
+                                                                         : correction.open_until_ms;
+        clock->n_jumps = n - 1;
     }
     add_correction(clock, correction);
     return true;

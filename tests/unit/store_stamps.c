@@ -111,12 +111,11 @@ static void test_stamps__have_their_true_times_after_a_correction(void **state)
                 write_after(world, 4 * MINUTE_MS);
             }
             world->error_ms = errors_ms[pick(world, COUNT(errors_ms))];
-            /* A clock that goes back into an idle time looks like a correction. */
-            if ((world->error_ms < 12 * MINUTE_MS || world->error_ms > 9 * DAY_MS) &&
-                pick(world, 2) == 0) {
+
+            if (pick(world, 2) == 0) {
                 world->error_ms = -world->error_ms;
             }
-            write_after(world, 20);
+            write_after(world, pick(world, 2) == 0 ? 20 : 3 * MINUTE_MS);
             write_after(world, 1 + pick(world, 5 * MINUTE_MS));
             world->error_ms = 0;
             write_after(world, 20);
