@@ -21,13 +21,70 @@
 #include <stdio.h>
 #include <string.h>
 
-#define PATH "/api/v1/gc"
+#define PATH      "/api/v1/gc"
+#define NAMED_MAX 10u /* The most images that are named outside a table. */
 
 static struct {
     const char *grace, *untagged, *glob;
     const char *audit, *tag_history, *promotions;
     bool is_forced;
 } given;
+
+/* --- untagged images -------------------------------------------------------------------------- */
+
+/* "3 images (1.2 GiB)", in storage that lasts until the end of the enclosing block. */
+#define AMOUNT(object) amount_format((char[CLI_URL_MAX]){""}, object)
+
+static const char *amount_format(char text[CLI_URL_MAX], const json_t *object)
+{
+    int64_t n = json_member_int(object, "images", 0);
+
+    return cli_path(text, "%" PRId64 " image%s (%s)", n, cli_plural(n),
+                    CLI_SIZE((uint64_t)json_member_int(object, "bytes", 0)));
+}
+
+/* Append sentences about the member "untagged" of a preview, which older servers do not send. They
+ * name at most named_max of the images that would be deleted. */
+static void describe_untagged(const json_t *preview, size_t named_max, json_t *lines)
+{
+    const json_t *untagged = json_object_get(preview, "untagged");
+    const json_t *due = json_object_get(untagged, "due"), *items = json_object_get(due, "items");
+    uint64_t waits_ms = cli_time_of(json_object_get(untagged, "waits_until"));
+    const char *at_least = json_is_true(json_object_get(untagged, "is_complete")) ? ""
+                                                                                  : "at least ";
+    int64_t n_left = json_member_int(due, "images", 0);
+
+    if (untagged == NULL) {
+        return;
+    }
+    json_array_append_new(lines, json_sprintf("untagged: %s%s, of which %s%s would be deleted",
+                                              at_least, AMOUNT(untagged), at_least, AMOUNT(due)));
+    for (size_t i = 0; i < json_array_size(items) && i < named_max; i++, n_left--) {
+        const json_t *item = json_array_get(items, i);
+
+        json_array_append_new(
+            lines, json_sprintf("  %s@%s", cli_text(item, "repository"), cli_text(item, "digest")));
+    }
+    if (named_max > 0 && n_left > 0) {
+        json_array_append_new(lines, json_sprintf("  and %" PRId64 " more", n_left));
+    }
+    if (waits_ms != 0) {
+        json_array_append_new(lines, json_sprintf("the cluster was restored from a backup, so no "
+                                                  "image is deleted before %s",
+                                                  CLI_TIME(waits_ms)));
+    }
+}
+
+static void print_untagged(const json_t *preview, size_t named_max)
+{
+    json_t *lines = json_array();
+
+    describe_untagged(preview, named_max, lines);
+    for (size_t i = 0; i < json_array_size(lines); i++) {
+        cli_line("%s", json_string_value(json_array_get(lines, i)));
+    }
+    json_decref(lines);
+}
 
 /* --- run -------------------------------------------------------------------------------------- */
 
@@ -57,6 +114,7 @@ static void print_preview(const json_t *body)
         cli_table_list(cli_is_quiet() ? &columns[3] : columns, items);
     }
     if (!cli_is_quiet()) {
+        print_untagged(body, 0);
         print_due(stdout, "Would remove", body);
     }
 }
@@ -120,6 +178,9 @@ static void print_keeper(const json_t *row)
     json_array_foreach(json_object_get(row, "names"), i, name)
     {
         printf("%s%s", i == 0 ? ": " : ", ", json_is_string(name) ? json_string_value(name) : "?");
+    }
+    if (json_member_string(row, "why") != NULL) {
+        printf(" (%s)", cli_text(row, "why"));
     }
     if (end_ms != 0) {
         printf("%s %s", json_member_string(row, "kept_by") != NULL ? ", until" : " since",
@@ -230,6 +291,7 @@ static void print_settings(const json_t *body)
     cli_line("history of tags: %s", cli_text_or(history, "tag_history", "forever"));
     cli_line("%s: %s", cli_heading("closed promotions", "ended promotions"),
              cli_text_or(history, "promotions", "forever"));
+    print_untagged(json_object_get(body, "due"), NAMED_MAX);
 }
 
 static int find(const struct cli_client *client, const char *name, json_t **out, uint64_t *seen)
@@ -317,12 +379,45 @@ static int prepare_unset(struct setting_call *call)
     return CLI_OK;
 }
 
+/* Before a dry run or a question: say which images the new time limit would delete. */
+static int preview_untagged(struct setting_call *call)
+{
+    const char *time = edit_unset.n > 0 ? "unset" : given.untagged;
+    const char *glob = given.glob != NULL ? given.glob : "";
+    const json_t *due;
+    json_t *preview;
+    int code;
+
+    /* The change itself reports a value that is not valid. */
+    if (time == NULL || (!call->args->is_dry_run && !cli_asks(call->args)) ||
+        !cli_is_plain(time, "", NAME_MAX_SIZE) ||
+        (glob[0] != '\0' && !cli_is_plain(glob, "*/", NAME_MAX_SIZE))) {
+        return CLI_OK;
+    }
+    code = cli_fetch(call->args->client,
+                     &(struct cli_call){
+                         .method = "GET",
+                         .path = CLI_PATH(PATH "/preview?untagged=%s&repositories=%s", time, glob)},
+                     &preview);
+    due = json_object_get(json_object_get(preview, "untagged"), "due");
+    if (code == CLI_OK && due != NULL &&
+        (call->args->is_dry_run || call->change.warnings != NULL ||
+         json_member_int(due, "images", 0) > 0)) {
+        call->change.warnings = call->change.warnings != NULL ? call->change.warnings
+                                                              : json_array();
+        describe_untagged(preview, NAMED_MAX, call->change.warnings);
+    }
+    json_decref(preview);
+    return code;
+}
+
 static int prepare(struct setting_call *call)
 {
     int code = edit_apply(call, members);
 
     call->change.call.path = PATH "/settings";
     warn_of_times(call);
+    code = code != CLI_OK ? code : preview_untagged(call);
     if (code == CLI_OK && edit_unset.n > 0) {
         return prepare_unset(call);
     }
@@ -376,8 +471,8 @@ static const char update_usage[] =
     "\n"
     "  --lease DURATION         how long content without a manifest is kept after it\n"
     "                           was pushed, mounted or requested; default: 1h\n"
-    "  --untagged DURATION      how long untagged manifests are kept, at least as\n"
-    "                           long as --lease; default: forever\n"
+    "  --untagged DURATION      how long untagged images are kept after their last\n"
+    "                           pull, at least as long as --lease; default: forever\n"
     "  --repositories PATTERN   apply --untagged only to these repositories; the\n"
     "                           longest matching pattern applies\n"
     "  --unset NAME             use --unset untagged to remove the setting for\n"
@@ -399,7 +494,7 @@ static const char update_usage[] =
 static const struct cli_action run = {run_run, CLI_NONE("gc"), .changes = true};
 
 const struct cli_command cli_gc_commands[] = {
-    {"gc show", CLI_NEW, "show the garbage collection settings",
+    {"gc show", CLI_NEW, "show the settings, and how much is untagged",
      "Usage: caisson gc show\n\nExample:\n  caisson gc show\n",
      CLI_SETTING_SHOW(gc, CLI_NONE("gc show"))},
     {"gc update", CLI_NEW, "change how long unused data and history are kept", update_usage,

@@ -17,10 +17,12 @@
 #include "base/memory.h"
 #include "node/content/content.h"
 #include "node/core/control/control.h"
+#include "node/core/deletion_time.h"
 #include "node/core/log_time.h"
 #include "node/core/peers/peers.h"
 #include "node/core/worker.h"
 #include "node/remotes/private.h"
+#include "promotion/retention/verdict.h"
 #include "raft/consensus.h"
 #include "store/blobs/blob_store.h"
 #include "store/catalog/cached/evictions.h"
@@ -32,6 +34,7 @@
 #include "store/catalog/remotes/known_settings.h"
 #include "store/catalog/remotes/remote_settings.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #include <inttypes.h>
@@ -46,12 +49,11 @@
 
 struct evictor {
     struct remotes *remotes;
-    struct control_propose propose;
+    struct periodic_proposal propose;
     struct eviction *images; /* Room for EVICT_IMAGES_MAX. */
     size_t n;
     uint64_t interval_ms, next_ms, room_ms, settled_ms;
     uint64_t content; /* Size of the largest layer that found no room since the last round. */
-    bool is_proposing;
 };
 
 /* --- room ------------------------------------------------------------------------------------- */
@@ -106,17 +108,27 @@ static uint64_t content_wanted(const struct evictor *evictor, uint64_t cached, s
 
 /* --- choosing --------------------------------------------------------------------------------- */
 
+static bool may_age_out(void *data, struct bytes repository, const struct digest *digest)
+{
+    return deletion_verdict(data, repository, BYTES_NONE, digest, NULL).reason == KEEP_REASON_NONE;
+}
+
 /* Choose images by the settings of each remote. Returns the bytes that all of them could free,
  * which are counted only if a layer needs room. */
 static uint64_t choose_by_settings(struct evictor *evictor, struct catalog_txn *txn,
                                    uint64_t now_ms)
 {
+    struct deletion deletion = {.txn = txn,
+                                .deleter = DELETER_UNUSED,
+                                .mode = DELETION_AUTOMATIC,
+                                .now_ms = deletion_time_ms(evictor->remotes->home)};
     struct remote_record remote;
     uint64_t cached = 0;
 
     REMOTE_FOR_EACH (remote, txn) {
         const struct remote_settings *settings = known_settings(remote.settings, NULL);
-        struct eviction_goal goal = {.now_ms = now_ms};
+        struct eviction_goal goal = {
+            .now_ms = now_ms, .may_age_out = may_age_out, .data = &deletion};
         struct usage usage;
 
         if (settings == NULL || remote.is_ending) {
@@ -129,8 +141,8 @@ static uint64_t choose_by_settings(struct evictor *evictor, struct catalog_txn *
             snprintf(glob, sizeof glob, BYTES_FMT "/**", BYTES_ARG(remote.name));
             cached += freeable_usage(txn, bytes_of_string(glob), NULL, now_ms).bytes;
         }
-        if (settings->unused_ms < now_ms) { /* There is an age limit. */
-            goal.before_ms = now_ms - settings->unused_ms;
+        if (settings->unused_ms < deletion.now_ms) { /* There is an age limit. */
+            goal.before_ms = stamp_at(txn, deletion.now_ms - settings->unused_ms);
         }
         if (usage.bytes > settings->max_bytes) {
             goal.bytes = usage.bytes - settings->max_bytes;
@@ -143,6 +155,7 @@ static uint64_t choose_by_settings(struct evictor *evictor, struct catalog_txn *
             break;
         }
     }
+    deletion_release(&deletion);
     return cached;
 }
 
@@ -176,14 +189,13 @@ static void choose(struct evictor *evictor, const struct consensus_status *log)
 
 /* --- proposing -------------------------------------------------------------------------------- */
 
-static void proposed_cb(struct control_propose *propose, enum error error,
+static void proposed_cb(struct periodic_proposal *propose, enum error error,
                         const struct command_result *answer)
 {
     struct evictor *evictor = container_of(propose, struct evictor, propose);
     struct remotes *remotes = evictor->remotes;
     struct evict_result result = {.images = 0};
 
-    evictor->is_proposing = false;
     if (error == OK && answer->error == OK && evict_result_read(answer->body, &result) == OK &&
         result.images > 0) {
         LOG_INFO("evicted %" PRIu64 " least recently pulled images of remotes, %" PRIu64 " bytes",
@@ -194,7 +206,6 @@ static void proposed_cb(struct control_propose *propose, enum error error,
             evictor->next_ms = 0; /* More images may be due. */
         }
     }
-    remotes_end(remotes);
 }
 
 /* Is it time, and is this the leader, or a member that needs room for a large layer? */
@@ -204,7 +215,7 @@ static bool is_due(struct evictor *evictor, struct consensus_status *log)
     uint64_t now = clock_monotonic_ms();
     bool is_scheduled = now >= evictor->next_ms;
 
-    if (evictor->is_proposing || (!is_scheduled && now < evictor->room_ms)) {
+    if (evictor->propose.is_pending || (!is_scheduled && now < evictor->room_ms)) {
         return false;
     }
     evictor->room_ms = now + ROOM_MS;
@@ -220,7 +231,6 @@ void evictor_tick(struct evictor *evictor)
 {
     struct remotes *remotes = evictor->remotes;
     struct consensus_status log;
-    struct command_id id;
 
     if (!is_due(evictor, &log)) {
         return;
@@ -229,13 +239,9 @@ void evictor_tick(struct evictor *evictor)
     if (evictor->n == 0) {
         return;
     }
-    command_id_make(&id);
-    buffer_init(&evictor->propose.bytes, COMMAND_SIZE_MAX);
-    command_remote_evict(&evictor->propose.bytes, &id, BYTES_LITERAL("caisson"), evictor->images,
-                         evictor->n);
-    evictor->is_proposing = true;
-    remotes_begin(remotes);
-    control_propose(remotes->home, &evictor->propose, proposed_cb);
+    command_remote_evict(periodic_command(&evictor->propose), &evictor->propose.id,
+                         BYTES_LITERAL("caisson"), evictor->images, evictor->n);
+    periodic_propose(&remotes->job, &evictor->propose, "evict cached images", proposed_cb);
 }
 
 /* The leader notices a nearly full disk, but not that a layer needs more than the free space. */
@@ -262,7 +268,7 @@ struct evictor *evictor_open(struct remotes *remotes, uint64_t interval_ms)
 
 void evictor_close(struct evictor *evictor)
 {
-    PRE(!evictor->is_proposing);
+    PRE(!evictor->propose.is_pending);
     free(evictor->images);
     free(evictor);
 }

@@ -19,7 +19,9 @@
 #include "store/catalog/content/caches.h"
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/pulls.h"
+#include "store/catalog/content/untagged.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #include <stdatomic.h>
@@ -205,8 +207,12 @@ static void take(struct uses *uses, struct taken *taken)
 static uint64_t update_in(const struct uses *uses, struct catalog_txn *txn,
                           const struct content_name *name, bool is_remote, uint64_t now_ms)
 {
-    uint64_t last_ms = catalog_last_pull(txn, name->repository, &name->digest);
-    uint64_t due_ms = last_ms + uses->interval_ms * (is_remote ? 1 : ELSEWHERE);
+    uint64_t last_ms = stamp_time(txn, catalog_last_pull(txn, name->repository, &name->digest));
+    uint64_t interval_ms = uses->interval_ms * (is_remote ? 1 : ELSEWHERE);
+    uint64_t most_ms =
+        is_remote ? interval_ms
+                  : pulls_apart_ms(untagged_period(txn, name->repository, &name->digest, NULL));
+    uint64_t due_ms = last_ms + (interval_ms < most_ms ? interval_ms : most_ms);
 
     return last_ms == 0 || due_ms <= now_ms || catalog_is_cache(txn, name->repository)
                ? 0

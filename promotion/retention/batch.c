@@ -12,11 +12,10 @@
 #include "base/text/version.h"
 #include "promotion/record/apply.h"
 #include "promotion/retention/keep.h"
-#include "promotion/retention/protection.h"
+#include "promotion/retention/verdict.h"
 #include "promotion/retention/version_ranks.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/retired.h"
-#include "store/catalog/content/rules.h"
 #include "store/catalog/content/tag_expiries.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/level.h"
@@ -72,7 +71,7 @@ struct judged {
     struct bytes name;
     struct digest digest;
     bool goes;
-    enum protection_reason stays; /* Set for expired tags. */
+    enum keep_reason stays; /* Set for expired tags. */
 };
 
 /* Everything is decided before anything changes, since rules and pipelines are borrowed from
@@ -86,7 +85,7 @@ struct judging {
     size_t n;
     uint64_t undo_ms;
     struct retention_scope scope;
-    struct protection protection;
+    struct deletion deletion;
     /* What the tags that the entry names prove. */
     struct retention_bounds bounds;
     bool has_lowest; /* Below LEVEL_GUARANTEES: the lowest of its versions. */
@@ -102,7 +101,7 @@ static bool judging_unpack(struct unpacker *in, struct judging *out)
     out->rule = unpack_string(in, RETENTION_RULE_NAME_MAX);
     out->changed_ms = unpack_uint(in);
     by_ms = unpack_uint(in);
-    out->now_ms = by_ms < out->context->stamp_ms ? by_ms : out->context->stamp_ms;
+    out->now_ms = by_ms < out->context->now_ms ? by_ms : out->context->now_ms;
     out->newest = unpack_raw(in);
     out->versions = unpack_raw(in);
     out->n = unpack_array(in);
@@ -123,6 +122,12 @@ static bool is_same(const struct judging *judging, const struct judged *tag,
 {
     return catalog_tag(judging->context->txn, judging->repository, tag->name, record) == OK &&
            digest_equal(&record->digest, &tag->digest);
+}
+
+static enum keep_reason keep_reason_of(struct judging *judging, const struct judged *tag)
+{
+    return deletion_verdict(&judging->deletion, judging->repository, tag->name, &tag->digest, NULL)
+        .reason;
 }
 
 /* --- by a rule ------------------------------------------------------------------------------- */
@@ -239,7 +244,6 @@ static void judge_by_rule(struct judging *judging, const struct retention_rule *
 {
     bool is_old = rule->versions > 0 && catalog_level(judging->context->txn) < LEVEL_GUARANTEES;
     struct retention_rule without_versions = *rule;
-    struct reason why;
 
     read_proof(judging, rule, is_old);
     without_versions.versions = 0;
@@ -259,8 +263,7 @@ static void judge_by_rule(struct judging *judging, const struct retention_rule *
                     keep_governs(&judging->scope, rule, tag->name, &tag->digest) &&
                     !(is_old && is_high_old_version(judging, tag->name)) &&
                     !keep_wants(&input, NULL, NULL) &&
-                    protection_find(&judging->protection, tag->name, &tag->digest, &why) ==
-                        PROTECTION_NONE;
+                    keep_reason_of(judging, tag) == KEEP_REASON_NONE;
     }
     keep_bounds_release(&judging->bounds);
 }
@@ -284,10 +287,6 @@ static const struct retention_rule *find_rule(struct judging *judging)
 
 static void judge_by_end(struct judging *judging)
 {
-    struct write_rule write;
-    struct reason why;
-
-    catalog_write_rule(judging->context->txn, judging->repository, &write);
     judging->undo_ms = RETENTION_UNDO_MS;
     for (size_t i = 0; i < judging->n; i++) {
         struct judged *tag = &judging->tags[i];
@@ -296,11 +295,8 @@ static void judge_by_end(struct judging *judging)
             catalog_tag_expiry(judging->context->txn, judging->repository, tag->name);
 
         if (until_ms != 0 && until_ms <= judging->now_ms && is_same(judging, tag, &record)) {
-            /* The repository may have become part of a stage. */
-            tag->stays = write.mode != WRITE_OPEN
-                             ? PROTECTION_STAGE
-                             : protection_find(&judging->protection, tag->name, &tag->digest, &why);
-            tag->goes = tag->stays == PROTECTION_NONE;
+            tag->stays = keep_reason_of(judging, tag);
+            tag->goes = tag->stays == KEEP_REASON_NONE;
         }
     }
 }
@@ -308,9 +304,9 @@ static void judge_by_end(struct judging *judging)
 /* If the image runs or was promoted, the tag's expiry is removed; a hold only postpones it. */
 static void settle_end(const struct judging *judging, const struct judged *tag)
 {
-    if (tag->stays != PROTECTION_NONE) {
+    if (tag->stays != KEEP_REASON_NONE) {
         tag_expiry_set(judging->context->txn, judging->repository, tag->name,
-                       tag->stays == PROTECTION_HOLD ? judging->context->stamp_ms + DAY_MS : 0);
+                       tag->stays == KEEP_REASON_HOLD ? judging->context->now_ms + DAY_MS : 0);
     }
 }
 
@@ -323,14 +319,16 @@ static void judge(struct judging *judging)
     if (judging->rule.size > 0 && rule == NULL) {
         return;
     }
-    protection_open(judging->context->txn, judging->repository, judging->now_ms,
-                    &judging->protection);
+    judging->deletion = (struct deletion){.txn = judging->context->txn,
+                                          .deleter = rule != NULL ? DELETER_RULE : DELETER_EXPIRY,
+                                          .mode = DELETION_APPLIED,
+                                          .now_ms = judging->now_ms};
     if (rule != NULL) {
         judge_by_rule(judging, rule);
     } else {
         judge_by_end(judging);
     }
-    protection_close(&judging->protection);
+    deletion_release(&judging->deletion);
 }
 
 void apply_retention_batch(const struct command_context *context, struct unpacker *body,

@@ -11,7 +11,7 @@
 
 /* tags.sweep: remove tags that a retention rule does not keep, or that have expired. The leader
  * proposes a few at a time, so that no push waits long. Every member decides again when it applies
- * the entry (promotion/retention/keep.h, promotion/retention/protection.h): tags that were pushed,
+ * the entry (promotion/retention/keep.h, promotion/retention/verdict.h): tags that were pushed,
  * promoted, pulled or leased meanwhile stay.
  *
  * Apply cannot search a million tags for the newest five. So the entry names five tags that are
@@ -33,7 +33,7 @@ struct retention_batch {
     struct bytes repository;
     struct bytes rule;   /* Empty: remove expired tags. */
     uint64_t changed_ms; /* The rule's time: if it has changed since, nothing is removed. */
-    uint64_t by_ms;      /* Decide as of this time, if it is before the entry's. */
+    uint64_t by_ms;      /* Decide as of this time of day, if it is before the entry's. */
     /* Tags that stay, in bytewise order: as many as the rule keeps by number, and at most
      * RETENTION_VERSIONS_MAX that displace the tags below (promotion/retention/version_ranks.h). */
     const struct bytes *newest, *versions;

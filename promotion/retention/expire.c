@@ -1,5 +1,4 @@
-/* manifest.expire: [by_ms, [[repository, digest], ...]] -> number deleted. store/ decides which
- * manifests may be deleted; this adds an audit record for each that arrived by promotion. */
+/* manifest.expire: [by_ms, [[repository, digest], ...]] -> number deleted */
 
 #include "promotion/retention/expire.h"
 
@@ -10,15 +9,56 @@
 #include "base/pack.h"
 #include "promotion/receipts/stage_receipts.h"
 #include "promotion/record/apply.h"
-#include "promotion/retention/protection.h"
+#include "promotion/retention/verdict.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/collection.h"
 #include "store/catalog/content/content.h"
+#include "store/catalog/content/deleted.h"
+#include "store/catalog/content/manifests.h"
 #include "store/catalog/content/retired.h"
 #include "store/catalog/content/rules.h"
 #include "store/catalog/content/untagged.h"
+#include "store/catalog/keys.h"
+#include "store/catalog/level.h"
+#include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
+
+#define WORK_MAX 1000u /* Of one search, in manifests. */
+/* Packed references of the manifests in one entry: a few thousand digests, each of which costs
+ * apply an update. The last manifest may exceed it. */
+#define EXPIRE_BYTES (64u * 1024)
+
+size_t expire_search(struct catalog_txn *txn, uint64_t by_ms, struct table_key *place,
+                     struct content_name out[EXPIRE_BATCH])
+{
+    struct deletion deletion = {
+        .txn = txn, .deleter = DELETER_UNTAGGED, .mode = DELETION_AUTOMATIC, .now_ms = by_ms};
+    const struct table_key after = *place;
+    size_t n = 0, checked = 0, bytes = 0;
+    struct manifest_record manifest;
+    struct untagged each;
+
+    place->size = 0;
+    if (!catalog_has_untagged_lifetime(txn)) {
+        return 0;
+    }
+    UNTAGGED_FOR_EACH (each, txn, table_key_view(&after)) {
+        if (deletion_verdict(&deletion, each.repository, BYTES_NONE, &each.digest, NULL).reason ==
+                KEEP_REASON_NONE &&
+            catalog_manifest(txn, each.repository, &each.digest, &manifest) == OK) {
+            out[n++] = (struct content_name){each.repository, each.digest};
+            bytes += manifest.references.size;
+        }
+        if (n == EXPIRE_BATCH || bytes >= EXPIRE_BYTES ||
+            ++checked + deletion.n_searches * DELETION_SEARCH_WORK >= WORK_MAX) {
+            *place = key_of_name(each.key);
+            break;
+        }
+    }
+    deletion_release(&deletion);
+    return n;
+}
 
 void command_manifest_expire(struct buffer *out, const struct command_id *id, struct bytes actor,
                              uint64_t by_ms, const struct content_name *names, size_t n)
@@ -46,22 +86,32 @@ static void audit_expired(const struct command_context *context, struct bytes re
         json_pack("{s:s%, s:s}", "repository", repository.data, repository.size, "digest", text));
 }
 
-/* A retired manifest passed the checks of promotion/retention/protection.h when it lost its last
- * tag. Since then it may have come under a hold or reached a later stage. */
-static bool is_protected(const struct command_context *context, const struct content_name *name,
-                         uint64_t by_ms)
+/* Returns false if the manifest stays. */
+static bool expire(const struct command_context *context, const struct content_name *name,
+                   uint64_t by_ms)
 {
-    struct reason why;
-    struct protection protection;
-    bool stays;
+    struct catalog_txn *txn = context->txn;
+    struct deletion deletion = {
+        .txn = txn, .deleter = DELETER_UNTAGGED, .mode = DELETION_APPLIED, .now_ms = by_ms};
+    struct keep_verdict verdict;
+    struct manifest_record manifest;
 
-    if (retired_until(context->txn, name->repository, &name->digest) == 0) {
+    if (catalog_manifest(txn, name->repository, &name->digest, &manifest) != OK) {
         return false;
     }
-    protection_open(context->txn, name->repository, by_ms, &protection);
-    stays = protection_find(&protection, BYTES_NONE, &name->digest, &why) != PROTECTION_NONE;
-    protection_close(&protection);
-    return stays;
+    verdict = deletion_verdict(&deletion, name->repository, BYTES_NONE, &name->digest, NULL);
+    deletion_release(&deletion);
+    if (verdict.reason != KEEP_REASON_NONE) {
+        return false;
+    }
+    deleted_note(context, name->repository, &name->digest);
+    if (catalog_level(txn) >= LEVEL_RELEASES ||
+        retired_until(txn, name->repository, &name->digest) != 0) {
+        retired_remove(context, name->repository, &name->digest);
+    } else {
+        manifest_remove(txn, name->repository, &name->digest);
+    }
+    return true;
 }
 
 void apply_manifest_expire(const struct command_context *context, struct unpacker *body,
@@ -72,13 +122,12 @@ void apply_manifest_expire(const struct command_context *context, struct unpacke
 
     unpack_array_of(body, 2);
     by_ms = unpack_uint(body);
-    by_ms = by_ms < context->stamp_ms ? by_ms : context->stamp_ms;
+    by_ms = by_ms < context->now_ms ? by_ms : context->now_ms;
     n = unpack_array(body);
     for (size_t i = 0; i < n && i < EXPIRE_MAX && unpack_status(body) == OK; i++) {
         struct content_name name;
 
-        if (content_name_unpack(body, &name) && !is_protected(context, &name, by_ms) &&
-            catalog_expire_manifest(context, name.repository, &name.digest, by_ms)) {
+        if (content_name_unpack(body, &name) && expire(context, &name, by_ms)) {
             audit_expired(context, name.repository, &name.digest);
             stage_receipts_recheck(context, &name.digest);
             n_gone++;

@@ -14,6 +14,7 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/level.h"
 #include "store/catalog/retention/retention_rules.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #include <stdlib.h>
@@ -163,8 +164,10 @@ static void end_at(uint64_t *until_ms, uint64_t time_ms)
  * recorded. */
 static uint64_t last_use(const struct retention_input *input, uint64_t pushed_ms)
 {
-    uint64_t pulled_ms = catalog_last_pull(input->txn, input->repository, &input->record->digest);
-    uint64_t since_ms = catalog_level_since(input->txn, LEVEL_REMOTES);
+    struct catalog_txn *txn = input->txn;
+    uint64_t pulled_ms =
+        stamp_time(txn, catalog_last_pull(txn, input->repository, &input->record->digest));
+    uint64_t since_ms = stamp_time(txn, catalog_level_since(txn, LEVEL_REMOTES));
     uint64_t last_ms;
 
     pulled_ms += pulled_ms > 0 ? PULLS_APART_MS : 0;
@@ -175,8 +178,8 @@ static uint64_t last_use(const struct retention_input *input, uint64_t pushed_ms
 bool keep_wants(const struct retention_input *input, struct reason *why, uint64_t *until_ms)
 {
     const struct retention_rule *rule = input->rule;
-    uint64_t pushed_ms =
-        catalog_tag_pushed(input->txn, input->repository, input->tag, input->record);
+    uint64_t pushed_ms = stamp_time(
+        input->txn, catalog_tag_pushed(input->txn, input->repository, input->tag, input->record));
     struct tag_rank rank =
         catalog_tag_rank(input->txn, input->repository, input->tag, input->record);
     char text[DURATION_TEXT_MAX];

@@ -41,7 +41,7 @@ struct retention_input {
     const struct retention_scope *scope;
     const struct retention_rule *rule;
     const struct retention_bounds *bounds;
-    uint64_t now_ms;
+    uint64_t now_ms; /* A time of day. */
     struct bytes repository, tag;
     const struct tag_record *record;
 };

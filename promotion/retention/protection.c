@@ -127,50 +127,50 @@ void protection_close(struct protection *protection)
 /* --- leases and open promotions --------------------------------------------------------------- */
 
 /* The reason that the manifest's first lease gives. */
-static enum protection_reason first_lease(const struct protection *protection,
-                                          const struct digest *digest, struct reason *why)
+static enum keep_reason first_lease(const struct protection *protection,
+                                    const struct digest *digest, struct reason *why)
 {
     struct lease lease;
 
     LEASE_FOR_EACH (lease, protection->txn, protection->repository, digest, protection->now_ms) {
         if (bytes_starts_with(lease.holder, BYTES_LITERAL(LEASE_PROMOTION))) {
             explain(why, "a promotion of it is open");
-            return PROTECTION_PROMOTION;
+            return KEEP_REASON_PROMOTION;
         }
         if (bytes_starts_with(lease.holder, BYTES_LITERAL(LEASE_REVISION))) {
             explain(why, "the stage can be rolled back to it");
-            return PROTECTION_REVISION;
+            return KEEP_REASON_REVISION;
         }
         explain(why, BYTES_FMT " has a lease on it", BYTES_ARG(lease.holder));
-        return PROTECTION_LEASE;
+        return KEEP_REASON_LEASE;
     }
-    return PROTECTION_NONE;
+    return KEEP_REASON_NONE;
 }
 
 /* A lease names the digest of the index or of one platform's image. */
-static enum protection_reason find_lease(const struct protection *protection,
-                                         const struct digest *digest, struct reason *why)
+static enum keep_reason find_lease(const struct protection *protection, const struct digest *digest,
+                                   struct reason *why)
 {
-    enum protection_reason reason;
+    enum keep_reason reason;
     struct image_cursor cursor;
     struct reference reference;
 
     if (!protection->has_leases) {
-        return PROTECTION_NONE;
+        return KEEP_REASON_NONE;
     }
     reason = first_lease(protection, digest, why);
     image_cursor_open(&cursor, protection->txn, protection->repository, digest, 0);
     image_cursor_keep_old_limit(&cursor, LEASE_DEPTH_BEFORE);
-    while (reason == PROTECTION_NONE && image_cursor_next(&cursor)) {
+    while (reason == KEEP_REASON_NONE && image_cursor_next(&cursor)) {
         REFERENCE_FOR_EACH (reference, &cursor.at->record) {
-            if (reason == PROTECTION_NONE && reference.kind == REFERENCE_MANIFEST) {
+            if (reason == KEEP_REASON_NONE && reference.kind == REFERENCE_MANIFEST) {
                 reason = first_lease(protection, &reference.digest, why);
             }
         }
     }
-    if (image_cursor_close(&cursor, NULL) != OK && reason == PROTECTION_NONE) {
+    if (image_cursor_close(&cursor, NULL) != OK && reason == KEEP_REASON_NONE) {
         explain(why, "it is too deeply nested or too large to check all its parts for leases");
-        return PROTECTION_HOLD;
+        return KEEP_REASON_HOLD;
     }
     return reason;
 }
@@ -227,14 +227,14 @@ static void gather_parts(struct protection *protection)
 }
 
 /* A lease on an index covers the images of all its platforms. */
-static enum protection_reason find_index_lease(struct protection *protection,
-                                               const struct digest *digest, struct reason *why)
+static enum keep_reason find_index_lease(struct protection *protection, const struct digest *digest,
+                                         struct reason *why)
 {
     const struct part wanted = {.digest = *digest}, *found = NULL;
 
     if (!protection->has_leases ||
         !catalog_is_referred(protection->txn, protection->repository, digest)) {
-        return PROTECTION_NONE;
+        return KEEP_REASON_NONE;
     }
     if (!protection->has_parts) {
         gather_parts(protection);
@@ -249,9 +249,9 @@ static enum protection_reason find_index_lease(struct protection *protection,
     if (!protection->has_all_parts) {
         explain(why,
                 "an index references it, and there are too many leased indexes to check them all");
-        return PROTECTION_HOLD;
+        return KEEP_REASON_HOLD;
     }
-    return PROTECTION_NONE;
+    return KEEP_REASON_NONE;
 }
 
 /* --- stages ----------------------------------------------------------------------------------- */
@@ -353,11 +353,11 @@ static bool find_current(const struct protection *protection, const struct diges
 
 /* The search reads the whole stage, so it is the last one. An image that has lost its tags was
  * checked at that time. */
-static enum protection_reason find_chart(struct protection *protection, struct bytes tag,
-                                         const struct digest *digest, struct reason *why)
+static enum keep_reason find_chart(struct protection *protection, struct bytes tag,
+                                   const struct digest *digest, struct reason *why)
 {
     if (protection->releases == NULL || tag.size == 0) {
-        return PROTECTION_NONE;
+        return KEEP_REASON_NONE;
     }
     if (!protection->has_declared) {
         protection->has_declared = true;
@@ -367,14 +367,14 @@ static enum protection_reason find_chart(struct protection *protection, struct b
     }
     if (digest_set_has(&protection->declared, digest)) {
         explain(why, "a chart in stage %s declares it", protection->stage->name);
-        return PROTECTION_STAGE;
+        return KEEP_REASON_STAGE;
     }
     if (!protection->has_all_declared) {
         explain(why, "stage %s is too large to search it for charts that declare the image",
                 protection->stage->name);
-        return PROTECTION_HOLD;
+        return KEEP_REASON_HOLD;
     }
-    return PROTECTION_NONE;
+    return KEEP_REASON_NONE;
 }
 
 /* --- holds ------------------------------------------------------------------------------------ */
@@ -426,35 +426,35 @@ static bool find_hold(const struct protection *protection, const struct digest *
     return false;
 }
 
-enum protection_reason protection_find(struct protection *protection, struct bytes tag,
-                                       const struct digest *digest, struct reason *why)
+enum keep_reason protection_find(struct protection *protection, struct bytes tag,
+                                 const struct digest *digest, struct reason *why)
 {
     struct manifest_record manifest;
-    enum protection_reason reason;
+    enum keep_reason reason;
 
     if (catalog_manifest(protection->txn, protection->repository, digest, &manifest) != OK) {
-        return PROTECTION_NONE;
+        return KEEP_REASON_NONE;
     }
     reason = find_lease(protection, digest, why);
-    reason = reason != PROTECTION_NONE ? reason : find_index_lease(protection, digest, why);
-    if (reason != PROTECTION_NONE) {
+    reason = reason != KEEP_REASON_NONE ? reason : find_index_lease(protection, digest, why);
+    if (reason != KEEP_REASON_NONE) {
         return reason;
     }
     if (find_channel(protection, digest, why) || find_later_stage(protection, digest, why)) {
-        return PROTECTION_STAGE;
+        return KEEP_REASON_STAGE;
     }
     if (protection->is_read_only || protection->is_unsure) {
         explain(why, "%s",
                 protection->is_read_only ? "the repository is read-only"
                                          : "the pipeline that it belongs to cannot be read");
-        return PROTECTION_HOLD;
+        return KEEP_REASON_HOLD;
     }
     if (protection->has_holds && find_hold(protection, digest, why)) {
-        return PROTECTION_HOLD;
+        return KEEP_REASON_HOLD;
     }
     if (find_revision(protection, tag, digest, why)) {
-        return PROTECTION_REVISION;
+        return KEEP_REASON_REVISION;
     }
-    return find_current(protection, digest, why) ? PROTECTION_STAGE
+    return find_current(protection, digest, why) ? KEEP_REASON_STAGE
                                                  : find_chart(protection, tag, digest, why);
 }

@@ -4,26 +4,19 @@
 #include "base/bytes.h"
 #include "base/digest_set.h"
 #include "base/error.h"
+#include "store/catalog/keep_reason.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Reasons to keep an image and its tag even if a retention rule or an expiry would remove them. */
+/* Reasons to keep an image and its tag, however old they are. This is a part of
+ * promotion/retention/verdict.h, which is what deleters ask. */
 
 struct catalog_txn;
 struct digest;
 struct pipeline;
 struct releases;
 struct stage;
-
-enum protection_reason {
-    PROTECTION_NONE,      /* None: the rules decide. */
-    PROTECTION_LEASE,     /* It has a lease, usually because it runs somewhere. */
-    PROTECTION_PROMOTION, /* A promotion of it is open. */
-    PROTECTION_STAGE,     /* A later stage has it, or its own stage still uses it. */
-    PROTECTION_REVISION,  /* Its stage can be rolled back to it. */
-    PROTECTION_HOLD,      /* A freeze or a quarantine covers it, or its repository is read-only. */
-};
 
 /* A repository, read once for all of its tags. */
 struct protection {
@@ -51,8 +44,8 @@ void protection_open(struct catalog_txn *txn, struct bytes repository, uint64_t 
                      struct protection *out);
 void protection_close(struct protection *protection);
 /* The reason why the tag, which names the digest, has to stay. why: a sentence, "cluster/prod-eu
- * has a lease on it"; unchanged for PROTECTION_NONE. */
-enum protection_reason protection_find(struct protection *protection, struct bytes tag,
-                                       const struct digest *digest, struct reason *why);
+ * has a lease on it"; unchanged for KEEP_REASON_NONE. */
+enum keep_reason protection_find(struct protection *protection, struct bytes tag,
+                                 const struct digest *digest, struct reason *why);
 
 #endif

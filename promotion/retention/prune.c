@@ -30,6 +30,7 @@
 #include "store/catalog/keys.h"
 #include "store/catalog/prune_marks.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #define BYTES_PER_WORK 2048u
@@ -37,7 +38,7 @@
 
 struct pruning {
     struct catalog_txn *txn;
-    uint64_t before_ms[HISTORY_PARTS]; /* What ended earlier is old; 0: nothing is. */
+    uint64_t before_ms[HISTORY_PARTS]; /* Stamps. What ended earlier is old; 0: nothing is. */
     size_t work;
     struct pipeline *pipeline; /* The last one that was needed; NULL: none. */
 };
@@ -299,7 +300,8 @@ static struct pruning pruning_of(struct catalog_txn *txn, uint64_t by_ms)
     struct pruning pruning = {.txn = txn};
 
     for (size_t i = 0; i < HISTORY_PARTS; i++) {
-        pruning.before_ms[i] = kept.ms[i] > 0 && by_ms > kept.ms[i] ? by_ms - kept.ms[i] : 0;
+        pruning.before_ms[i] =
+            kept.ms[i] > 0 && by_ms > kept.ms[i] ? stamp_at(txn, by_ms - kept.ms[i]) : 0;
     }
     return pruning;
 }
@@ -397,7 +399,7 @@ void apply_history_prune(const struct command_context *context, struct unpacker 
     if (!body_check(body, outcome)) {
         return;
     }
-    pruning = pruning_of(context->txn, by_ms < context->stamp_ms ? by_ms : context->stamp_ms);
+    pruning = pruning_of(context->txn, by_ms < context->now_ms ? by_ms : context->now_ms);
     for (; search(&pruning, &place) == PRUNE_FOUND; n_pruned++) {
         const struct kind *kind = &kinds[place.kind];
 

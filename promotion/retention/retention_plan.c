@@ -10,7 +10,7 @@
 #include "promotion/retention/batch.h"
 #include "promotion/retention/explain.h"
 #include "promotion/retention/keep.h"
-#include "promotion/retention/protection.h"
+#include "promotion/retention/verdict.h"
 #include "promotion/retention/version_ranks.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/rules.h"
@@ -118,7 +118,7 @@ struct rule_run {
     uint64_t now_ms;
     const struct retention_scope *scope;
     const struct retention_rule *rule;
-    struct protection protection;
+    struct deletion deletion;
     plan_visit visit;
     void *data;
     struct bytes last; /* The last tag that was decided. */
@@ -197,7 +197,6 @@ static bool wants(const struct rule_run *run, struct bytes tag, const struct tag
 static bool judge_tag(struct rule_run *run, struct bytes tag)
 {
     struct tag_record record;
-    struct reason why;
     bool goes;
 
     if (catalog_tag(run->txn, run->repository, tag, &record) != OK ||
@@ -205,7 +204,8 @@ static bool judge_tag(struct rule_run *run, struct bytes tag)
         return true;
     }
     goes = !wants(run, tag, &record, NULL, NULL) &&
-           protection_find(&run->protection, tag, &record.digest, &why) == PROTECTION_NONE;
+           deletion_verdict(&run->deletion, run->repository, tag, &record.digest, NULL).reason ==
+               KEEP_REASON_NONE;
     run->is_found = run->is_found || goes;
     if (goes && !run->visit(run->data, tag, &record.digest)) {
         return false;
@@ -252,9 +252,13 @@ static bool visit_removals(struct rule_run *run, bool is_resumed)
     if (!is_resumed || !is_same_rule) {
         rank(run);
     }
-    protection_open(run->txn, run->repository, run->now_ms, &run->protection);
+    run->deletion =
+        (struct deletion){.txn = run->txn,
+                          .deleter = DELETER_RULE,
+                          .mode = plan->is_automatic ? DELETION_AUTOMATIC : DELETION_REQUESTED,
+                          .now_ms = run->now_ms};
     judge_tags(run);
-    protection_close(&run->protection);
+    deletion_release(&run->deletion);
     keep_place(plan, run->last);
     return run->is_found;
 }
@@ -531,14 +535,18 @@ enum error retention_explain(struct catalog_txn *txn, struct bytes repository, s
     }
     out->end_ms = catalog_tag_expiry(txn, repository, tag);
     if (!out->stays || out->end_ms != 0) {
-        protection_open(txn, repository, now_ms, &run.protection);
-        if (protection_find(&run.protection, tag, &record.digest, &protection_why) !=
-            PROTECTION_NONE) {
+        struct deletion deletion = {.txn = txn,
+                                    .deleter = out->stays ? DELETER_EXPIRY : DELETER_RULE,
+                                    .mode = DELETION_REQUESTED,
+                                    .now_ms = now_ms};
+
+        if (deletion_verdict(&deletion, repository, tag, &record.digest, &protection_why).reason !=
+            KEEP_REASON_NONE) {
             out->stays = true;
             out->why = protection_why;
             out->until_ms = 0;
         }
-        protection_close(&run.protection);
+        deletion_release(&deletion);
     }
     free(scope);
     return OK;

@@ -38,6 +38,7 @@ struct retention_plan {
     /* If this is not 0, retention_plan_next() also returns true after judging this many
      * repositories without a removal, so that its caller can begin a new transaction. */
     size_t repositories_max;
+    bool is_automatic; /* Nobody has asked for the walk, so the wait after a restore applies. */
     /* The place of the walk, also during a visit. */
     uint8_t repository[NAME_MAX_SIZE];
     size_t repository_size;

@@ -270,8 +270,9 @@ def test_what_keeps_it_and_what_would_go(collecting, run, tmp_path):
     assert cluster.call(1, f"/v2/gc-why/a/manifests/{digest}").status == 200
     done = caisson_says("lease", "delete", f"gc-why/a@{digest}", "--holder", "cluster/eu")
     assert done.returncode == 0, done
-    caisson.wait_until(lambda: cluster.call(1, f"/v2/gc-why/a/manifests/{digest}").status == 404,
-                       60, "the untagged manifest is collected")
+    # A pull would keep the image.
+    caisson.wait_until(lambda: why(cluster, 1, digest).status == 404, 60, "the untagged manifest is collected")
+    assert cluster.call(1, f"/v2/gc-why/a/manifests/{digest}").status == 404
     caisson.wait_until(lambda: why(cluster, 2, layer).status == 404, 60, "and its layer")
     assert caisson_says("gc", "--dry-run").returncode == 0
     assert cluster.call(1, "/api/v1/gc/settings", "DELETE").status == 204

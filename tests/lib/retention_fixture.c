@@ -1,5 +1,8 @@
 #include "tests/lib/retention_fixture.h"
 
+#include "promotion/retention/expire.h"
+#include "store/catalog/content/content.h"
+
 static bool found_visit(void *data, struct bytes tag, const struct digest *digest)
 {
     struct found_tags *found = data;
@@ -59,7 +62,7 @@ bool look(struct catalog_fixture *fixture, struct retention_plan *plan, struct f
 
 uint64_t retention_run(struct catalog_fixture *fixture)
 {
-    struct retention_plan plan = {.repository_size = 0};
+    struct retention_plan plan = {.is_automatic = true};
     static struct found_tags found;
     uint64_t removed = 0;
 
@@ -87,6 +90,43 @@ uint64_t retention_end(struct catalog_fixture *fixture, const char *tag)
 
     assert_int_equal(fixture_tag(fixture, WEB, tag, &one.digest), OK);
     return apply_batch(fixture, &batch);
+}
+
+/* One search after *place, and the entry for what it finds. */
+static uint64_t expire_some(struct catalog_fixture *fixture, struct table_key *place)
+{
+    struct content_name names[EXPIRE_BATCH];
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(fixture);
+    struct catalog_txn txn;
+    struct unpacker in;
+    size_t n;
+
+    catalog_read(fixture->catalog, &txn);
+    n = expire_search(&txn, fixture->time_ms, place, names);
+    command_manifest_expire(&command, &id, text_of("caisson"), fixture->time_ms, names, n);
+    catalog_read_end(&txn);
+    if (n == 0) {
+        buffer_release(&command);
+        return 0;
+    }
+    assert_int_equal(fixture_apply(fixture, &command), OK);
+    unpack_start(&in, fixture->result.body);
+    return unpack_uint(&in);
+}
+
+uint64_t expire_all(struct catalog_fixture *fixture)
+{
+    struct table_key place = {.size = 0};
+    uint64_t n = 0, before;
+
+    do {
+        before = n;
+        do {
+            n += expire_some(fixture, &place);
+        } while (place.size > 0);
+    } while (n > before);
+    return n;
 }
 
 struct digest push(struct catalog_fixture *fixture, const char *tag)

@@ -42,6 +42,10 @@ uint64_t retention_run(struct catalog_fixture *fixture);
 /* The tags whose end has come. */
 uint64_t retention_end(struct catalog_fixture *fixture, const char *tag);
 
+/* Delete untagged images as the leader does, until none is due at the fixture's time. Returns the
+ * number of manifests that went. Attachments and platforms may follow a grace period later. */
+uint64_t expire_all(struct catalog_fixture *fixture);
+
 /* Push an image to WEB, an hour after the last one. */
 struct digest push(struct catalog_fixture *fixture, const char *tag);
 

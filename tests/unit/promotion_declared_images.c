@@ -42,7 +42,7 @@ static void push_chart(struct catalog_fixture *fixture, const char *image)
 static bool is_kept(struct catalog_fixture *fixture, const struct digest *digest)
 {
     struct protection protection;
-    enum protection_reason reason;
+    enum keep_reason reason;
     struct catalog_txn txn;
     struct reason why;
 
@@ -51,7 +51,7 @@ static bool is_kept(struct catalog_fixture *fixture, const struct digest *digest
     reason = protection_find(&protection, text_of("1.0.0"), digest, &why);
     protection_close(&protection);
     catalog_read_end(&txn);
-    return reason != PROTECTION_NONE;
+    return reason != KEEP_REASON_NONE;
 }
 
 static void test_declared_images__stay_while_their_chart_is_in_the_stage(void **state)

@@ -17,6 +17,7 @@
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
 #include "tests/lib/promotion_fixture.h"
+#include "tests/lib/verdict_fixture.h"
 
 /* Going back to what a stage had, and what it had when. */
 
@@ -254,13 +255,12 @@ static void test_rollback__revisions_are_kept(void **state)
     second = promote(fixture, "two", "second");
     third = promote(fixture, "three", "third");
     catalog_read(fixture->catalog, &txn);
-    assert_int_equal(catalog_keep_verdict(&txn, prod, &third, fixture->time_ms + HOUR_MS).reason,
+    assert_int_equal(untagged_reason(&txn, prod, &third, fixture->time_ms + HOUR_MS),
                      KEEP_REASON_TAG);
-    assert_int_equal(catalog_keep_verdict(&txn, prod, &second, fixture->time_ms + HOUR_MS).reason,
-                     KEEP_REASON_LEASE);
-    assert_int_equal(
-        catalog_keep_verdict(&txn, prod, &first, fixture->time_ms + 2 * HOUR_MS).reason,
-        KEEP_REASON_NONE);
+    assert_int_equal(untagged_reason(&txn, prod, &second, fixture->time_ms + HOUR_MS),
+                     KEEP_REASON_REVISION);
+    assert_int_equal(untagged_reason(&txn, prod, &first, fixture->time_ms + 2 * HOUR_MS),
+                     KEEP_REASON_NONE);
     catalog_read_end(&txn);
 }
 

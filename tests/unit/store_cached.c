@@ -13,7 +13,6 @@
 #include "store/catalog/content/pulls.h"
 #include "store/catalog/content/replication.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/content/untagged.h"
 #include "store/catalog/remotes/remotes.h"
 #include "store/catalog/table.h"
 #include "tests/lib/catalog_fixture.h"
@@ -106,8 +105,6 @@ static void test_cached__comes_in_the_name_of_the_remote(void **state)
     assert_int_equal(catalog_tag(&txn, text_of(WEB), text_of("1"), &tag), OK);
     assert_true(bytes_equal_string(tag.actor, "remote/hub"));
     assert_int_equal(catalog_last_pull(&txn, text_of(WEB), &image), fixture.time_ms);
-    assert_int_equal(catalog_keep_verdict(&txn, text_of(WEB), &image, UINT64_MAX / 2).reason,
-                     KEEP_REASON_REMOTE);
     catalog_read_end(&txn);
     fixture_end(&fixture);
 }

@@ -6,11 +6,11 @@
 #include "base/text/duration.h"
 #include "node/api/at_leader.h"
 #include "node/api/operation.h"
+#include "node/api/pattern.h"
 #include "node/content/upkeep/collector.h"
 #include "node/content/upkeep/file_deleter.h"
 #include "node/content/upkeep/upkeep.h"
 #include "node/core/control/control.h"
-#include "node/core/log_time.h"
 #include "node/core/route.h"
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
@@ -22,8 +22,13 @@
 #include "store/catalog/content/untagged.h"
 #include "store/catalog/history_lifetimes.h"
 #include "store/catalog/table.h"
+#include "store/catalog/untagged_lifetime.h"
 
-#define PREVIEW_ROWS 1000u
+#define PREVIEW_ROWS  1000u
+#define STATUS_IMAGES 10u
+/* See work_max in struct gc_preview_options. */
+#define BACKGROUND_WORK 500000u
+#define LOOP_WORK       10000u
 
 static json_t *duration_json(uint64_t ms)
 {
@@ -55,8 +60,9 @@ static json_t *settings_json(struct catalog_txn *txn)
                      untagged, "history", gc_history_json(catalog_history_lifetimes(txn)));
 }
 
-static json_t *gc_json(struct worker *worker)
+static json_t *gc_json(struct worker *worker, size_t work_max)
 {
+    const struct gc_preview_options options = {.images_max = STATUS_IMAGES, .work_max = work_max};
     struct collector_status leader;
     struct consensus_status log;
     struct file_deleter_status files;
@@ -68,7 +74,7 @@ static json_t *gc_json(struct worker *worker)
     file_deleter_status(worker->upkeep->deleter, &files);
     catalog_read(worker->catalog, &txn);
     settings = settings_json(&txn);
-    due = gc_preview_json(&txn, log_time_now(worker->log_time), 0);
+    due = gc_preview_json(worker, &txn, &options);
     catalog_read_end(&txn);
     return json_pack("{s:o, s:b, s:o, s:{s:I, s:I, s:I, s:I}, s:{s:I, s:I, s:I, s:b}, s:o}",
                      "settings", settings, "is_leader", (int)(log.role == ROLE_LEADER), "starts_in",
@@ -82,7 +88,7 @@ static json_t *gc_json(struct worker *worker)
 
 static enum error gc_get(struct api_call *call)
 {
-    call->answer = gc_json(call->worker);
+    call->answer = gc_json(call->worker, BACKGROUND_WORK);
     return OK;
 }
 
@@ -90,13 +96,38 @@ static void post_gc(struct exchange *exchange)
 {
     if (!goes_to_leader(exchange)) {
         collector_start(exchange_worker(exchange)->upkeep->collector);
-        exchange_answer_json(exchange, 202, gc_json(exchange_worker(exchange)));
+        exchange_answer_json(exchange, 202, gc_json(exchange_worker(exchange), LOOP_WORK));
     }
+}
+
+static enum error read_draft(struct api_call *call, struct bytes text, struct untagged_setting *out)
+{
+    *out = (struct untagged_setting){.glob = api_query(call, "repositories"),
+                                     .is_removed = bytes_equal_string(text, "unset")};
+    if (!out->is_removed && !bytes_equal_string(text, GC_FOREVER) &&
+        (duration_parse(text, &out->kept_ms, call->why) != OK || out->kept_ms > LIFETIME_MAX_MS)) {
+        return fail(
+            call->why, ERROR_INVALID,
+            "untagged must be a duration of up to ten years such as 30d, forever, or unset");
+    }
+    return repositories_check(out->glob, call->why);
 }
 
 static enum error preview_get(struct api_call *call)
 {
-    call->answer = gc_preview_json(call->txn, log_time_now(call->worker->log_time), PREVIEW_ROWS);
+    struct gc_preview_options options = {PREVIEW_ROWS, PREVIEW_ROWS, BACKGROUND_WORK, NULL};
+    struct bytes untagged = api_query(call, "untagged");
+    struct untagged_setting draft;
+
+    if (untagged.size > 0) {
+        enum error error = read_draft(call, untagged, &draft);
+
+        if (error != OK) {
+            return error;
+        }
+        options.draft = &draft;
+    }
+    call->answer = gc_preview_json(call->worker, call->txn, &options);
     return OK;
 }
 

@@ -10,13 +10,16 @@
 
 struct api_call;
 struct catalog_txn;
+struct untagged_setting;
+struct worker;
 
 /* Garbage collection under /api/v1, for administrators (store/catalog/content/collection.h,
  * store/catalog/untagged_lifetime.h):
  *
  *   GET    /api/v1/gc               settings, the last collection, content that is due
  *   POST   /api/v1/gc               collect now
- *   GET    /api/v1/gc/preview       the content it would remove, and its size
+ *   GET    /api/v1/gc/preview       the content it would remove, and its size; with ?untagged= and
+ *                                   &repositories=, as if that setting were made ("unset": removed)
  *   GET    /api/v1/gc/why/{digest}  why content is kept, and until when
  *   PUT    /api/v1/gc/settings      {"lease"}, {"untagged", "repositories"}; less than 10 minutes
  *                                   needs "force": true. Or any of {"audit", "tag_history",
@@ -31,9 +34,18 @@ struct catalog_txn;
 extern const struct route routes_gc[];
 extern const struct route routes_leases[];
 
-/* The content that a collection would remove at the log's time now_ms, with at most rows_max
- * items. The caller owns it. */
-json_t *gc_preview_json(struct catalog_txn *txn, uint64_t now_ms, size_t rows_max);
+struct gc_preview_options {
+    size_t rows_max;   /* The most items of all kinds. */
+    size_t images_max; /* The most untagged images that are named. */
+    size_t work_max;   /* The most untagged manifests and references that are examined. */
+    const struct untagged_setting *draft; /* NULL: only the stored settings apply. */
+};
+/* The content that a collection would remove now. The caller owns it. */
+json_t *gc_preview_json(struct worker *worker, struct catalog_txn *txn,
+                        const struct gc_preview_options *options);
+/* Its member "untagged", at the time of day now_ms. The caller owns it. */
+json_t *gc_untagged_json(struct catalog_txn *txn, uint64_t now_ms,
+                         const struct gc_preview_options *options);
 /* The step of GET /api/v1/gc/why/{digest}. */
 enum error gc_why_get(struct api_call *call) MUST_USE;
 

@@ -9,19 +9,22 @@
 #include "base/json.h"
 #include "node/api/list_page.h"
 #include "node/api/operation.h"
+#include "node/core/deletion_time.h"
 #include "node/core/log_time.h"
 #include "node/core/worker.h"
 #include "node/http/handler/naming.h"
 #include "promotion/record/kept_scans.h"
+#include "promotion/retention/explain.h"
+#include "promotion/retention/verdict.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/grace.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/content/untagged.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/scans/scans.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
 
@@ -38,7 +41,8 @@
 struct why {
     struct catalog_txn *txn;
     struct digest digest;
-    uint64_t now_ms;
+    uint64_t now_ms; /* A stamp, for grace periods. */
+    struct deletion deletion;
     struct bytes repository;
     json_t *repositories, *names; /* names: of the current repository. */
     size_t size;                  /* Of the repositories as JSON, in bytes. */
@@ -67,17 +71,18 @@ static void why_naming(struct why *why)
     }
 }
 
-static void why_add(struct why *why, const char *as, const char *kept_by, uint64_t until_ms)
+/* kept_by NULL: nothing keeps it. until_ms: a time of day. detail: a sentence, or NULL. */
+static void why_add(struct why *why, const char *as, const char *kept_by, uint64_t until_ms,
+                    const char *detail)
 {
-    bool is_over = until_ms != 0 && until_ms <= why->now_ms;
-
-    why->is_kept = why->is_kept || (kept_by != NULL && !is_over);
+    why->is_kept = why->is_kept || kept_by != NULL;
     if (why->size < LISTED_SIZE_MAX) {
-        why->size += list_add_item(why->repositories,
-                                   json_pack("{s:o, s:s, s:s?, s:o, s:O}", "repository",
-                                             json_of_text(why->repository), "as", as, "kept_by",
-                                             is_over ? NULL : kept_by, "until",
-                                             json_of_time(until_ms), "names", why->names));
+        why->size +=
+            list_add_item(why->repositories,
+                          json_pack("{s:o, s:s, s:s?, s:o, s:O, s:o*}", "repository",
+                                    json_of_text(why->repository), "as", as, "kept_by", kept_by,
+                                    "until", json_of_time(until_ms), "names", why->names, "why",
+                                    detail != NULL ? json_of_text(bytes_of_string(detail)) : NULL));
     } else {
         why->is_cut = true;
     }
@@ -90,9 +95,12 @@ static void why_blob(struct why *why)
     why->names = json_array();
     if (catalog_is_referred(why->txn, why->repository, &why->digest)) {
         why_naming(why);
-        why_add(why, "blob", "manifests", 0);
+        why_add(why, "blob", "manifests", 0, NULL);
     } else {
-        why_add(why, "blob", "lease", catalog_grace_until(why->txn, why->repository, &why->digest));
+        uint64_t until_ms = catalog_grace_until(why->txn, why->repository, &why->digest);
+
+        why_add(why, "blob", until_ms == 0 || until_ms > why->now_ms ? "lease" : NULL,
+                stamp_time(why->txn, until_ms), NULL);
     }
 }
 
@@ -114,7 +122,7 @@ static void why_leases(struct why *why)
 {
     struct lease lease;
 
-    LEASE_FOR_EACH (lease, why->txn, why->repository, &why->digest, why->now_ms) {
+    LEASE_FOR_EACH (lease, why->txn, why->repository, &why->digest, why->deletion.now_ms) {
         json_array_append_new(why->names, json_of_text(lease.holder));
         if (has_enough_names(why)) {
             return;
@@ -124,26 +132,40 @@ static void why_leases(struct why *why)
 
 static void why_manifest(struct why *why)
 {
-    static const char *const reasons[] = {[KEEP_REASON_NONE] = NULL,
-                                          [KEEP_REASON_TAG] = "tags",
-                                          [KEEP_REASON_INDEX] = "an index",
-                                          [KEEP_REASON_SUBJECT] = "its subject",
-                                          [KEEP_REASON_LEASE] = "leases",
-                                          [KEEP_REASON_GRACE] = "lease",
-                                          [KEEP_REASON_SETTING] = "setting for untagged manifests",
-                                          [KEEP_REASON_REMOTE] = "the remote that has cached it"};
+    static const char *const reasons[KEEP_REASONS] = {
+        [KEEP_REASON_NONE] = NULL,
+        [KEEP_REASON_TAG] = "tags",
+        [KEEP_REASON_INDEX] = "an index",
+        [KEEP_REASON_SUBJECT] = "its subject",
+        [KEEP_REASON_REMOTE] = "the remote that has cached it",
+        [KEEP_REASON_LEASE] = "leases",
+        [KEEP_REASON_PROMOTION] = "leases",
+        [KEEP_REASON_STAGE] = "a stage",
+        [KEEP_REASON_REVISION] = "a stage",
+        [KEEP_REASON_HOLD] = "a hold",
+        [KEEP_REASON_GRACE] = "lease",
+        [KEEP_REASON_SETTING] = "setting for untagged manifests",
+        [KEEP_REASON_UNDO] = "setting for untagged manifests",
+        [KEEP_REASON_PULL] = "a recent pull",
+        [KEEP_REASON_RESTORED] = "the wait after a restore"};
+    struct reason detail = {""};
     struct keep_verdict verdict =
-        catalog_keep_verdict(why->txn, why->repository, &why->digest, why->now_ms);
+        deletion_verdict(&why->deletion, why->repository, BYTES_NONE, &why->digest, &detail);
+    const char *kept_by = reasons[verdict.reason];
 
     why->names = json_array();
     if (verdict.reason == KEEP_REASON_TAG) {
         why_tags(why);
-    } else if (verdict.reason == KEEP_REASON_LEASE) {
-        why_leases(why);
     } else if (verdict.reason == KEEP_REASON_INDEX) {
         why_naming(why);
+    } else if (verdict.reason == KEEP_REASON_UNDO) {
+        explain(&detail, "a rule or an expiry removed its tag, and the undo period is not over");
+    } else if (detail.text[0] != '\0') {
+        why_leases(why); /* Promotions and revisions have leases, too. */
+        kept_by = json_array_size(why->names) > 0 ? "leases" : kept_by;
     }
-    why_add(why, "manifest", reasons[verdict.reason], verdict.until_ms);
+    why_add(why, "manifest", kept_by, verdict.until_ms,
+            detail.text[0] != '\0' && json_array_size(why->names) == 0 ? detail.text : NULL);
 }
 
 /* --- as a part of a scan result --------------------------------------------------------------- */
@@ -215,14 +237,19 @@ static json_t *why_json(struct why *why)
     }
     return json_pack("{s:o, s:b, s:o, s:o, s:b, s:o*, s:o*, s:o*}", "digest",
                      json_of_digest(&why->digest), "is_kept", (int)why->is_kept, "lease_until",
-                     json_of_time(until_ms), "repositories", why->repositories, "is_complete",
-                     (int)is_complete, "is_package_list", is_package_list ? json_true() : NULL,
-                     "scans", scans, "receipts", receipts);
+                     stamp_json(why->txn, until_ms), "repositories", why->repositories,
+                     "is_complete", (int)is_complete, "is_package_list",
+                     is_package_list ? json_true() : NULL, "scans", scans, "receipts", receipts);
 }
 
 enum error gc_why_get(struct api_call *call)
 {
-    struct why why = {.txn = call->txn, .now_ms = log_time_now(call->worker->log_time)};
+    struct why why = {.txn = call->txn,
+                      .now_ms = log_time_now(call->worker->log_time),
+                      .deletion = {.txn = call->txn,
+                                   .deleter = DELETER_UNTAGGED,
+                                   .mode = DELETION_EXPLAINED,
+                                   .now_ms = deletion_time_preview_ms(call->worker)}};
     struct blob_record blob;
 
     if (digest_parse(call->name, &why.digest) != OK) {
@@ -234,5 +261,6 @@ enum error gc_why_get(struct api_call *call)
                     "deleted it");
     }
     call->answer = why_json(&why);
+    deletion_release(&why.deletion);
     return OK;
 }

@@ -14,6 +14,7 @@
 #include "node/api/retention/rule_body.h"
 #include "node/content/upkeep/retention_job.h"
 #include "node/content/upkeep/upkeep.h"
+#include "node/core/deletion_time.h"
 #include "node/core/worker.h"
 #include "node/http/background.h"
 #include "node/http/exchange.h"
@@ -29,9 +30,20 @@
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/remotes.h"
 #include "store/catalog/retention/retention_rules.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 /* --- rules ------------------------------------------------------------------------------------ */
+
+/* The settings, with the time and the author of their last change. */
+static json_t *stored_rule_json(struct catalog_txn *txn, const struct retention_rule *rule)
+{
+    json_t *object = rule_json(rule);
+
+    json_object_set_new(object, "changed", stamp_json(txn, rule->changed_ms));
+    json_object_set_new(object, "by", json_of_text(rule->actor));
+    return object;
+}
 
 static enum error rule_show(struct api_call *call)
 {
@@ -40,7 +52,7 @@ static enum error rule_show(struct api_call *call)
     if (catalog_retention_rule(call->txn, call->name, &rule) != OK) {
         return api_not_found(call, "retention rule", "retention");
     }
-    call->answer = rule_json(&rule);
+    call->answer = stored_rule_json(call->txn, &rule);
     return OK;
 }
 
@@ -50,7 +62,7 @@ static enum error rule_list(struct api_call *call)
     struct retention_rule rule;
 
     RETENTION_RULE_FOR_EACH (rule, call->txn) {
-        json_array_append_new(list, rule_json(&rule));
+        json_array_append_new(list, stored_rule_json(call->txn, &rule));
     }
     call->answer = json_pack("{s:o}", "retention", list);
     return OK;
@@ -65,8 +77,6 @@ json_t *retention_rules_export(struct catalog_txn *txn)
     RETENTION_RULE_FOR_EACH (rule, txn) {
         json_t *object = rule_json(&rule), *keep = json_object_get(object, "keep");
 
-        json_object_del(object, "changed");
-        json_object_del(object, "by");
         remote_put_time(object, "undo", rule.undo_ms);
         if (rule.within_ms > 0) {
             remote_put_time(keep, "within", rule.within_ms);
@@ -199,7 +209,7 @@ static void search_done(struct exchange *exchange)
 
 static void search_start(struct api_call *call, void (*run)(struct exchange *exchange))
 {
-    preview_of(call->exchange)->now_ms = retention_job_time(call->worker->upkeep->retention);
+    preview_of(call->exchange)->now_ms = deletion_time_preview_ms(call->worker);
     exchange_in_background(call->exchange, run, search_done);
 }
 
@@ -374,7 +384,7 @@ static void batch_start(struct api_call *call)
 {
     struct batching *batching = call->state;
 
-    batching->now_ms = retention_job_time(call->worker->upkeep->retention);
+    batching->now_ms = deletion_time_preview_ms(call->worker);
     exchange_in_background(call->exchange, batch_run, batch_done);
 }
 
@@ -436,7 +446,7 @@ static void explain_removal(struct catalog_txn *txn, struct explanation *explana
         by = is_by_rule                            ? bytes_slice(by, rules.size, by.size)
              : bytes_equal_string(by, "retention") ? BYTES_LITERAL("its expiry")
                                                    : by;
-        clock_format(last.to_ms, time);
+        clock_format(stamp_time(txn, last.to_ms), time);
         (void)fail(why, explanation->error,
                    BYTES_FMT " has no tag " BYTES_FMT ": %s" BYTES_FMT " removed it at %s; %s",
                    BYTES_ARG(repository), BYTES_ARG(tag), is_by_rule ? "the rule " : "",
@@ -462,7 +472,6 @@ static void explain_done(struct exchange *exchange)
 {
     struct explanation *explanation = api_call_of(exchange)->state;
     const struct retention_reason *answer = &explanation->answer;
-    struct retention_job *retention = exchange_worker(exchange)->upkeep->retention;
 
     if (explanation->error != OK) {
         exchange_fail(exchange, explanation->error, &answer->why);
@@ -475,7 +484,7 @@ static void explain_done(struct exchange *exchange)
                       answer->rule[0] != '\0' ? json_string(answer->rule) : json_null(), "why",
                       answer->why.text, "until", json_of_time(answer->until_ms), "ends",
                       json_of_time(answer->end_ms), "waits_until",
-                      json_of_time(retention_job_waits_until(retention))));
+                      json_of_time(deletion_time_waits_until(exchange_worker(exchange)))));
     }
 }
 
@@ -496,7 +505,7 @@ static void explain_start(struct api_call *call)
 {
     struct explanation *explanation = call->state;
 
-    explanation->now_ms = retention_job_time(call->worker->upkeep->retention);
+    explanation->now_ms = deletion_time_preview_ms(call->worker);
     exchange_in_background(call->exchange, explain_run, explain_done);
 }
 

@@ -265,11 +265,10 @@ static json_t *keep_json(const struct retention_rule *rule)
 
 json_t *rule_json(const struct retention_rule *rule)
 {
-    json_t *object =
-        json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "retention", json_of_text(rule->name),
-                  "repositories", list_json(rule->repositories), "tags", list_json(rule->tags),
-                  "stages", list_json(rule->stages), "keep", keep_json(rule), "changed",
-                  json_of_time(rule->changed_ms), "by", json_of_text(rule->actor));
+    json_t *object = json_pack("{s:o, s:o, s:o, s:o, s:o}", "retention", json_of_text(rule->name),
+                               "repositories", list_json(rule->repositories), "tags",
+                               list_json(rule->tags), "stages", list_json(rule->stages), "keep",
+                               keep_json(rule));
 
     if (rule->kinds.size > 0) {
         json_object_set_new(object, "kinds", list_json(rule->kinds));

@@ -21,6 +21,7 @@ enum error rule_body_read(struct bytes name, const json_t *body, struct rule_bod
                           struct reason *why) MUST_USE;
 void rule_body_release(struct rule_body *body);
 
+/* The settings of the rule, without the time and the author of the last change. */
 json_t *rule_json(const struct retention_rule *rule);
 
 #endif

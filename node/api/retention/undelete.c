@@ -9,9 +9,11 @@
 #include "node/api/list_page.h"
 #include "node/api/operation.h"
 #include "node/api/retention/retention.h"
+#include "node/core/deletion_time.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
 #include "node/http/remote_name.h"
+#include "promotion/retention/verdict.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/cached/evictions.h"
 #include "store/catalog/content/deleted.h"
@@ -22,6 +24,7 @@
 #include "store/catalog/history_lifetimes.h"
 #include "store/catalog/name.h"
 #include "store/catalog/prune_marks.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #define ROWS_MAX 10000u /* Without ?n=. */
@@ -146,8 +149,8 @@ static void add_deleted(const struct listing *listing, struct bytes tag,
                           json_pack("{s:o, s:o, s:o, s:o, s:o, s:b, s:o*}", "repository",
                                     json_of_text(listing->repository), "tag",
                                     json_of_text_or_null(tag), "digest", json_of_digest(digest),
-                                    "time", json_of_time(time_ms), "by", json_of_text(actor),
-                                    "can_return", (int)can_return, "subject",
+                                    "time", stamp_json(listing->txn, time_ms), "by",
+                                    json_of_text(actor), "can_return", (int)can_return, "subject",
                                     subject.algorithm != 0 ? json_of_digest(&subject) : NULL));
 }
 
@@ -229,6 +232,7 @@ static enum error deleted_list(struct api_call *call)
         reason_prefix(call->why, "since");
         return ERROR_INVALID;
     }
+    listing.after_ms = stamp_at(call->txn, listing.after_ms);
     error = read_subjects(call, &listing);
     if (error == OK) {
         listing.list = json_array();
@@ -360,22 +364,25 @@ static enum error undelete_all(struct api_call *call)
 
 /* --- manifests without a tag ------------------------------------------------------------------ */
 
-static json_t *untagged_json(struct catalog_txn *txn, const struct untagged *untagged,
-                             const struct manifest_record *manifest, uint64_t now_ms)
+static json_t *untagged_json(struct deletion *deletion, const struct untagged *untagged,
+                             const struct manifest_record *manifest)
 {
     struct keep_verdict verdict =
-        catalog_keep_verdict(txn, untagged->repository, &untagged->digest, now_ms);
+        deletion_verdict(deletion, untagged->repository, BYTES_NONE, &untagged->digest, NULL);
 
-    return json_pack("{s:o, s:o, s:o, s:I, s:o, s:o}", "repository",
-                     json_of_text(untagged->repository), "digest",
-                     json_of_digest(&untagged->digest), "since", json_of_time(untagged->since_ms),
-                     "size", (json_int_t)manifest->size, "media_type",
-                     json_of_text(manifest->media_type), "until", json_of_time(verdict.until_ms));
+    return json_pack(
+        "{s:o, s:o, s:o, s:I, s:o, s:o}", "repository", json_of_text(untagged->repository),
+        "digest", json_of_digest(&untagged->digest), "since",
+        stamp_json(deletion->txn, untagged->since_ms), "size", (json_int_t)manifest->size,
+        "media_type", json_of_text(manifest->media_type), "until", json_of_time(verdict.until_ms));
 }
 
 static enum error untagged_list(struct api_call *call)
 {
-    uint64_t now_ms = agreed_time_ms(call->worker);
+    struct deletion deletion = {.txn = call->txn,
+                                .deleter = DELETER_UNTAGGED,
+                                .mode = DELETION_EXPLAINED,
+                                .now_ms = deletion_time_preview_ms(call->worker)};
     struct manifest_record manifest;
     struct untagged untagged;
     struct listing listing;
@@ -404,8 +411,9 @@ static enum error untagged_list(struct api_call *call)
         if (!take_digest(&listing, &untagged.digest)) {
             break;
         }
-        json_array_append_new(list, untagged_json(call->txn, &untagged, &manifest, now_ms));
+        json_array_append_new(list, untagged_json(&deletion, &untagged, &manifest));
     }
+    deletion_release(&deletion);
     list_page_end(call, &listing.page, json_pack("{s:o}", "untagged", list));
     return OK;
 }

@@ -20,15 +20,12 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/pack.h"
-#include "node/content/upkeep/retention_job.h"
-#include "node/content/upkeep/upkeep.h"
 #include "node/core/control/control.h"
 #include "node/core/control/periodic.h"
+#include "node/core/deletion_time.h"
 #include "node/core/log_time.h"
-#include "node/core/self.h"
 #include "node/core/worker.h"
 #include "promotion/retention/expire.h"
-#include "raft/consensus.h"
 #include "store/catalog/backup/backups.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
@@ -36,30 +33,21 @@
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/grace.h"
 #include "store/catalog/content/grace_watch.h"
-#include "store/catalog/content/manifests.h"
-#include "store/catalog/content/retired.h"
-#include "store/catalog/content/untagged.h"
-#include "store/catalog/keys.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
-#include "store/catalog/untagged_lifetime.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 
 /* Grace periods per entry: while it is applied, all other commands wait. */
-#define COLLECT_BATCH     32u
-#define CLOCK_MS          500u  /* A new entry's time is noticed within this. */
-#define UNTAGGED_SCAN_MAX 1000u /* Manifests examined in one turn of the loop. */
-/* Packed references of the manifests in one entry: a few thousand digests, each of which costs
- * apply an update. The last manifest may exceed it. */
-#define EXPIRE_BYTES (64u * 1024)
+#define COLLECT_BATCH 32u
+#define CLOCK_MS      500u /* A new entry's time is noticed within this. */
 
 struct collector {
     struct worker *worker;
     uint64_t interval_ms, rate, next_ms;
     struct periodic job;
-    struct control_propose propose;
+    struct periodic_proposal propose;
     struct grace_watch graces;
     struct collect_result run; /* Since it was idle. */
     struct table_key untagged; /* The last one examined. */
@@ -74,8 +62,7 @@ struct collector {
 /* --- proposing -------------------------------------------------------------------------------- */
 
 static void collector_poll(struct collector *collector);
-static bool may_collect(const struct collector *collector);
-static bool collector_expire(struct collector *collector, uint64_t by_ms);
+static bool collector_expire(struct collector *collector, uint64_t end_ms);
 
 static void run_over(struct collector *collector)
 {
@@ -111,7 +98,7 @@ static void collector_add(struct collector *collector, const struct collect_resu
     uv_mutex_unlock(&collector->lock);
 }
 
-static void proposed_cb(struct control_propose *request, enum error error,
+static void proposed_cb(struct periodic_proposal *request, enum error error,
                         const struct command_result *answer)
 {
     struct collector *collector = container_of(request, struct collector, propose);
@@ -120,13 +107,13 @@ static void proposed_cb(struct control_propose *request, enum error error,
     if (error == OK && answer->error == OK && collect_result_read(answer->body, &result) == OK) {
         collector_add(collector, &result);
     }
-    if (!periodic_end(&collector->job)) {
+    if (periodic_is_closing(&collector->job)) {
         return;
     }
     if (result.graces == COLLECT_BATCH) {
         collector->next_ms = clock_monotonic_ms() + COLLECT_BATCH * 1000 / collector->rate;
         collector_poll(collector);
-    } else if (!may_collect(collector) ||
+    } else if (!periodic_leads(&collector->job) ||
                /* Do this now: on a busy registry, a grace period is due at every check. */
                !collector_expire(collector,
                                  grace_watch_end(&collector->graces, clock_monotonic_ms()))) {
@@ -136,48 +123,26 @@ static void proposed_cb(struct control_propose *request, enum error error,
 
 static void collector_propose(struct collector *collector, uint64_t by_ms)
 {
-    struct command_id id;
-
     PRE(!periodic_is_busy(&collector->job));
-    command_id_make(&id);
-    buffer_init(&collector->propose.bytes, COMMAND_SIZE_MAX);
-    command_collect(&collector->propose.bytes, &id, BYTES_LITERAL("caisson"), by_ms, COLLECT_BATCH);
-    periodic_begin(&collector->job);
-    control_propose(collector->worker, &collector->propose, proposed_cb);
+    command_collect(periodic_command(&collector->propose), &collector->propose.id,
+                    BYTES_LITERAL("caisson"), by_ms, COLLECT_BATCH);
+    periodic_propose(&collector->job, &collector->propose, "collect unused content", proposed_cb);
 }
 
 /* --- untagged manifests ----------------------------------------------------------------------- */
 
-/* Find manifests that nothing keeps at by_ms, after *place, and advance that; at the end of the
- * table, to its start. Returns their number. */
-static size_t find_expired(struct catalog_txn *txn, uint64_t by_ms, uint64_t safe_ms,
-                           struct table_key *place, struct content_name out[COLLECT_BATCH])
+/* The time of day by which untagged manifests are judged. The grace period of one is certainly over
+ * only if it ended by the stamp end_ms. */
+static uint64_t expiry_time(const struct collector *collector, struct catalog_txn *txn,
+                            uint64_t end_ms)
 {
-    size_t n = 0, checked = 0, bytes = 0;
-    struct manifest_record manifest;
-    struct untagged each;
+    uint64_t time_ms = deletion_time_ms(collector->worker), stamp_ms = stamp_now(txn, time_ms);
+    uint64_t early_ms = stamp_ms > end_ms ? stamp_ms - end_ms : 0;
 
-    UNTAGGED_FOR_EACH (each, txn, table_key_view(place)) {
-        /* Images retired by a rule can be restored for days, not just for a grace period. */
-        bool is_retired = retired_until(txn, each.repository, &each.digest) != 0;
-        uint64_t now_ms = is_retired && safe_ms < by_ms ? safe_ms : by_ms;
-
-        if (catalog_keep_verdict(txn, each.repository, &each.digest, now_ms).reason ==
-                KEEP_REASON_NONE &&
-            catalog_manifest(txn, each.repository, &each.digest, &manifest) == OK) {
-            out[n++] = (struct content_name){each.repository, each.digest};
-            bytes += manifest.references.size;
-        }
-        if (n == COLLECT_BATCH || ++checked == UNTAGGED_SCAN_MAX || bytes >= EXPIRE_BYTES) {
-            *place = key_of_name(each.key);
-            return n;
-        }
-    }
-    place->size = 0;
-    return n;
+    return time_ms > early_ms ? time_ms - early_ms : 0;
 }
 
-static void expired_cb(struct control_propose *request, enum error error,
+static void expired_cb(struct periodic_proposal *request, enum error error,
                        const struct command_result *answer)
 {
     struct collector *collector = container_of(request, struct collector, propose);
@@ -192,7 +157,7 @@ static void expired_cb(struct control_propose *request, enum error error,
         collector->status.manifests += n;
         uv_mutex_unlock(&collector->lock);
     }
-    if (!periodic_end(&collector->job)) {
+    if (periodic_is_closing(&collector->job)) {
         return;
     }
     if (n == 0) {
@@ -202,31 +167,25 @@ static void expired_cb(struct control_propose *request, enum error error,
 }
 
 /* Returns true if it proposed to remove some. */
-static bool collector_expire(struct collector *collector, uint64_t by_ms)
+static bool collector_expire(struct collector *collector, uint64_t end_ms)
 {
     struct catalog_txn txn;
-    uint64_t safe_ms = retention_job_time(collector->worker->upkeep->retention);
-    struct content_name names[COLLECT_BATCH];
-    struct command_id id;
-    size_t n = 0;
+    struct content_name names[EXPIRE_BATCH];
+    uint64_t by_ms;
+    size_t n;
 
     PRE(!periodic_is_busy(&collector->job));
     catalog_read(collector->worker->catalog, &txn);
-    if (catalog_has_untagged_lifetime(&txn)) {
-        n = find_expired(&txn, by_ms, safe_ms, &collector->untagged, names);
-    } else {
-        collector->untagged.size = 0;
-    }
+    by_ms = expiry_time(collector, &txn, end_ms);
+    n = by_ms > 0 ? expire_search(&txn, by_ms, &collector->untagged, names) : 0;
     if (n > 0) {
-        command_id_make(&id);
-        buffer_init(&collector->propose.bytes, COMMAND_SIZE_MAX);
-        command_manifest_expire(&collector->propose.bytes, &id, BYTES_LITERAL("caisson"), by_ms,
-                                names, n);
+        command_manifest_expire(periodic_command(&collector->propose), &collector->propose.id,
+                                BYTES_LITERAL("caisson"), by_ms, names, n);
     }
     catalog_read_end(&txn); /* It owns the names. */
     if (n > 0) {
-        periodic_begin(&collector->job);
-        control_propose(collector->worker, &collector->propose, expired_cb);
+        periodic_propose(&collector->job, &collector->propose, "delete untagged images",
+                         expired_cb);
     }
     return n > 0;
 }
@@ -311,14 +270,6 @@ static uint64_t poll_due(struct collector *collector, bool *is_due)
     return end_ms;
 }
 
-static bool may_collect(const struct collector *collector)
-{
-    struct consensus_status status;
-
-    control_status(collector->worker->control, &status);
-    return status.role == ROLE_LEADER && !collector->worker->self->is_stopping;
-}
-
 static void tick(struct periodic *job)
 {
     collector_poll(container_of(job, struct collector, job));
@@ -331,7 +282,7 @@ static void collector_poll(struct collector *collector)
     uint64_t now = clock_monotonic_ms(), wait_ms;
 
     if (!periodic_is_busy(&collector->job) && now >= collector->next_ms) {
-        if (!may_collect(collector)) {
+        if (!periodic_leads(&collector->job)) {
             run_over(collector);
         } else if (is_due) {
             collector_propose(collector, by_ms);
@@ -379,7 +330,7 @@ void collector_open(const struct collector_options *options, struct collector **
     collector->interval_ms = options->interval_ms;
     collector->rate = options->rate;
     CHECK(uv_mutex_init(&collector->lock) == 0);
-    periodic_init(&collector->job, &options->worker->loop, tick, release);
+    periodic_open(&collector->job, JOB_COLLECTION, options->worker, tick, release);
     periodic_after(&collector->job, CLOCK_MS);
     *out = collector;
 }

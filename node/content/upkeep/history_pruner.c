@@ -12,15 +12,11 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "node/content/upkeep/retention_job.h"
-#include "node/content/upkeep/upkeep.h"
 #include "node/core/control/batch_pause.h"
-#include "node/core/control/control.h"
 #include "node/core/control/periodic.h"
-#include "node/core/self.h"
+#include "node/core/deletion_time.h"
 #include "node/core/worker.h"
 #include "promotion/retention/prune.h"
-#include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/history_lifetimes.h"
@@ -37,7 +33,7 @@
 struct history_pruner {
     struct worker *worker;
     struct periodic job;
-    struct control_propose propose;
+    struct periodic_proposal propose;
     struct history_lifetimes seen;
     struct prune_place place;
     uint64_t next_ms;  /* When the next pass begins, or this one began. */
@@ -54,43 +50,32 @@ static void pass_end(struct history_pruner *pruner, uint64_t rest_ms)
     pruner->next_ms = clock_monotonic_ms() + rest_ms;
 }
 
-static void proposed_cb(struct control_propose *propose, enum error error,
+static void proposed_cb(struct periodic_proposal *propose, enum error error,
                         const struct command_result *result)
 {
     struct history_pruner *pruner = container_of(propose, struct history_pruner, propose);
     uint64_t n_pruned = 0;
 
-    periodic_end(&pruner->job);
     if (error != OK || result->error != OK || prune_result_read(result->body, &n_pruned) != OK ||
         n_pruned == 0) {
         pass_end(pruner, RETRY_MS);
     }
     pruner->n_pruned += n_pruned;
-    periodic_after(&pruner->job, batch_pause_ms(propose));
+    periodic_after(&pruner->job, 0);
 }
 
 static void propose(struct history_pruner *pruner, uint64_t by_ms)
 {
-    struct command_id id;
-
-    command_id_make(&id);
-    buffer_init(&pruner->propose.bytes, COMMAND_SIZE_MAX);
-    command_history_prune(&pruner->propose.bytes, &id, BYTES_LITERAL("caisson"), by_ms,
-                          &pruner->place);
-    periodic_begin(&pruner->job);
-    control_propose(pruner->worker, &pruner->propose, proposed_cb);
+    command_history_prune(periodic_command(&pruner->propose), &pruner->propose.id,
+                          BYTES_LITERAL("caisson"), by_ms, &pruner->place);
+    periodic_propose(&pruner->job, &pruner->propose, "delete old history", proposed_cb);
 }
 
 /* The time to go by; 0: this node prunes nothing now. */
-static uint64_t pruning_time(struct worker *worker)
+static uint64_t pruning_time(const struct history_pruner *pruner)
 {
-    struct retention_job *retention = worker->upkeep->retention;
-    struct consensus_status status;
-
-    control_status(worker->control, &status);
-    return status.role == ROLE_LEADER && !worker->self->is_stopping &&
-                   retention_job_waits_until(retention) == 0
-               ? retention_job_time(retention)
+    return periodic_leads(&pruner->job) && deletion_time_waits_until(pruner->worker) == 0
+               ? deletion_time_ms(pruner->worker)
                : 0;
 }
 
@@ -120,7 +105,7 @@ static enum prune_search search(struct history_pruner *pruner, uint64_t by_ms)
 static void tick(struct periodic *job)
 {
     struct history_pruner *pruner = container_of(job, struct history_pruner, job);
-    uint64_t by_ms = pruning_time(pruner->worker);
+    uint64_t by_ms = pruning_time(pruner);
     enum prune_search result = by_ms > 0 ? search(pruner, by_ms) : PRUNE_END;
 
     if (result == PRUNE_FOUND) {
@@ -140,7 +125,7 @@ struct history_pruner *history_pruner_open(struct worker *worker)
     struct history_pruner *pruner = memory_zero(sizeof *pruner);
 
     pruner->worker = worker;
-    periodic_init(&pruner->job, &worker->loop, tick, release);
+    periodic_open(&pruner->job, JOB_HISTORY, worker, tick, release);
     periodic_after(&pruner->job, TICK_MS);
     return pruner;
 }

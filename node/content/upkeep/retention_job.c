@@ -17,23 +17,17 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "node/content/upkeep/jump_safe_time.h"
-#include "node/core/control/batch_pause.h"
-#include "node/core/control/control.h"
 #include "node/core/control/periodic.h"
-#include "node/core/log_time.h"
-#include "node/core/self.h"
+#include "node/core/deletion_time.h"
 #include "node/core/worker.h"
 #include "promotion/retention/batch.h"
 #include "promotion/retention/retention_plan.h"
-#include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/changes.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/tag_expiries.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/level.h"
-#include "store/catalog/recovery/adoption.h"
 #include "store/catalog/table.h"
 
 #include <inttypes.h>
@@ -49,12 +43,6 @@
 #define REST_MAX_MS 600000u
 /* Pause after a change of a rule: its author first sees how much it removes. */
 #define CHANGED_MS 3000u
-/* Pause after a start, until this node knows the others' clocks. */
-#define SETTLE_MS 3000u
-/* If the clock is further ahead of the log at a start, that counts as a jump of the clock. */
-#define SILENCE_MAX_MS (24ull * 3600 * 1000)
-/* After a restore, nothing is removed automatically for this long. */
-#define RESTORED_MS (7ull * 24 * 3600 * 1000)
 /* Tags that one search collects; the next one finds the rest. */
 #define CHOSEN_MAX 65536u
 
@@ -68,21 +56,19 @@ struct retention_job {
     struct worker *worker;
     struct periodic job;
     uv_work_t work;
-    struct control_propose propose;
+    struct periodic_proposal propose;
     struct retention_plan plan;
     struct chosen *chosen; /* The tags that the plan's rule removes. */
     size_t n_chosen, next, capacity;
     bool is_found, is_cut; /* Results of the last search. is_cut: the same rule removes more. */
     uint64_t by_ms;
-    uint64_t opened_ms, began_ms, next_ms; /* Times of the start, this pass, the next. */
-    uint64_t log_ms;                       /* The log's time at the start; 0: already checked. */
-    uint64_t rules_seen;                   /* catalog_last_change() of the rules. */
+    uint64_t began_ms, next_ms; /* Times of this pass and the next. */
+    uint64_t rules_seen;        /* catalog_last_change() of the rules. */
     uint64_t removed, removed_of_part;
     uint64_t pass; /* Its number. */
     bool is_passing;
     atomic_bool is_over; /* Ends a search when the job closes. */
     uv_mutex_t lock;     /* Guards the fields below. */
-    struct jump_safe_time time;
     uint64_t asked;
     struct retention_job_status status;
 };
@@ -117,6 +103,17 @@ static void pass_end(struct retention_job *retention, bool is_whole)
         LOG_INFO("retention removed %" PRIu64 " tags", retention->removed);
         retention->removed = 0;
     }
+}
+
+/* True if a client waits for a pass that is not over. */
+static bool has_request(struct retention_job *retention)
+{
+    bool is_open;
+
+    uv_mutex_lock(&retention->lock);
+    is_open = retention->asked > retention->status.done;
+    uv_mutex_unlock(&retention->lock);
+    return is_open;
 }
 
 static bool pass_is_due(struct retention_job *retention)
@@ -199,20 +196,20 @@ static void search_start(struct retention_job *retention)
     retention->n_chosen = retention->next = 0;
     retention->is_cut = false;
     retention->removed_of_part = 0;
-    retention->by_ms = retention_job_time(retention);
+    retention->by_ms = deletion_time_ms(retention->worker);
+    retention->plan.is_automatic = !has_request(retention);
     periodic_begin(&retention->job);
     CHECK(uv_queue_work(&retention->worker->loop, &retention->work, search_work, search_done) == 0);
 }
 
 /* --- proposing -------------------------------------------------------------------------------- */
 
-static void proposed_cb(struct control_propose *propose, enum error error,
+static void proposed_cb(struct periodic_proposal *propose, enum error error,
                         const struct command_result *result)
 {
     struct retention_job *retention = container_of(propose, struct retention_job, propose);
     uint64_t removed = 0;
 
-    periodic_end(&retention->job);
     if (error == OK && result->error == OK && retention_result_read(result->body, &removed) == OK) {
         retention->removed += removed;
         retention->removed_of_part += removed;
@@ -222,26 +219,23 @@ static void proposed_cb(struct control_propose *propose, enum error error,
     } else if (retention->is_passing) {
         pass_end(retention, false);
     }
-    periodic_after(&retention->job, removed > 0 ? batch_pause_ms(propose) : TICK_MS);
+    periodic_after(&retention->job, removed > 0 ? 0 : TICK_MS);
 }
 
 /* Copies everything that the batch borrows. */
 static void write_command(struct retention_job *retention, const struct retention_batch *batch)
 {
     char actor[sizeof "retention/" + RETENTION_RULE_NAME_MAX];
-    struct command_id id;
 
     snprintf(actor, sizeof actor, "retention%s" BYTES_FMT, batch->rule.size > 0 ? "/" : "",
              BYTES_ARG(batch->rule));
-    command_id_make(&id);
-    buffer_init(&retention->propose.bytes, COMMAND_SIZE_MAX);
-    command_retention_batch(&retention->propose.bytes, &id, bytes_of_string(actor), batch);
+    command_retention_batch(periodic_command(&retention->propose), &retention->propose.id,
+                            bytes_of_string(actor), batch);
 }
 
 static void propose(struct retention_job *retention)
 {
-    periodic_begin(&retention->job);
-    control_propose(retention->worker, &retention->propose, proposed_cb);
+    periodic_propose(&retention->job, &retention->propose, "remove tags", proposed_cb);
 }
 
 /* Propose the next few tags that the last search found. */
@@ -268,7 +262,7 @@ static bool propose_ended(struct retention_job *retention)
 {
     struct retention_tag tags[RETENTION_BATCH_MAX];
     struct retention_batch batch = {
-        .rule = BYTES_LITERAL(""), .by_ms = retention_job_time(retention), .tags = tags};
+        .rule = BYTES_LITERAL(""), .by_ms = deletion_time_ms(retention->worker), .tags = tags};
     struct tag_record record;
     struct catalog_txn txn;
     struct tag_expiry end;
@@ -296,48 +290,19 @@ static bool propose_ended(struct retention_job *retention)
 
 /* --- turns ------------------------------------------------------------------------------------ */
 
-/* True if a client waits for a pass that is not over. */
-static bool has_request(struct retention_job *retention)
-{
-    bool is_open;
-
-    uv_mutex_lock(&retention->lock);
-    is_open = retention->asked > retention->status.done;
-    uv_mutex_unlock(&retention->lock);
-    return is_open;
-}
-
 static bool may_remove(struct retention_job *retention)
 {
-    struct consensus_status status;
     struct catalog_txn txn;
     unsigned level;
 
-    control_status(retention->worker->control, &status);
-    if (status.role != ROLE_LEADER || retention->worker->self->is_stopping ||
-        clock_monotonic_ms() < retention->opened_ms + SETTLE_MS) {
+    if (!periodic_leads(&retention->job) || deletion_time_ms(retention->worker) == 0) {
         return false;
     }
     catalog_read(retention->worker->catalog, &txn);
     level = catalog_level(&txn);
     catalog_read_end(&txn);
     return level >= LEVEL_OPERATIONS &&
-           (retention_job_waits_until(retention) == 0 || has_request(retention));
-}
-
-static void poll_clock(struct retention_job *retention)
-{
-    uint64_t now = clock_monotonic_ms(), time_ms = agreed_time_ms(retention->worker);
-
-    if (now >= retention->opened_ms + SETTLE_MS) {
-        uv_mutex_lock(&retention->lock);
-        if (retention->log_ms > 0 && time_ms > retention->log_ms + SILENCE_MAX_MS) {
-            jump_safe_time_poll(&retention->time, now, retention->log_ms);
-        }
-        retention->log_ms = 0;
-        jump_safe_time_poll(&retention->time, now, time_ms);
-        uv_mutex_unlock(&retention->lock);
-    }
+           (deletion_time_waits_until(retention->worker) == 0 || has_request(retention));
 }
 
 static void turn(struct retention_job *retention)
@@ -346,7 +311,6 @@ static void turn(struct retention_job *retention)
     if (periodic_is_closing(&retention->job)) {
         return;
     }
-    poll_clock(retention);
     if (!may_remove(retention)) {
         if (retention->is_passing) {
             pass_end(retention, false);
@@ -386,29 +350,6 @@ void retention_job_status(struct retention_job *retention, struct retention_job_
     uv_mutex_unlock(&retention->lock);
 }
 
-uint64_t retention_job_waits_until(struct retention_job *retention)
-{
-    struct catalog_txn txn;
-    uint64_t adopted_ms;
-
-    catalog_read(retention->worker->catalog, &txn);
-    adopted_ms = catalog_adopted(&txn);
-    catalog_read_end(&txn);
-    return adopted_ms != 0 && retention_job_time(retention) < adopted_ms + RESTORED_MS
-               ? adopted_ms + RESTORED_MS
-               : 0;
-}
-
-uint64_t retention_job_time(struct retention_job *retention)
-{
-    uint64_t time_ms;
-
-    uv_mutex_lock(&retention->lock);
-    time_ms = jump_safe_time_now(&retention->time, clock_monotonic_ms());
-    uv_mutex_unlock(&retention->lock);
-    return time_ms;
-}
-
 /* --- life ------------------------------------------------------------------------------------- */
 
 static void release(struct periodic *job)
@@ -424,17 +365,12 @@ static void release(struct periodic *job)
 struct retention_job *retention_job_open(struct worker *worker)
 {
     struct retention_job *retention = memory_zero(sizeof *retention);
-    struct catalog_txn txn;
 
     PRE(worker->number == 0);
-    catalog_read(worker->catalog, &txn);
-    retention->log_ms = catalog_last_stamp(&txn);
-    catalog_read_end(&txn);
     retention->worker = worker;
-    retention->opened_ms = clock_monotonic_ms();
     retention->plan.is_over = &retention->is_over;
     CHECK(uv_mutex_init(&retention->lock) == 0);
-    periodic_init(&retention->job, &worker->loop, tick, release);
+    periodic_open(&retention->job, JOB_RETENTION, worker, tick, release);
     periodic_after(&retention->job, TICK_MS);
     return retention;
 }

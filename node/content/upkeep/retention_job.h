@@ -25,11 +25,5 @@ struct retention_job_status {
     uint64_t removed; /* Tags, by this node as the leader, since its start. */
 };
 void retention_job_status(struct retention_job *retention, struct retention_job_status *out);
-/* The time until which tags are removed only in requested passes, because the cluster was restored;
- * 0: they are removed automatically. After a restore, all tags are suddenly older by the age of the
- * backup, and people may want to have some of them back. */
-uint64_t retention_job_waits_until(struct retention_job *retention);
-/* The time by which it decides: node/content/upkeep/jump_safe_time.h. */
-uint64_t retention_job_time(struct retention_job *retention);
 
 #endif

@@ -57,10 +57,10 @@ bool tag_subject(struct bytes tag, struct digest *out)
     return digest_parse(bytes_of(text, SUBJECT_SIZE), out) == OK;
 }
 
-/* True if the manifest exists and nothing needs it: it is an image, or the rest of one. *has_name:
- * it has an ordinary tag. */
-static bool may_go(struct catalog_txn *txn, struct bytes repository, const struct digest *digest,
-                   uint64_t now_ms, bool *has_name)
+/* The reason why the manifest is needed, apart from a frozen remote. *has_name: it has an ordinary
+ * tag. */
+static enum keep_reason find_need(struct catalog_txn *txn, struct bytes repository,
+                                  const struct digest *digest, uint64_t now_ms, bool *has_name)
 {
     struct manifest_record manifest, subject;
     struct digest named;
@@ -68,26 +68,45 @@ static bool may_go(struct catalog_txn *txn, struct bytes repository, const struc
     struct lease lease;
 
     *has_name = false;
-    if (catalog_manifest(txn, repository, digest, &manifest) != OK ||
-        reference_count(txn, repository, digest) > 0 ||
-        (manifest.subject.algorithm != 0 &&
-         catalog_manifest(txn, repository, &manifest.subject, &subject) == OK)) {
-        return false;
+    if (catalog_manifest(txn, repository, digest, &manifest) != OK) {
+        return KEEP_REASON_TAG;
+    }
+    if (reference_count(txn, repository, digest) > 0) {
+        return KEEP_REASON_INDEX;
+    }
+    if (manifest.subject.algorithm != 0 &&
+        catalog_manifest(txn, repository, &manifest.subject, &subject) == OK) {
+        return KEEP_REASON_SUBJECT;
     }
     TAG_OF_FOR_EACH (tag, txn, repository, digest) {
         if (!tag_subject(tag, &named)) {
             *has_name = true;
             if (tag_is_mirrored(txn, repository, tag)) {
-                return false;
+                return KEEP_REASON_REMOTE;
             }
         } else if (catalog_manifest(txn, repository, &named, &subject) == OK) {
-            return false; /* The tag attaches it to an existing manifest. */
+            return KEEP_REASON_SUBJECT; /* The tag attaches it to an existing manifest. */
         }
     }
     LEASE_FOR_EACH (lease, txn, repository, digest, now_ms) {
-        return false;
+        return KEEP_REASON_LEASE;
     }
-    return true;
+    return KEEP_REASON_NONE;
+}
+
+enum keep_reason eviction_keep_reason(struct catalog_txn *txn, struct bytes repository,
+                                      const struct digest *digest, uint64_t now_ms)
+{
+    struct remote_record remote;
+    bool has_name;
+    enum keep_reason reason = find_need(txn, repository, digest, now_ms, &has_name);
+
+    /* A frozen remote keeps its tagged images, because the next pull would fetch newer ones. */
+    if (reason == KEEP_REASON_NONE && has_name && remote_of_repository(txn, repository, &remote) &&
+        remote.frozen_ms > 0) {
+        return KEEP_REASON_REMOTE;
+    }
+    return reason;
 }
 
 /* --- the size of an image --------------------------------------------------------------------- */
@@ -120,14 +139,6 @@ static enum error add_own_bytes(struct catalog_txn *txn, struct bytes repository
 
 /* --- choosing --------------------------------------------------------------------------------- */
 
-/* A frozen remote keeps its tagged images, because the next pull would fetch newer ones. */
-static bool is_frozen(struct catalog_txn *txn, struct bytes repository)
-{
-    struct remote_record remote;
-
-    return remote_of_repository(txn, repository, &remote) && remote.frozen_ms > 0;
-}
-
 struct choosing {
     struct catalog_txn *txn;
     const struct eviction_goal *goal;
@@ -143,15 +154,16 @@ static bool choose(struct choosing *choosing, const struct last_pull *pull)
     const struct eviction_goal *goal = choosing->goal;
     struct eviction *image = &choosing->out[choosing->n];
     struct bytes repository = pull->repository;
-    bool has_name;
+    bool is_for_age = choosing->bytes >= goal->bytes;
 
-    if (choosing->n == choosing->max ||
-        (pull->pulled_ms >= goal->before_ms && choosing->bytes >= goal->bytes)) {
+    if (choosing->n == choosing->max || (is_for_age && pull->pulled_ms >= goal->before_ms)) {
         return false;
     }
     if ((choosing->glob.size > 0 && !repository_glob_match(choosing->glob, repository)) ||
-        !may_go(choosing->txn, repository, &pull->digest, goal->now_ms, &has_name) ||
-        (has_name && is_frozen(choosing->txn, repository))) {
+        eviction_keep_reason(choosing->txn, repository, &pull->digest, goal->now_ms) !=
+            KEEP_REASON_NONE ||
+        (is_for_age && goal->may_age_out != NULL &&
+         !goal->may_age_out(goal->data, repository, &pull->digest))) {
         return true;
     }
     CHECK(repository.size <= sizeof image->name);
@@ -306,8 +318,8 @@ static bool goes_along(const struct taking *taking, const struct wanted *wanted)
     const struct command_context *context = taking->context;
     bool has_name;
 
-    return may_go(context->txn, taking->repository, &wanted->digest, context->stamp_ms,
-                  &has_name) &&
+    return find_need(context->txn, taking->repository, &wanted->digest, context->now_ms,
+                     &has_name) == KEEP_REASON_NONE &&
            !has_name &&
            (wanted->is_attached || catalog_last_pull(context->txn, taking->repository,
                                                      &wanted->digest) <= taking->pulled_ms);
@@ -381,7 +393,7 @@ static bool make_room(const struct command_context *context, struct bytes glob,
                       const struct usage *wanted, uint64_t preferred, bool *is_short)
 {
     bool is_cache = catalog_has_cache(context->txn, glob);
-    const struct eviction_goal goal = {.before_ms = context->stamp_ms, .now_ms = context->stamp_ms};
+    const struct eviction_goal goal = {.before_ms = context->stamp_ms, .now_ms = context->now_ms};
     struct choosing choosing = {
         .txn = context->txn, .goal = &goal, .glob = glob, .max = EVICT_IMAGES_MAX};
     struct command_context acting = *context;
@@ -504,7 +516,6 @@ void apply_remote_evict(const struct command_context *context, struct unpacker *
         struct bytes repository;
         struct digest digest;
         uint64_t pulled_ms;
-        bool has_name = false;
 
         unpack_array_of(body, 3);
         repository = unpack_string(body, NAME_MAX_SIZE);
@@ -513,8 +524,8 @@ void apply_remote_evict(const struct command_context *context, struct unpacker *
         if (unpack_status(body) == OK && gone.manifests + gone.blobs < REMOTE_DELETE_MAX &&
             digest.algorithm != 0 && repository_is_evictable(context->txn, repository) &&
             catalog_last_pull(context->txn, repository, &digest) <= pulled_ms &&
-            may_go(context->txn, repository, &digest, context->stamp_ms, &has_name) &&
-            (!has_name || !is_frozen(context->txn, repository))) {
+            eviction_keep_reason(context->txn, repository, &digest, context->now_ms) ==
+                KEEP_REASON_NONE) {
             image_take_out(context, repository, &digest, &gone);
         }
     }

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "store/catalog/keep_reason.h"
 #include "store/catalog/name.h"
 
 #include <stdbool.h>
@@ -34,10 +35,18 @@ struct eviction {
     uint64_t pulled_ms;
 };
 
+/* Why the manifest cannot be evicted for space, at the time of day now_ms. This is the part of
+ * deletion_verdict() (promotion/retention/verdict.h) that the apply function of a push needs. */
+enum keep_reason eviction_keep_reason(struct catalog_txn *txn, struct bytes repository,
+                                      const struct digest *digest, uint64_t now_ms);
+
 struct eviction_goal {
-    uint64_t before_ms; /* Evict images last pulled before then; 0: ignore their age. */
+    uint64_t before_ms; /* Evict images last pulled before this stamp; 0: ignore their age. */
     uint64_t bytes;     /* Evict at least this much. */
-    uint64_t now_ms;    /* The log's time, for leases. */
+    uint64_t now_ms;    /* The time of day, for leases. */
+    /* Decides about images that would be evicted only for their age. NULL: all of them are. */
+    bool (*may_age_out)(void *data, struct bytes repository, const struct digest *digest);
+    void *data;
 };
 /* Choose at most max images of the remote (empty: of caches, then of all remotes), least recently
  * pulled first; returns their number. */

@@ -173,7 +173,7 @@ bool breach_can_be_repaired(const struct command_context *context,
         return false;
     }
     room = catalog_level(context->txn) >= LEVEL_GUARANTEES
-               ? freeable_usage(context->txn, glob, NULL, context->stamp_ms)
+               ? freeable_usage(context->txn, glob, NULL, context->now_ms)
                : evictable_usage(context->txn, glob);
     return room.bytes >= breach->short_bytes && room.tags >= breach->short_tags;
 }

@@ -20,7 +20,7 @@ struct arrival {
 
 /* The bytes and tags of the matching remotes and caches, without blobs that no manifest names, and
  * without images that stay: leased ones, mirrored ones, and tagged ones of a frozen remote. arrival
- * may be NULL. now_ms: the log's time, for leases. Walks the repositories, and the images that
+ * may be NULL. now_ms: the time of day, for leases. Walks the repositories, and the images that
  * stay; a repository in which such a walk stops short offers no room. */
 struct usage freeable_usage(struct catalog_txn *txn, struct bytes glob,
                             const struct arrival *arrival, uint64_t now_ms);

@@ -18,6 +18,7 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/retired.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/content/untagged.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
@@ -501,6 +502,10 @@ static uint64_t undelete_one(const struct restoring *restoring, struct bytes tag
             n = set_tags(restoring, buffer_view(&tags), digest);
             (void)table_delete(context->txn, TABLE_DELETED, table_key_view(&key));
             retired_end(context->txn, restoring->repository, digest); /* Also without a tag. */
+            if (catalog_level(context->txn) >= LEVEL_RELEASES) {
+                /* Otherwise a time limit below the undo period would delete it at once. */
+                untagged_renew(context->txn, restoring->repository, digest);
+            }
         }
         audit_restored(restoring, digest, tag, n);
     }

@@ -18,6 +18,7 @@
 #include "store/catalog/keys.h"
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 static struct table_key order_key(uint64_t time_ms, struct bytes repository,
@@ -164,7 +165,7 @@ void apply_remote_used(const struct command_context *context, struct unpacker *b
     size_t n;
 
     unpack_array_of(body, 2);
-    pulled_ms = unpack_uint(body);
+    pulled_ms = stamp_at(context->txn, unpack_uint(body));
     pulled_ms = pulled_ms < context->stamp_ms ? pulled_ms : context->stamp_ms;
     n = unpack_array(body);
     for (size_t i = 0; i < n && i < REMOTE_USED_MAX && unpack_status(body) == OK; i++) {

@@ -19,12 +19,18 @@ struct content_name;
 /* A manifest may have been pulled this much later than its record shows. */
 #define PULLS_APART_MS (12ull * 3600 * 1000)
 
-/* The time of the manifest's last known pull; 0: never. Adding a manifest to a remote or a cache
+/* The same for a manifest that a pull keeps for period_ms (untagged_period()), which may be 0. */
+static inline uint64_t pulls_apart_ms(uint64_t period_ms)
+{
+    return period_ms > 0 && period_ms < PULLS_APART_MS ? period_ms : PULLS_APART_MS;
+}
+
+/* The stamp of the manifest's last known pull; 0: never. Adding a manifest to a remote or a cache
  * counts as a pull. */
 uint64_t catalog_last_pull(struct catalog_txn *txn, struct bytes repository,
                            const struct digest *digest);
 
-/* These manifests were pulled by pulled_ms, in the log's time, and after the last such entry. Skips
+/* These manifests were pulled by pulled_ms, a time of day, and after the last such entry. Skips
  * manifests that no longer exist; a later known time stays. */
 void command_remote_used(struct buffer *out, const struct command_id *id, struct bytes actor,
                          uint64_t pulled_ms, const struct content_name *names, size_t n);

@@ -1,4 +1,4 @@
-/* TABLE_RETIRED: repository, digest -> until_ms */
+/* TABLE_RETIRED: repository, digest -> the stamp in TABLE_UNTAGGED plus the undo period */
 
 #include "store/catalog/content/retired.h"
 
@@ -13,7 +13,9 @@
 #include "store/catalog/content/deleted.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/content/untagged.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/level.h"
 #include "store/catalog/table.h"
 
 #include <string.h>
@@ -47,7 +49,7 @@ static void retire(struct catalog_txn *txn, struct bytes repository, const struc
 {
     struct table_key key = key_of_name_digest(repository, digest);
 
-    if (number_get(txn, TABLE_UNTAGGED, table_key_view(&key)) != 0) {
+    if (untagged_since(txn, repository, digest) != 0) {
         number_put(txn, TABLE_RETIRED, table_key_view(&key), until_ms);
     }
 }
@@ -75,18 +77,20 @@ enum error tag_retire(const struct command_context *context, struct bytes reposi
 
 /* --- parts and attachments of an image -------------------------------------------------------- */
 
-/* Append the digests of the manifest's children and referrers. */
+/* Append the digests of the manifest's referrers, and of its children if it is retired. The
+ * children of other manifests are subject to the same time limit, by their own times. */
 static void relatives_list(struct catalog_txn *txn, struct bytes repository,
                            const struct digest *digest, struct buffer *out)
 {
     struct manifest_record manifest;
     struct reference reference;
     struct digest referrer;
+    bool is_retired = retired_until(txn, repository, digest) != 0;
     enum error error = catalog_manifest(txn, repository, digest, &manifest);
 
     CHECK(error == OK);
     REFERENCE_FOR_EACH (reference, &manifest) {
-        if (reference.kind == REFERENCE_MANIFEST) {
+        if (is_retired && reference.kind == REFERENCE_MANIFEST) {
             buffer_append(out, bytes_of(&reference.digest, sizeof reference.digest));
         }
     }
@@ -124,6 +128,19 @@ static void retire_attachments(const struct command_context *context, struct byt
     }
 }
 
+/* It is due at once, unless it has an undo period of its own. */
+static void retire_relative(const struct command_context *context, struct bytes repository,
+                            const struct digest *digest)
+{
+    if (catalog_level(context->txn) >= LEVEL_RELEASES) {
+        if (retired_until(context->txn, repository, digest) > context->stamp_ms) {
+            return;
+        }
+        untagged_renew(context->txn, repository, digest);
+    }
+    retire(context->txn, repository, digest, context->stamp_ms);
+}
+
 void retired_remove(const struct command_context *context, struct bytes repository,
                     const struct digest *digest)
 {
@@ -138,7 +155,7 @@ void retired_remove(const struct command_context *context, struct bytes reposito
 
         memcpy(&relative, relatives.data + at, sizeof relative);
         if (reference_count(txn, repository, &relative) == 0) {
-            retire(txn, repository, &relative, context->stamp_ms);
+            retire_relative(context, repository, &relative);
         }
     }
     buffer_release(&relatives);

@@ -15,7 +15,8 @@ struct catalog_txn;
 struct command_context;
 struct digest;
 
-/* The manifest stays at least until this time; 0: it is not retired. */
+/* The end of the undo period, as untagged_since() plus its length. stamp_deadline() gives the time
+ * of day. 0: the manifest is not retired. */
 uint64_t retired_until(struct catalog_txn *txn, struct bytes repository,
                        const struct digest *digest);
 /* Are there any retired manifests? */
@@ -29,7 +30,7 @@ enum error tag_retire(const struct command_context *context, struct bytes reposi
                       struct bytes tag, uint64_t undo_ms) MUST_USE;
 /* The manifest has a tag again, or is gone. */
 void retired_end(struct catalog_txn *txn, struct bytes repository, const struct digest *digest);
-/* Remove a retired manifest, and retire the manifests that only it needed. */
+/* Remove an untagged manifest, and retire its attachments and the parts that only it needed. */
 void retired_remove(const struct command_context *context, struct bytes repository,
                     const struct digest *digest);
 

@@ -167,7 +167,7 @@ void apply_tag_expire(const struct command_context *context, struct unpacker *bo
         if (catalog_tag(context->txn, expire.repository, expire.tags[i], &tag) == OK &&
             (expire.digest.algorithm == 0 || digest_equal(&tag.digest, &expire.digest))) {
             tag_expiry_set(context->txn, expire.repository, expire.tags[i],
-                           expire.in_ms == 0 ? 0 : context->stamp_ms + expire.in_ms);
+                           expire.in_ms == 0 ? 0 : context->now_ms + expire.in_ms);
             n++;
         }
     }

@@ -17,7 +17,7 @@ struct digest;
 
 #define TAG_EXPIRE_MAX 100u /* Tags in one tag.expire. */
 
-/* The end of the tag, in the log's time; 0: none. */
+/* The end of the tag, as a time of day; 0: none. */
 uint64_t catalog_tag_expiry(struct catalog_txn *txn, struct bytes repository, struct bytes tag);
 
 struct tag_expiry {

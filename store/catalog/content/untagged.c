@@ -13,14 +13,10 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/collection.h"
 #include "store/catalog/content/content.h"
-#include "store/catalog/content/deleted.h"
 #include "store/catalog/content/grace.h"
-#include "store/catalog/content/leases.h"
-#include "store/catalog/content/manifests.h"
 #include "store/catalog/content/retired.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/name.h"
-#include "store/catalog/remotes/remotes.h"
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
 
@@ -44,8 +40,8 @@ void untagged_end(struct catalog_txn *txn, struct bytes repository, const struct
     }
 }
 
-static uint64_t untagged_since(struct catalog_txn *txn, struct bytes repository,
-                               const struct digest *digest)
+uint64_t untagged_since(struct catalog_txn *txn, struct bytes repository,
+                        const struct digest *digest)
 {
     struct table_key key = key_of_name_digest(repository, digest);
 
@@ -95,25 +91,60 @@ bool untagged_lifetime_next(struct table_cursor *cursor, struct bytes *glob, uin
     return true;
 }
 
-/* How long an untagged manifest stays in the repository; 0: for ever. The longest matching pattern
- * decides (the first bytewise among equally long ones), or else the cluster's setting. At least one
- * grace period, because the client that pushed it may still be pushing the index that will name it.
- */
-static uint64_t untagged_kept(struct catalog_txn *txn, struct bytes repository)
+/* The longest matching pattern decides, and the first bytewise among equally long ones. The
+ * cluster's setting has the empty pattern. */
+static void prefer(struct untagged_setting *best, const struct untagged_setting *each,
+                   struct bytes repository)
+{
+    bool is_better = each->glob.size != best->glob.size
+                         ? each->glob.size > best->glob.size
+                         : each->glob.size == 0 || bytes_compare(each->glob, best->glob) < 0;
+
+    if (is_better && (each->glob.size == 0 || repository_glob_match(each->glob, repository))) {
+        *best = *each;
+    }
+}
+
+/* The client that pushed a manifest may still be pushing the index that will reference it. */
+static uint64_t at_least_grace(struct catalog_txn *txn, uint64_t ms)
 {
     struct collection_setting setting;
-    uint64_t kept_ms = 0, each_ms;
-    size_t longest = 0;
-    struct bytes glob;
 
-    UNTAGGED_LIFETIME_FOR_EACH (glob, each_ms, txn) {
-        if (glob.size == 0 || (glob.size > longest && repository_glob_match(glob, repository))) {
-            longest = glob.size;
-            kept_ms = each_ms;
+    catalog_collection_setting(txn, &setting);
+    return ms < setting.grace_ms ? setting.grace_ms : ms;
+}
+
+uint64_t untagged_limit(struct catalog_txn *txn, struct bytes repository,
+                        const struct untagged_setting *draft)
+{
+    struct untagged_setting best = {.kept_ms = 0}, each = {.is_removed = false};
+    struct bytes glob;
+    uint64_t kept_ms;
+
+    UNTAGGED_LIFETIME_FOR_EACH (glob, kept_ms, txn) {
+        if (draft == NULL || !bytes_equal(draft->glob, glob)) {
+            each.glob = glob;
+            each.kept_ms = kept_ms;
+            prefer(&best, &each, repository);
         }
     }
-    catalog_collection_setting(txn, &setting);
-    return kept_ms != 0 && kept_ms < setting.grace_ms ? setting.grace_ms : kept_ms;
+    if (draft != NULL && !draft->is_removed) {
+        prefer(&best, draft, repository);
+    }
+    return best.kept_ms == 0 ? 0 : at_least_grace(txn, best.kept_ms);
+}
+
+uint64_t untagged_period(struct catalog_txn *txn, struct bytes repository,
+                         const struct digest *digest, const struct untagged_setting *draft)
+{
+    uint64_t since_ms = untagged_since(txn, repository, digest), retired_ms;
+
+    if (since_ms == 0) {
+        return 0;
+    }
+    retired_ms = retired_until(txn, repository, digest);
+    return retired_ms == 0 ? untagged_limit(txn, repository, draft)
+                           : at_least_grace(txn, retired_ms > since_ms ? retired_ms - since_ms : 0);
 }
 
 bool catalog_has_untagged_lifetime(struct catalog_txn *txn)
@@ -127,66 +158,6 @@ bool catalog_has_untagged_lifetime(struct catalog_txn *txn)
         }
     }
     return retired_exist(txn);
-}
-
-/* --- why a manifest stays --------------------------------------------------------------------- */
-
-struct keep_verdict catalog_keep_verdict(struct catalog_txn *txn, struct bytes repository,
-                                         const struct digest *digest, uint64_t now_ms)
-{
-    uint64_t since_ms = untagged_since(txn, repository, digest), until_ms, kept_ms, retired_ms;
-    struct manifest_record manifest, subject;
-    struct lease lease;
-
-    if (remote_of_repository(txn, repository, NULL)) {
-        return (struct keep_verdict){KEEP_REASON_REMOTE, 0};
-    }
-    if (since_ms == 0) {
-        return (struct keep_verdict){KEEP_REASON_TAG, 0};
-    }
-    if (reference_count(txn, repository, digest) > 0) {
-        return (struct keep_verdict){KEEP_REASON_INDEX, 0};
-    }
-    if (catalog_manifest(txn, repository, digest, &manifest) == OK &&
-        manifest.subject.algorithm != 0 &&
-        catalog_manifest(txn, repository, &manifest.subject, &subject) == OK) {
-        return (struct keep_verdict){KEEP_REASON_SUBJECT, 0};
-    }
-    LEASE_FOR_EACH (lease, txn, repository, digest, now_ms) {
-        return (struct keep_verdict){KEEP_REASON_LEASE, lease.until_ms};
-    }
-    until_ms = catalog_grace_until(txn, repository, digest);
-    if (until_ms > now_ms) {
-        return (struct keep_verdict){KEEP_REASON_GRACE, until_ms};
-    }
-    kept_ms = untagged_kept(txn, repository);
-    until_ms = kept_ms == 0 ? 0 : since_ms + kept_ms;
-    retired_ms = retired_until(txn, repository, digest);
-    if (retired_ms != 0 && (until_ms == 0 || retired_ms < until_ms)) {
-        until_ms = retired_ms;
-    }
-    if (until_ms == 0 || now_ms < until_ms) {
-        return (struct keep_verdict){KEEP_REASON_SETTING, until_ms};
-    }
-    return (struct keep_verdict){KEEP_REASON_NONE, 0};
-}
-
-bool catalog_expire_manifest(const struct command_context *context, struct bytes repository,
-                             const struct digest *digest, uint64_t by_ms)
-{
-    struct manifest_record manifest;
-
-    if (catalog_manifest(context->txn, repository, digest, &manifest) != OK ||
-        catalog_keep_verdict(context->txn, repository, digest, by_ms).reason != KEEP_REASON_NONE) {
-        return false;
-    }
-    deleted_note(context, repository, digest);
-    if (retired_until(context->txn, repository, digest) != 0) {
-        retired_remove(context, repository, digest);
-    } else {
-        manifest_remove(context->txn, repository, digest);
-    }
-    return true;
 }
 
 /* --- retention.put: [pattern, kept_ms]; retention.delete: pattern ----------------------------- */

@@ -6,7 +6,7 @@
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
 
-/* Manifests without a tag: a list of them, why each stays, and how long
+/* Manifests without a tag: a list of them, and how long they are kept
  * (store/catalog/untagged_lifetime.h). */
 
 struct command_context;
@@ -17,14 +17,25 @@ struct unpacker;
 /* The setting of exactly this pattern; false if there is none. */
 bool catalog_untagged_lifetime(struct catalog_txn *txn, struct bytes glob, uint64_t *kept_ms);
 
-/* Why a manifest stays in the repository. */
-struct keep_verdict catalog_keep_verdict(struct catalog_txn *txn, struct bytes repository,
-                                         const struct digest *digest, uint64_t now_ms);
+/* The stamp since which the manifest has had no tag. 0: it has one, or does not exist. */
+uint64_t untagged_since(struct catalog_txn *txn, struct bytes repository,
+                        const struct digest *digest);
 
-/* In apply: remove the manifest from its repository if nothing kept it at by_ms. False: it
- * stays. */
-bool catalog_expire_manifest(const struct command_context *context, struct bytes repository,
-                             const struct digest *digest, uint64_t by_ms);
+/* A change of one setting, for previews. */
+struct untagged_setting {
+    struct bytes glob; /* Empty: the cluster's. */
+    uint64_t kept_ms;  /* 0: for ever. */
+    bool is_removed;
+};
+/* The repository's time limit for untagged manifests, in milliseconds. It is at least one grace
+ * period, or 0 if there is none. draft may be NULL. */
+uint64_t untagged_limit(struct catalog_txn *txn, struct bytes repository,
+                        const struct untagged_setting *draft);
+/* How long a pull keeps this manifest: for its undo period if it is retired
+ * (store/catalog/content/retired.h), and otherwise for that limit. 0: it has a tag, or no limit. */
+uint64_t untagged_period(struct catalog_txn *txn, struct bytes repository,
+                         const struct digest *digest, const struct untagged_setting *draft);
+
 /* Does any setting let manifests expire, or has a rule retired some
  * (store/catalog/content/retired.h)? */
 bool catalog_has_untagged_lifetime(struct catalog_txn *txn);
@@ -39,7 +50,7 @@ struct untagged {
     struct bytes key; /* To continue after it. Borrowed, like repository. */
     struct bytes repository;
     struct digest digest;
-    uint64_t since_ms;
+    uint64_t since_ms; /* A stamp. */
 };
 /* Manifests without a tag after such a key (empty: all), in the order of repositories. */
 #define UNTAGGED_FOR_EACH(untagged, txn, after)                                                    \

@@ -15,7 +15,7 @@ struct command_row;
  * content yet. */
 extern const struct command_row adoption_row;
 
-/* The log's time when this cluster took over the state of another one; 0: never. */
+/* The stamp at which this cluster took over the state of another one; 0: never. */
 uint64_t catalog_adopted(struct catalog_txn *txn);
 
 /* The term of the last entry with commands. Call it on the thread that applies. */

@@ -16,6 +16,7 @@
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
 #include "tests/lib/catalog_fixture.h"
+#include "tests/lib/verdict_fixture.h"
 
 #include <dlfcn.h>
 #include <lmdb.h>
@@ -35,12 +36,12 @@ static void keep_untagged(struct catalog_fixture *fixture, const char *glob, uin
 static enum keep_reason reason(struct catalog_fixture *fixture, const struct digest *digest)
 {
     struct catalog_txn txn;
-    struct keep_verdict verdict;
+    enum keep_reason found;
 
     catalog_read(fixture->catalog, &txn);
-    verdict = catalog_keep_verdict(&txn, text_of(REPO), digest, fixture->time_ms);
+    found = untagged_reason(&txn, text_of(REPO), digest, fixture->time_ms);
     catalog_read_end(&txn);
-    return verdict.reason;
+    return found;
 }
 
 static enum error tag_delete(struct catalog_fixture *fixture, const char *tag)

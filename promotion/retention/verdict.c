@@ -1,0 +1,269 @@
+#include "promotion/retention/verdict.h"
+
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "promotion/retention/explain.h"
+#include "promotion/retention/protection.h"
+#include "store/catalog/cached/evictions.h"
+#include "store/catalog/content/content.h"
+#include "store/catalog/content/grace.h"
+#include "store/catalog/content/image_cursor.h"
+#include "store/catalog/content/leases.h"
+#include "store/catalog/content/manifests.h"
+#include "store/catalog/content/pulls.h"
+#include "store/catalog/content/retired.h"
+#include "store/catalog/content/rules.h"
+#include "store/catalog/content/untagged.h"
+#include "store/catalog/level.h"
+#include "store/catalog/recovery/adoption.h"
+#include "store/catalog/remotes/remotes.h"
+#include "store/catalog/stamps.h"
+#include "store/catalog/untagged_lifetime.h"
+
+#define RESTORED_MS (7ull * 24 * 3600 * 1000)
+
+struct question {
+    struct deletion *deletion;
+    struct catalog_txn *txn;
+    struct bytes repository, tag;
+    const struct digest *digest;
+    struct reason *why;
+};
+
+static const struct keep_verdict goes = {KEEP_REASON_NONE, 0};
+
+static struct keep_verdict kept_until(const struct question *question, enum keep_reason reason,
+                                      uint64_t until_ms)
+{
+    return question->deletion->now_ms < until_ms ? (struct keep_verdict){reason, until_ms} : goes;
+}
+
+/* --- protections ------------------------------------------------------------------------------ */
+
+static struct keep_verdict by_own_lease(const struct question *question)
+{
+    uint64_t now_ms = question->deletion->now_ms;
+    struct lease lease;
+
+    LEASE_FOR_EACH (lease, question->txn, question->repository, question->digest, now_ms) {
+        return (struct keep_verdict){KEEP_REASON_LEASE,
+                                     lease.until_ms > now_ms ? lease.until_ms : 0};
+    }
+    return goes;
+}
+
+static struct keep_verdict by_protection(const struct question *question)
+{
+    struct deletion *deletion = question->deletion;
+    enum keep_reason reason;
+
+    if (!deletion->has_protection ||
+        !bytes_equal(deletion->protection.repository, question->repository)) {
+        deletion_release(deletion);
+        protection_open(question->txn, question->repository, deletion->now_ms,
+                        &deletion->protection);
+        deletion->has_protection = true;
+    }
+    deletion->n_searches++;
+    reason = protection_find(&deletion->protection, question->tag, question->digest, question->why);
+    return (struct keep_verdict){reason,
+                                 reason == KEEP_REASON_LEASE ? by_own_lease(question).until_ms : 0};
+}
+
+/* --- tags that have expired ------------------------------------------------------------------- */
+
+static struct keep_verdict judge_expired(const struct question *question)
+{
+    struct write_rule write;
+
+    catalog_write_rule(question->txn, question->repository, &write);
+    if (write.mode != WRITE_OPEN) {
+        explain(question->why,
+                "its repository no longer accepts pushes, so its tags do not expire");
+        return (struct keep_verdict){KEEP_REASON_STAGE, 0};
+    }
+    return by_protection(question);
+}
+
+/* --- untagged images -------------------------------------------------------------------------- */
+
+static enum keep_reason find_owner(const struct question *question)
+{
+    struct catalog_txn *txn = question->txn;
+    struct manifest_record manifest, subject;
+
+    if (remote_of_repository(txn, question->repository, NULL)) {
+        return KEEP_REASON_REMOTE;
+    }
+    if (untagged_since(txn, question->repository, question->digest) == 0 ||
+        catalog_manifest(txn, question->repository, question->digest, &manifest) != OK) {
+        return KEEP_REASON_TAG;
+    }
+    if (reference_count(txn, question->repository, question->digest) > 0) {
+        return KEEP_REASON_INDEX;
+    }
+    return manifest.subject.algorithm != 0 &&
+                   catalog_manifest(txn, question->repository, &manifest.subject, &subject) == OK
+               ? KEEP_REASON_SUBJECT
+               : KEEP_REASON_NONE;
+}
+
+static struct keep_verdict by_grace(const struct question *question)
+{
+    uint64_t until_ms = catalog_grace_until(question->txn, question->repository, question->digest);
+
+    return until_ms > stamp_now(question->txn, question->deletion->now_ms)
+               ? (struct keep_verdict){KEEP_REASON_GRACE, stamp_time(question->txn, until_ms)}
+               : goes;
+}
+
+static struct keep_verdict by_limit(const struct question *question)
+{
+    struct catalog_txn *txn = question->txn;
+    uint64_t limit_ms = untagged_limit(txn, question->repository, question->deletion->draft);
+    uint64_t since_ms = untagged_since(txn, question->repository, question->digest);
+
+    return limit_ms == 0
+               ? (struct keep_verdict){KEEP_REASON_SETTING, 0}
+               : kept_until(question, KEEP_REASON_SETTING, stamp_time(txn, since_ms) + limit_ms);
+}
+
+/* The undo period replaces the time limit, whether it is shorter or longer. */
+static struct keep_verdict by_age(const struct question *question)
+{
+    struct catalog_txn *txn = question->txn;
+    uint64_t retired_ms = retired_until(txn, question->repository, question->digest);
+    uint64_t since_ms = untagged_since(txn, question->repository, question->digest);
+
+    return retired_ms == 0
+               ? by_limit(question)
+               : kept_until(question, KEEP_REASON_UNDO, stamp_deadline(txn, since_ms, retired_ms));
+}
+
+/* The stamp of the last pull of the image or of one of its platforms. A platform that another index
+ * or a tag keeps does not count, or it would keep every old index that contains it. */
+static uint64_t last_pull(const struct question *question)
+{
+    struct catalog_txn *txn = question->txn;
+    struct image_cursor cursor;
+    uint64_t last_ms = 0;
+
+    image_cursor_open(&cursor, txn, question->repository, question->digest, 0);
+    while (image_cursor_next(&cursor)) {
+        const struct digest *part = &cursor.at->digest;
+        uint64_t pulled_ms = catalog_last_pull(txn, question->repository, part);
+
+        if (reference_count(txn, question->repository, part) > 1 ||
+            untagged_since(txn, question->repository, part) == 0) {
+            image_cursor_skip(&cursor);
+        } else if (pulled_ms > last_ms) {
+            last_ms = pulled_ms;
+        }
+    }
+    /* Parts that the walk did not reach get a verdict of their own before they are deleted. */
+    (void)(image_cursor_close(&cursor, NULL) == OK);
+    return last_ms;
+}
+
+static struct keep_verdict by_pull(const struct question *question)
+{
+    uint64_t pulled_ms = stamp_time(question->txn, last_pull(question));
+    uint64_t period_ms = untagged_period(question->txn, question->repository, question->digest,
+                                         question->deletion->draft);
+
+    return pulled_ms == 0 ? goes
+                          : kept_until(question, KEEP_REASON_PULL,
+                                       pulled_ms + pulls_apart_ms(period_ms) + period_ms);
+}
+
+/* Of two reasons by time, the one that lasts longer. */
+static struct keep_verdict later(struct keep_verdict a, struct keep_verdict b)
+{
+    return a.reason == KEEP_REASON_NONE || (a.until_ms != 0 && b.until_ms > a.until_ms) ? b : a;
+}
+
+/* Below LEVEL_RELEASES, apply ignores pulls, protects only retired images, and ends the undo period
+ * at the time limit. */
+static struct keep_verdict judge_untagged_at_level_8(const struct question *question)
+{
+    struct keep_verdict verdict = by_own_lease(question);
+    bool is_retired = retired_until(question->txn, question->repository, question->digest) != 0;
+
+    verdict = verdict.reason != KEEP_REASON_NONE ? verdict : by_grace(question);
+    if (verdict.reason == KEEP_REASON_NONE && by_limit(question).reason != KEEP_REASON_NONE) {
+        verdict = by_age(question);
+    }
+    return verdict.reason == KEEP_REASON_NONE && is_retired ? by_protection(question) : verdict;
+}
+
+static struct keep_verdict judge_untagged(const struct question *question)
+{
+    enum deletion_mode mode = question->deletion->mode;
+    struct keep_verdict verdict = {find_owner(question), 0}, protection;
+
+    if (verdict.reason != KEEP_REASON_NONE) {
+        return verdict;
+    }
+    if (mode == DELETION_APPLIED && catalog_level(question->txn) < LEVEL_RELEASES) {
+        return judge_untagged_at_level_8(question);
+    }
+    verdict = later(by_age(question), by_grace(question));
+    if (verdict.reason == KEEP_REASON_NONE || mode == DELETION_EXPLAINED) {
+        verdict = later(verdict, by_pull(question));
+    }
+    if (verdict.reason != KEEP_REASON_NONE && mode != DELETION_EXPLAINED) {
+        return verdict;
+    }
+    protection = by_protection(question);
+    return protection.reason != KEEP_REASON_NONE ? protection : verdict;
+}
+
+/* --- all deleters ----------------------------------------------------------------------------- */
+
+static struct keep_verdict judge_cached(const struct question *question)
+{
+    struct keep_verdict verdict = {eviction_keep_reason(question->txn, question->repository,
+                                                        question->digest,
+                                                        question->deletion->now_ms),
+                                   0};
+
+    return verdict.reason != KEEP_REASON_NONE || question->deletion->deleter == DELETER_SPACE
+               ? verdict
+               : by_protection(question);
+}
+
+struct keep_verdict deletion_verdict(struct deletion *deletion, struct bytes repository,
+                                     struct bytes tag, const struct digest *digest,
+                                     struct reason *why)
+{
+    static struct keep_verdict (*const judges[DELETERS])(const struct question *question) = {
+        [DELETER_RULE] = by_protection,      [DELETER_EXPIRY] = judge_expired,
+        [DELETER_UNTAGGED] = judge_untagged, [DELETER_UNUSED] = judge_cached,
+        [DELETER_SPACE] = judge_cached,
+    };
+    const struct question question = {deletion, deletion->txn, repository, tag, digest, why};
+    struct keep_verdict verdict = judges[deletion->deleter](&question);
+
+    if (verdict.reason != KEEP_REASON_NONE || deletion->deleter == DELETER_SPACE ||
+        deletion->mode == DELETION_REQUESTED || deletion->mode == DELETION_APPLIED) {
+        return verdict;
+    }
+    return kept_until(&question, KEEP_REASON_RESTORED,
+                      deletion_waits_until(deletion->txn, deletion->now_ms));
+}
+
+void deletion_release(struct deletion *deletion)
+{
+    if (deletion->has_protection) {
+        protection_close(&deletion->protection);
+        deletion->has_protection = false;
+    }
+}
+
+uint64_t deletion_waits_until(struct catalog_txn *txn, uint64_t now_ms)
+{
+    uint64_t adopted_ms = stamp_time(txn, catalog_adopted(txn));
+
+    return adopted_ms != 0 && now_ms < adopted_ms + RESTORED_MS ? adopted_ms + RESTORED_MS : 0;
+}
