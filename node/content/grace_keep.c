@@ -6,15 +6,14 @@
 #include "node/core/control/control.h"
 #include "node/core/log_time.h"
 #include "node/core/worker.h"
+#include "promotion/retention/verdict.h"
 #include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/collection.h"
 #include "store/catalog/content/content.h"
-#include "store/catalog/content/untagged.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
-#include "store/catalog/untagged_lifetime.h"
 
 /* The log's current time, rather too late than too early: otherwise a grace period would seem
  * longer than it is, and not be renewed. After a start the newest entry may be hours old; then only
@@ -42,6 +41,21 @@ bool grace_is_short(struct worker *worker, struct bytes repository, const struct
     return is_short;
 }
 
+/* Can any leader delete the manifest by the time of day by_ms? Holds and stages do not count,
+ * because they can stop protecting it at any moment. */
+static bool may_be_deleted(struct catalog_txn *txn, struct bytes repository,
+                           const struct digest *digest, uint64_t by_ms)
+{
+    struct deletion deletion = {
+        .txn = txn, .deleter = DELETER_UNTAGGED, .mode = DELETION_APPLIED, .now_ms = by_ms};
+    enum keep_reason reason =
+        deletion_verdict(&deletion, repository, BYTES_NONE, digest, NULL).reason;
+
+    deletion_release(&deletion);
+    return reason == KEEP_REASON_NONE || reason == KEEP_REASON_HOLD ||
+           reason == KEEP_REASON_STAGE || reason == KEEP_REASON_REVISION;
+}
+
 bool manifest_grace_is_short(struct worker *worker, struct catalog_txn *txn,
                              struct bytes repository, const struct digest *digest)
 {
@@ -52,8 +66,7 @@ bool manifest_grace_is_short(struct worker *worker, struct catalog_txn *txn,
     /* The tag or index that keeps the manifest may have been deleted, as in
      * catalog_grace_is_short(). */
     return now_ms > catalog_last_stamp(txn) + setting.grace_ms / 2 ||
-           catalog_keep_verdict(txn, repository, digest, now_ms + setting.grace_ms).reason ==
-               KEEP_REASON_NONE;
+           may_be_deleted(txn, repository, digest, stamp_time(txn, now_ms) + setting.grace_ms);
 }
 
 bool content_grace_is_short(struct worker *worker, struct bytes repository,

@@ -11,6 +11,7 @@ void log_time_init(struct log_time *clock)
 {
     CHECK(uv_mutex_init(&clock->lock) == 0);
     clock->log_ms = 0;
+    clock->deletion = (struct deletion_time){.n = 0};
     clock->steady_ms = clock_monotonic_ms();
     clock->offset_ms = (int64_t)(clock_wall_ms() - clock->steady_ms);
 }

@@ -1,6 +1,8 @@
 #ifndef NODE_CORE_LOG_TIME_H
 #define NODE_CORE_LOG_TIME_H
 
+#include "node/core/deletion_time.h"
+
 #include <stdint.h>
 #include <uv.h>
 
@@ -14,6 +16,7 @@ struct log_time {
     uv_mutex_t lock;
     uint64_t log_ms, steady_ms;
     int64_t offset_ms; /* Atomic. The members' agreed clock minus the steady one. */
+    struct deletion_time deletion;
 };
 
 void log_time_init(struct log_time *clock);

@@ -88,9 +88,7 @@ static void loaded_cb(struct manifest_load *load, enum error error, struct bytes
 
 static void answer_head(struct pull *pull)
 {
-    if (pull->reference.is_tag) { /* A restarted pod sends no other request. */
-        note_use(pull);
-    }
+    note_use(pull); /* A restarted pod sends no other request, by tag or by digest. */
     set_lifetime(pull);
     exchange_start(pull->exchange, pull->lacks_parts ? 206 : 200, pull->media_type,
                    (int64_t)pull->size);

@@ -17,6 +17,7 @@
 #include "base/memory.h"
 #include "node/content/content.h"
 #include "node/core/control/control.h"
+#include "node/core/control/periodic.h"
 #include "node/core/deletion_time.h"
 #include "node/core/log_time.h"
 #include "node/core/peers/peers.h"

@@ -99,16 +99,6 @@ static json_t *change_json(const struct showing *showing, const struct policy_ch
     return object;
 }
 
-/* Without the time and the author, which are no settings. */
-static json_t *rule_settings(const struct retention_rule *rule)
-{
-    json_t *object = rule_json(rule);
-
-    json_object_del(object, "changed");
-    json_object_del(object, "by");
-    return object;
-}
-
 static json_t *untagged_settings(struct bytes glob, uint64_t kept_ms)
 {
     char time[DURATION_TEXT_MAX] = "forever";
@@ -140,13 +130,13 @@ static void add_retention(struct catalog_txn *txn, const struct waiting_change *
         return;
     }
     if (change.is_rule && catalog_retention_rule(txn, change.name, &rule) == OK) {
-        json_object_set_new(object, "before", rule_settings(&rule));
+        json_object_set_new(object, "before", rule_json(&rule));
     } else if (!change.is_rule && catalog_untagged_lifetime(txn, change.name, &kept_ms)) {
         json_object_set_new(object, "before", untagged_settings(change.name, kept_ms));
     }
     if (!change.is_deletion) {
         json_object_set_new(object, "after",
-                            change.is_rule ? rule_settings(&change.rule)
+                            change.is_rule ? rule_json(&change.rule)
                                            : untagged_settings(change.name, change.kept_ms));
     }
 }

@@ -4,6 +4,7 @@
 #include "base/memory.h"
 #include "node/core/control/control.h"
 #include "node/core/control/periodic.h"
+#include "node/core/deletion_time.h"
 #include "node/core/log_time.h"
 #include "node/core/worker.h"
 #include "raft/consensus.h"
@@ -20,6 +21,7 @@ struct clock_job {
     struct worker *worker;
     struct periodic job;
     struct periodic_proposal propose;
+    uint64_t log_ms; /* The time of the newest entry when the node started. */
 };
 
 static void tick(struct periodic *job)
@@ -36,6 +38,7 @@ static void tick(struct periodic *job)
     is_due = periodic_leads(job) && catalog_level(&txn) >= LEVEL_RELEASES &&
              stamps_need_check(&txn, agreed_time_ms(worker));
     catalog_read_end(&txn);
+    deletion_time_tell(worker, clock->log_ms);
     if (is_due && !periodic_is_busy(job)) {
         command_clock_check(periodic_command(&clock->propose), &clock->propose.id);
         periodic_propose(job, &clock->propose, "record the corrected time", NULL);
@@ -50,7 +53,11 @@ static void release(struct periodic *job)
 struct clock_job *clock_job_open(struct worker *worker)
 {
     struct clock_job *clock = memory_zero(sizeof *clock);
+    struct catalog_txn txn;
 
+    catalog_read(worker->catalog, &txn);
+    clock->log_ms = stamp_time(&txn, catalog_last_stamp(&txn));
+    catalog_read_end(&txn);
     clock->worker = worker;
     periodic_open(&clock->job, JOB_CLOCK, worker, tick, release);
     periodic_every(&clock->job, TICK_MS);
