@@ -881,6 +881,9 @@ paths:
       operationId: previewGc
       tags: [Retention]
       x-caisson-right: admin
+      parameters:
+        - {name: untagged, in: query, schema: {type: string}, description: 'Preview this time limit for untagged images: a duration such as 30d, forever, or unset'}
+        - {name: repositories, in: query, schema: {type: string}, description: The pattern that untagged applies to}
       responses:
         '200': {$ref: '#/components/responses/Object'}
         default: {$ref: '#/components/responses/Errors'}
