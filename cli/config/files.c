@@ -5,11 +5,13 @@
 #include "base/nearest.h"
 #include "cli/answers.h"
 #include "cli/config/folder.h"
+#include "cli/config/lines.h"
 #include "cli/config/trusted_root.h"
 #include "cli/input.h"
 #include "cli/report.h"
 #include "node/api/forms/form.h"
 #include "node/api/yaml_json.h"
+#include "promotion/policy/pipeline.h"
 
 #include <limits.h>
 #include <stdio.h>
@@ -131,21 +133,52 @@ static void rename_member(json_t *object, const char *from, const char *to)
     }
 }
 
-static enum error translate(const struct form_kind *kind, const json_t *document, bool is_strict,
-                            json_t **out, struct reason *why)
+static enum error translate(const struct config_text *file, const struct form_kind *kind,
+                            const json_t *document, bool is_strict, json_t **out,
+                            struct reason *why)
 {
-    enum error error = is_strict ? form_check(kind, document, why) : OK;
+    struct form_place empty;
+    enum error error = form_check_empty(kind, document, &empty, why);
+    size_t line = error != OK ? config_line_of(file, &empty) : 0;
 
+    if (line > 0) {
+        reason_prefix(why, "line %zu", line);
+    }
+    if (error == OK && is_strict) {
+        error = form_check(kind, document, why);
+    }
     *out = NULL;
     return error != OK ? error : form_read(kind, document, out, why);
 }
 
-enum error config_document_as(const char *noun, const json_t *document, json_t **out,
-                              struct reason *why)
+bool config_single_read(const char *path, struct config_single *out)
+{
+    struct reason why = {""};
+
+    out->document = NULL;
+    if (cli_read_file(path, PIPELINE_SIZE_MAX, &out->text) != CLI_OK) {
+        return false;
+    }
+    if (yaml_to_json(buffer_view(&out->text), &out->document, &why) != OK) {
+        (void)cli_fail(CLI_USAGE, "%s, %s", path, why.text);
+        return false;
+    }
+    return trusted_roots_take(out->document, path, NULL);
+}
+
+void config_single_release(struct config_single *single)
+{
+    json_decref(single->document);
+    buffer_release(&single->text);
+}
+
+enum error config_single_as(const char *noun, const struct config_single *single, json_t **out,
+                            struct reason *why)
 {
     const struct form_kind *kind = form_kind_find(noun);
-    const json_t *list = json_object_get(document, kind->list);
+    const json_t *document = single->document, *list = json_object_get(document, kind->list);
     bool is_new = json_object_get(document, "kind") != NULL;
+    json_t *documents;
     enum error error;
 
     if (is_new && strcmp(cli_text(document, "kind"), noun) != 0) {
@@ -156,21 +189,24 @@ enum error config_document_as(const char *noun, const json_t *document, json_t *
     if (json_object_size(document) == 1 && json_array_size(list) == 1) {
         document = json_array_get(list, 0);
     }
-    error = translate(kind, document, is_new, out, why);
+    documents = json_pack("[O]", single->document);
+    error = translate(&(struct config_text){buffer_view(&single->text), documents}, kind, document,
+                      is_new, out, why);
+    json_decref(documents);
     rename_member(*out, "name", noun);
     return error;
 }
 
 json_t *config_file_as(const char *noun, const char *path)
 {
-    json_t *document = cli_read_yaml(path), *object = NULL;
+    struct config_single single;
+    json_t *object = NULL;
     struct reason why;
 
-    if (document != NULL && trusted_roots_take(document, path, NULL) &&
-        config_document_as(noun, document, &object, &why) != OK) {
+    if (config_single_read(path, &single) && config_single_as(noun, &single, &object, &why) != OK) {
         (void)cli_fail(CLI_USAGE, "%s: %s", path, why.text);
     }
-    json_decref(document);
+    config_single_release(&single);
     return object;
 }
 
@@ -181,7 +217,8 @@ struct reading {
     struct config_files *out;
     struct config_folder *folder; /* NULL: the file was named. */
     const char *path;             /* Of the current file. */
-    char place[PATH_MAX + 64];    /* Of the current document. */
+    struct config_text file;
+    char place[PATH_MAX + 64]; /* Of the current document. */
 };
 
 /* Replace the name of a file by the file's content. False: after a message. */
@@ -304,7 +341,7 @@ static bool take_object(struct reading *reading, const struct form_kind *kind,
     bool is_strict = is_new || reading->choice->is_strict, is_good = true;
     struct reason why;
     json_t *object;
-    enum error error = translate(kind, document, is_strict, &object, &why);
+    enum error error = translate(&reading->file, kind, document, is_strict, &object, &why);
 
     if (error == OK) {
         is_good = take_files(reading, object) &&
@@ -476,7 +513,7 @@ static bool read_file(struct reading *reading, const char *path, bool is_below)
         is_good = false;
         (void)cli_fail(CLI_USAGE, "%s, %s", shown, why.text);
     }
-    buffer_release(&text);
+    reading->file = (struct config_text){buffer_view(&text), documents};
     if (is_good && is_below && !has_settings(documents)) {
         cli_note("%s is skipped: it has no settings", shown);
         (void)json_array_clear(documents);
@@ -492,6 +529,7 @@ static bool read_file(struct reading *reading, const char *path, bool is_below)
         is_good = take_document(reading, json_array_get(documents, i));
     }
     json_decref(documents);
+    buffer_release(&text);
     return is_good;
 }
 

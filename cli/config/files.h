@@ -1,6 +1,7 @@
 #ifndef CLI_CONFIG_FILES_H
 #define CLI_CONFIG_FILES_H
 
+#include "base/bytes.h"
 #include "base/error.h"
 #include "cli/cli.h"
 
@@ -41,10 +42,19 @@ bool config_is_chosen(const struct config_choice *choice, const char *word);
  * too, since a newer server may know them. */
 int config_choice_check(const struct config_choice *choice, const json_t *settings) MUST_USE;
 
+/* A file with one document, as it is written. */
+struct config_single {
+    struct buffer text;
+    json_t *document;
+};
+
+/* False: after a message. Call config_single_release() either way. */
+bool config_single_read(const char *path, struct config_single *out) MUST_USE;
+void config_single_release(struct config_single *single);
 /* For the old spellings that take one object of this kind: a document of any form as they expect
  * it, with its name under the noun. The caller owns *out. ERROR_INVALID. */
-enum error config_document_as(const char *noun, const json_t *document, json_t **out,
-                              struct reason *why) MUST_USE;
+enum error config_single_as(const char *noun, const struct config_single *single, json_t **out,
+                            struct reason *why) MUST_USE;
 /* The same for a file; NULL after a message. */
 json_t *config_file_as(const char *noun, const char *path);
 

@@ -9,6 +9,7 @@
 #include "tests/lib/catalog_fixture.h"
 
 #include <ctype.h>
+#include <stdio.h>
 #include <string.h>
 
 static void test_forms__every_kind_of_settings_has_one(void **state)
@@ -113,6 +114,128 @@ static void test_forms__sentences_get_the_new_words(void **state)
     assert_string_equal(why.text, "stage repos: repos is missing");
 }
 
+/* --- empty values ----------------------------------------------------------------------------- */
+
+/* A key that is in none of these lists must be refused when it is empty. Add a key only if leaving
+ * it out cannot delete, permit or except more. "*" stands for every place of a gate. */
+static const char harmless[] =
+    " directory.url directory.user directory.password directory.group_base"
+    " directory.login_attribute directory.recheck directory.offline"
+    " issuer.preset issuer.url issuer.client_id issuer.client_secret issuer.client_auth"
+    " issuer.device_client_id issuer.device_client_secret issuer.name_claim issuer.groups_claim"
+    " issuer.recheck issuer.lapse issuer.certificate_ca"
+    " remote.upstream remote.preset remote.serves remote.credentials remote.auth_hosts"
+    " remote.fresh remote.fixed remote.rate remote.copies remote.keep remote.keep.unused"
+    " remote.keep.bytes remote.keep.gone virtual.push"
+    " mirror.remote mirror.follow mirror.credentials mirror.every mirror.budget"
+    " bucket.endpoint bucket.region bucket.storage_class bucket.encryption bucket.kms_key"
+    " bucket.redirect_networks bucket.public_endpoint bucket.adopt_prefix"
+    " replication.copies replication.write_quorum replication.store site.copies site.stale_for"
+    " retention.stages scanner.tool scanner.database scanner.java_database"
+    " scanner.database_max_age scanner.key"
+    " webhook.url webhook.url_secret webhook.registry webhook.secret webhook.secret_header"
+    " *.ignore *.ignore.by *.conditions.pointer *.conditions.value ";
+/* These accept [], {} and "". */
+static const char explicit[] =
+    " directory.ca issuer.ca user.person user.grants user.deny robot.person robot.grants"
+    " robot.deny trust.grants trust.deny group.members group.outside group.grants group.deny"
+    " everybody.grants everybody.deny remote.deny virtual.claims mirror.tags mirror.tags.match"
+    " mirror.tags.deny mirror.platforms webhook.events webhook.repositories"
+    " pipeline.groups pipeline.stages.gates pipeline.stages.rollback.gates"
+    " pipeline.stages.sync.gates *.annotations *.conditions *.deny_packages *.max *.max_fixable"
+    " *.max_unfixable ";
+/* These accept "". */
+static const char patterns[] =
+    " *.ref *.builder_ids *.build_types *.source_uri *.verifier_ids *.resource_uri ";
+
+static bool is_in(const char *list, const char *path)
+{
+    char word[160];
+
+    snprintf(word, sizeof word, " %s ", path);
+    return strstr(list, word) != NULL;
+}
+
+/* Put each kind of empty value under the key, in both spellings. */
+static void try_empty_values(const struct form_kind *kind, const json_t *document, json_t *object,
+                             const struct form_field *field, const char *path)
+{
+    bool is_harmless = field->type == FORM_SHOWN || is_in(harmless, path);
+    bool is_explicit = is_harmless || is_in(explicit, path);
+    const struct {
+        const char *json;
+        bool is_accepted, is_entry;
+    } cases[] = {
+        {"null", is_harmless},
+        {"\"\"", is_explicit || is_in(patterns, path)},
+        {"[]", is_explicit},
+        {"{}", is_explicit},
+        {"[\"a\", null]", is_harmless, true},
+        {"[\"a\", \"\"]", is_harmless, true},
+    };
+
+    for (size_t i = 0; i < 2 * (sizeof cases / sizeof cases[0]); i++) {
+        const char *key = i % 2 == 0 ? field->name : form_api_name(field);
+        json_t *value = json_loads(cases[i / 2].json, JSON_DECODE_ANY, NULL);
+        struct form_place at = {NULL};
+        struct reason why = {""};
+
+        json_object_set_new(object, key, value);
+        if ((form_check_empty(kind, document, &at, &why) == OK) != cases[i / 2].is_accepted) {
+            fail_msg("%s: %s: %s", path, cases[i / 2].json,
+                     at.parent != NULL ? why.text : "accepted");
+        }
+        if (!cases[i / 2].is_accepted) {
+            assert_non_null(strstr(why.text, "must not be empty; give"));
+            assert_true(cases[i / 2].is_entry ? at.parent == value && at.index == 1
+                                              : at.parent == object);
+        }
+        json_object_del(object, key);
+    }
+}
+
+/* gate_depth: how many gates are around the object, which is a part of the document. */
+static size_t walk_fields(const struct form_kind *kind, const json_t *document, json_t *object,
+                          const struct form_field *fields, const char *outer, int gate_depth)
+{
+    size_t n = 0;
+
+    for (const struct form_field *field = fields; field->name != NULL; field++, n++) {
+        bool has_gates = field->fields == form_gate_fields;
+        json_t *inner;
+        char path[128];
+
+        snprintf(path, sizeof path, "%s.%s", outer, field->name);
+        try_empty_values(kind, document, object, field, path);
+        if (field->fields == NULL || (has_gates && gate_depth == 2)) {
+            continue;
+        }
+        inner = json_object();
+        json_object_set_new(object, field->name,
+                            field->type == FORM_OBJECTS ? json_pack("[o]", inner)
+                            : field->type == FORM_NAMED ? json_pack("{s:o}", "one", inner)
+                                                        : inner);
+        n += walk_fields(kind, document, inner, field->fields, has_gates ? "*" : path,
+                         gate_depth + has_gates);
+        json_object_del(object, field->name);
+    }
+    return n;
+}
+
+static void test_forms__every_empty_key_is_refused_unless_it_is_harmless(void **state)
+{
+    size_t n = 0;
+
+    (void)state;
+    FORM_KIND_FOR_EACH (kind) {
+        json_t *document = json_pack("{s:s}", "kind", kind->noun);
+
+        n += walk_fields(kind, document, document, kind->fields, kind->noun, 0);
+        json_decref(document);
+    }
+    assert_true(n > 400);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -120,6 +243,7 @@ int main(void)
         cmocka_unit_test(test_forms__gates_have_the_fields_of_their_parsers),
         cmocka_unit_test(test_forms__both_spellings_are_one_pipeline),
         cmocka_unit_test(test_forms__sentences_get_the_new_words),
+        cmocka_unit_test(test_forms__every_empty_key_is_refused_unless_it_is_harmless),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

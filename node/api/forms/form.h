@@ -33,6 +33,16 @@ enum form_type {
     FORM_SHOWN,   /* A GET adds it, and a PUT ignores it. */
 };
 
+/* What a file may leave empty. A key without a value is usually a mistake, such as a list whose
+ * last entry was commented out, and the server may take it for an omitted key. */
+enum form_empty {
+    FORM_EMPTY_REFUSED,  /* It could widen a deletion, a permission or an exception. */
+    FORM_EMPTY_EXPLICIT, /* The same, but [], {} and "" say what they mean, and exports have them.
+                          */
+    FORM_EMPTY_TEXT,     /* The same, but "" is a pattern that matches nothing. */
+    FORM_EMPTY_HARMLESS,
+};
+
 /* Tables end with a row of zeros, and are in the order of an export. */
 struct form_field {
     const char *name;
@@ -43,6 +53,7 @@ struct form_field {
     const char *usual;               /* The default as JSON, which an export omits; NULL: none. */
     const char *unless;              /* Beside this member, the default is another. */
     const char *words; /* A text is one of these, a duration or an object may be: "a b". */
+    enum form_empty empty;
 };
 
 struct form_kind {
@@ -79,6 +90,17 @@ bool form_gate_has(const char *type, const struct form_field *field);
  * begins with the key: "stages[prod].gates[soak].mni: ...". */
 enum error form_check(const struct form_kind *kind, const json_t *document,
                       struct reason *why) MUST_USE;
+/* A value in a document. Both pointers are borrowed from it. */
+struct form_place {
+    const json_t *parent; /* An object or a list. */
+    const char *key;      /* In an object; NULL in a list. */
+    size_t index;         /* In a list. */
+};
+/* Refuse the first empty value or list entry that its field does not allow. Unlike form_check(),
+ * this is also for the older forms of documents, so it ignores unknown keys. ERROR_INVALID with a
+ * sentence as above, and *at. */
+enum error form_check_empty(const struct form_kind *kind, const json_t *document,
+                            struct form_place *at, struct reason *why) MUST_USE;
 /* The API's object for a document in either spelling, which the caller owns. What is unknown stays,
  * for the server to judge. ERROR_INVALID: a key is there in both spellings, or a grant is none. */
 enum error form_read(const struct form_kind *kind, const json_t *document, json_t **out,

@@ -12,8 +12,16 @@
 #define FIELDS_MAX 128
 #define PLACE_MAX  200
 
-static enum error check_object(const struct form_kind *kind, const struct form_field *fields,
-                               const json_t *object, const char *place, struct reason *why);
+/* One walk through a document. */
+struct check {
+    const struct form_kind *kind;
+    struct form_place *empty; /* Not NULL: look only for empty values, and put the first here. */
+    bool is_old_form;
+    struct reason *why;
+};
+
+static enum error check_object(const struct check *check, const struct form_field *fields,
+                               const json_t *object, const char *place);
 
 static bool belongs(const struct form_field *fields, const struct form_field *field,
                     const json_t *object)
@@ -101,8 +109,100 @@ static const char *expected(const struct form_field *field, const json_t *value)
     return NULL;
 }
 
-static enum error check_objects(const struct form_kind *kind, const struct form_field *field,
-                                json_t *value, const char *place, struct reason *why)
+/* --- empty values ----------------------------------------------------------------------------- */
+
+static bool is_blank(const json_t *value)
+{
+    return json_is_null(value) || (json_is_string(value) && json_string_length(value) == 0);
+}
+
+static bool is_empty(const json_t *value)
+{
+    return is_blank(value) || (json_is_array(value) && json_array_size(value) == 0) ||
+           (json_is_object(value) && json_object_size(value) == 0);
+}
+
+/* How a file says "none" for the field. */
+static const char *none_of(const struct form_field *field)
+{
+    if (field->type == FORM_TEXT) {
+        return "\"\"";
+    }
+    return field->type == FORM_TEXTS || field->type == FORM_GRANTS || field->type == FORM_OBJECTS
+               ? "[]"
+               : "{}";
+}
+
+static bool may_be_empty(const struct check *check, const struct form_field *field,
+                         const json_t *value)
+{
+    /* Exports of the older forms include empty defaults. */
+    bool is_exported = check->is_old_form && field->usual != NULL &&
+                       strcmp(field->usual, none_of(field)) == 0;
+
+    return !json_is_null(value) && (is_exported || field->empty == FORM_EMPTY_EXPLICIT ||
+                                    (field->empty == FORM_EMPTY_TEXT && json_is_string(value)));
+}
+
+/* Entries of lists, and the values of mappings whose keys are the user's data. */
+static enum error check_entries(const struct check *check, const struct form_field *field,
+                                json_t *value, const char *place)
+{
+    const char *key;
+    json_t *entry;
+
+    for (size_t i = 0; i < json_array_size(value); i++) {
+        if (is_blank(json_array_get(value, i))) {
+            *check->empty = (struct form_place){value, NULL, i};
+            return fail(check->why, ERROR_INVALID,
+                        "%s[%zu]: must not be empty; give this entry a value, or remove it", place,
+                        i + 1);
+        }
+    }
+    json_object_foreach(field->type != FORM_OBJECT ? value : NULL, key, entry)
+    {
+        if (json_is_null(entry)) {
+            *check->empty = (struct form_place){value, key, 0};
+            return fail(check->why, ERROR_INVALID,
+                        "%s.%.64s: must not be empty; give it a value, or remove the key", place,
+                        key);
+        }
+    }
+    return OK;
+}
+
+static enum error check_empty(const struct check *check, const struct form_field *field,
+                              struct form_place at, const char *place)
+{
+    json_t *value = json_object_get(at.parent, at.key);
+
+    if (field->type == FORM_SHOWN || field->empty == FORM_EMPTY_HARMLESS) {
+        return OK;
+    }
+    if (!is_empty(value) || may_be_empty(check, field, value)) {
+        return check_entries(check, field, value, place);
+    }
+    *check->empty = at;
+    if (field->empty == FORM_EMPTY_EXPLICIT && field->type != FORM_ANY) {
+        return fail(check->why, ERROR_INVALID,
+                    "%s: must not be empty; give it a value, or write %s if that is what you mean",
+                    place, none_of(field));
+    }
+    if (field->usual != NULL && strcmp(field->usual, none_of(field)) != 0) {
+        return fail(
+            check->why, ERROR_INVALID,
+            "%s: must not be empty; give it a value, or remove the key to use the default, %s",
+            place, field->usual);
+    }
+    return fail(check->why, ERROR_INVALID,
+                "%s: must not be empty; give it a value, or remove the key if you mean to omit it",
+                place);
+}
+
+/* --- the walk --------------------------------------------------------------------------------- */
+
+static enum error check_objects(const struct check *check, const struct form_field *field,
+                                json_t *value, const char *place)
 {
     char inner[PLACE_MAX];
     enum error error = OK;
@@ -110,7 +210,7 @@ static enum error check_objects(const struct form_kind *kind, const struct form_
     json_t *item;
 
     if (field->type == FORM_OBJECT) {
-        return check_object(kind, field->fields, value, place, why);
+        return check_object(check, field->fields, value, place);
     }
     for (size_t i = 0; field->type == FORM_OBJECTS && i < json_array_size(value); i++) {
         item = json_array_get(value, i);
@@ -120,18 +220,29 @@ static enum error check_objects(const struct form_kind *kind, const struct form_
         } else {
             snprintf(inner, sizeof inner, "%.130s[%zu]", place, i + 1);
         }
-        error = error != OK ? error : check_object(kind, field->fields, item, inner, why);
+        error = error != OK ? error : check_object(check, field->fields, item, inner);
     }
     json_object_foreach(field->type == FORM_NAMED ? value : NULL, name, item)
     {
         snprintf(inner, sizeof inner, "%.130s.%.64s", place, name);
-        error = error != OK ? error : check_object(kind, field->fields, item, inner, why);
+        error = error != OK ? error : check_object(check, field->fields, item, inner);
     }
     return error;
 }
 
-static enum error check_object(const struct form_kind *kind, const struct form_field *fields,
-                               const json_t *object, const char *place, struct reason *why)
+static enum error check_type(const struct check *check, const struct form_field *field,
+                             const json_t *value, const char *place)
+{
+    const char *wanted = check->kind->is_verbatim || json_is_null(value) || is_word(field, value)
+                             ? NULL
+                             : expected(field, value);
+
+    return wanted == NULL ? OK
+                          : fail(check->why, ERROR_INVALID, "%s: this must be %s", place, wanted);
+}
+
+static enum error check_object(const struct check *check, const struct form_field *fields,
+                               const json_t *object, const char *place)
 {
     const char *key;
     json_t *value;
@@ -139,23 +250,22 @@ static enum error check_object(const struct form_kind *kind, const struct form_f
     json_object_foreach((json_t *)(uintptr_t)object, key, value)
     {
         const struct form_field *field = form_field_find(fields, key);
-        const char *wanted = NULL;
+        bool is_known = field != NULL && belongs(fields, field, object);
         char inner[PLACE_MAX];
+        enum error error;
 
-        if (fields == kind->fields && strcmp(key, "kind") == 0) {
+        if ((fields == check->kind->fields && strcmp(key, "kind") == 0) ||
+            (!is_known && check->empty != NULL)) {
             continue;
         }
         snprintf(inner, sizeof inner, "%.130s%s%.64s", place, place[0] != '\0' ? "." : "", key);
-        if (field == NULL || !belongs(fields, field, object)) {
-            return refuse_key(fields, object, inner, key, why);
+        if (!is_known) {
+            return refuse_key(fields, object, inner, key, check->why);
         }
-        if (!kind->is_verbatim && !json_is_null(value) && !is_word(field, value)) {
-            wanted = expected(field, value);
-        }
-        if (wanted != NULL) {
-            return fail(why, ERROR_INVALID, "%s: this must be %s", inner, wanted);
-        }
-        if (check_objects(kind, field, value, inner, why) != OK) {
+        error = check->empty != NULL
+                    ? check_empty(check, field, (struct form_place){object, key, 0}, inner)
+                    : check_type(check, field, value, inner);
+        if (error != OK || check_objects(check, field, value, inner) != OK) {
             return ERROR_INVALID;
         }
     }
@@ -164,5 +274,13 @@ static enum error check_object(const struct form_kind *kind, const struct form_f
 
 enum error form_check(const struct form_kind *kind, const json_t *document, struct reason *why)
 {
-    return check_object(kind, kind->fields, document, "", why);
+    return check_object(&(struct check){.kind = kind, .why = why}, kind->fields, document, "");
+}
+
+enum error form_check_empty(const struct form_kind *kind, const json_t *document,
+                            struct form_place *at, struct reason *why)
+{
+    const struct check check = {kind, at, json_object_get(document, "kind") == NULL, why};
+
+    return check_object(&check, kind->fields, document, "");
 }

@@ -3,13 +3,17 @@
 #include <string.h>
 
 #define NO_ITEMS .usual = "[]"
+#define EXPLICIT .empty = FORM_EMPTY_EXPLICIT
+#define HARMLESS .empty = FORM_EMPTY_HARMLESS
 #define FOREVER  .usual = "\"forever\"", .words = "forever"
 /* clang-format off */
 #define NAME    {"name", FORM_TEXT, "Its name"}
 #define PATTERN {"name", FORM_TEXT, "A repository pattern, such as dev/**", .api = "repositories"}
-#define GRANTS  {"grants", FORM_GRANTS, "Rights: pull,push:dev/**", .api = "bindings", NO_ITEMS}
-#define DENY    {"deny", FORM_GRANTS, "Deny rules, which override every grant", NO_ITEMS}
-#define CA      {"ca", FORM_TEXT, "The CA certificate that verifies the server, in PEM format"},                            \
+#define GRANTS  {"grants", FORM_GRANTS, "Rights: pull,push:dev/**", .api = "bindings", NO_ITEMS, \
+                 EXPLICIT}
+#define DENY    {"deny", FORM_GRANTS, "Deny rules, which override every grant", NO_ITEMS, EXPLICIT}
+#define CA      {"ca", FORM_TEXT, "The CA certificate that verifies the server, in PEM format",    \
+                 EXPLICIT},                                                                        \
                 {"ca_file", FORM_TEXT, "A file with the CA certificate, relative to this file"}
 /* clang-format on */
 
@@ -17,18 +21,20 @@
 
 static const struct form_field directory[] = {
     NAME,
-    {"url", FORM_TEXT, "The server URLs, separated by commas: ldaps://dc1.example.com"},
-    {"user", FORM_TEXT, "The account that is used for searches (bind DN)"},
+    {"url", FORM_TEXT, "The server URLs, separated by commas: ldaps://dc1.example.com", HARMLESS},
+    {"user", FORM_TEXT, "The account that is used for searches (bind DN)", HARMLESS},
     {"password", FORM_TEXT,
-     "The search account's password; use password_file to keep it out of this file"},
+     "The search account's password; use password_file to keep it out of this file", HARMLESS},
     {"password_file", FORM_TEXT, "A file with the password, relative to this file"},
-    {"base", FORM_TEXT, "The base DN of users: dc=example,dc=com"},
-    {"group_base", FORM_TEXT, "The base DN of groups, if they are not below base"},
+    {"base", FORM_TEXT, "The base DN of users: dc=example,dc=com", .usual = "\"\""},
+    {"group_base", FORM_TEXT, "The base DN of groups, if they are not below base", HARMLESS},
     {"login_attribute", FORM_TEXT,
-     "The attribute with the login name, instead of uid or sAMAccountName"},
-    {"user_filter", FORM_TEXT, "An LDAP filter that users must match to get access"},
-    {"recheck", FORM_DURATION, "How often users are checked again in the directory"},
-    {"offline", FORM_DURATION, "How long passwords keep working while the directory is down"},
+     "The attribute with the login name, instead of uid or sAMAccountName", HARMLESS},
+    {"user_filter", FORM_TEXT, "An LDAP filter that users must match to get access",
+     .usual = "\"\""},
+    {"recheck", FORM_DURATION, "How often users are checked again in the directory", HARMLESS},
+    {"offline", FORM_DURATION, "How long passwords keep working while the directory is down",
+     HARMLESS},
     {"tls", FORM_BOOL, "Set to false to use ldap:// without StartTLS"},
     CA,
     {0},
@@ -36,33 +42,37 @@ static const struct form_field directory[] = {
 
 static const struct form_field issuer[] = {
     NAME,
-    {"preset", FORM_TEXT, "A preset for a known provider, such as github"},
-    {"url", FORM_TEXT, "The issuer URL, as in the iss claim of its tokens"},
+    {"preset", FORM_TEXT, "A preset for a known provider, such as github", HARMLESS},
+    {"url", FORM_TEXT, "The issuer URL, as in the iss claim of its tokens", HARMLESS},
     {"audience", FORM_TEXT, "The aud claim that the tokens of jobs must have"},
-    {"client_id", FORM_TEXT, "The OAuth client id for user logins"},
+    {"client_id", FORM_TEXT, "The OAuth client id for user logins", HARMLESS},
     {"client_secret", FORM_TEXT,
-     "The client secret; use client_secret_file to keep it out of this file"},
+     "The client secret; use client_secret_file to keep it out of this file", HARMLESS},
     {"client_secret_file", FORM_TEXT, "A file with the secret, relative to this file"},
-    {"client_auth", FORM_TEXT, "How the secret is sent"},
-    {"device_client_id", FORM_TEXT, "The OAuth client id for logins from a terminal"},
+    {"client_auth", FORM_TEXT, "How the secret is sent", HARMLESS},
+    {"device_client_id", FORM_TEXT, "The OAuth client id for logins from a terminal", HARMLESS},
     {"device_client_secret", FORM_TEXT,
-     "The device client's secret; use device_client_secret_file to keep it out of this file"},
+     "The device client's secret; use device_client_secret_file to keep it out of this file",
+     HARMLESS},
     {"device_client_secret_file", FORM_TEXT,
      "A file with the device client's secret, relative to this file"},
-    {"name_claim", FORM_TEXT, "The claim with the user's name"},
-    {"groups_claim", FORM_TEXT, "The claim with the user's groups"},
-    {"recheck", FORM_DURATION, "How often a user is checked again with the issuer"},
-    {"lapse", FORM_DURATION, "How long a login remains valid if it cannot be checked"},
+    {"name_claim", FORM_TEXT, "The claim with the user's name", HARMLESS},
+    {"groups_claim", FORM_TEXT, "The claim with the user's groups", HARMLESS},
+    {"recheck", FORM_DURATION, "How often a user is checked again with the issuer", HARMLESS},
+    {"lapse", FORM_DURATION, "How long a login remains valid if it cannot be checked", HARMLESS},
     CA,
     {"jwks", FORM_ANY, "Fixed keys to use instead of the keys that the issuer publishes"},
-    {"certificate_ca", FORM_TEXT, "The CA of client certificates, in PEM format"},
+    {"certificate_ca", FORM_TEXT, "The CA of client certificates, in PEM format", HARMLESS},
     {"certificate_ca_file", FORM_TEXT, "A file with the CA certificate, relative to this file"},
     {0},
 };
 
 static const struct form_field account[] = {
-    NAME,   {"person", FORM_TEXT, "The user who is responsible for this account", .usual = "\"\""},
-    GRANTS, DENY,
+    NAME,
+    {"person", FORM_TEXT, "The user who is responsible for this account", .usual = "\"\"",
+     EXPLICIT},
+    GRANTS,
+    DENY,
     {0},
 };
 
@@ -85,8 +95,9 @@ static const struct form_field trust[] = {
 
 static const struct form_field group[] = {
     NAME,
-    {"members", FORM_TEXTS, "Users, robots and group:NAME", NO_ITEMS},
-    {"outside", FORM_ANY, "Directory and issuer groups whose users are members", NO_ITEMS},
+    {"members", FORM_TEXTS, "Users, robots and group:NAME", NO_ITEMS, EXPLICIT},
+    {"outside", FORM_ANY, "Directory and issuer groups whose users are members", NO_ITEMS,
+     EXPLICIT},
     GRANTS,
     DENY,
     {0},
@@ -102,30 +113,32 @@ static const struct form_field everybody[] = {
 /* --- other registries ------------------------------------------------------------------------- */
 
 static const struct form_field remote_keep[] = {
-    {"unused", FORM_DURATION, "Evict images that nobody pulled for this long"},
-    {"bytes", FORM_SIZE, "Above this size, evict the least recently pulled images"},
-    {"gone", FORM_DURATION, "How long a tag is kept after the upstream deletes it"},
+    {"unused", FORM_DURATION, "Evict images that nobody pulled for this long", HARMLESS},
+    {"bytes", FORM_SIZE, "Above this size, evict the least recently pulled images", HARMLESS},
+    {"gone", FORM_DURATION, "How long a tag is kept after the upstream deletes it", HARMLESS},
     {0},
 };
 
 static const struct form_field remote[] = {
     NAME,
-    {"upstream", FORM_TEXT, "The URL of the registry"},
+    {"upstream", FORM_TEXT, "The URL of the registry", HARMLESS},
     {"preset", FORM_TEXT, "A preset for a known registry, such as docker-hub",
-     .words = "docker-hub ghcr quay mcr ecr-public k8s gitlab ecr acr gar caisson generic"},
-    {"serves", FORM_TEXTS, "The registry hosts that this remote is a mirror for"},
-    {"credentials", FORM_TEXT, "A file in the nodes' remote_credentials"},
-    {"auth_hosts", FORM_TEXTS, "Other hosts that may receive the credentials", NO_ITEMS},
-    {"fresh", FORM_DURATION, "How long a tag is cached", .usual = "\"1m\""},
-    {"fixed", FORM_TEXTS, "Patterns of tags that never move; # stands for digits", NO_ITEMS},
+     .words = "docker-hub ghcr quay mcr ecr-public k8s gitlab ecr acr gar caisson generic",
+     HARMLESS},
+    {"serves", FORM_TEXTS, "The registry hosts that this remote is a mirror for", HARMLESS},
+    {"credentials", FORM_TEXT, "A file in the nodes' remote_credentials", HARMLESS},
+    {"auth_hosts", FORM_TEXTS, "Other hosts that may receive the credentials", NO_ITEMS, HARMLESS},
+    {"fresh", FORM_DURATION, "How long a tag is cached", .usual = "\"1m\"", HARMLESS},
+    {"fixed", FORM_TEXTS, "Patterns of tags that never move; # stands for digits", NO_ITEMS,
+     HARMLESS},
     {"allow", FORM_TEXTS, "Serve only these upstream repositories", NO_ITEMS},
-    {"deny", FORM_TEXTS, "Never serve these upstream repositories", NO_ITEMS},
-    {"rate", FORM_SIZE, "The download limit, in bytes per second", .usual = "0"},
-    {"copies", FORM_NUMBER, "How many nodes store its content", .usual = "2"},
+    {"deny", FORM_TEXTS, "Never serve these upstream repositories", NO_ITEMS, EXPLICIT},
+    {"rate", FORM_SIZE, "The download limit, in bytes per second", .usual = "0", HARMLESS},
+    {"copies", FORM_NUMBER, "How many nodes store its content", .usual = "2", HARMLESS},
     {"direct", FORM_BOOL, "Set to false to allow its images only through promotions",
      .usual = "true"},
     {"offline", FORM_BOOL, "Never contact the upstream", .usual = "false"},
-    {"keep", FORM_OBJECT, "Limits of the cache", remote_keep, .usual = "{}"},
+    {"keep", FORM_OBJECT, "Limits of the cache", remote_keep, .usual = "{}", HARMLESS},
     {"remote", FORM_SHOWN},
     {"state", FORM_SHOWN},
     {0},
@@ -134,15 +147,15 @@ static const struct form_field remote[] = {
 static const struct form_field virtual[] = {
     NAME,
     {"members", FORM_TEXTS, "Namespaces and remotes, in order"},
-    {"claims", FORM_ANY, "The name patterns that each member owns"},
-    {"push", FORM_TEXT, "The member that receives pushes"},
+    {"claims", FORM_ANY, "The name patterns that each member owns", EXPLICIT},
+    {"push", FORM_TEXT, "The member that receives pushes", HARMLESS},
     {"changed", FORM_SHOWN},
     {0},
 };
 
 static const struct form_field mirror_tags[] = {
-    {"match", FORM_TEXTS, "Patterns of the tags to fetch", NO_ITEMS},
-    {"deny", FORM_TEXTS, "Patterns of the tags to skip", NO_ITEMS},
+    {"match", FORM_TEXTS, "Patterns of the tags to fetch", NO_ITEMS, EXPLICIT},
+    {"deny", FORM_TEXTS, "Patterns of the tags to skip", NO_ITEMS, EXPLICIT},
     {"from", FORM_ANY, "The oldest version to fetch"},
     {"newest", FORM_NUMBER, "Fetch only this many versions"},
     {0},
@@ -150,16 +163,16 @@ static const struct form_field mirror_tags[] = {
 
 static const struct form_field mirror[] = {
     NAME,
-    {"remote", FORM_TEXT, "The remote that the mirror fills"},
-    {"follow", FORM_TEXT, "The URL of another cluster to follow, instead of a remote"},
+    {"remote", FORM_TEXT, "The remote that the mirror fills", HARMLESS},
+    {"follow", FORM_TEXT, "The URL of another cluster to follow, instead of a remote", HARMLESS},
     {"credentials", FORM_TEXT,
-     "A file in the nodes' remote_credentials with the login for that cluster"},
+     "A file in the nodes' remote_credentials with the login for that cluster", HARMLESS},
     {"repositories", FORM_TEXTS, "Names or patterns at the upstream"},
-    {"tags", FORM_OBJECT, "Which tags", mirror_tags, .usual = "{}"},
-    {"platforms", FORM_TEXTS, "Fetch only these platforms: linux/amd64", NO_ITEMS},
+    {"tags", FORM_OBJECT, "Which tags", mirror_tags, .usual = "{}", EXPLICIT},
+    {"platforms", FORM_TEXTS, "Fetch only these platforms: linux/amd64", NO_ITEMS, EXPLICIT},
     {"every", FORM_DURATION, "How often the mirror checks the upstream", .usual = "\"6h\"",
-     .unless = "follow"},
-    {"budget", FORM_NUMBER, "A limit on its pulls from the upstream"},
+     .unless = "follow", HARMLESS},
+    {"budget", FORM_NUMBER, "A limit on its pulls from the upstream", HARMLESS},
     {"mirror", FORM_SHOWN},
     {"state", FORM_SHOWN},
     {0},
@@ -175,21 +188,24 @@ static const struct form_field signing_key[] = {
 
 static const struct form_field bucket[] = {
     {"name", FORM_TEXT, "The bucket and a prefix: s3://images/prod", .api = "url"},
-    {"endpoint", FORM_TEXT, "The S3 endpoint: https://s3.example.com"},
-    {"region", FORM_TEXT, "The bucket's region: us-east-1"},
+    {"endpoint", FORM_TEXT, "The S3 endpoint: https://s3.example.com", HARMLESS},
+    {"region", FORM_TEXT, "The bucket's region: us-east-1", HARMLESS},
     {"path_style", FORM_BOOL, "Set to false to put the bucket's name in the host name",
      .usual = "true"},
-    {"storage_class", FORM_TEXT, "The storage class of new objects", .usual = "\"\""},
+    {"storage_class", FORM_TEXT, "The storage class of new objects", .usual = "\"\"", HARMLESS},
     {"encryption", FORM_TEXT, "Server-side encryption: AES256, aws:kms or aws:kms:dsse",
-     .usual = "\"\""},
-    {"kms_key", FORM_TEXT, "The id, alias or ARN of the key for aws:kms", .usual = "\"\""},
+     .usual = "\"\"", HARMLESS},
+    {"kms_key", FORM_TEXT, "The id, alias or ARN of the key for aws:kms", .usual = "\"\"",
+     HARMLESS},
     {"keep_deleted", FORM_DURATION, "How long objects are kept after garbage collection",
      .usual = "\"7d\""},
     {"read_only", FORM_BOOL, "Never write or delete objects", .usual = "false"},
     {"redirect_networks", FORM_TEXTS,
-     "Networks whose clients download large cold layers directly from the bucket", NO_ITEMS},
-    {"public_endpoint", FORM_TEXT, "The S3 endpoint for redirected clients", .usual = "\"\""},
-    {"adopt_prefix", FORM_TEXT, "The root directory of an old registry", .usual = "\"\""},
+     "Networks whose clients download large cold layers directly from the bucket", NO_ITEMS,
+     HARMLESS},
+    {"public_endpoint", FORM_TEXT, "The S3 endpoint for redirected clients", .usual = "\"\"",
+     HARMLESS},
+    {"adopt_prefix", FORM_TEXT, "The root directory of an old registry", .usual = "\"\"", HARMLESS},
     {"delete_adopted", FORM_BOOL,
      "Let garbage collection delete adopted layers; this cannot be undone", .usual = "false"},
     {"state", FORM_SHOWN},
@@ -198,9 +214,10 @@ static const struct form_field bucket[] = {
 
 static const struct form_field replication[] = {
     PATTERN,
-    {"copies", FORM_NUMBER, "How many nodes store each blob", .usual = "3"},
-    {"write_quorum", FORM_NUMBER, "How many copies a push waits for", .usual = "2"},
-    {"store", FORM_TEXT, "Where content is kept", .usual = "\"disk\"", .words = "disk both bucket"},
+    {"copies", FORM_NUMBER, "How many nodes store each blob", .usual = "3", HARMLESS},
+    {"write_quorum", FORM_NUMBER, "How many copies a push waits for", .usual = "2", HARMLESS},
+    {"store", FORM_TEXT, "Where content is kept", .usual = "\"disk\"", .words = "disk both bucket",
+     HARMLESS},
     {0},
 };
 
@@ -213,8 +230,10 @@ static const struct form_field quota[] = {
 
 static const struct form_field site[] = {
     NAME,
-    {"copies", FORM_NUMBER, "The most copies of a blob that it keeps as the standby site"},
-    {"stale_for", FORM_DURATION, "How long it serves pulls as a standby site that is cut off"},
+    {"copies", FORM_NUMBER, "The most copies of a blob that it keeps as the standby site",
+     HARMLESS},
+    {"stale_for", FORM_DURATION, "How long it serves pulls as a standby site that is cut off",
+     HARMLESS},
     {0},
 };
 
@@ -250,7 +269,7 @@ static const struct form_field retention[] = {
     {"name", FORM_TEXT, "Its name", .api = "retention"},
     {"repositories", FORM_TEXTS, "Repository patterns: dev/**"},
     {"tags", FORM_TEXTS, "Tag patterns: pr-*", .usual = "[\"*\"]"},
-    {"stages", FORM_TEXTS, "The stages that the rule may remove tags from", NO_ITEMS},
+    {"stages", FORM_TEXTS, "The stages that the rule may remove tags from", NO_ITEMS, HARMLESS},
     {"kinds", FORM_TEXTS, "Apply only to these kinds: image, chart, or a media type"},
     {"keep", FORM_OBJECT, "Which tags to keep", retention_keep, .words = "all"},
     {"undo", FORM_DURATION, "How long a removed tag can be restored", .usual = "\"3d\""},
@@ -264,13 +283,14 @@ static const struct form_field retention[] = {
 static const struct form_field scanner[] = {
     NAME,
     {"tool", FORM_TEXT, "The tool that its workers run; without a tool, the scanner gets no jobs",
-     .words = "trivy grype"},
-    {"database", FORM_TEXT, "The tool's database in this registry: ghcr/aquasecurity/trivy-db:2"},
-    {"java_database", FORM_TEXT, "Trivy's Java index: ghcr/aquasecurity/trivy-java-db:1"},
+     .words = "trivy grype", HARMLESS},
+    {"database", FORM_TEXT, "The tool's database in this registry: ghcr/aquasecurity/trivy-db:2",
+     HARMLESS},
+    {"java_database", FORM_TEXT, "Trivy's Java index: ghcr/aquasecurity/trivy-java-db:1", HARMLESS},
     {"database_max_age", FORM_DURATION, "The database age above which an alert is raised",
-     .usual = "\"3d\""},
+     .usual = "\"3d\"", HARMLESS},
     {"repositories", FORM_TEXTS, "Scan only these repositories: prod/**", .usual = "[\"**\"]"},
-    {"key", FORM_TEXT, "The public Ed25519 key of its workers, as PEM"},
+    {"key", FORM_TEXT, "The public Ed25519 key of its workers, as PEM", HARMLESS},
     {0},
 };
 
@@ -291,18 +311,20 @@ static const struct form_field exception[] = {
 
 static const struct form_field webhook[] = {
     NAME,
-    {"url", FORM_TEXT, "The receiver's URL; an export shows only its host"},
-    {"url_secret", FORM_TEXT, "A file in the nodes' webhook_secrets with the URL, instead of url"},
+    {"url", FORM_TEXT, "The receiver's URL; an export shows only its host", HARMLESS},
+    {"url_secret", FORM_TEXT, "A file in the nodes' webhook_secrets with the URL, instead of url",
+     HARMLESS},
     {"format", FORM_TEXT, "The format of the request body; use slack for Mattermost",
      .usual = "\"cloudevents\"", .words = "cloudevents docker-registry slack teams"},
-    {"events", FORM_TEXTS, "Send only these event types: promotion.*", NO_ITEMS},
-    {"repositories", FORM_TEXTS, "Send only events about these repositories: prod/**", NO_ITEMS},
+    {"events", FORM_TEXTS, "Send only these event types: promotion.*", NO_ITEMS, EXPLICIT},
+    {"repositories", FORM_TEXTS, "Send only events about these repositories: prod/**", NO_ITEMS,
+     EXPLICIT},
     {"min_severity", FORM_TEXT, "Send vulnerability events only at this severity or higher",
      .words = "critical high medium low unknown"},
-    {"registry", FORM_TEXT, "The name that clients pull from: registry.example"},
+    {"registry", FORM_TEXT, "The name that clients pull from: registry.example", HARMLESS},
     {"secret", FORM_TEXT,
-     "A file in the nodes' webhook_secrets with the secret that signs the requests"},
-    {"secret_header", FORM_TEXT, "A header in which that secret is also sent"},
+     "A file in the nodes' webhook_secrets with the secret that signs the requests", HARMLESS},
+    {"secret_header", FORM_TEXT, "A header in which that secret is also sent", HARMLESS},
     {"paused", FORM_BOOL, "Pause delivery and queue events; if omitted, the current state is kept",
      .usual = "false"},
     {"state", FORM_SHOWN},

@@ -3,6 +3,8 @@
 /* The fields of a pipeline. Its parsers (promotion/pipelines/pipeline_parse.h) know them by their
  * names in the API. */
 
+#define EXPLICIT .empty = FORM_EMPTY_EXPLICIT
+#define HARMLESS .empty = FORM_EMPTY_HARMLESS
 /* clang-format off */
 #define PEOPLE {"group", FORM_TEXT, "One of the pipeline's groups"},                               \
                {"users", FORM_TEXTS, "Users, and group:NAME"},                                     \
@@ -40,9 +42,9 @@ static const struct form_field platforms[] = {
 };
 
 static const struct form_field condition[] = {
-    {"pointer", FORM_TEXT, "A JSON pointer into the predicate"},
+    {"pointer", FORM_TEXT, "A JSON pointer into the predicate", HARMLESS},
     {"op", FORM_TEXT, "The comparison", .words = "== != < <= > >= in matches exists"},
-    {"value", FORM_ANY, "The value to compare with"},
+    {"value", FORM_ANY, "The value to compare with", HARMLESS},
     {0},
 };
 
@@ -56,7 +58,7 @@ static const struct form_field exception[] = {
     {"cve", FORM_TEXT, "The vulnerability"},
     {"until", FORM_TEXT, "When the exception expires"},
     {"reason", FORM_TEXT, "Why it is ignored"},
-    {"by", FORM_TEXT, "Who decided to ignore it"},
+    {"by", FORM_TEXT, "Who decided to ignore it", HARMLESS},
     {0},
 };
 
@@ -121,7 +123,8 @@ const struct form_field form_gate_fields[] = {
     {"repository_id", FORM_TEXT, "The id of that repository"},
     {"run", FORM_TEXT, "The job's run"},
     {"commit", FORM_TEXT, "The job's commit"},
-    {"ref", FORM_TEXT, "The branch or tag of the source: refs/heads/main"},
+    {"ref", FORM_TEXT, "The branch or tag of the source: refs/heads/main",
+     .empty = FORM_EMPTY_TEXT},
     {"url", FORM_TEXT, "The service that decides"},
     {"secret", FORM_TEXT, "A file in the nodes' webhook_secrets"},
     {"timeout", FORM_DURATION, "The timeout of each attempt"},
@@ -132,28 +135,35 @@ const struct form_field form_gate_fields[] = {
     {"cache_for", FORM_DURATION, "How long a decision is valid", .api = "cacheFor"},
     {"keys", FORM_TEXTS, "The keys and identities that may sign"},
     {"signers", FORM_TEXTS, "The keys and identities that may sign"},
-    {"annotations", FORM_ANY, "Annotations that the signature must have"},
+    {"annotations", FORM_ANY, "Annotations that the signature must have", EXPLICIT},
     {"level", FORM_TEXT, "What must be signed", .words = "root all-platforms"},
     {"format", FORM_TEXT, "The signature format", .words = "any cosign notation"},
     {"predicate_type", FORM_TEXT, "The type of the statement", .api = "predicateType"},
-    {"conditions", FORM_OBJECTS, "What the statement must say", condition},
-    {"builder_ids", FORM_TEXTS, "The accepted builders", .api = "builderIds"},
-    {"build_types", FORM_TEXTS, "The accepted types of builds", .api = "buildTypes"},
-    {"source_uri", FORM_TEXT, "The accepted source", .api = "sourceUri"},
-    {"verifier_ids", FORM_TEXTS, "The accepted verifiers", .api = "verifierIds"},
-    {"resource_uri", FORM_TEXT, "What the summary must be about", .api = "resourceUri"},
+    {"conditions", FORM_OBJECTS, "What the statement must say", condition, EXPLICIT},
+    {"builder_ids", FORM_TEXTS, "The accepted builders", .api = "builderIds",
+     .empty = FORM_EMPTY_TEXT},
+    {"build_types", FORM_TEXTS, "The accepted types of builds", .api = "buildTypes",
+     .empty = FORM_EMPTY_TEXT},
+    {"source_uri", FORM_TEXT, "The accepted source", .api = "sourceUri", .empty = FORM_EMPTY_TEXT},
+    {"verifier_ids", FORM_TEXTS, "The accepted verifiers", .api = "verifierIds",
+     .empty = FORM_EMPTY_TEXT},
+    {"resource_uri", FORM_TEXT, "What the summary must be about", .api = "resourceUri",
+     .empty = FORM_EMPTY_TEXT},
     {"levels", FORM_TEXTS, "The levels that it must state"},
     {"formats", FORM_TEXTS, "spdx, cyclonedx"},
     {"signed", FORM_BOOL, "Set to false to accept unsigned SBOMs"},
     {"per_platform", FORM_BOOL, "Each image of an index needs its own SBOM", .api = "perPlatform"},
     {"deny_licenses", FORM_TEXTS, "The denied licenses", .api = "denyLicenses"},
-    {"deny_packages", FORM_OBJECTS, "The denied packages", package, .api = "denyPackages"},
-    {"max", FORM_ANY, "The maximum number of vulnerabilities, by severity: {critical: 0}"},
+    {"deny_packages", FORM_OBJECTS, "The denied packages", package, .api = "denyPackages",
+     EXPLICIT},
+    {"max", FORM_ANY, "The maximum number of vulnerabilities, by severity: {critical: 0}",
+     EXPLICIT},
     {"max_fixable", FORM_ANY, "The maximum number of vulnerabilities that have a fix, by severity",
-     .api = "maxFixable"},
+     .api = "maxFixable", EXPLICIT},
     {"max_unfixable", FORM_ANY,
-     "The maximum number of vulnerabilities that have no fix, by severity", .api = "maxUnfixable"},
-    {"ignore", FORM_OBJECTS, "Vulnerabilities to ignore", exception},
+     "The maximum number of vulnerabilities that have no fix, by severity", .api = "maxUnfixable",
+     EXPLICIT},
+    {"ignore", FORM_OBJECTS, "Vulnerabilities to ignore", exception, HARMLESS},
     {"vex", FORM_TEXTS, "The keys whose OpenVEX statements are accepted"},
     {"scanners", FORM_TEXTS, "The accepted scanners"},
     {"scanned_within", FORM_DURATION, "How long a report is valid", .api = "scannedWithin"},
@@ -170,7 +180,7 @@ const struct form_field form_gate_fields[] = {
 /* --- stages ----------------------------------------------------------------------------------- */
 
 static const struct form_field some_gates[] = {
-    {"gates", FORM_TEXTS, "The ids of the gates that apply"},
+    {"gates", FORM_TEXTS, "The ids of the gates that apply", EXPLICIT},
     {0},
 };
 
@@ -202,7 +212,7 @@ static const struct form_field stage[] = {
     {"receipts", FORM_TEXT,
      "The repository for signed receipts of the images that entered the stage"},
     {"tags", FORM_OBJECT, "The stage's versions and channels", tags},
-    {"gates", FORM_OBJECTS, "The gates that an image must pass", form_gate_fields},
+    {"gates", FORM_OBJECTS, "The gates that an image must pass", form_gate_fields, EXPLICIT},
     {"rollback", FORM_OBJECT, "The gates that apply to rollbacks", some_gates},
     {"sync", FORM_OBJECT, "The gates that apply to attachments that are added later", some_gates},
     {"override", FORM_OBJECT, "Who may override gates", override},
@@ -250,7 +260,7 @@ static const struct form_field witness[] = {
 
 const struct form_field form_pipeline_fields[] = {
     {"name", FORM_TEXT, "Its name", .api = "pipeline"},
-    {"groups", FORM_ANY, "Lists of users, by name"},
+    {"groups", FORM_ANY, "Lists of users, by name", EXPLICIT},
     {"changes", FORM_OBJECT, "Who must approve changes of this document", changes},
     {"stages", FORM_OBJECTS, "Its stages", stage},
     {"keys", FORM_NAMED, "The keys that may sign", key},
