@@ -7,8 +7,6 @@
 #include "cli/config/files.h"
 #include "cli/config/lint.h"
 #include "cli/config/people.h"
-#include "cli/config/trusted_root.h"
-#include "cli/input.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/promotion/promotion.h"
@@ -74,19 +72,22 @@ static void print_lint(const json_t *document, json_t *warnings)
 
 static int run_lint(const struct cli_args *args)
 {
-    json_t *written = take_file(args) == CLI_OK ? cli_read_yaml(given.file) : NULL;
+    struct config_single written;
     json_t *document, *warnings;
     struct reason why = {""};
     enum error error;
 
-    if (written == NULL || !trusted_roots_take(written, given.file, NULL)) {
-        json_decref(written);
+    if (take_file(args) != CLI_OK) {
+        return CLI_USAGE;
+    }
+    if (!config_single_read(given.file, &written)) {
+        config_single_release(&written);
         return CLI_USAGE;
     }
     warnings = json_array();
-    error = config_document_as("pipeline", written, &document, &why);
+    error = config_single_as("pipeline", &written, &document, &why);
     if (error == OK) {
-        bool has_kind = json_object_get(written, "kind") != NULL;
+        bool has_kind = json_object_get(written.document, "kind") != NULL;
         field_spelling previous = field_spelling_use(has_kind ? form_pipeline_spelling : NULL);
 
         error = config_lint_pipeline(document, warnings, &why);
@@ -95,7 +96,7 @@ static int run_lint(const struct cli_args *args)
     if (error == OK) {
         print_lint(document, warnings);
     }
-    json_decref(written);
+    config_single_release(&written);
     json_decref(document);
     json_decref(warnings);
     return error == OK ? CLI_OK : cli_fail(CLI_BLOCKED, "%s: %s", given.file, why.text);
