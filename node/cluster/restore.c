@@ -10,6 +10,7 @@
 #include "node/cluster/data_path.h"
 #include "node/cluster/init.h"
 #include "node/core/control/catalog_machine.h"
+#include "node/core/control/level_file.h"
 #include "raft/surviving_state.h"
 #include "store/blobs/blob_store.h"
 #include "store/blobs/marks.h"
@@ -331,6 +332,7 @@ enum error cluster_restore_finish(struct cluster_restore *restore, uint64_t *n_m
         error = claim_content(restore, n_missing, why);
     }
     if (error == OK) {
+        level_file_update(restore->files.directory, restore->catalog, &(unsigned){0});
         error = write_log(restore, why);
     }
     close_stores(restore);

@@ -12,6 +12,7 @@
 #include "node/cluster/successor.h"
 #include "node/cluster/vacancy.h"
 #include "node/core/config.h"
+#include "node/core/control/level_file.h"
 #include "node/serve/addresses.h"
 #include "node/serve/greeting.h"
 
@@ -281,6 +282,7 @@ enum error cluster_check(const struct config *config, struct reason *why)
     if (error == OK && state == CLUSTER_FILES_EMPTY) {
         return check_empty(config, why);
     }
+    error = error != OK ? error : level_file_check(config->data_dir, why);
     if (error != OK) {
         return error;
     }

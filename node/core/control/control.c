@@ -22,6 +22,7 @@
 #include "node/core/control/calls.h"
 #include "node/core/control/label_watch.h"
 #include "node/core/control/leader_space.h"
+#include "node/core/control/level_file.h"
 #include "node/core/log_time.h"
 #include "node/core/worker.h"
 #include "promotion/views/shortfalls.h"
@@ -54,6 +55,8 @@ struct control {
     struct announcer announcer;
     struct label_watch labels;
     struct leader_room room;
+    const char *data_dir;
+    unsigned filed_level; /* For level_file_update(). */
     bool stopping;
     bool is_winding_down; /* See control_wind_down(). */
     unsigned level;       /* Atomic; see has_level(). */
@@ -119,6 +122,7 @@ static void members_timer_cb(uv_timer_t *timer)
     if (n > 0 && !control->stopping) {
         consensus_want_members(control->consensus, members, n);
         announcer_tick(&control->announcer);
+        level_file_update(control->data_dir, control->catalog, &control->filed_level);
         leader_room_tick(&control->room);
         label_watch_tick(&control->labels);
         consensus_machine_is_full(control->consensus, !catalog_has_room(control->catalog));
@@ -147,6 +151,7 @@ struct control *control_open(uv_loop_t *loop, struct consensus *consensus, struc
     announcer_init(&control->announcer, consensus, catalog, self);
     leader_room_init(&control->room, consensus, catalog, blobs, config->free_space_mark);
     label_watch_init(&control->labels, consensus, catalog, config);
+    control->data_dir = config->data_dir;
     control->loop = loop;
     control->consensus = consensus;
     control->catalog = catalog;
