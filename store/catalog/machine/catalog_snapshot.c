@@ -32,6 +32,11 @@ struct catalog_view *catalog_view_open(struct catalog *catalog, uint64_t *index)
     return view;
 }
 
+struct catalog_txn *catalog_view_txn(struct catalog_view *view)
+{
+    return &view->txn;
+}
+
 void catalog_view_close(struct catalog_view *view)
 {
     catalog_read_end(&view->txn);

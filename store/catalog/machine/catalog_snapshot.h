@@ -16,6 +16,8 @@ struct catalog_view *catalog_view_open(struct catalog *catalog, uint64_t *index)
 enum error catalog_view_write(struct catalog_view *view,
                               enum error (*sink)(void *sink_data, struct bytes piece),
                               void *sink_data, struct reason *why) MUST_USE;
+/* The view's transaction, for reading the same state. It belongs to the view. */
+struct catalog_txn *catalog_view_txn(struct catalog_view *view);
 void catalog_view_close(struct catalog_view *view);
 
 /* The index of the last entry in a snapshot. beginning: its first SNAPSHOT_HEAD_MAX bytes, or all.
