@@ -6,7 +6,7 @@
 #include "cli/backup/parallel.h"
 #include "cli/progress.h"
 #include "store/catalog/catalog_read.h"
-#include "store/catalog/content/holders.h"
+#include "store/catalog/machine/inventory.h"
 #include "store/catalog/table.h"
 
 #include <errno.h>
@@ -22,39 +22,6 @@
 
 /* --- the list --------------------------------------------------------------------------------- */
 
-void contents_of(struct catalog *catalog, enum contents_scope scope, struct contents *out)
-{
-    const struct digest start = {0};
-    struct blob_record blob;
-    struct catalog_txn txn;
-    struct digest digest;
-    size_t capacity = 0;
-
-    *out = (struct contents){0};
-    catalog_read(catalog, &txn);
-    BLOB_FOR_EACH (digest, blob, &txn, &start) {
-        if ((scope == CONTENTS_FOR_DISKS && blob_is_cold(&blob)) ||
-            (scope == CONTENTS_WITHOUT_BUCKET && blob.has_object)) {
-            out->n_in_bucket++;
-            out->bytes_in_bucket += blob.size;
-            continue;
-        }
-        if (out->n == capacity) {
-            capacity = out->n == 0 ? 1024 : 2 * out->n;
-            out->items = memory_resize(out->items, capacity * sizeof *out->items);
-        }
-        out->items[out->n++] = (struct content_item){digest, blob.size, blob.is_replaceable};
-        out->bytes += blob.size;
-    }
-    catalog_read_end(&txn);
-}
-
-void contents_release(struct contents *contents)
-{
-    free(contents->items);
-    *contents = (struct contents){0};
-}
-
 /* The catalog's order: algorithm, then bytes. */
 static int compare(const void *key, const void *item)
 {
@@ -64,6 +31,68 @@ static int compare(const void *key, const void *item)
         return a->algorithm < b->algorithm ? -1 : 1;
     }
     return memcmp(a->raw, b->raw, a->size);
+}
+
+struct gathering {
+    enum contents_scope scope;
+    struct contents *out;
+    size_t capacity;
+};
+
+static void gather_item(void *data, const struct inventory_item *item)
+{
+    struct gathering *gathering = data;
+    struct contents *out = gathering->out;
+
+    if ((gathering->scope == CONTENTS_FOR_DISKS && item->is_cold) ||
+        (gathering->scope == CONTENTS_WITHOUT_BUCKET && item->is_in_bucket)) {
+        out->n_in_bucket++;
+        out->bytes_in_bucket += item->size;
+        return;
+    }
+    if (out->n == gathering->capacity) {
+        gathering->capacity = out->n == 0 ? 1024 : 2 * out->n;
+        out->items = memory_resize(out->items, gathering->capacity * sizeof *out->items);
+    }
+    out->items[out->n++] = (struct content_item){item->digest, item->size, item->is_replaceable};
+    out->bytes += item->size;
+}
+
+static void sort(struct contents *contents)
+{
+    if (contents->n > 0) { /* An item begins with its digest, so it can stand for the key. */
+        qsort(contents->items, contents->n, sizeof *contents->items, compare);
+    }
+}
+
+void contents_of(struct catalog *catalog, enum contents_scope scope, struct contents *out)
+{
+    struct catalog_txn txn;
+
+    *out = (struct contents){0};
+    catalog_read(catalog, &txn);
+    inventory_list(&txn, gather_item, &(struct gathering){scope, out});
+    catalog_read_end(&txn);
+    sort(out);
+}
+
+enum error contents_of_inventory(struct bytes text, enum contents_scope scope,
+                                 struct inventory_head *head, struct contents *out,
+                                 struct reason *why)
+{
+    enum error error;
+
+    PRE(scope != CONTENTS_FOR_DISKS);
+    *out = (struct contents){0};
+    error = inventory_read(text, head, gather_item, &(struct gathering){scope, out}, why);
+    sort(out);
+    return error;
+}
+
+void contents_release(struct contents *contents)
+{
+    free(contents->items);
+    *contents = (struct contents){0};
 }
 
 const struct content_item *contents_find(const struct contents *contents,

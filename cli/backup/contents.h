@@ -12,6 +12,7 @@
 /* The blobs and manifests that a state refers to, by digest. */
 
 struct catalog;
+struct inventory_head;
 struct progress_item;
 
 struct content_item {
@@ -36,6 +37,11 @@ enum contents_scope {
 };
 
 void contents_of(struct catalog *catalog, enum contents_scope scope, struct contents *out);
+/* The same from the text of an inventory, but not for CONTENTS_FOR_DISKS. Errors as from
+ * inventory_read() (store/catalog/machine/inventory.h). Release *out in any case. */
+enum error contents_of_inventory(struct bytes text, enum contents_scope scope,
+                                 struct inventory_head *head, struct contents *out,
+                                 struct reason *why) MUST_USE;
 void contents_release(struct contents *contents);
 /* NULL: no such item. */
 const struct content_item *contents_find(const struct contents *contents,

@@ -20,6 +20,7 @@
 #include "cli/backup/prune.h"
 #include "cli/backup/restore_point.h"
 #include "cli/backup/server.h"
+#include "cli/backup/state_inventory.h"
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/options.h"
@@ -28,10 +29,6 @@
 #include "cli/quantity.h"
 #include "cli/report.h"
 #include "cli/transfer/source.h"
-#include "store/catalog/bucket/bucket.h"
-#include "store/catalog/catalog_read.h"
-#include "store/catalog/members.h"
-#include "store/catalog/table.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -84,17 +81,14 @@ struct creation {
     uint64_t rate;   /* Bytes a second; 0: no limit. */
     uint64_t begun_ms;
     char name[RESTORE_POINT_NAME_MAX];
-    uint64_t taken_ms;
-    char cluster[33]; /* Its id. */
-    bool has_bucket;
-    uint64_t good_until_ms; /* Until then, the bucket keeps all objects that the state names. */
+    json_t *follows; /* For its description. */
     struct server *server;
     struct backup_store *store;
     struct note note;
     struct backup_store_draft state;
     bool has_state;      /* The draft of the state waits until its content is copied. */
     enum backup_end end; /* Does not depend on whether older backups can be removed. */
-    struct contents contents;
+    struct state_inventory inventory;
     size_t *needed; /* The numbers of the items that the backup store lacks. */
     size_t n_needed;
     uint64_t needed_bytes;
@@ -109,27 +103,16 @@ struct creation {
 
 /* --- the state -------------------------------------------------------------------------------- */
 
-static void read_cluster(struct creation *creation, struct catalog *catalog)
+/* Until then, the bucket keeps all objects that the state names. */
+static uint64_t good_until_ms(const struct creation *creation)
 {
-    struct cluster_record cluster;
-    struct bucket_record bucket;
-    struct catalog_txn txn;
-
-    catalog_read(catalog, &txn);
-    if (catalog_cluster(&txn, &cluster) == OK) {
-        snprintf(creation->cluster, sizeof creation->cluster, BYTES_FMT, BYTES_ARG(cluster.id));
-    }
-    creation->has_bucket = catalog_bucket(&txn, &bucket);
-    if (creation->has_bucket) {
-        creation->good_until_ms = creation->taken_ms + bucket.keep_deleted_ms;
-    }
-    catalog_read_end(&txn);
+    return creation->inventory.head.time_ms + creation->inventory.head.keep_deleted_ms;
 }
 
 /* Find the items that the backup store does not have. */
 static enum error find_needed(struct creation *creation, struct reason *why)
 {
-    const struct contents *contents = &creation->contents;
+    const struct contents *contents = &creation->inventory.contents;
 
     creation->needed = memory_zero((contents->n + 1) * sizeof *creation->needed);
     return contents_lacking(contents, creation->store, creation->needed, &creation->n_needed,
@@ -138,31 +121,53 @@ static enum error find_needed(struct creation *creation, struct reason *why)
 
 static enum error take_state(struct creation *creation, struct reason *why)
 {
-    struct restore_point_state state = {.catalog = NULL};
-    struct backup_store_draft *draft = &creation->state;
-    enum error error = backup_store_draft(creation->store, draft, why);
+    enum error error = backup_store_draft(creation->store, &creation->state, why);
 
     if (error != OK) {
         return error;
     }
     creation->has_state = true;
-    error = server_save_state(creation->server, draft->fd, why);
-    if (error == OK && lseek(draft->fd, 0, SEEK_SET) != 0) {
-        error = fail(why, ERROR_IO, "the metadata snapshot cannot be read");
-    }
-    if (error == OK) {
-        error = restore_point_state_open(draft->fd, &state, why);
-    }
-    if (error == OK) {
-        read_cluster(creation, state.catalog);
-        contents_of(state.catalog, given.is_without_bucket ? CONTENTS_WITHOUT_BUCKET : CONTENTS_ALL,
-                    &creation->contents);
-    }
-    if (error == OK && given.is_without_bucket && !creation->has_bucket) {
+    error = state_inventory_fetch(creation->server, creation->state.fd,
+                                  given.is_without_bucket ? CONTENTS_WITHOUT_BUCKET : CONTENTS_ALL,
+                                  &creation->inventory, why);
+    if (error == OK && given.is_without_bucket && !creation->inventory.head.has_bucket) {
         error = fail(why, ERROR_NOT_FOUND, "the cluster has no bucket: omit --without-bucket");
     }
-    restore_point_state_close(&state);
     return error;
+}
+
+/* The backups that are complete before the state is taken are older, whatever their names say. */
+static enum error begin(struct creation *creation, struct reason *why)
+{
+    struct restore_points earlier;
+    enum error error = restore_points_list(creation->store, &earlier, why);
+
+    error = error != OK ? error : take_state(creation, why);
+    if (error == OK) {
+        creation->follows =
+            restore_points_name_new(&earlier, creation->inventory.head.time_ms, creation->name);
+    }
+    restore_points_release(&earlier);
+    return error;
+}
+
+static enum error write_file(struct creation *creation, const char *ending, struct bytes text,
+                             struct reason *why)
+{
+    char path[BACKUP_STORE_PATH_MAX];
+    struct backup_store_draft draft;
+    enum error error = backup_store_draft(creation->store, &draft, why);
+
+    if (error != OK) {
+        return error;
+    }
+    error = durable_write_at(draft.fd, text, 0, why);
+    if (error != OK) {
+        backup_store_drop(&draft);
+        return error;
+    }
+    restore_point_path(creation->name, ending, path);
+    return backup_store_keep(creation->store, &draft, path, why);
 }
 
 /* Called after the content is copied, so that failed attempts, as on a full disk, leave no states
@@ -186,7 +191,7 @@ static enum error write_blobs(struct creation *creation, struct reason *why)
     if (error != OK) {
         return error;
     }
-    error = blob_list_write(&creation->contents, draft.fd, why);
+    error = blob_list_write(&creation->inventory.contents, draft.fd, why);
     if (error != OK) {
         backup_store_drop(&draft);
         return error;
@@ -315,7 +320,7 @@ static enum error copy_some(void *data, size_t from, size_t to, struct reason *w
     enum error error = OK;
 
     for (size_t i = from; i < to && error == OK; i++) {
-        const struct content_item *item = &creation->contents.items[creation->needed[i]];
+        const struct content_item *item = &creation->inventory.contents.items[creation->needed[i]];
         char text[DIGEST_TEXT_MAX];
 
         error = server_go_on(creation->server, why);
@@ -356,7 +361,7 @@ static enum error copy_all(struct creation *creation, struct reason *why)
         creation->late = done;
     }
     for (size_t i = 0; i < n && error == OK; i++) {
-        note_missing(creation, &creation->contents.items[creation->needed[i]], true);
+        note_missing(creation, &creation->inventory.contents.items[creation->needed[i]], true);
     }
     return error;
 }
@@ -369,50 +374,42 @@ static void describe_bucket(const struct creation *creation, json_t *about)
     char until[CLOCK_TEXT_MAX];
 
     if (given.is_without_bucket) {
-        clock_format(creation->good_until_ms, until);
+        clock_format(good_until_ms(creation), until);
         json_object_set_new(about, ABOUT_WITHOUT_BUCKET,
                             json_pack("{s:I, s:I, s:s}", "blobs",
-                                      (json_int_t)creation->contents.n_in_bucket, "bytes",
-                                      (json_int_t)creation->contents.bytes_in_bucket, "good_until",
-                                      until));
+                                      (json_int_t)creation->inventory.contents.n_in_bucket, "bytes",
+                                      (json_int_t)creation->inventory.contents.bytes_in_bucket,
+                                      "good_until", until));
     }
 }
 
 static enum error write_about(struct creation *creation, struct reason *why)
 {
-    char taken[CLOCK_TEXT_MAX], path[BACKUP_STORE_PATH_MAX];
-    struct backup_store_draft draft;
+    const struct inventory_head *head = &creation->inventory.head;
+    json_t *about = json_pack("{s:i, s:o, s:s, s:s, s:i, s:I, s:I, s:O, s:O*}", "version", 1,
+                              "taken", json_of_time(head->time_ms), "cluster", head->cluster,
+                              "program", CAISSON_VERSION, "level", (int)head->level, "blobs",
+                              (json_int_t)creation->inventory.contents.n, "bytes",
+                              (json_int_t)creation->inventory.contents.bytes, "missing",
+                              creation->missing, ABOUT_FOLLOWS, creation->follows);
     struct buffer text;
-    enum error error = backup_store_draft(creation->store, &draft, why);
-    json_t *about;
+    enum error error;
 
-    if (error != OK) {
-        return error;
-    }
-    clock_format(creation->taken_ms, taken);
-    about = json_pack("{s:i, s:s, s:s, s:s, s:I, s:I, s:O}", "version", 1, "taken", taken,
-                      "cluster", creation->cluster, "program", CAISSON_VERSION, "blobs",
-                      (json_int_t)creation->contents.n, "bytes",
-                      (json_int_t)creation->contents.bytes, "missing", creation->missing);
     describe_bucket(creation, about);
     buffer_init(&text, (size_t)16 << 20);
     json_write(&text, about);
     json_decref(about);
     error = buffer_status(&text) != OK
                 ? fail(why, ERROR_TOO_LARGE, "too much content is missing for one backup")
-                : durable_write_at(draft.fd, buffer_view(&text), 0, why);
+                : write_file(creation, RESTORE_POINT_ABOUT, buffer_view(&text), why);
     buffer_release(&text);
-    if (error != OK) {
-        backup_store_drop(&draft);
-        return error;
-    }
-    restore_point_path(creation->name, RESTORE_POINT_ABOUT, path);
-    return backup_store_keep(creation->store, &draft, path, why);
+    return error;
 }
 
 static enum error remove_old(struct creation *creation, struct reason *why)
 {
     struct prune_order order = {.n_kept = creation->n_kept,
+                                .made = creation->name,
                                 .is_without_bucket = given.is_without_bucket};
     enum error error;
 
@@ -437,9 +434,9 @@ static enum error make(struct creation *creation, struct reason *why)
         error = note_leave(creation->store, NOTE_COPYING, &creation->note, why);
     }
     if (error == OK) {
-        error = server_open(&creation->client, creation->name, &creation->server, why);
+        error = server_open(&creation->client, &creation->server, why);
     }
-    error = error != OK ? error : take_state(creation, why);
+    error = error != OK ? error : begin(creation, why);
     error = error != OK ? error : find_needed(creation, why);
     if (error == OK) {
         creation->begun_ms = clock_monotonic_ms();
@@ -448,6 +445,9 @@ static enum error make(struct creation *creation, struct reason *why)
         progress_end(&creation->progress);
     }
     error = error != OK ? error : keep_state(creation, why);
+    error = error != OK ? error
+                        : write_file(creation, RESTORE_POINT_INVENTORY,
+                                     buffer_view(&creation->inventory.text), why);
     error = error != OK ? error : write_blobs(creation, why);
     /* A backup is valid once its .json exists, so write that last. */
     error = error != OK ? error : backup_store_settle(creation->store, why);
@@ -462,16 +462,17 @@ static enum error make(struct creation *creation, struct reason *why)
 
 static int report(const struct creation *creation)
 {
+    const struct contents *contents = &creation->inventory.contents;
     size_t n_missing = json_array_size(creation->missing) - creation->n_cached - creation->n_away;
+    bool has_bucket = creation->inventory.head.has_bucket;
 
     if (cli_wants_data()) {
-        json_t *body =
-            json_pack("{s:s, s:s, s:I, s:I, s:I, s:I, s:O, s:I}", "backup", creation->name, "place",
-                      given.to, "blobs", (json_int_t)creation->contents.n, "bytes",
-                      (json_int_t)creation->contents.bytes, "copied_blobs",
-                      (json_int_t)(creation->n_needed - json_array_size(creation->missing)),
-                      "copied_bytes", (json_int_t)creation->progress.done, "missing",
-                      creation->missing, "unreachable", (json_int_t)creation->n_away);
+        json_t *body = json_pack(
+            "{s:s, s:s, s:I, s:I, s:I, s:I, s:O, s:I}", "backup", creation->name, "place", given.to,
+            "blobs", (json_int_t)contents->n, "bytes", (json_int_t)contents->bytes, "copied_blobs",
+            (json_int_t)(creation->n_needed - json_array_size(creation->missing)), "copied_bytes",
+            (json_int_t)creation->progress.done, "missing", creation->missing, "unreachable",
+            (json_int_t)creation->n_away);
 
         describe_bucket(creation, body);
         cli_print_data(body);
@@ -480,12 +481,11 @@ static int report(const struct creation *creation)
         cli_line("%s", creation->name);
     } else {
         cli_line("Backup %s: %zu blob%s and manifests, %s, of which %s were copied", creation->name,
-                 creation->contents.n, cli_plural((int64_t)creation->contents.n),
-                 CLI_SIZE(creation->contents.bytes), CLI_SIZE(creation->progress.done));
+                 contents->n, cli_plural((int64_t)contents->n), CLI_SIZE(contents->bytes),
+                 CLI_SIZE(creation->progress.done));
         if (given.is_without_bucket) {
             cli_line("It depends on the bucket for %s, and is valid until %s",
-                     CLI_SIZE(creation->contents.bytes_in_bucket),
-                     CLI_TIME(creation->good_until_ms));
+                     CLI_SIZE(contents->bytes_in_bucket), CLI_TIME(good_until_ms(creation)));
         }
         if (creation->n_cached > 0) {
             cli_line("%zu were skipped because they no longer exist and are not needed: evicted "
@@ -503,8 +503,8 @@ static int report(const struct creation *creation)
         (void)cli_fail(CLI_FAILED,
                        "%zu of them are only on nodes%s that cannot be reached: run this command "
                        "again when `caisson status` shows %s. No older backup was removed",
-                       creation->n_away, creation->has_bucket ? " or in a bucket" : "",
-                       creation->has_bucket ? "them as up" : "these nodes");
+                       creation->n_away, has_bucket ? " or in a bucket" : "",
+                       has_bucket ? "them as up" : "these nodes");
     }
     return n_missing == 0
                ? CLI_FAILED
@@ -564,8 +564,6 @@ static int run_create(const struct cli_args *args)
     }
     CHECK(uv_mutex_init(&creation.lock) == 0);
     creation.missing = json_array();
-    creation.taken_ms = clock_wall_ms();
-    restore_point_name(creation.taken_ms, creation.name);
     error = make(&creation, &why);
     code = error == OK ? report(&creation) : cli_fail_with(error, &why);
     server_close(creation.server, creation.end);
@@ -574,7 +572,8 @@ static int run_create(const struct cli_args *args)
     }
     note_take_back(creation.store, &creation.note);
     backup_store_close(creation.store);
-    contents_release(&creation.contents);
+    state_inventory_release(&creation.inventory);
+    json_decref(creation.follows);
     json_decref(creation.missing);
     free(creation.needed);
     free(creation.late);

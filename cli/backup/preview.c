@@ -1,11 +1,11 @@
 #include "cli/backup/preview.h"
 
-#include "base/clock.h"
 #include "base/memory.h"
 #include "cli/backup/backup_store.h"
 #include "cli/backup/contents.h"
 #include "cli/backup/restore_point.h"
 #include "cli/backup/server.h"
+#include "cli/backup/state_inventory.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/quantity.h"
@@ -19,7 +19,7 @@
 
 struct preview {
     bool is_without_bucket;
-    struct contents contents;
+    struct state_inventory inventory;
     size_t n_lacking;
     uint64_t lacking_bytes;
     struct restore_points points;
@@ -28,7 +28,6 @@ struct preview {
 
 static enum error read_state(struct server *server, struct preview *preview, struct reason *why)
 {
-    struct restore_point_state state = {.catalog = NULL};
     char path[PATH_MAX];
     enum error error;
     int fd;
@@ -39,14 +38,9 @@ static enum error read_state(struct server *server, struct preview *preview, str
         return fail_errno(why, errno, "create a temporary file in %s", cli_scratch_directory());
     }
     unlink(path);
-    error = server_save_state(server, fd, why); /* It leaves the file's position at the start. */
-    error = error != OK ? error : restore_point_state_open(fd, &state, why);
-    if (error == OK) {
-        contents_of(state.catalog,
-                    preview->is_without_bucket ? CONTENTS_WITHOUT_BUCKET : CONTENTS_ALL,
-                    &preview->contents);
-    }
-    restore_point_state_close(&state);
+    error = state_inventory_fetch(
+        server, fd, preview->is_without_bucket ? CONTENTS_WITHOUT_BUCKET : CONTENTS_ALL,
+        &preview->inventory, why);
     close(fd);
     return error;
 }
@@ -55,12 +49,9 @@ static enum error read_state(struct server *server, struct preview *preview, str
 static enum error read_cluster(const struct cli_client *client, struct preview *preview,
                                struct reason *why)
 {
-    char name[RESTORE_POINT_NAME_MAX];
     struct server *server = NULL;
-    enum error error;
+    enum error error = server_open(client, &server, why);
 
-    restore_point_name(clock_wall_ms(), name);
-    error = server_open(client, name, &server, why);
     error = error != OK ? error : read_state(server, preview, why);
     server_close(server, false);
     return error;
@@ -83,9 +74,9 @@ static enum error compare(struct preview *preview, const struct cli_client *clie
     }
     error = error != OK ? error : read_cluster(client, preview, why);
     if (error == OK) {
-        size_t *numbers = memory_alloc((preview->contents.n + 1) * sizeof *numbers);
+        size_t *numbers = memory_alloc((preview->inventory.contents.n + 1) * sizeof *numbers);
 
-        error = contents_lacking(&preview->contents, store, numbers, &preview->n_lacking,
+        error = contents_lacking(&preview->inventory.contents, store, numbers, &preview->n_lacking,
                                  &preview->lacking_bytes, why);
         free(numbers);
     }
@@ -95,7 +86,7 @@ static enum error compare(struct preview *preview, const struct cli_client *clie
 
 static void print(const struct preview *preview)
 {
-    const struct contents *contents = &preview->contents;
+    const struct contents *contents = &preview->inventory.contents;
     json_t *removed = json_array();
 
     for (size_t i = preview->n_staying; i < preview->points.n; i++) {
@@ -130,7 +121,7 @@ int backup_preview(const struct cli_client *client, const char *place, uint64_t 
     if (error == OK) {
         print(&preview);
     }
-    contents_release(&preview.contents);
+    state_inventory_release(&preview.inventory);
     restore_points_release(&preview.points);
     return error == OK ? CLI_OK : cli_fail_with(error, &why);
 }

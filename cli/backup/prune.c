@@ -125,6 +125,12 @@ static enum error gather_needed(struct backup_store *store, struct pruning *prun
 {
     enum error error = OK;
 
+    if (pruning->points.unknown[0] != '\0') {
+        return fail(why, ERROR_UNSUPPORTED,
+                    "backup %s is from a newer version of Caisson, so only that version can tell "
+                    "which content is still needed",
+                    pruning->points.unknown);
+    }
     for (size_t i = 0; i < pruning->n_kept && error == OK; i += LENT_LISTS) {
         size_t left = pruning->n_kept - i;
 
@@ -173,6 +179,7 @@ static enum error choose(struct backup_store *store, struct pruning *pruning, st
     struct restore_points *points = &pruning->points;
 
     if (order->name == NULL) {
+        restore_points_put_first(points, order->made);
         return restore_points_keep(store, points, order->is_without_bucket, order->n_kept,
                                    &pruning->n_kept, why);
     }

@@ -12,6 +12,7 @@ struct backup_store;
 struct prune_order {
     const char *name; /* The one backup to remove; NULL: all but the newest n_kept. */
     uint64_t n_kept;
+    const char *made;       /* With n_kept: the backup that was just made, which always stays. */
     bool is_without_bucket; /* The kind of backups that n_kept is for; the others all stay. */
     bool is_dry_run;        /* Only count. The backup store need not be open for writing. */
     /* Results. */
@@ -21,7 +22,8 @@ struct prune_order {
 
 /* Remove backups from a backup store that is open for writing, and the content that no other uses.
  * Changes nothing if both the list and the state of a kept backup are unreadable, or if another run
- * works there (ERROR_BUSY). ERROR_NOT_FOUND: there is no backup of this name. */
+ * works there (ERROR_BUSY). ERROR_NOT_FOUND: there is no backup of this name.
+ * ERROR_UNSUPPORTED: a backup has a later format, so it is unknown what it needs. */
 enum error prune(struct backup_store *store, struct prune_order *order,
                  struct reason *why) MUST_USE;
 

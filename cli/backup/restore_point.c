@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "cli/backup/scratch.h"
 #include "cli/quantity.h"
+#include "cli/report.h"
 #include "node/core/control/command_tables.h"
 #include "store/catalog/machine/catalog.h"
 #include "store/catalog/machine/catalog_restore.h"
@@ -23,6 +24,7 @@
 
 #define ABOUT_MAX     ((size_t)16 << 20)
 #define ABOUT_VERSION 1
+#define AHEAD_MS      (UINT64_C(3600) * 1000)
 
 /* --- names ------------------------------------------------------------------------------------ */
 
@@ -68,23 +70,113 @@ static int compare_newest(const void *a, const void *b)
     return strcmp(b, a);
 }
 
+/* Move a name to an earlier position. */
+static void move_up(struct restore_points *points, size_t from, size_t to)
+{
+    char name[RESTORE_POINT_NAME_MAX];
+
+    memcpy(name, points->names[from], sizeof name);
+    memmove(points->names + to + 1, points->names + to, (from - to) * sizeof name);
+    memcpy(points->names[to], name, sizeof name);
+}
+
+/* Go through the backups from the highest name to the lowest, and put each before all that it
+ * follows. Those have higher names, so they are in their order already. */
+static void put_in_order(struct restore_points *points, const struct backup_store_loan *loan)
+{
+    for (size_t i = 0; i < points->n; i++) {
+        struct reason ignored;
+        json_t *about = NULL;
+        const json_t *follows;
+        size_t to = 0;
+
+        if (restore_point_about_lent(loan, points->names[i], &about, &ignored) ==
+            ERROR_UNSUPPORTED) {
+            memcpy(points->unknown, points->names[i], sizeof points->unknown);
+        }
+        follows = json_object_get(about, ABOUT_FOLLOWS);
+        while (to < i && !json_list_has(follows, bytes_of_string(points->names[to]))) {
+            to++;
+        }
+        move_up(points, i, to);
+        json_decref(about);
+    }
+}
+
 enum error restore_points_list(struct backup_store *store, struct restore_points *out,
                                struct reason *why)
 {
+    struct backup_store_loan loan;
     enum error error;
 
     *out = (struct restore_points){0};
     error = backup_store_list(store, "moments", list_visit, out, why);
-    if (out->n > 0) {
-        qsort(out->names, out->n, sizeof *out->names, compare_newest);
+    if (error != OK || out->n == 0) {
+        return error;
+    }
+    qsort(out->names, out->n, sizeof *out->names, compare_newest);
+    error = restore_points_lend(store, out, 0, out->n, RESTORE_POINT_ABOUT, &loan, why);
+    if (error == OK) {
+        put_in_order(out, &loan);
+        backup_store_return(&loan);
     }
     return error;
+}
+
+/* The position of the name; points->n: it is not there. */
+static size_t position_of(const struct restore_points *points, const char *name)
+{
+    size_t i = 0;
+
+    while (i < points->n && strcmp(points->names[i], name) != 0) {
+        i++;
+    }
+    return i;
+}
+
+json_t *restore_points_name_new(const struct restore_points *points, uint64_t time_ms,
+                                char name[RESTORE_POINT_NAME_MAX])
+{
+    json_t *follows = NULL;
+
+    do {
+        restore_point_name(time_ms++, name);
+    } while (position_of(points, name) < points->n);
+    for (size_t i = 0; i < points->n; i++) {
+        if (strcmp(points->names[i], name) > 0) {
+            follows = follows != NULL ? follows : json_array();
+            json_array_append_new(follows, json_string(points->names[i]));
+        }
+    }
+    return follows;
+}
+
+void restore_points_put_first(struct restore_points *points, const char *name)
+{
+    size_t i = position_of(points, name);
+
+    if (i < points->n) {
+        move_up(points, i, 0);
+    }
 }
 
 void restore_points_release(struct restore_points *points)
 {
     free(points->names);
     *points = (struct restore_points){0};
+}
+
+/* This machine's clock may be the wrong one, so it does not change the choice. */
+static void warn_if_ahead(const char *name)
+{
+    char limit[RESTORE_POINT_NAME_MAX];
+
+    restore_point_name(clock_wall_ms() + AHEAD_MS, limit);
+    if (strcmp(name, limit) > 0) {
+        cli_note("backup %s counts as the newest, but it is dated in the future by this machine's "
+                 "clock: check `caisson backup list`",
+                 name);
+    }
 }
 
 enum error restore_point_find(struct backup_store *store, const char *wanted,
@@ -109,6 +201,8 @@ enum error restore_point_find(struct backup_store *store, const char *wanted,
     } else if (error == OK && n > 1) {
         error = fail(why, ERROR_INVALID, "%.40s matches several backups: see `caisson backup list`",
                      wanted);
+    } else if (error == OK && wanted == NULL) {
+        warn_if_ahead(name);
     }
     restore_points_release(&points);
     return error;
@@ -240,7 +334,6 @@ enum error restore_points_keep(struct backup_store *store, struct restore_points
                                bool is_without_bucket, uint64_t n_kept, size_t *n_staying,
                                struct reason *why)
 {
-    char name[RESTORE_POINT_NAME_MAX];
     struct backup_store_loan loan;
     uint64_t n_of_kind = 0;
     enum error error;
@@ -256,9 +349,7 @@ enum error restore_points_keep(struct backup_store *store, struct restore_points
     }
     for (size_t i = 0; i < points->n; i++) {
         if (lacks_bucket(&loan, points->names[i]) != is_without_bucket || ++n_of_kind <= n_kept) {
-            memcpy(name, points->names[i], sizeof name);
-            memmove(points->names + n + 1, points->names + n, (i - n) * sizeof name);
-            memcpy(points->names[n++], name, sizeof name);
+            move_up(points, i, n++);
         }
     }
     backup_store_return(&loan);
@@ -363,6 +454,12 @@ enum error restore_point_refused(const char *name, enum error error, struct reas
 {
     const struct reason found = *why;
 
+    if (error == ERROR_UNSUPPORTED) {
+        return fail(why, error,
+                    "backup %s is from a cluster of a newer version of Caisson: use that version "
+                    "for this command (%s)",
+                    name, found.text);
+    }
     return error != ERROR_CORRUPT ? error
                                   : fail(why, error,
                                          "backup %s is damaged: choose an earlier one with "

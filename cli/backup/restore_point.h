@@ -12,34 +12,46 @@
 /* A restore point, which users know as a backup, is the state of a cluster at one moment, with the
  * content that it refers to. A backup store has several, which share their content:
  *
- * moments/<name>.state   the catalog (store/catalog/snapshot_stream.h)
- * moments/<name>.blobs   the digests of its content (cli/backup/blob_list.h)
- * moments/<name>.json    a description. It is written last, and makes the backup valid:
- * {"version": 1, "taken", "cluster", "program", "blobs", "bytes",
+ * moments/<name>.state      the catalog (store/catalog/snapshot_stream.h)
+ * moments/<name>.inventory  what it needs (store/catalog/machine/inventory.h), since version 0.9
+ * moments/<name>.blobs      the digests of its content (cli/backup/blob_list.h)
+ * moments/<name>.json       a description. It is written last, and makes the backup valid:
+ * {"version": 1, "taken", "cluster", "program", "level", "blobs", "bytes",
  * "missing": [digest, ...]}, and if it leaves content to the cluster's bucket:
  * "without_bucket": {"blobs", "bytes", "good_until"}
  *
- * Names are times, so they sort by age: "20261224T180000123Z". */
+ * Names are the cluster's times, so they sort by age: "20261224T180000123Z". After a wrong clock
+ * they do not. A backup that finds others with later names records them as "follows": [name, ...],
+ * and counts as newer than they are. */
 
 struct catalog;
 struct command_row;
 
-#define RESTORE_POINT_NAME_MAX 24
-#define RESTORE_POINTS         "moments/" /* The directory of their files. */
-#define RESTORE_POINT_STATE    ".state"
-#define RESTORE_POINT_BLOBS    ".blobs"
-#define RESTORE_POINT_ABOUT    ".json"
-#define ABOUT_WITHOUT_BUCKET   "without_bucket"
+#define RESTORE_POINT_NAME_MAX  24
+#define RESTORE_POINTS          "moments/" /* The directory of their files. */
+#define RESTORE_POINT_STATE     ".state"
+#define RESTORE_POINT_INVENTORY ".inventory"
+#define RESTORE_POINT_BLOBS     ".blobs"
+#define RESTORE_POINT_ABOUT     ".json"
+#define ABOUT_WITHOUT_BUCKET    "without_bucket"
+#define ABOUT_FOLLOWS           "follows"
 
 struct restore_points {
     char (*names)[RESTORE_POINT_NAME_MAX]; /* Newest first. */
     size_t n;
+    char unknown[RESTORE_POINT_NAME_MAX]; /* One of them that has a later format; "": none. */
 };
 
 /* List the complete backups. */
 enum error restore_points_list(struct backup_store *store, struct restore_points *out,
                                struct reason *why) MUST_USE;
 void restore_points_release(struct restore_points *points);
+/* Name a new backup of this time, differently from all the points. Returns those that it follows,
+ * which the caller owns; NULL: none. */
+json_t *restore_points_name_new(const struct restore_points *points, uint64_t time_ms,
+                                char name[RESTORE_POINT_NAME_MAX]);
+/* Count this backup as the newest, if it is one of the points. */
+void restore_points_put_first(struct restore_points *points, const char *name);
 /* Of the backups of one kind, made with --without-bucket or not, all but the newest n_kept may go.
  * Put the others first, and tell how many these are. The kinds count apart, so that frequent quick
  * backups never displace the only copy outside the bucket. */
@@ -104,7 +116,7 @@ enum error restore_point_state_open_named(struct backup_store *store, const char
                                           struct restore_point_state *out,
                                           struct reason *why) MUST_USE;
 void restore_point_state_close(struct restore_point_state *state);
-/* Return error. For ERROR_CORRUPT, put a remedy before the reason. */
+/* Return error. For ERROR_CORRUPT and ERROR_UNSUPPORTED, let the reason give a remedy. */
 enum error restore_point_refused(const char *name, enum error error, struct reason *why);
 
 /* Call use with the open file of this backup and ending. ERROR_CORRUPT: the file is missing. */

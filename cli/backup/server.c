@@ -6,10 +6,12 @@
 #include "base/durable.h"
 #include "base/memory.h"
 #include "base/random.h"
+#include "cli/backup/restore_point.h"
 #include "cli/report.h"
 #include "cli/transfer/endpoint.h"
 #include "cli/transfer/registry_source.h"
 #include "cli/transfer/target.h"
+#include "node/api/backup/backups.h"
 #include "node/core/peers/blocking.h"
 #include "node/remotes/upstream/reader_blob.h"
 
@@ -19,10 +21,11 @@
 #include <unistd.h>
 #include <uv.h>
 
-#define HOLD_FOR    "1h"
-#define RENEW_MS    (5u * 60 * 1000)
-#define ANSWERED_MS 5000u
-#define REFUSAL_MAX ((size_t)64 * 1024)
+#define HOLD_FOR      "1h"
+#define RENEW_MS      (5u * 60 * 1000)
+#define ANSWERED_MS   5000u
+#define DATE_SLACK_MS 5000 /* The header Date has only whole seconds, and takes time to arrive. */
+#define REFUSAL_MAX   ((size_t)64 * 1024)
 
 struct server {
     struct target *target;
@@ -63,15 +66,15 @@ static enum error renew(struct server *server, struct reason *why)
     return change(server, "PUT", "", BYTES_LITERAL("{\"for\": \"" HOLD_FOR "\"}"), why);
 }
 
-enum error server_open(const struct cli_client *client, const char *name, struct server **out,
-                       struct reason *why)
+enum error server_open(const struct cli_client *client, struct server **out, struct reason *why)
 {
     struct server *server = memory_zero(sizeof *server);
-    char letters[17];
+    char name[RESTORE_POINT_NAME_MAX], letters[17];
     enum error error;
 
     CHECK(uv_mutex_init(&server->lock) == 0);
     CHECK(uv_mutex_init(&server->asking) == 0);
+    restore_point_name(clock_wall_ms(), name);
     random_hex(letters, 8);
     CHECK(snprintf(server->path, sizeof server->path, "/api/v1/backups/%s-%s", name, letters) <
           (int)sizeof server->path);
@@ -145,10 +148,19 @@ struct saving {
     struct blocking *http;
     int fd;
     uint64_t size;
+    int64_t skew_ms;       /* How far the node's clock is ahead of ours. */
     struct buffer refusal; /* The start of an answer that is not a state. */
     enum error error;      /* Of writing the file. */
     struct reason why;
 };
+
+static int64_t skew_of(const struct blocking *http)
+{
+    time_t date = curl_getdate(blocking_answer_header(http, "Date", 0), NULL);
+    int64_t skew_ms = (int64_t)date * 1000 - (int64_t)clock_wall_ms();
+
+    return date > 0 && llabs(skew_ms) > DATE_SLACK_MS ? skew_ms : 0;
+}
 
 static size_t save_cb(char *data, size_t one, size_t n, void *arg)
 {
@@ -160,6 +172,9 @@ static size_t save_cb(char *data, size_t one, size_t n, void *arg)
     if (status != 200) {
         buffer_append(&saving->refusal, bytes_of(data, n));
         return n;
+    }
+    if (saving->size == 0) {
+        saving->skew_ms = skew_of(saving->http);
     }
     saving->error = durable_write_at(saving->fd, bytes_of(data, n), saving->size, &saving->why);
     saving->size += n;
@@ -188,16 +203,18 @@ static enum error judge(const struct server *server, const struct saving *saving
 
 /* An interrupted download cannot be resumed: the next request returns a later state, from its
  * beginning. */
-enum error server_save_state(struct server *server, int fd, struct reason *why)
+enum error server_save_state(struct server *server, int fd, struct saved_state *out,
+                             struct reason *why)
 {
     bool is_again = true;
     unsigned tries = 0;
     enum error error = OK;
     char path[160];
 
-    snprintf(path, sizeof path, "%s/state", server->path);
+    snprintf(path, sizeof path, "%s/state?inventory=true", server->path);
     while (is_again) {
         struct saving saving = {.fd = fd};
+        uint64_t asked_ms = clock_wall_ms();
 
         if (ftruncate(fd, 0) != 0) {
             return fail(why, ERROR_IO, "the metadata snapshot cannot be written");
@@ -209,6 +226,14 @@ enum error server_save_state(struct server *server, int fd, struct reason *why)
         curl_easy_setopt(saving.http->easy, CURLOPT_WRITEDATA, &saving);
         (void)blocking_run(saving.http, NULL);
         error = judge(server, &saving, why);
+        *out = (struct saved_state){.size = saving.size,
+                                    .time_ms = asked_ms + (uint64_t)saving.skew_ms};
+        if (bytes_to_uint(
+                bytes_of_string(blocking_answer_header(saving.http, STATE_SIZE_HEADER, 0)),
+                &out->state_size) != OK ||
+            out->state_size > out->size) {
+            out->state_size = out->size;
+        }
         is_again = error == ERROR_UNAVAILABLE && endpoint_pause(saving.http, &tries);
         buffer_release(&saving.refusal);
         endpoint_give(server->endpoint, saving.http);

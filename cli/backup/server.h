@@ -13,9 +13,9 @@
 struct server;
 struct source_stream;
 
-/* Log in, and register a backup under name and some random letters. ERROR_UNSUPPORTED: some members
- * do not support backups yet. */
-enum error server_open(const struct cli_client *client, const char *name, struct server **out,
+/* Log in, and register a backup under the time and some random letters. ERROR_UNSUPPORTED: some
+ * members do not support backups yet. */
+enum error server_open(const struct cli_client *client, struct server **out,
                        struct reason *why) MUST_USE;
 enum backup_end {
     BACKUP_FAILED,
@@ -31,8 +31,15 @@ enum error server_go_on(struct server *server, struct reason *why);
  * registration. From any thread. */
 bool server_answers(struct server *server);
 
-/* Write the current state of the cluster to the file. */
-enum error server_save_state(struct server *server, int fd, struct reason *why) MUST_USE;
+struct saved_state {
+    uint64_t size; /* Of all that was written. */
+    uint64_t
+        state_size; /* The rest is the inventory, which a node before version 0.9 does not send. */
+    uint64_t time_ms; /* When it was requested, roughly by the node's clock. */
+};
+/* Write the current state of the cluster to the file, followed by its inventory. */
+enum error server_save_state(struct server *server, int fd, struct saved_state *out,
+                             struct reason *why) MUST_USE;
 /* Open a stream of content, from any thread. ERROR_NOT_FOUND: the cluster no longer has it;
  * ERROR_UNAVAILABLE: no answering node has it now, or the cluster does not answer. */
 enum error server_read(struct server *server, const struct digest *digest, uint64_t size,

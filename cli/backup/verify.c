@@ -3,15 +3,18 @@
 #include "base/assert.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "cli/backup/backup.h"
 #include "cli/backup/backup_store.h"
 #include "cli/backup/contents.h"
 #include "cli/backup/restore_point.h"
+#include "cli/backup/state_inventory.h"
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/output.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
+#include "node/core/control/level_file.h"
 
 #include <string.h>
 #include <uv.h>
@@ -89,9 +92,45 @@ static enum error check_item(void *data, const struct content_item *item, int fd
     return OK;
 }
 
+/* The state of a later level cannot be opened, but it can be compared with its digest. */
+static enum error check_later_state(struct verification *verification, enum contents_scope scope,
+                                    struct reason *why)
+{
+    struct state_inventory inventory = {.head.level = 0};
+    enum error error =
+        state_inventory_load(verification->store, verification->name, scope, &inventory, why);
+
+    if (error == OK) {
+        verification->contents = inventory.contents;
+        inventory.contents = (struct contents){0};
+        cli_note("backup %s is from a cluster of feature level %u: restoring it needs that "
+                 "cluster's version of Caisson",
+                 verification->name, inventory.head.level);
+    }
+    state_inventory_release(&inventory);
+    return restore_point_refused(verification->name, error, why);
+}
+
+static enum error check_state(struct verification *verification, struct reason *why)
+{
+    enum contents_scope scope = verification->left_out != NULL ? CONTENTS_WITHOUT_BUCKET
+                                                               : CONTENTS_ALL;
+    struct restore_point_state state = {.catalog = NULL};
+    enum error error;
+
+    if (json_member_int(verification->about, "level", 0) > program_level()) {
+        return check_later_state(verification, scope, why);
+    }
+    error = restore_point_state_open_named(verification->store, verification->name, &state, why);
+    if (error == OK) {
+        contents_of(state.catalog, scope, &verification->contents);
+    }
+    restore_point_state_close(&state);
+    return error;
+}
+
 static enum error verify(struct verification *verification, const char *at, struct reason *why)
 {
-    struct restore_point_state state = {.catalog = NULL};
     enum error error = restore_point_find(verification->store, at, verification->name, why);
 
     if (error == OK) {
@@ -101,15 +140,8 @@ static enum error verify(struct verification *verification, const char *at, stru
     if (error == OK) {
         verification->known = json_object_get(verification->about, "missing");
         verification->left_out = json_object_get(verification->about, ABOUT_WITHOUT_BUCKET);
-        error =
-            restore_point_state_open_named(verification->store, verification->name, &state, why);
+        error = check_state(verification, why);
     }
-    if (error == OK) {
-        contents_of(state.catalog,
-                    verification->left_out != NULL ? CONTENTS_WITHOUT_BUCKET : CONTENTS_ALL,
-                    &verification->contents);
-    }
-    restore_point_state_close(&state);
     return error == OK ? contents_read(&verification->contents, verification->store, "Verifying",
                                        check_item, verification, why)
                        : error;

@@ -9,6 +9,7 @@
 #include "store/catalog/content/holders.h"
 #include "store/catalog/machine/catalog_snapshot.h"
 #include "store/catalog/recovery/adoption.h"
+#include "store/catalog/stamps.h"
 #include "tests/lib/catalog_fixture.h"
 
 #define HOUR_MS   (3600u * 1000)
@@ -44,7 +45,7 @@ static uint64_t until(struct catalog_fixture *fixture)
     uint64_t until_ms;
 
     catalog_read(fixture->catalog, &txn);
-    until_ms = catalog_backups_until(&txn, fixture->time_ms);
+    until_ms = catalog_backups_until(&txn, stamp_now(&txn, fixture->time_ms));
     catalog_read_end(&txn);
     return until_ms;
 }
@@ -107,6 +108,28 @@ static void test_backup_put__one_that_was_broken_off_is_over_by_itself(void **st
                      ERROR_NOT_FOUND);
     catalog_read_end(&txn);
     fixture.time_ms += 2 * HOUR_MS;
+    assert_int_equal(collect(&fixture), 1);
+    fixture_end(&fixture);
+}
+
+static void test_backup_put__lasts_its_time_when_clocks_are_set_back(void **state)
+{
+    struct catalog_fixture fixture;
+
+    (void)state;
+    fixture_init(&fixture);
+    fixture_set_level(&fixture, LEVEL_RELEASES);
+    fixture.time_ms += 1000 * HOUR_MS;
+    assert_int_equal(fixture_blob(&fixture, "dev/a", "nobody needs it"), OK);
+    fixture.time_ms += 2 * HOUR_MS;
+    assert_int_equal(put(&fixture, "nightly", HOUR_MS), OK);
+    fixture.time_ms -= 500 * HOUR_MS;
+    assert_int_equal(collect(&fixture), 0);
+    fixture.time_ms += 50 * MINUTE_MS;
+    assert_true(until(&fixture) > 0);
+    assert_int_equal(collect(&fixture), 0);
+    fixture.time_ms += 20 * MINUTE_MS;
+    assert_true(until(&fixture) == 0);
     assert_int_equal(collect(&fixture), 1);
     fixture_end(&fixture);
 }
@@ -322,6 +345,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_backup_put__holds_up_the_collection),
         cmocka_unit_test(test_backup_put__one_that_was_broken_off_is_over_by_itself),
+        cmocka_unit_test(test_backup_put__lasts_its_time_when_clocks_are_set_back),
         cmocka_unit_test(test_backup_put__has_limits),
         cmocka_unit_test(test_adoption__replaces_the_cluster_and_keeps_the_rest),
         cmocka_unit_test(test_adoption__wants_the_state_of_a_cluster),

@@ -27,6 +27,8 @@
 #include "store/catalog/content/holders.h"
 #include "store/catalog/level.h"
 #include "store/catalog/machine/catalog_snapshot.h"
+#include "store/catalog/machine/inventory.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #include <errno.h>
@@ -89,6 +91,10 @@ struct state_copy {
     struct exchange *exchange;
     struct catalog_view *view;
     uint64_t index, size, next_check;
+    bool has_inventory;
+    uint64_t time_ms;     /* When the view was opened. */
+    uint64_t state_size;  /* Without the inventory. */
+    struct hasher hasher; /* Of the state. */
     int fd;
     enum error error;
     struct reason why;
@@ -117,6 +123,14 @@ static enum error copy_sink(void *data, struct bytes piece)
     return error;
 }
 
+static enum error state_sink(void *data, struct bytes piece)
+{
+    struct state_copy *copy = data;
+
+    hasher_update(&copy->hasher, piece);
+    return copy_sink(copy, piece);
+}
+
 static enum error open_nameless(const char *directory, int *fd, struct reason *why)
 {
     char path[PATH_MAX];
@@ -142,13 +156,22 @@ static void copy_work(struct pool_work *work)
     struct state_copy *copy = container_of(work, struct state_copy, work);
     const struct worker *worker = exchange_worker(copy->exchange);
     struct reason why = {""};
+    struct digest state;
 
+    hasher_init(&copy->hasher, DIGEST_SHA256);
     copy->error = open_nameless(worker->self->config->data_dir, &copy->fd, &copy->why);
     if (copy->error == OK) {
-        copy->error = catalog_view_write(copy->view, copy_sink, copy, &why);
+        copy->error = catalog_view_write(copy->view, state_sink, copy, &why);
         if (copy->error != OK && copy->why.text[0] == '\0') {
             copy->why = why;
         }
+    }
+    hasher_peek(&copy->hasher, &state);
+    hasher_release(&copy->hasher);
+    copy->state_size = copy->size;
+    if (copy->error == OK && copy->has_inventory) {
+        copy->error =
+            inventory_write(catalog_view_txn(copy->view), copy->time_ms, &state, copy_sink, copy);
     }
 }
 
@@ -160,6 +183,10 @@ static void copy_work_cb(struct pool_work *work)
     catalog_view_close(copy->view);
     if (copy->error == OK && !exchange_is_gone(exchange)) {
         exchange_set_index(exchange, copy->index);
+        if (copy->has_inventory) {
+            exchange_set_header(exchange, STATE_SIZE_HEADER, "%llu",
+                                (unsigned long long)copy->state_size);
+        }
         exchange_start(exchange, 200, "application/octet-stream", (int64_t)copy->size);
         exchange_send_file(exchange, copy->fd, 0, copy->size, NULL);
     } else {
@@ -180,11 +207,12 @@ static void answer_state(struct exchange *exchange)
     struct backup_record backup;
     struct state_copy *copy;
     struct catalog_txn txn;
+    struct bytes inventory;
     enum error error;
 
     catalog_read(worker->catalog, &txn);
-    error = catalog_backup(&txn, exchange_parameter(exchange, "backup"), agreed_time_ms(worker),
-                           &backup);
+    error = catalog_backup(&txn, exchange_parameter(exchange, "backup"),
+                           stamp_now(&txn, agreed_time_ms(worker)), &backup);
     catalog_read_end(&txn);
     if (error != OK) {
         exchange_fail(exchange, error,
@@ -195,6 +223,9 @@ static void answer_state(struct exchange *exchange)
     copy = memory_zero(sizeof *copy);
     copy->exchange = exchange;
     copy->fd = -1;
+    copy->has_inventory = exchange_query(exchange, "inventory", 0, &inventory) &&
+                          bytes_equal_string(inventory, "true");
+    copy->time_ms = agreed_time_ms(worker);
     copy->view = catalog_view_open(worker->catalog, &copy->index);
     exchange_hold(exchange);
     pool_start(&worker->loop, &copy->work, copy_work, copy_work_cb);

@@ -10,12 +10,13 @@
 #include "store/catalog/apply.h"
 #include "store/catalog/command.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #include <string.h>
 
-#define LAST_KEY BYTES_LITERAL("last-backup") /* In TABLE_META: a time. */
-/* There too, of the last partial backup: two times, and the least keep_deleted_ms since. */
+#define LAST_KEY BYTES_LITERAL("last-backup") /* In TABLE_META: a stamp. */
+/* There too, of the last partial backup: two stamps, and the least keep_deleted_ms since. */
 #define PARTIAL_BEGAN_KEY BYTES_LITERAL("partial-backup-began")
 #define PARTIAL_ENDED_KEY BYTES_LITERAL("partial-backup-ended")
 #define PARTIAL_KEEP_KEY  BYTES_LITERAL("partial-backup-keep")
@@ -46,7 +47,7 @@ bool backup_name_is_valid(struct bytes name)
     return name.size > 0 && name.size <= BACKUP_NAME_MAX;
 }
 
-enum error catalog_backup(struct catalog_txn *txn, struct bytes name, uint64_t now_ms,
+enum error catalog_backup(struct catalog_txn *txn, struct bytes name, uint64_t now_stamp_ms,
                           struct backup_record *out)
 {
     struct bytes value;
@@ -55,10 +56,10 @@ enum error catalog_backup(struct catalog_txn *txn, struct bytes name, uint64_t n
         return ERROR_NOT_FOUND;
     }
     backup_unpack(name, value, out);
-    return out->until_ms > now_ms ? OK : ERROR_NOT_FOUND;
+    return out->until_ms > now_stamp_ms ? OK : ERROR_NOT_FOUND;
 }
 
-uint64_t catalog_backups_until(struct catalog_txn *txn, uint64_t now_ms)
+uint64_t catalog_backups_until(struct catalog_txn *txn, uint64_t now_stamp_ms)
 {
     struct backup_record backup;
     uint64_t until_ms = 0;
@@ -67,7 +68,7 @@ uint64_t catalog_backups_until(struct catalog_txn *txn, uint64_t now_ms)
         backup_unpack(row.key, row.value, &backup);
         until_ms = backup.until_ms > until_ms ? backup.until_ms : until_ms;
     }
-    return until_ms > now_ms ? until_ms : 0;
+    return until_ms > now_stamp_ms ? until_ms : 0;
 }
 
 uint64_t catalog_last_backup(struct catalog_txn *txn)
@@ -77,9 +78,11 @@ uint64_t catalog_last_backup(struct catalog_txn *txn)
 
 struct partial_backup catalog_partial_backup(struct catalog_txn *txn)
 {
-    return (struct partial_backup){.ended_ms = number_get(txn, TABLE_META, PARTIAL_ENDED_KEY),
-                                   .good_until_ms = number_get(txn, TABLE_META, PARTIAL_BEGAN_KEY) +
-                                                    number_get(txn, TABLE_META, PARTIAL_KEEP_KEY)};
+    uint64_t began_ms = stamp_time(txn, number_get(txn, TABLE_META, PARTIAL_BEGAN_KEY));
+
+    return (struct partial_backup){
+        .ended_ms = stamp_time(txn, number_get(txn, TABLE_META, PARTIAL_ENDED_KEY)),
+        .good_until_ms = began_ms + number_get(txn, TABLE_META, PARTIAL_KEEP_KEY)};
 }
 
 void partial_backup_shorten(struct catalog_txn *txn, uint64_t keep_deleted_ms)
@@ -101,13 +104,13 @@ void command_backup_put(struct buffer *out, const struct command_id *id, struct 
     pack_bool(out, is_complete);
 }
 
-static bool find_over(struct catalog_txn *txn, uint64_t now_ms, struct table_key *out)
+static bool find_over(struct catalog_txn *txn, uint64_t now_stamp_ms, struct table_key *out)
 {
     struct backup_record backup;
 
     TABLE_FOR_EACH (row, txn, TABLE_BACKUPS) {
         backup_unpack(row.key, row.value, &backup);
-        if (backup.until_ms <= now_ms) {
+        if (backup.until_ms <= now_stamp_ms) {
             *out = key_of_name(row.key);
             return true;
         }
@@ -115,12 +118,12 @@ static bool find_over(struct catalog_txn *txn, uint64_t now_ms, struct table_key
     return false;
 }
 
-/* Remove backups that have ended by now_ms. */
-static void forget_over(struct catalog_txn *txn, uint64_t now_ms)
+/* Remove backups that have ended by now_stamp_ms. */
+static void forget_over(struct catalog_txn *txn, uint64_t now_stamp_ms)
 {
     struct table_key key;
 
-    while (find_over(txn, now_ms, &key)) {
+    while (find_over(txn, now_stamp_ms, &key)) {
         CHECK(table_delete(txn, TABLE_BACKUPS, table_key_view(&key)) == OK);
     }
 }

@@ -9,7 +9,11 @@
 
 /* Running backups. While there is one, nothing is collected: a backup first copies the state and
  * then, perhaps for hours, the content that the state refers to. Its client must renew it
- * regularly, so that an abandoned backup does not hold up the collection for long. */
+ * regularly, so that an abandoned backup does not hold up the collection for long.
+ *
+ * The records have stamps (store/catalog/stamps.h), also the end of a running backup, like the
+ * grace periods that it extends. So it lasts as long when the clocks are set back. Outside of
+ * apply, take now_stamp_ms from stamp_now(). */
 
 struct catalog_txn;
 struct command_id;
@@ -26,15 +30,15 @@ struct backup_record {
 /* 1 to BACKUP_NAME_MAX letters, digits, '-', '_' and '.'. */
 bool backup_name_is_valid(struct bytes name);
 /* ERROR_NOT_FOUND: there is none with that name, or it has ended. */
-enum error catalog_backup(struct catalog_txn *txn, struct bytes name, uint64_t now_ms,
+enum error catalog_backup(struct catalog_txn *txn, struct bytes name, uint64_t now_stamp_ms,
                           struct backup_record *out) MUST_USE;
-/* The time until which backups hold up the collection; 0: none does. */
-uint64_t catalog_backups_until(struct catalog_txn *txn, uint64_t now_ms);
+/* The stamp until which backups hold up the collection; 0: none does. */
+uint64_t catalog_backups_until(struct catalog_txn *txn, uint64_t now_stamp_ms);
 
-/* The time of the last complete backup; 0: there is none. */
+/* The stamp of the last complete backup; 0: there is none. */
 uint64_t catalog_last_backup(struct catalog_txn *txn);
 
-/* The last backup that left content to the bucket. All zeros: there is none. */
+/* The last backup that left content to the bucket, in times of day. All zeros: there is none. */
 struct partial_backup {
     uint64_t ended_ms;
     uint64_t good_until_ms; /* From then on, the bucket may have deleted objects that it needs. */
