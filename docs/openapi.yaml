@@ -1733,6 +1733,13 @@ paths:
       operationId: getBackupState
       tags: [Transfers]
       x-caisson-right: admin
+      parameters:
+        - name: inventory
+          in: query
+          description: >-
+            Append the list of the content that a backup needs. The header `X-Caisson-State-Size` then has the number
+            of bytes before that list
+          schema: {type: boolean}
       responses:
         '200':
           description: The metadata database

@@ -321,9 +321,10 @@ void cluster_view_take(struct worker *worker, struct cluster_view *view)
     }
     view->receipts_pending = receipted_count_waiting(&txn);
     view->last_event = event_log_last(&txn);
-    view->collection.backup_ms = catalog_last_backup(&txn);
+    view->collection.backup_ms = stamp_time(&txn, catalog_last_backup(&txn));
     view->collection.partial_backup = catalog_partial_backup(&txn);
-    view->collection.is_held_up = catalog_backups_until(&txn, agreed_time_ms(worker)) > 0;
+    view->collection.is_held_up =
+        catalog_backups_until(&txn, stamp_now(&txn, agreed_time_ms(worker))) > 0;
     catalog_read_end(&txn);
     judge_collection(view);
     measure_capacity(view);
