@@ -137,6 +137,7 @@ static const char harmless[] =
     " *.ignore *.ignore.by *.conditions.pointer *.conditions.value ";
 /* These accept [], {} and "". */
 static const char explicit[] =
+    " directory.base directory.user_filter"
     " directory.ca issuer.ca user.person user.grants user.deny robot.person robot.grants"
     " robot.deny trust.grants trust.deny group.members group.outside group.grants group.deny"
     " everybody.grants everybody.deny remote.deny virtual.claims mirror.tags mirror.tags.match"
