@@ -14,7 +14,8 @@
 #include <string.h>
 
 static struct {
-    const char *holder, *lifetime;
+    const char *holder, *lifetime, *account;
+    bool lists_holders;
 } given;
 
 /* Can the text stand in a query without encoding? Names, digests and holders can. */
@@ -30,13 +31,26 @@ static void image_cell(struct cli_table *table, const json_t *lease)
     cli_table_cell(table, "%s@%s", cli_text(lease, "repository"), cli_text(lease, "digest"));
 }
 
+static void until_cell(struct cli_table *table, const json_t *lease)
+{
+    const json_t *until = json_object_get(lease, "until");
+
+    if (json_is_string(until)) {
+        cli_cell_time(table, until);
+    } else {
+        cli_table_cell(table, "%s",
+                       json_is_true(json_object_get(lease, "overdue")) ? "(next sync)"
+                                                                       : "(no end)");
+    }
+}
+
 static void print_leases(const json_t *body)
 {
     static const struct cli_column names[] = {{"IMAGE", NULL, image_cell}, {0}};
     static const struct cli_column columns[] = {
         {"REPOSITORY", "repository"},
         {"HOLDER", "holder"},
-        {"UNTIL", "until", cli_cell_time, .absent = "(no end)"},
+        {"UNTIL", NULL, until_cell},
         {"DIGEST", "digest", cli_cell_digest, .is_minor = true},
         {0},
     };
@@ -44,8 +58,25 @@ static void print_leases(const json_t *body)
     cli_table_list(cli_is_quiet() ? names : columns, json_object_get(body, "leases"));
 }
 
+static void print_holders(const json_t *body)
+{
+    static const struct cli_column columns[] = {
+        {"HOLDER", "holder"},
+        {"ACCOUNT", "account"},
+        {"SYNCED", "last_sync", cli_cell_time},
+        {"SILENT", "silent", cli_cell_yes},
+        {0},
+    };
+
+    cli_table_list(columns, json_object_get(body, "holders"));
+}
+
 static int run_list(const struct cli_args *args)
 {
+    if (given.lists_holders) {
+        return args->n == 0 ? cli_get(args->client, "/api/v1/lease-holders", print_holders)
+                            : cli_fail(CLI_USAGE, "--holders accepts no repository");
+    }
     return cli_get(args->client,
                    args->n == 1 ? CLI_PATH("/api/v1/leases?repository=%s", args->items[0])
                                 : "/api/v1/leases",
@@ -185,6 +216,23 @@ static int run_delete(const struct cli_args *args)
     return change_present(args, end_lease);
 }
 
+static int run_forget(const struct cli_args *args)
+{
+    const char *holder = args->items[0], *path;
+
+    if (given.account != NULL && !is_plain(given.account)) {
+        return cli_fail(CLI_USAGE, "--account must be the name of a user, robot or trust rule");
+    }
+    path = CLI_PATH("/api/v1/lease-holders?holder=%s&account=%s", holder,
+                    given.account != NULL ? given.account : "");
+    return cli_change(
+        args, &(struct cli_change){
+                  .call = {.method = "DELETE", .path = path},
+                  .name = holder,
+                  .question = CLI_TEXT_OF("Remove the holder %s and its synced leases?", holder),
+                  .done = CLI_TEXT_OF("Removed the holder %s and its synced leases.", holder)});
+}
+
 /* The old spellings take REPOSITORY DIGEST, and do not look whether the lease exists. */
 static int change_named(const struct cli_args *args, lease_change change)
 {
@@ -203,6 +251,8 @@ static int run_end(const struct cli_args *args)
     return change_named(args, end_lease);
 }
 
+static const struct cli_option list_options[] = {CLI_OPTION("--holders", given.lists_holders), {0}};
+static const struct cli_option forget_options[] = {CLI_OPTION("--account", given.account), {0}};
 static const struct cli_option holder_options[] = {CLI_OPTION("--holder", given.holder), {0}};
 static const struct cli_option put_options[] = {
     CLI_OPTION("--holder", given.holder),
@@ -216,10 +266,12 @@ static const struct cli_option put_options[] = {
 
 const struct cli_command cli_lease_commands[] = {
     {"lease list", CLI_KEPT, "list leases, which show where images are running",
-     "Usage: caisson lease list [REPOSITORY]\n"
+     "Usage: caisson lease list [REPOSITORY] [OPTIONS]\n"
+     "\n"
+     "  --holders        list the holders that sync their leases; for administrators\n"
      "\n" ABOUT "\n"
      "Example:\n  caisson lease list prod/web\n",
-     CLI_ACTION(run_list, {0, 1, "specify at most one repository", is_plain})},
+     CLI_ACTION(run_list, {0, 1, "specify at most one repository", is_plain}, list_options)},
     {"lease show", CLI_NEW, "show the leases on one image",
      "Usage: caisson lease show IMAGE [OPTIONS]\n"
      "\n"
@@ -249,6 +301,18 @@ const struct cli_command cli_lease_commands[] = {
      "\n" ONE_OF_ALL "\n"
      "Example:\n  caisson lease delete prod/web:1.0 --holder cluster/prod-eu\n",
      CLI_ACTION(run_delete, ONE_IMAGE, holder_options, .changes = true)},
+    {"lease forget", CLI_NEW, "remove a holder that no longer syncs, with its leases",
+     "Usage: caisson lease forget HOLDER [OPTIONS]\n"
+     "\n"
+     "  --account NAME   the account that ran `caisson lease sync`; required if\n"
+     "                   several accounts use the holder's name\n"
+     "\n"
+     "Synced leases stay while their holder is silent. Use this command when its\n"
+     "images no longer run. It requires an administrator.\n"
+     "\n"
+     "Example:\n  caisson lease forget cluster/prod-eu --dry-run\n",
+     CLI_ACTION(run_forget, {1, 1, "specify one holder, such as cluster/prod-eu", is_plain},
+                forget_options, .changes = true)},
     CLI_OLD_SPELLING("lease put", "lease create", "",
                      CLI_ACTION(run_put, NAMED, put_options, .changes = true)),
     CLI_OLD_SPELLING("lease end", "lease delete", "",

@@ -35,6 +35,7 @@ struct sync {
     json_t *leased;            /* Their keys. */
     json_t *left_out, *failed; /* {"image", "pod", "reason"} */
     json_t *other_registries;  /* How many images each has. */
+    json_int_t started_ms;     /* From the first answer; 0: the cluster lets leases expire. */
     int code;                  /* Of the first failure. */
     bool is_stopped;           /* No further request would fare better. */
     bool is_uncached;          /* The last request named an image that a remote has not cached. */
@@ -132,6 +133,10 @@ static void take_answer(struct sync *sync, json_t *lease)
 {
     const char *key = CLI_PATH("%s@%s", cli_text(lease, "repository"), cli_text(lease, "digest"));
 
+    if (json_array_size(sync->leases) == 0) {
+        sync->started_ms = json_member_int(lease, "started_ms", 0);
+    }
+    json_object_del(lease, "started_ms");
     if (json_object_get(sync->leased, key) == NULL) {
         json_object_set_new(sync->leased, key, json_true());
         json_array_append(sync->leases, lease);
@@ -153,7 +158,7 @@ static bool lease(struct sync *sync, const json_t *use, const char *repository, 
                   const char *value)
 {
     const struct cli_call call = {.method = "PUT",
-                                  .path = "/api/v1/leases",
+                                  .path = "/api/v1/leases?finishes=true",
                                   .body = json_pack("{s:s, s:s, s:s, s:s, s:b, s:b}", "repository",
                                                     repository, member, value, "holder",
                                                     given.holder, "for", given.lifetime, "sync", 1,
@@ -337,6 +342,21 @@ static int judge(const struct sync *sync, const struct pods *pods)
                           without_scheme(given.registries.items[0]));
 }
 
+/* Only a run without any failure shows that the holder's other images have stopped. Even an image
+ * that the registry does not know may be leased there under a new name. */
+static int finish(const struct sync *sync)
+{
+    if (sync->args->is_dry_run || sync->started_ms == 0) {
+        return CLI_OK;
+    }
+    return cli_fetch(sync->args->client,
+                     &(struct cli_call){.method = "POST",
+                                        .path = "/api/v1/lease-syncs",
+                                        .body = json_pack("{s:s, s:I}", "holder", given.holder,
+                                                          "started_ms", sync->started_ms)},
+                     NULL);
+}
+
 /* --- the command ------------------------------------------------------------------------------ */
 
 static int take_options(const struct cli_args *args)
@@ -406,6 +426,7 @@ static int sync_pods(const struct cli_args *args, FILE *file)
         (void)fflush(stdout);
     }
     code = error == OK ? judge(&sync, &pods) : refuse_input(&pods, error, &why);
+    code = code != CLI_OK ? code : finish(&sync);
     json_decref(pods.images);
     json_decref(sync.leases);
     json_decref(sync.leased);
@@ -461,14 +482,14 @@ const struct cli_command cli_lease_sync_commands[] = {
      "  --registry HOST  this registry's host in image names; may be repeated;\n"
      "                   default: the server's host. Use docker.io=hub if the\n"
      "                   Kubernetes nodes pull docker.io images through the remote hub\n"
-     "  --for DURATION   how long a lease lasts; default: 3d\n"
+     "  --for DURATION   the least time that a lease lasts; default: 3d\n"
      "  -f, --file FILE  the pods as JSON; default: standard input\n"
      "  --in-cluster     when running in a pod, get the pods of all namespaces from\n"
      "                   the Kubernetes API server\n"
      "\n"
      "Creates missing leases, and renews leases that have reached half of their\n"
-     "lifetime. The command never deletes or shortens a lease. It requires the lease\n"
-     "permission.\n"
+     "lifetime. A lease ends only when that time is over and a later run succeeds\n"
+     "without its image. The command requires the lease permission.\n"
      "\n"
      "Exit codes: 1 a running image is not in the registry, or nothing could be\n"
      "leased; 2 a permission is missing.\n"

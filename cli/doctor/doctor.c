@@ -1,9 +1,11 @@
+#include "base/clock.h"
 #include "base/error.h"
 #include "base/json.h"
 #include "base/memory.h"
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/doctor/ask.h"
+#include "cli/doctor/backups.h"
 #include "cli/doctor/bucket.h"
 #include "cli/doctor/cluster.h"
 #include "cli/doctor/cluster_layout.h"
@@ -13,6 +15,7 @@
 #include "cli/doctor/issuers.h"
 #include "cli/doctor/jobs.h"
 #include "cli/doctor/keys.h"
+#include "cli/doctor/leases.h"
 #include "cli/doctor/machine.h"
 #include "cli/doctor/patterns.h"
 #include "cli/doctor/scans.h"
@@ -53,9 +56,9 @@ static const char *const usage =
     "after the machine joins a cluster.\n"
     "\n"
     "If this machine has a node, or if you specify --server, it also checks the\n"
-    "cluster's nodes, clocks, disks, content, quotas and versions. For\n"
-    "administrators, it also checks directories, issuers, remotes, scanners and\n"
-    "webhooks.\n"
+    "cluster's nodes, clocks, disks, content, quotas, backups and versions. For\n"
+    "administrators, it also checks directories, issuers, remotes, scanners,\n"
+    "webhooks, keys and lease holders.\n"
     "\n"
     "Exit codes: 0 if everything is healthy; 1 if there is a warning or an error.\n"
     "\n"
@@ -196,6 +199,7 @@ static void ask_cluster(const struct cli_client *client, struct findings *out)
         cluster_layout_find(reply.body, out);
         bucket_find_lifecycle(reply.body, out);
         background_jobs_ask(client, reply.body, out);
+        backups_find(reply.body, clock_wall_ms(), out);
     } else if (code == CLI_OK) {
         find_refusal(client, &reply, out);
     } else {
@@ -221,6 +225,7 @@ static void ask_cluster(const struct cli_client *client, struct findings *out)
         findings_ask(client, "/api/v1/scans?n=0", scans_find, out);
         findings_ask(client, "/api/v1/exceptions", exceptions_find, out);
         findings_ask(client, "/api/v1/webhooks", webhooks_find, out);
+        findings_ask(client, "/api/v1/lease-holders", lease_holders_find, out);
         findings_ask(client, "/api/v1/robots", robots_and_keys_find, out);
         findings_ask(client, "/api/v1/access/keys", person_keys_find, out);
     }

@@ -3,7 +3,7 @@
 
 #include <jansson.h>
 
-/* Findings about keys that end soon. Pure. */
+/* Findings about keys that end soon, and robots whose key has expired. Pure. */
 
 struct findings;
 

@@ -16,7 +16,8 @@ struct robot_key;
  * are meant to end. */
 bool person_key_ends_soon(const struct login_key *key, uint64_t now_ms);
 /* The last 14 days of the newest of a robot's n keys. If it replaced another, at most the last
- * third of its life, so that short keys that are rotated in time raise no alarm. */
+ * third of its life, so that short keys that are rotated in time raise no alarm. It stays true
+ * after the key has expired, until the robot is rotated or deleted. */
 bool robot_key_ends_soon(const struct robot_key *keys, size_t n, uint64_t now_ms);
 
 struct ending_keys {

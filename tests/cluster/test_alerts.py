@@ -111,6 +111,7 @@ CASES = {
                                 'caisson_source_logins_total{source="ad",result="wrong"}': "0+1x40"}),
     "CaissonKeysEnd": ({'caisson_keys_ending{owner="robot"}': "1x40"},
                        {'caisson_keys_ending{owner="robot"}': "0x40", 'caisson_keys_ending{owner="person"}': "3x40"}),
+    "CaissonLeaseHolderSilent": ({"caisson_lease_holders_silent": "1x40"}, {"caisson_lease_holders_silent": "0x40"}),
     "CaissonDirectoryNotRead": ({'caisson_directory_recheck_age_seconds{source="ad"}': "3700x40"},
                                 {'caisson_directory_recheck_age_seconds{source="ad"}': "3500x40"}),
     "CaissonCollectionLate": ({"caisson_collection_lag_seconds": "90000x40"},

@@ -45,7 +45,10 @@ def test_keys_that_end_soon(cluster, run):
     assert marked("robot") == [] and ending() == [("person", "1"), ("robot", "0")]
 
 
-def test_a_refused_key_says_why_only_to_its_holder(cluster):
+def test_a_refused_key_says_why_only_to_its_holder(cluster, run):
+    def doctor():
+        return " ".join(run("doctor", env=admin_env(cluster, 1)).stdout.split())
+
     def refusal(*login):
         answer = cluster.call(1, "/v2/", auth=login)
         return answer.error()[1] if answer.status == 401 else ""
@@ -54,7 +57,10 @@ def test_a_refused_key_says_why_only_to_its_holder(cluster):
     caisson.wait_until(lambda: refusal("brief", key), 60, "the end of the key")
     assert re.search("expired on 20.*expired.*robot rotate", refusal("brief", key))
     assert "another user" in refusal("admin", key) and "brief" not in refusal("admin", key)
+    assert "has expired, starting with the key of the robot brief" in doctor()
+    assert 'caisson_keys_ending{owner="robot"} 0' not in cluster.call(1, "/metrics").body.decode()
     assert cluster.call(1, "/api/v1/robots/brief", "DELETE").status in (200, 204)
+    assert "has expired" not in doctor()
     assert "revoked" in refusal("brief", key)
     assert refusal("brief", key) == refusal("admin", key) == refusal("nobody", key)
 

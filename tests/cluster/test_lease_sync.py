@@ -1,6 +1,7 @@
 """`caisson lease sync`, the action `lease`, and where an image runs."""
 import json
 import random
+import re
 import uuid
 
 import pytest
@@ -131,6 +132,59 @@ def test_the_action_lease_takes_no_protection_away(site, cluster):
     command.run(cluster, "lease", "delete", *image)
     command.run(cluster, "access", "deny", site.name + "push", f"lease:{site.web}")
     assert put("1h", (site.name + "push", f"a long password of {site.name}push")) == 403
+
+
+@pytest.mark.slow
+def test_a_silent_holder_keeps_its_leases_and_is_reported(fresh_cluster, tmp_path):
+    cluster = fresh_cluster(nodes=1)
+    site = Site(cluster, tmp_path)
+    runs, stops = site.push("runs"), site.push("stops")
+    good, other = pod(f"{site.at}:runs"), new_user(cluster, "other", ["lease"], "**")
+
+    def leases():
+        return {one["digest"]: one["overdue"] for one in cluster.call(1, "/api/v1/leases").json()["leases"]}
+
+    def silent():
+        return re.search(r"(?m)^caisson_lease_holders_silent (\d+)", cluster.call(1, "/metrics").body.decode())[1]
+
+    def lease(*words, **more):
+        return command.run(cluster, "lease", *words, node=1, **more)
+
+    site.sync([good, pod(f"{site.at}:stops")], "--for", "2s", node=1)
+    wait_until(lambda: silent() == "1", 30, "the silence")
+    assert leases() == {runs: True, stops: True} and "(next sync)" in lease("list")
+    assert f"lease forget kubernetes --account {site.name}" in " ".join(
+        command.run(cluster, "doctor", node=1, code=1).split())
+
+    # None of these shows that the second image has stopped.
+    site.run([], node=1, code=1)
+    site.sync([good], "--dry-run", node=1)
+    site.sync([good, pod(f"{site.at}:runs", f"{site.at}@{UNKNOWN}")], node=1, code=1)
+    site.file.write_text(json.dumps({"items": [good], "kind": "List", "metadata": {"continue": "more"}}))
+    assert "one page" in lease("sync", "-f", str(site.file), "--registry", HOST, auth=site.job, code=1)
+    site.sync([good], node=1, auth=other)
+    assert leases() == {runs: False, stops: True}
+
+    site.sync([good], node=1)
+    assert leases() == {runs: False} and silent() == "0"
+    expect(cluster.call(1, "/api/v1/lease-holders?holder=kubernetes&account=other", "DELETE", auth=site.job), 403)
+    expect(cluster.call(1, "/api/v1/lease-holders?holder=kubernetes", "DELETE"), 409)
+    lease("forget", "kubernetes", "--account", "other")
+    assert runs[:19] in lease("forget", "kubernetes", "--dry-run") and leases() == {runs: False}
+    assert lease("list", "--holders", "-q") == "kubernetes\n"
+    lease("forget", "kubernetes")
+    assert not leases() and not lease("list", "--holders", "-q")
+    trail = command.run(cluster, "audit", "list", "--action", "lease-holder.removed", node=1)
+    assert trail.count("lease-holder.removed") == 2
+
+
+def test_a_sync_takes_over_a_lease_without_changing_its_end(site, cluster):
+    digest = site.push("1")
+    body = {"repository": site.web, "digest": digest, "holder": "eu", "for": "60h"}
+    until = cluster.call(1, "/api/v1/leases", "PUT", body).json()["until"]
+    answer = cluster.call(1, "/api/v1/leases", "PUT", body | {"for": "3d", "sync": True}, auth=site.job).json()
+    [listed] = cluster.call(1, f"/api/v1/leases?repository={site.web}").json()["leases"]
+    assert (answer["result"], answer["until"], listed["until"], listed["synced"]) == ("unchanged", until, until, True)
 
 
 def test_old_and_virtual_names(site, cluster):

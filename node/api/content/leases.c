@@ -8,6 +8,7 @@
 #include "base/text/document.h"
 #include "node/access/decision.h"
 #include "node/api/content/gc.h"
+#include "node/api/content/lease_holders.h"
 #include "node/api/image_digest.h"
 #include "node/api/list_page.h"
 #include "node/api/operation.h"
@@ -17,6 +18,7 @@
 #include "node/http/handler/naming.h"
 #include "node/http/remote_name.h"
 #include "store/catalog/access/rights.h"
+#include "store/catalog/content/lease_holders.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/level.h"
@@ -33,7 +35,7 @@ static const char place[] = "the lease";
 #define NAMING_MAX 500000u /* Manifests and references that the search for a config may read. */
 
 /* Holders are names that anybody can claim. So the action lease alone, which jobs in clusters have,
- * never takes protection away: it neither ends nor shortens a lease. */
+ * never takes protection away: it neither shortens a lease nor ends one before its time. */
 static bool may_end(const struct api_call *call, struct bytes repository)
 {
     return exchange_may_in(call->exchange, call->txn, ACTION_PUSH, repository) ||
@@ -53,6 +55,20 @@ static json_t *lease_json(const struct lease *lease)
     return json_pack("{s:o, s:o, s:o, s:o}", "repository", json_of_text(lease->repository),
                      "digest", json_of_digest(&lease->digest), "holder",
                      json_of_text(lease->holder), "until", json_of_time(lease->until_ms));
+}
+
+/* For a lease from LEASE_FOR_EACH. */
+static json_t *listed_json(struct catalog_txn *txn, const struct lease *lease)
+{
+    json_t *json = lease_json(lease);
+
+    if (catalog_lease_accounts(txn, lease).size > 0) {
+        json_object_set_new(json, "synced", json_true());
+        json_object_set_new(
+            json, "overdue",
+            json_boolean(lease->until_ms == 0 && catalog_lease_end(txn, lease) != UINT64_MAX));
+    }
+    return json;
 }
 
 /* The name of a position is "DIGEST/HOLDER". */
@@ -106,7 +122,7 @@ static enum error leases_list(struct api_call *call)
                             &(struct list_position){0, lease.repository, bytes_of_string(name)})) {
             break;
         }
-        json_array_append_new(list, lease_json(&lease));
+        json_array_append_new(list, listed_json(call->txn, &lease));
     }
     list_page_end(call, &page, json_pack("{s:o}", "leases", list));
     return OK;
@@ -247,21 +263,39 @@ static bool find_image(struct api_call *call, const struct request *request, str
     return true;
 }
 
-/* Write only if the lease is missing or half over, so that frequent runs leave the log alone. */
+/* Write only if the lease is missing or half over, or if there is news about its holder, so that
+ * frequent runs leave the log alone. "finishes" is in the query because nodes of version 0.8 refuse
+ * unknown members of the body. */
 static void sync_found(struct api_call *call, const struct request *request, struct lease *lease)
 {
+    const struct lease_sync sync = {lease, request->for_ms,
+                                    bytes_equal_string(api_query(call, "finishes"), "true")};
     uint64_t now_ms = lease->until_ms - request->for_ms,
              end_ms = catalog_lease_end(call->txn, lease);
-    const char *result = end_ms > now_ms ? "renewed" : "taken";
+    bool has_holders = catalog_level(call->txn) >= LEVEL_RELEASES,
+         is_due = end_ms <= now_ms + request->for_ms / 2,
+         is_live = end_ms > now_ms || catalog_lease_accounts(call->txn, lease).size > 0;
 
-    if (end_ms > now_ms + request->for_ms / 2) {
-        result = "unchanged";
-        lease->until_ms = end_ms == UINT64_MAX ? 0 : end_ms;
-    } else if (!request->is_preview) {
+    if (!is_due && end_ms < lease->until_ms) {
+        lease->until_ms = end_ms;
+    }
+    if (!request->is_preview && has_holders &&
+        (is_due || lease_sync_is_news(call->txn, call->actor, &sync, now_ms))) {
+        command_lease_sync(call->command, call->id, call->actor, &sync);
+    } else if (!request->is_preview && is_due) {
         extend(call, lease);
     }
+    if (!is_due) {
+        lease->until_ms = end_ms == UINT64_MAX ? 0 : end_ms;
+    }
     call->answer = lease_json(lease);
-    json_object_set_new(call->answer, "result", json_string(result));
+    json_object_set_new(call->answer, "result",
+                        json_string(!is_due   ? "unchanged"
+                                    : is_live ? "renewed"
+                                              : "taken"));
+    if (has_holders && sync.will_finish) {
+        json_object_set_new(call->answer, "started_ms", json_integer((json_int_t)now_ms));
+    }
 }
 
 static enum error sync_image(struct api_call *call, const struct request *request,
@@ -349,5 +383,10 @@ const struct route routes_leases[] = {
               .change = lease_put),
     API_ROUTE(HTTP_DELETE_, "/api/v1/leases", ACCESS_LOGIN, .reads_first = true,
               .change = lease_delete),
+    API_ROUTE(HTTP_POST_, "/api/v1/lease-syncs", ACCESS_LOGIN, .body = API_BODY_JSON,
+              .change = lease_sync_finish),
+    API_ROUTE(HTTP_GET_, "/api/v1/lease-holders", ACCESS_ADMIN, .view = lease_holders_list),
+    API_ROUTE(HTTP_DELETE_, "/api/v1/lease-holders", ACCESS_ADMIN, .reads_first = true,
+              .change = lease_holder_forget),
     {0},
 };

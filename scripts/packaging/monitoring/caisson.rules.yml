@@ -265,8 +265,15 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "Robots whose key expires soon: {{ $value }}"
-          action: Run "caisson robot list" to find these robots, and "caisson robot rotate" to create a new key.
+          summary: "Robots whose key expires soon or has expired: {{ $value }}"
+          action: Run "caisson robot list" to find these robots, and "caisson robot rotate" to create a new key. Delete unused robots.
+      - alert: CaissonLeaseHolderSilent
+        expr: max(caisson_lease_holders_silent) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Lease holders that have stopped syncing: {{ $value }}"
+          action: Run "caisson lease list --holders". Repair each job, or remove its holder with "caisson lease forget".
       - alert: CaissonCollectionLate
         expr: max(caisson_collection_lag_seconds) > 86400
         for: 10m

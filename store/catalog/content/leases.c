@@ -1,5 +1,6 @@
 /* Leases: holders that need a manifest for some time, even without a tag.
- *   TABLE_LEASES       repository, digest, holder -> [until_ms, time_ms, actor]
+ *   TABLE_LEASES       repository, digest, holder -> [until_ms, time_ms, actor], and for a synced
+ * lease its accounts as a fourth member (lease_holders.h)
  *   TABLE_REVISIONS  repository, tag, time_ms, digest -> "1": the leases with the holder
  * LEASE_REVISION and the tag, oldest first, however much else is leased in the repository */
 
@@ -56,37 +57,77 @@ static struct table_key revision_key(const struct lease *revision, uint64_t time
     return key;
 }
 
-static void lease_value_read(struct bytes value, struct lease *out)
+/* Returns the accounts that sync the lease. */
+static struct bytes lease_value_read(struct bytes value, struct lease *out)
 {
-    struct unpacker in;
+    struct bytes accounts = BYTES_NONE;
+    struct unpacker in, ahead;
+    bool is_synced;
 
     unpack_start(&in, value);
-    unpack_array_of(&in, 3);
+    ahead = in;
+    is_synced = unpack_array(&ahead) == 4;
+    unpack_array_of(&in, is_synced ? 4 : 3);
     out->until_ms = unpack_uint(&in);
     out->time_ms = unpack_uint(&in);
     out->actor = unpack_string(&in, ACTOR_MAX);
+    if (is_synced) {
+        accounts = unpack_string(&in, LEASE_ACCOUNTS_MAX);
+    }
     record_check(&in, TABLE_LEASES);
+    return accounts;
 }
 
-void catalog_lease_put(struct catalog_txn *txn, const struct lease *lease)
+static void lease_store(struct catalog_txn *txn, const struct lease *lease, struct bytes accounts)
 {
     struct table_key key = lease_key(lease);
     struct buffer value;
 
+    buffer_init(&value, 256 + LEASE_ACCOUNTS_MAX);
+    pack_array(&value, accounts.size > 0 ? 4 : 3);
+    pack_uint(&value, lease->until_ms);
+    pack_uint(&value, lease->time_ms);
+    pack_string(&value, lease->actor);
+    if (accounts.size > 0) {
+        pack_string(&value, accounts);
+    }
+    CHECK(buffer_status(&value) == OK);
+    table_put(txn, TABLE_LEASES, table_key_view(&key), buffer_view(&value));
+    buffer_release(&value);
+}
+
+struct bytes catalog_lease_accounts(struct catalog_txn *txn, const struct lease *lease)
+{
+    struct table_key key = lease_key(lease);
+    struct bytes value;
+    struct lease stored;
+
+    return table_get(txn, TABLE_LEASES, table_key_view(&key), &value) == OK
+               ? lease_value_read(value, &stored)
+               : BYTES_NONE;
+}
+
+void lease_set_accounts(struct catalog_txn *txn, const struct lease *lease, struct bytes accounts)
+{
+    struct table_key key = lease_key(lease);
+    struct lease stored = *lease;
+    struct bytes value;
+    enum error error = table_get(txn, TABLE_LEASES, table_key_view(&key), &value);
+
+    CHECK(error == OK);
+    lease_value_read(value, &stored);
+    lease_store(txn, &stored, accounts);
+}
+
+void catalog_lease_put(struct catalog_txn *txn, const struct lease *lease)
+{
     if (is_revision(lease)) {
         struct table_key revision = revision_key(lease, lease->time_ms);
 
         (void)catalog_lease_delete(txn, lease); /* Replaces an older revision. */
         table_put(txn, TABLE_REVISIONS, table_key_view(&revision), BYTES_LITERAL("1"));
     }
-    buffer_init(&value, 256);
-    pack_array(&value, 3);
-    pack_uint(&value, lease->until_ms);
-    pack_uint(&value, lease->time_ms);
-    pack_string(&value, lease->actor);
-    CHECK(buffer_status(&value) == OK);
-    table_put(txn, TABLE_LEASES, table_key_view(&key), buffer_view(&value));
-    buffer_release(&value);
+    lease_store(txn, lease, catalog_lease_accounts(txn, lease));
 }
 
 enum error catalog_lease_delete(struct catalog_txn *txn, const struct lease *lease)
@@ -131,10 +172,10 @@ static void lease_key_read(struct bytes key, struct lease *out)
     out->holder = key;
 }
 
-void lease_record_unpack(struct bytes key, struct bytes value, struct lease *out)
+struct bytes lease_record_unpack(struct bytes key, struct bytes value, struct lease *out)
 {
     lease_key_read(key, out);
-    lease_value_read(value, out);
+    return lease_value_read(value, out);
 }
 
 struct lease_walk lease_walk(struct catalog_txn *txn, struct bytes repository,
@@ -162,7 +203,11 @@ struct lease_walk lease_walk_after(struct catalog_txn *txn, struct bytes reposit
 bool lease_walk_next(struct lease_walk *walk, struct lease *out)
 {
     while (table_cursor_next(&walk->cursor)) {
-        lease_record_unpack(walk->cursor.key, walk->cursor.value, out);
+        struct bytes accounts = lease_record_unpack(walk->cursor.key, walk->cursor.value, out);
+
+        if (accounts.size > 0 && out->until_ms <= walk->now_ms) {
+            out->until_ms = 0;
+        }
         if (out->until_ms == 0 || out->until_ms > walk->now_ms) {
             return true;
         }
@@ -249,7 +294,7 @@ bool leases_check(const struct command_context *context, struct bytes repository
 {
     struct lease lease;
 
-    LEASE_FOR_EACH (lease, context->txn, repository, digest, context->stamp_ms) {
+    LEASE_FOR_EACH (lease, context->txn, repository, digest, context->now_ms) {
         if (!lease_is_reserved(lease.holder)) {
             char text[DIGEST_TEXT_MAX];
 
@@ -348,7 +393,7 @@ static void audit_lease(const struct command_context *context, const struct leas
 /* --- pin.put: [repository, digest, holder, until_ms]; pin.delete: the same -------------------- */
 
 /* From LEVEL_GUARANTEES on, a fifth member of pin.put says that it only extends. */
-static void lease_pack(struct buffer *out, const struct lease *lease, bool only_extends)
+void lease_pack(struct buffer *out, const struct lease *lease, bool only_extends)
 {
     pack_array(out, only_extends ? 5 : 4);
     pack_string(out, lease->repository);
@@ -360,9 +405,8 @@ static void lease_pack(struct buffer *out, const struct lease *lease, bool only_
     }
 }
 
-/* only_extends NULL: the command cannot have that member. */
-static bool lease_unpack(struct unpacker *body, struct lease *out, bool *only_extends,
-                         struct outcome *outcome)
+bool lease_unpack(struct unpacker *body, struct lease *out, bool *only_extends,
+                  struct outcome *outcome)
 {
     struct unpacker ahead = *body;
     bool has_fifth = only_extends != NULL && unpack_array(&ahead) == 5, is_valid;
@@ -406,22 +450,16 @@ void command_lease_extend(struct buffer *out, const struct command_id *id, struc
     lease_pack(out, lease, true);
 }
 
-void apply_lease_put(const struct command_context *context, struct unpacker *body,
-                     struct outcome *outcome)
+bool lease_take(const struct command_context *context, struct lease lease, bool only_extends,
+                struct outcome *outcome)
 {
     struct manifest_record manifest;
-    struct lease lease = {.until_ms = 0};
-    bool can_extend = catalog_level(context->txn) >= LEVEL_GUARANTEES, only_extends = false;
-    enum error error;
+    enum error error = catalog_manifest(context->txn, lease.repository, &lease.digest, &manifest);
 
-    if (!lease_unpack(body, &lease, can_extend ? &only_extends : NULL, outcome)) {
-        return;
-    }
-    error = catalog_manifest(context->txn, lease.repository, &lease.digest, &manifest);
     if (error != OK) {
         (void)outcome_fail(outcome, error, "repository " BYTES_FMT " has no such manifest",
                            BYTES_ARG(lease.repository));
-    } else if (lease.until_ms != 0 && lease.until_ms <= context->stamp_ms) {
+    } else if (lease.until_ms != 0 && lease.until_ms <= context->now_ms) {
         (void)outcome_fail(outcome, ERROR_INVALID, "the lease would already be expired");
     } else if (!only_extends || ends_of(&lease) > catalog_lease_end(context->txn, &lease)) {
         lease.time_ms = context->stamp_ms;
@@ -429,6 +467,18 @@ void apply_lease_put(const struct command_context *context, struct unpacker *bod
         audit_lease(context, &lease, &lease);
         catalog_lease_put(context->txn, &lease);
         tag_expiries_lift(context->txn, lease.repository, &lease.digest);
+    }
+    return outcome->error == OK;
+}
+
+void apply_lease_put(const struct command_context *context, struct unpacker *body,
+                     struct outcome *outcome)
+{
+    struct lease lease = {.until_ms = 0};
+    bool can_extend = catalog_level(context->txn) >= LEVEL_GUARANTEES, only_extends = false;
+
+    if (lease_unpack(body, &lease, can_extend ? &only_extends : NULL, outcome)) {
+        (void)lease_take(context, lease, only_extends, outcome);
     }
 }
 

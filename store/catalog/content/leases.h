@@ -13,9 +13,11 @@ struct command_context;
 struct command_id;
 struct digest;
 struct outcome;
+struct unpacker;
 
 /* The leases that are live at now_ms: of one manifest, of a repository (digest NULL), or all
- * (repository empty). */
+ * (repository empty). now_ms is a time of day. A synced lease stays live past its end
+ * (lease_holders.h), and then has the until_ms 0. */
 #define LEASE_FOR_EACH(lease, txn, repository, digest, now_ms)                                     \
     WALK_FOR_EACH (lease, lease_walk, lease_walk(txn, repository, digest, now_ms))
 /* Those of a repository, or all, after this lease; its repository empty: from the start. */
@@ -37,8 +39,12 @@ void lease_walk_close(struct lease_walk *walk);
 uint64_t catalog_lease_end(struct catalog_txn *txn, const struct lease *lease);
 /* Is this a holder that only the registry itself uses, for a promotion or a revision? */
 bool lease_is_reserved(struct bytes holder);
-/* Read a record of TABLE_LEASES; out borrows from it. */
-void lease_record_unpack(struct bytes key, struct bytes value, struct lease *out);
+/* The accounts that sync this lease, each followed by a space; empty: it is not synced. Borrowed.
+ */
+struct bytes catalog_lease_accounts(struct catalog_txn *txn, const struct lease *lease);
+#define LEASE_ACCOUNTS_MAX 2048u /* In bytes. */
+/* Read a record of TABLE_LEASES, and return its accounts. Both borrow from the record. */
+struct bytes lease_record_unpack(struct bytes key, struct bytes value, struct lease *out);
 
 /* For promotion/, inside its own apply: add a lease, even on a manifest that does not exist. */
 void catalog_lease_put(struct catalog_txn *txn, const struct lease *lease);
@@ -65,5 +71,18 @@ bool leases_check(const struct command_context *context, struct bytes repository
                   const struct digest *digest, struct outcome *outcome);
 /* The manifest is gone: remove its leases. */
 void leases_end(struct catalog_txn *txn, struct bytes repository, const struct digest *digest);
+
+/* --- for lease_holders.c ---------------------------------------------------------------------- */
+
+void lease_pack(struct buffer *out, const struct lease *lease, bool only_extends);
+/* The lease must end the body. only_extends NULL: the command cannot have that member. False: the
+ * outcome has failed. */
+bool lease_unpack(struct unpacker *body, struct lease *out, bool *only_extends,
+                  struct outcome *outcome);
+/* Create or change a user's lease, which keeps its accounts. False: the outcome has failed. */
+bool lease_take(const struct command_context *context, struct lease lease, bool only_extends,
+                struct outcome *outcome);
+/* The lease must exist. */
+void lease_set_accounts(struct catalog_txn *txn, const struct lease *lease, struct bytes accounts);
 
 #endif

@@ -1,0 +1,39 @@
+#include "cli/doctor/backups.h"
+
+#include "cli/doctor/findings.h"
+#include "cli/quantity.h"
+
+#define DAY_MS             (24ull * 3600 * 1000)
+#define OVERDUE_MS         (2 * DAY_MS)
+#define BESIDE_PARTIALS_MS (8 * DAY_MS) /* With partial backups, one complete backup a week. */
+
+static bool is_overdue(const char *kind, uint64_t last_ms, uint64_t limit_ms, uint64_t now_ms,
+                       struct findings *out)
+{
+    char age[QUANTITY_TEXT_MAX];
+
+    if (last_ms == 0 || now_ms <= last_ms + limit_ms) {
+        return false;
+    }
+    findings_add(out, FINDING_SOON, "backup", "the last %s backup was created %s", kind,
+                 quantity_age_at(last_ms, now_ms, age));
+    findings_fix(out, "Run the job with caisson backup create manually, and check its output. "
+                      "After an upgrade of the cluster, also upgrade the program that it uses.");
+    return true;
+}
+
+void backups_find(const json_t *cluster, uint64_t now_ms, struct findings *out)
+{
+    const json_t *partial = json_object_get(cluster, "last_partial_backup");
+    uint64_t complete_ms = cli_time_of(json_object_get(cluster, "last_backup")),
+             partial_ms = cli_time_of(partial);
+    /* Nodes of version 0.8 do not report partial backups, which need a bucket. */
+    bool has_partials = partial != NULL ? partial_ms > complete_ms
+                                        : json_object_get(cluster, "bucket") != NULL;
+
+    if (!is_overdue("complete", complete_ms, has_partials ? BESIDE_PARTIALS_MS : OVERDUE_MS, now_ms,
+                    out) &&
+        has_partials) {
+        (void)is_overdue("partial", partial_ms, OVERDUE_MS, now_ms, out);
+    }
+}

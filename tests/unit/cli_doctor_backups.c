@@ -1,0 +1,65 @@
+/* When `caisson doctor` calls a backup overdue. */
+
+#include "base/json.h"
+#include "cli/doctor/backups.h"
+#include "cli/doctor/findings.h"
+#include "tests/lib/test.h"
+
+#include <string.h>
+
+#define DAY_MS (24ull * 3600 * 1000)
+#define NOW_MS (20000 * DAY_MS)
+
+enum { NEVER = -1, OLD_NODE = -2, OLD_NODE_WITH_BUCKET = -3 };
+
+static json_t *days_ago(int days)
+{
+    return json_of_time(days == NEVER ? 0 : NOW_MS - (uint64_t)days * DAY_MS);
+}
+
+static void test_backups_find__follows_the_alerts(void **state)
+{
+    static const struct {
+        int complete, partial; /* Their ages in days. */
+        const char *overdue;
+    } cases[] = {
+        {NEVER, NEVER, NULL},
+        {2, NEVER, NULL},
+        {3, NEVER, "complete"},
+        {1, 9, NULL},
+        {3, 9, "complete"},
+        {7, 1, NULL},
+        {9, 1, "complete"},
+        {7, 3, "partial"},
+        {NEVER, 3, "partial"},
+        {3, OLD_NODE, "complete"},
+        {7, OLD_NODE_WITH_BUCKET, NULL},
+        {9, OLD_NODE_WITH_BUCKET, "complete"},
+    };
+    static struct findings found;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        json_t *cluster = json_pack("{s:o}", "last_backup", days_ago(cases[i].complete));
+
+        if (cases[i].partial >= NEVER) {
+            json_object_set_new(cluster, "last_partial_backup", days_ago(cases[i].partial));
+        } else if (cases[i].partial == OLD_NODE_WITH_BUCKET) {
+            json_object_set_new(cluster, "bucket", json_object());
+        }
+        found.n = 0;
+        backups_find(cluster, NOW_MS, &found);
+        assert_int_equal(findings_count(&found), cases[i].overdue != NULL);
+        assert_true(found.n == 0 || strstr(found.list[0].what, cases[i].overdue) != NULL);
+        json_decref(cluster);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_backups_find__follows_the_alerts),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
