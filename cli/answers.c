@@ -121,6 +121,7 @@ static const struct answer_form forms[] = {
     PAGES("holds/*/promotions", "promotions", by_last),
     PAGES("images", "images", by_last),
     LIST("issuers", "issuers"),
+    LIST("lease-holders", "holders"),
     PAGES("leases", "leases", by_last),
     ONE("lost", "images"),
     PAGES("lost/blobs", "blobs", by_last_long),

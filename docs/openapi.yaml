@@ -951,6 +951,13 @@ paths:
       operationId: putLease
       tags: [Images]
       x-caisson-right: lease
+      parameters:
+        - name: finishes
+          in: query
+          schema: {type: boolean}
+          description: >-
+            With sync, the client will report the end of a complete sync to /api/v1/lease-syncs. The response then has
+            `started_ms`, unless the cluster still lets synced leases expire
       requestBody:
         required: true
         content:
@@ -968,7 +975,7 @@ paths:
                   description: >-
                     Write only if the lease is missing, or less than half of `for` remains. The digest can be that of a
                     config. The response's `result` is taken, renewed, unchanged, or uncached for a remote's image that
-                    is not cached
+                    is not cached. The lease stays past its end until its holder has synced without it
                 tag: {type: string, description: "With sync, instead of digest"}
                 preview: {type: boolean, description: "With sync, return the result without changing anything"}
       responses:
@@ -985,6 +992,62 @@ paths:
         - {name: holder, in: query, required: true, schema: {type: string}}
       responses:
         '204': {description: The lease was released}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/lease-syncs:
+    post:
+      summary: Report a complete sync, which ends the caller's synced leases whose time was over when it started
+      operationId: finishLeaseSync
+      tags: [Images]
+      x-caisson-right: lease
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [holder, started_ms]
+              properties:
+                holder: {type: string}
+                started_ms: {type: integer, description: From the response for the first lease of this sync}
+      responses:
+        '204': {description: The sync was recorded}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/lease-holders:
+    get:
+      summary: List the holders that sync their leases
+      operationId: listLeaseHolders
+      tags: [Images]
+      x-caisson-right: admin
+      responses:
+        '200':
+          description: All holders
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [holders]
+                properties:
+                  holders:
+                    type: array
+                    items:
+                      type: object
+                      required: [holder, account, last_sync, silent]
+                      properties:
+                        holder: {type: string}
+                        account: {type: string}
+                        last_sync: {type: string, format: date-time, description: 'Its last complete sync, or else its first lease'}
+                        silent: {type: boolean, description: It has completed no sync for the lifetime of its leases}
+        default: {$ref: '#/components/responses/Errors'}
+    delete:
+      summary: Remove a holder with its synced leases
+      operationId: deleteLeaseHolder
+      tags: [Images]
+      x-caisson-right: admin
+      parameters:
+        - {name: holder, in: query, required: true, schema: {type: string}}
+        - {name: account, in: query, schema: {type: string}, description: Required if several accounts use the holder's name}
+      responses:
+        '204': {description: The holder was removed}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/retention:
     get:
@@ -6440,6 +6503,7 @@ components:
           description: Only after a take-over. The nodes that are not known to have left the old cluster
           items: {type: object, properties: {name: {type: string}, address: {type: string}}}
         last_backup: {type: string, format: date-time, nullable: true, description: When the last complete backup ended}
+        last_partial_backup: {type: string, format: date-time, nullable: true, description: When the last backup without the bucket ended}
         bucket:
           type: object
           description: The bucket as this node sees it; absent if there is none
@@ -6534,7 +6598,7 @@ components:
               made: {type: string, format: date-time}
               expires: {type: string, format: date-time}
               valid: {type: boolean}
-              ends_soon: {type: boolean, description: Present if it is the newest key and should be replaced now}
+              ends_soon: {type: boolean, description: Present if it is the newest key and expires soon or has expired}
     Inherited:
       type: object
       description: >-

@@ -201,6 +201,9 @@ void cli_cell_person(struct cli_table *table, const json_t *account)
 
 void cli_cell_valid(struct cli_table *table, const json_t *key)
 {
-    cli_table_cell(table, "%s%s", json_is_true(json_object_get(key, "valid")) ? "yes" : "no",
-                   json_is_true(json_object_get(key, "ends_soon")) ? ", ends soon" : "");
+    bool is_valid = json_is_true(json_object_get(key, "valid"));
+
+    cli_table_cell(table, "%s%s", is_valid ? "yes" : "no",
+                   is_valid && json_is_true(json_object_get(key, "ends_soon")) ? ", ends soon"
+                                                                               : "");
 }

@@ -219,6 +219,8 @@ static const struct expected {
     {POST, "/api/v1/lost/search/{node}", ACCESS_ADMIN},
     {POST, "/api/v1/blobs/{digest}/repair", ACCESS_ADMIN},
     {GET | PUT | DELETE, "/api/v1/leases", ACCESS_LOGIN},
+    {POST, "/api/v1/lease-syncs", ACCESS_LOGIN},
+    {GET | DELETE, "/api/v1/lease-holders", ACCESS_ADMIN},
     {GET, "/api/v1/retention", ACCESS_ADMIN},
     {GET | PUT | DELETE, "/api/v1/retention/{retention}", ACCESS_ADMIN},
     {GET | POST, "/api/v1/retention-preview", ACCESS_ADMIN},

@@ -64,8 +64,9 @@ static void add_ending_keys(struct worker *worker, struct buffer *out)
     ending = ending_keys_count(&txn, now_ms);
     catalog_read_end(&txn);
     buffer_print(out,
-                 "# HELP " ENDING " Keys that expire soon.\n# TYPE " ENDING " gauge\n" ENDING
-                 "{owner=\"person\"} %zu\n" ENDING "{owner=\"robot\"} %zu\n",
+                 "# HELP " ENDING
+                 " Keys that expire soon, and robots whose key has expired.\n# TYPE " ENDING
+                 " gauge\n" ENDING "{owner=\"person\"} %zu\n" ENDING "{owner=\"robot\"} %zu\n",
                  ending.n_people, ending.n_robots);
 }
 

@@ -78,6 +78,9 @@ void cluster_view_metrics(const struct cluster_view *view, struct buffer *out);
  * samples. */
 void access_metrics(struct worker *worker, struct buffer *out);
 
+/* The number of silent lease holders, for /metrics. Strangers must not learn their names. */
+void lease_metrics(struct worker *worker, struct buffer *out);
+
 /* Metrics of remotes, and of this node's requests to their registries, for /metrics. */
 void remote_metrics(struct worker *worker, struct buffer *out);
 

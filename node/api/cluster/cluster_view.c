@@ -595,6 +595,8 @@ json_t *cluster_view_json(const struct cluster_view *view)
         "problems", problems_json(view), "node", node_json(view), "repair", repair_json(view),
         "collection", collection_json(view), "warnings", json_array(), "last_backup",
         json_of_time(view->collection.backup_ms));
+    json_object_set_new(json, "last_partial_backup",
+                        json_of_time(view->collection.partial_backup.ended_ms));
     json_object_set_new(json, "write_quorum", json_integer(view->write_quorum));
     json_object_set_new(json, "space", space_json(view));
     json_object_set_new(json, "warning_codes", json_array());

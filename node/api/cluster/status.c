@@ -50,6 +50,7 @@ static void handle_metrics(struct exchange *exchange)
     sites_view_metrics(&view.sites, &text);
     service_metrics(exchange_worker(exchange), &text);
     access_metrics(exchange_worker(exchange), &text);
+    lease_metrics(exchange_worker(exchange), &text);
     remote_metrics(exchange_worker(exchange), &text);
     webhook_metrics(exchange_worker(exchange), &text);
     bucket_metrics(exchange_worker(exchange), &text);

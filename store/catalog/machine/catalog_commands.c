@@ -1,5 +1,6 @@
 #include "store/catalog/apply.h"
 #include "store/catalog/command.h"
+#include "store/catalog/content/lease_holders.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/level.h"
 #include "store/catalog/machine/catalog.h"
@@ -66,6 +67,7 @@ const struct command_row catalog_commands[] = {
     {COMMAND_UNTAGGED_LIFETIME_DELETE, "retention.delete", apply_untagged_lifetime_delete},
     {COMMAND_LEASE_PUT, "pin.put", apply_lease_put},
     {COMMAND_LEASE_DELETE, "pin.delete", apply_lease_delete, .body_level = level_of_people},
+    {COMMAND_LEASE_SYNC, "lease.sync", apply_lease_sync, LEVEL_RELEASES},
     {COMMAND_TOKEN_KEY_PUT, "token-key.put", apply_token_key_put},
     {COMMAND_KEY_PUT, "key.put", apply_key_put, LEVEL_PEOPLE},
     {COMMAND_KEY_DELETE, "key.delete", apply_key_delete, LEVEL_PEOPLE},
