@@ -1,5 +1,5 @@
 """Pushes while a retention rule removes tags. The catalog's part is measured alone as well, with a million tags in one
-repository (tests/bench/promotion_sweep.c)."""
+repository (tests/bench/promotion_retention.c)."""
 import pathlib
 import statistics
 import subprocess
@@ -18,7 +18,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 def _alone(say):
     with tempfile.TemporaryDirectory(prefix="caisson-bench.", dir="/dev/shm") as at:
-        done = subprocess.run([str(ROOT / "build/tests/bench_promotion_sweep"), str(ALONE), at],
+        done = subprocess.run([str(ROOT / "build/tests/bench_promotion_retention"), str(ALONE), at],
                               capture_output=True, text=True, check=True)
     for line in done.stdout.splitlines():
         say(f"- {line}")
