@@ -1,8 +1,7 @@
 /* The evictor only chooses; the copy trimmer confirms the objects, asks the log, whose apply has
  * the last word, and removes the files.
  *
- *   tick --too much--> the pool reads the times of a sample --> the copy trimmer has its oldest -->
- * tick
+ *   tick --too much--> the pool reads the times of a sample --> the trimmer has its oldest --> tick
  *
  * A large cache is not sorted as a whole: each round takes the next SAMPLE_MAX blobs, whose digests
  * say nothing about their age, and releases at most a tenth of that many. */

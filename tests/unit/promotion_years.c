@@ -608,8 +608,6 @@ static void work_after_jump(struct world *world, const struct jump *jump)
 {
     struct catalog_fixture *fixture = &world->fixture;
 
-    /* What happens while the clocks are behind is dated from the last command before the jump. */
-    pull_pinned(world);
     fixture->time_ms += (uint64_t)jump->by_ms;
     world->error_ms = jump->is_corrected ? jump->by_ms : 0;
     world->elapsed_ms += !jump->is_corrected && jump->by_ms > 0 ? (uint64_t)jump->by_ms : 0;
@@ -730,11 +728,9 @@ static void check_growth(struct world *world, const uint64_t before[TABLE_N])
 
 /* --- the test --------------------------------------------------------------------------------- */
 
-/* The fixture starts in 1970. At the earlier level, the step to the present is not noted as a jump.
- */
 static void open_catalog(struct catalog_fixture *fixture)
 {
-    release_fixture_open(fixture, LEVEL_RELEASES - 1, TAGS, TAGS);
+    release_fixture_open(fixture, SHOP_LEVEL_OWN, TAGS, TAGS);
     catalog_close(fixture->catalog);
     for (size_t i = 0; i < fixture->n_rows; i++) {
         if (fixture->rows[i]->kind == adoption_row.kind) {
@@ -743,8 +739,6 @@ static void open_catalog(struct catalog_fixture *fixture)
     }
     fixture_open(fixture);
     fixture->time_ms = 60 * YEAR_MS;
-    release_upgrade(fixture);
-    (void)release_migrate(fixture, 1000);
 }
 
 static void configure(struct world *world)

@@ -1,9 +1,10 @@
 /* Grace periods, uses and drops: the tables for the decisions of gc.collect. Every command that
- * links, unlinks, puts or deletes content keeps them up to date. TABLE_GRACE_PERIODS repository (or
- * nothing), digest -> until_ms TABLE_GRACE_ENDS  until_ms, repository, digest -> unnamed, or
- * nothing: the same, as a queue TABLE_USES        digest -> number of links, manifests and scans
- * that keep it; absent for 0 TABLE_DROPS       digest -> time of its last drop TABLE_DROP_ORDER
- * time, digest -> (nothing)
+ * links, unlinks, puts or deletes content keeps them up to date.
+ *   TABLE_GRACE_PERIODS  repository (or nothing), digest -> until_ms
+ *   TABLE_GRACE_ENDS     until_ms, repository, digest -> unnamed, or nothing: the same, as a queue
+ *   TABLE_USES           digest -> number of links, manifests and scans that keep it; absent for 0
+ *   TABLE_DROPS          digest -> time of its last drop
+ *   TABLE_DROP_ORDER     time, digest -> (nothing)
  *
  * unnamed: the grace period's part of the repository's unnamed bytes
  * (store/catalog/content/quota.h). */

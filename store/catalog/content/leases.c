@@ -1,8 +1,8 @@
 /* Leases: holders that need a manifest for some time, even without a tag.
- *   TABLE_LEASES       repository, digest, holder -> [until_ms, time_ms, actor], and for a synced
- * lease its accounts as a fourth member (lease_holders.h)
- *   TABLE_REVISIONS  repository, tag, time_ms, digest -> "1": the leases with the holder
- * LEASE_REVISION and the tag, oldest first, however much else is leased in the repository */
+ *   TABLE_LEASES     repository, digest, holder -> [until_ms, time_ms, actor], and for a synced
+ *                    lease its accounts as a fourth member (lease_holders.h)
+ *   TABLE_REVISIONS  repository, tag, time_ms, digest -> "1": the leases whose holder is
+ *                    LEASE_REVISION and the tag, oldest first */
 
 #include "store/catalog/content/leases.h"
 
