@@ -209,6 +209,9 @@ static struct keep_verdict judge_untagged(const struct question *question)
         return judge_untagged_at_level_8(question);
     }
     verdict = later(by_age(question), by_grace(question));
+    verdict = later(verdict, kept_until(question, KEEP_REASON_UNDO,
+                                        undo_of_tags_until(question->txn, question->repository,
+                                                           question->digest)));
     if (verdict.reason == KEEP_REASON_NONE || mode == DELETION_EXPLAINED) {
         verdict = later(verdict, by_pull(question));
     }

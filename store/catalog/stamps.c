@@ -274,13 +274,23 @@ static bool step_forward(struct clock_record *clock, int64_t last_ms, int64_t no
     return true;
 }
 
+/* Regular entries keep an idle time from looking like the return of the clocks. */
+static bool is_idle_too_long(const struct clock_record *clock, int64_t last_ms, int64_t now_ms)
+{
+    const struct correction *last = clock->n > 0 ? &clock->corrections[clock->n - 1] : NULL;
+
+    return last != NULL && last_ms < last->open_until_ms &&
+           now_ms + lead_of(clock) - last_ms > last->back_ms / 4;
+}
+
 bool stamps_need_check(struct catalog_txn *txn, uint64_t now_ms)
 {
     int64_t last_ms = (int64_t)catalog_last_stamp(txn);
     struct clock_record clock;
 
     clock_read(txn, &clock);
-    return take_back(&clock, last_ms, (int64_t)now_ms) || correct(&clock, last_ms, (int64_t)now_ms);
+    return is_idle_too_long(&clock, last_ms, (int64_t)now_ms) ||
+           correct(&clock, last_ms, (int64_t)now_ms);
 }
 
 uint64_t stamp_next(struct catalog_txn *txn, uint64_t last_ms, uint64_t now_ms)

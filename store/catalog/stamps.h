@@ -41,7 +41,7 @@ uint64_t stamp_deadline(struct catalog_txn *txn, uint64_t stamp_ms, uint64_t end
  * apply to delete records that have expired, so that they are still there after a correction. */
 uint64_t stamp_settled_time(struct catalog_txn *txn, uint64_t now_ms);
 
-/* Are the clocks so far from the newest stamp that the next command will record a correction? */
+/* Does the catalog need a command now to follow the clocks, even if nobody writes? */
 bool stamps_need_check(struct catalog_txn *txn, uint64_t now_ms);
 /* A command that does nothing else. It needs LEVEL_RELEASES. */
 void command_clock_check(struct buffer *out, const struct command_id *id);

@@ -26,6 +26,7 @@ GOOD = {
     "startScrub": {"bytes_per_second": 0},
     "putSettings": {"copies": 3, "write_quorum": 2, "repositories": "dev/**"},
     "putGcSettings": {"untagged": "30d", "repositories": "dev/**"},
+    "finishLeaseSync": {"holder": "me", "started_ms": 1},
     "putLease": {"repository": "dev/a", "digest": DIGEST, "holder": "me", "for": "7d"},
     "postConfig": {"settings": {}, "prune": False, "revision": 0},
     "pruneBucket": {"other_clusters": False},

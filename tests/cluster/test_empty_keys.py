@@ -34,7 +34,7 @@ REFUSED = [
     ("remotes:\n- name: a\n  allow: []\n- name: b\n  allow:\n", "line 5: allow: ", "give it a value"),
     ("kind: remote\nname: a\nallow: []\n", "line 3: allow: ", "remove"),
     ("kind: remote\nname: a\ndeny:\n", "line 3: deny: ", "write []"),
-    ('kind: directory\nname: a\nuser_filter:\n', "line 3: user_filter: ", "remove"),
+    ('kind: directory\nname: a\nuser_filter:\n', "line 3: user_filter: ", "give it a value"),
     ("kind: trust\nname: a\nclaims:\n  sub: a\n  ref:\n", "line 5: claims.ref: ", "remove"),
     ('{"kind": "exception",\n "package": null}', "line 2: package: ", "remove"),
     ("kind: pipeline\n" + PIPELINE, "line 15: stages[prod].gates[either].gates[soak].min: ", "give it a value"),

@@ -72,6 +72,8 @@ def test_rotated_under_load_then_ended(cluster, run, person):
     assert refused.returncode == 1 and "expires" in refused.stderr and not refused.stdout, refused
     refused = cluster.call(3, "/api/v1/robots/robot-turn/keys", "POST", {"expires": "3651d"})
     assert refused.status == 400 and "at most ten years" in refused.error()[1], refused
+    keys.append(key_of(cluster, run, "rotate", "robot-turn", "--overlap", "1s"))
+    wait_until(lambda: statuses(cluster, ("robot-turn", keys[0])) == [401] * 3, 10, "the end of the overlap")
     last = key_of(cluster, run, "rotate", "robot-turn", "--overlap", "0")
     assert statuses(cluster, ("robot-turn", last)) == [200] * 3
     for key in keys:

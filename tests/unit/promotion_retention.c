@@ -215,6 +215,28 @@ static void test_retired__comes_back_with_its_tags(void **state)
     assert_true(has_tag(fixture, WEB, "older"));
 }
 
+static void test_retired__tag_keeps_its_undo_period_when_another_goes(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct digest image = push(fixture, "v1");
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(fixture);
+
+    command_untagged_lifetime_put(&command, &id, text_of("alice"), BYTES_NONE, 2 * HOUR_MS);
+    assert_int_equal(fixture_apply(fixture, &command), OK);
+    fixture_image(fixture, WEB, "v1", "latest");
+    push(fixture, "v2");
+    assert_int_equal(put_rule_of(fixture, "versions", WEB, "v*", NULL,
+                                 &(struct retention_rule){.newest = 1, .undo_ms = 30 * DAY_MS}),
+                     OK);
+    assert_int_equal(retention_run(fixture), 1);
+    fixture_image(fixture, WEB, "v2", "latest");
+    fixture->time_ms += 29 * DAY_MS;
+    expire_manifest(fixture, &image, 0);
+    fixture->time_ms += 2 * DAY_MS;
+    expire_manifest(fixture, &image, 1);
+}
+
 /* Also with one that gives it no tag. */
 static void test_retired__ends_with_another_push(void **state)
 {
@@ -292,6 +314,7 @@ int main(void)
         RETENTION_TEST(test_end__is_lifted_by_a_promotion),
         RETENTION_TEST(test_retired__can_come_back_for_a_while),
         RETENTION_TEST(test_retired__comes_back_with_its_tags),
+        RETENTION_TEST(test_retired__tag_keeps_its_undo_period_when_another_goes),
         RETENTION_TEST(test_retired__ends_with_another_push),
         RETENTION_TEST(test_retired__stays_under_a_hold),
         RETENTION_TEST(test_why__names_the_rule_and_the_reason),

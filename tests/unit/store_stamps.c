@@ -166,11 +166,40 @@ static void test_stamps__return_to_the_time_of_day_after_a_quiet_time(void **sta
     end_world(world);
 }
 
+static void test_stamps__keep_a_correction_through_an_idle_time(void **state)
+{
+    struct world *world = open_world(1);
+    unsigned n_checks = 0;
+
+    (void)state;
+    world->true_ms -= 60 * MINUTE_MS; /* The cluster was first started an hour ahead. */
+    write_after(world, 20);
+    write_after(world, 1000);
+    for (unsigned minutes = 0; minutes < 12 * 60; minutes++) {
+        struct catalog_txn txn;
+        bool is_due;
+
+        world->true_ms += MINUTE_MS;
+        catalog_read(world->fixture.catalog, &txn);
+        is_due = stamps_need_check(&txn, (uint64_t)world->true_ms);
+        catalog_read_end(&txn);
+        if (is_due) {
+            write_after(world, 0);
+            n_checks++;
+        }
+    }
+    write_after(world, 0);
+    assert_in_range(n_checks, 1, 50);
+    check_stamps(world);
+    end_world(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_stamps__have_their_true_times_after_a_correction),
         cmocka_unit_test(test_stamps__follow_any_clock),
+        cmocka_unit_test(test_stamps__keep_a_correction_through_an_idle_time),
         cmocka_unit_test(test_stamps__return_to_the_time_of_day_after_a_quiet_time),
     };
 

@@ -19,6 +19,7 @@
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/pulls.h"
 #include "store/catalog/content/quota.h"
+#include "store/catalog/content/retired.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/untagged.h"
 #include "store/catalog/content/wanted_copies.h"
@@ -337,6 +338,7 @@ void manifest_remove(struct catalog_txn *txn, struct bytes repository, const str
 {
     manifest_take_out(txn, repository, digest);
     pull_forget(txn, repository, digest);
+    undo_of_tags_end(txn, repository, digest);
     leases_end(txn, repository, digest);
     grace_end(txn, repository, digest);
     if (catalog_link(txn, repository, digest) == OK &&

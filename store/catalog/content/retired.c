@@ -1,4 +1,5 @@
-/* TABLE_RETIRED: repository, digest -> the stamp in TABLE_UNTAGGED plus the undo period */
+/* TABLE_RETIRED: repository, digest -> the stamp in TABLE_UNTAGGED plus the undo period
+ *                repository, digest, "tags" -> the time of day of undo_of_tags_until() */
 
 #include "store/catalog/content/retired.h"
 
@@ -29,6 +30,29 @@ uint64_t retired_until(struct catalog_txn *txn, struct bytes repository,
     struct table_key key = key_of_name_digest(repository, digest);
 
     return number_get(txn, TABLE_RETIRED, table_key_view(&key));
+}
+
+static struct table_key tags_key(struct bytes repository, const struct digest *digest)
+{
+    struct table_key key = key_of_name_digest(repository, digest);
+
+    table_key_add(&key, BYTES_LITERAL("tags"));
+    return key;
+}
+
+uint64_t undo_of_tags_until(struct catalog_txn *txn, struct bytes repository,
+                            const struct digest *digest)
+{
+    struct table_key key = tags_key(repository, digest);
+
+    return number_get(txn, TABLE_RETIRED, table_key_view(&key));
+}
+
+void undo_of_tags_end(struct catalog_txn *txn, struct bytes repository, const struct digest *digest)
+{
+    struct table_key key = tags_key(repository, digest);
+
+    (void)table_delete(txn, TABLE_RETIRED, table_key_view(&key)); /* Usually there is none. */
 }
 
 bool retired_exist(struct catalog_txn *txn)
@@ -70,6 +94,13 @@ enum error tag_retire(const struct command_context *context, struct bytes reposi
     deleted_note(context, repository, &digest);
     error = tag_clear(context, repository, tag);
     CHECK(error == OK);
+    if (catalog_level(context->txn) >= LEVEL_RELEASES &&
+        untagged_since(context->txn, repository, &digest) == 0 &&
+        context->now_ms + undo_ms > undo_of_tags_until(context->txn, repository, &digest)) {
+        struct table_key key = tags_key(repository, &digest);
+
+        number_put(context->txn, TABLE_RETIRED, table_key_view(&key), context->now_ms + undo_ms);
+    }
     retire(context->txn, repository, &digest,
            context->stamp_ms + (undo_ms > setting.grace_ms ? undo_ms : setting.grace_ms));
     return OK;

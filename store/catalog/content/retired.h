@@ -19,6 +19,10 @@ struct digest;
  * of day. 0: the manifest is not retired. */
 uint64_t retired_until(struct catalog_txn *txn, struct bytes repository,
                        const struct digest *digest);
+/* The time of day until which tags can be restored that the manifest lost while it still had
+ * another. It stays at least that long, however it loses the last one. 0: there were none. */
+uint64_t undo_of_tags_until(struct catalog_txn *txn, struct bytes repository,
+                            const struct digest *digest);
 /* Are there any retired manifests? */
 bool retired_exist(struct catalog_txn *txn);
 
@@ -28,6 +32,9 @@ bool retired_exist(struct catalog_txn *txn);
  * for a grace period. ERROR_MANIFEST_UNKNOWN: there is no such tag. */
 enum error tag_retire(const struct command_context *context, struct bytes repository,
                       struct bytes tag, uint64_t undo_ms) MUST_USE;
+/* The manifest is gone. */
+void undo_of_tags_end(struct catalog_txn *txn, struct bytes repository,
+                      const struct digest *digest);
 /* The manifest has a tag again, or is gone. */
 void retired_end(struct catalog_txn *txn, struct bytes repository, const struct digest *digest);
 /* Remove an untagged manifest, and retire its attachments and the parts that only it needed. */
