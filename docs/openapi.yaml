@@ -6708,7 +6708,7 @@ components:
         is_withdrawn: {type: boolean, description: 'Only in an open promotion: the release is withdrawn already'}
     PromotionRequest:
       type: object
-      description: It needs 1 to 200 entries in items and withdraw together
+      description: It needs at least one entry in items or withdraw
       required: [pipeline, to]
       properties:
         pipeline: {type: string}

@@ -118,18 +118,24 @@ static bool is_same_repository(const json_t *items, size_t i, size_t k)
                       json_object_get(json_array_get(items, k), "repo"));
 }
 
+static bool is_restored(const json_t *entry)
+{
+    return json_object_get(entry, "tags") != NULL;
+}
+
 /* The end of the longest run of items that fits in one request. */
 static size_t part_end(const struct cli_rollback *rollback, const json_t *items, size_t from)
 {
-    size_t end = from, size = 0;
+    size_t end = from, size = 0, n_restored = 0, n_withdrawn = 0;
 
-    for (; end < json_array_size(items) && end - from < PROMOTION_ITEMS_MAX; end++) {
+    for (; end < json_array_size(items); end++) {
+        size_t *n = is_restored(json_array_get(items, end)) ? &n_restored : &n_withdrawn;
         json_t *expect = json_object();
 
         add_expectations(rollback, json_array_get(items, end), expect);
         size += json_dumpb(json_array_get(items, end), NULL, 0, 0) + json_dumpb(expect, NULL, 0, 0);
         json_decref(expect);
-        if (size > PART_BYTES_MAX && end > from) {
+        if (++*n > PROMOTION_ITEMS_MAX || (size > PART_BYTES_MAX && end > from)) {
             break;
         }
     }
@@ -180,7 +186,7 @@ static json_t *body_of(const struct cli_rollback *rollback, const json_t *part, 
     for (size_t i = 0; i < json_array_size(part); i++) {
         json_t *entry = json_array_get(part, i);
 
-        json_array_append(json_object_get(entry, "tags") != NULL ? items : withdraw, entry);
+        json_array_append(is_restored(entry) ? items : withdraw, entry);
         add_expectations(rollback, entry, expect);
     }
     json_object_update_new(body, json_pack("{s:b, s:o, s:o, s:O*}", "dry_run", is_dry_run, "items",
@@ -204,6 +210,25 @@ static int request_part(const struct cli_rollback *rollback, const json_t *part,
                                  has_suffix ? key : rollback->key, rollback->wait_ms, results);
 }
 
+static void note_split(const json_t *entries, size_t n_parts)
+{
+    size_t n_restored = 0, n;
+
+    for (size_t i = 0; i < json_array_size(entries); i++) {
+        n_restored += is_restored(json_array_get(entries, i));
+    }
+    n = json_array_size(entries) - n_restored;
+    n = n > n_restored ? n : n_restored;
+    if (n <= PROMOTION_ITEMS_MAX) {
+        cli_note("the rollback has too many tags for one request, so it needs %zu promotions",
+                 n_parts);
+    } else {
+        cli_note("the rollback has %zu images, and one promotion can contain at most %d, so it "
+                 "needs %zu promotions",
+                 n, PROMOTION_ITEMS_MAX, n_parts);
+    }
+}
+
 int cli_rollback_request(const struct cli_rollback *rollback)
 {
     json_t *entries = all_entries(rollback), *parts = parts_of(rollback, entries);
@@ -213,12 +238,8 @@ int cli_rollback_request(const struct cli_rollback *rollback)
         n > 1 && cli_wants_data() && rollback->args->spelling == CLI_NEW ? json_array() : NULL;
     int code = CLI_OK;
 
-    if (n > 1 && json_array_size(entries) <= PROMOTION_ITEMS_MAX) {
-        cli_note("the rollback has too many tags for one request, so it needs %zu promotions", n);
-    } else if (n > 1) {
-        cli_note("the rollback has %zu images, and one promotion can contain at most %d, so it "
-                 "needs %zu promotions",
-                 json_array_size(entries), PROMOTION_ITEMS_MAX, n);
+    if (n > 1) {
+        note_split(entries, n);
     }
     for (size_t i = 0; i < n && (code == CLI_OK || code == CLI_WAITING); i++) {
         int last = request_part(rollback, json_array_get(parts, i), n - 1 - i, results);

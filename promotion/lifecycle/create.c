@@ -128,7 +128,8 @@ enum error promotion_request_check(const struct promotion_request *request, stru
     if (request->kind > KIND_SYNC) {
         return fail(why, ERROR_INVALID, "kind must be promote, rollback or sync");
     }
-    if (size == 0 || size > PROMOTION_ITEMS_MAX) {
+    if (size == 0 || request->n_items > PROMOTION_ITEMS_MAX ||
+        request->n_leaving > PROMOTION_ITEMS_MAX) {
         return fail(why, ERROR_INVALID, "a promotion must have 1 to %d items", PROMOTION_ITEMS_MAX);
     }
     if (request->reason.size > PROMOTION_TEXT_MAX) {

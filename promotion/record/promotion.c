@@ -141,7 +141,7 @@ bool promotion_has_lapsed(struct catalog_txn *txn, const struct promotion *promo
 
 void promotion_init(struct promotion *promotion, size_t n_items)
 {
-    PRE(n_items <= PROMOTION_ITEMS_MAX);
+    PRE(n_items <= PROMOTION_SIZE_MAX);
     *promotion = (struct promotion){.kind = BYTES_LITERAL("promote")};
     promotion->items = memory_zero((n_items + 1) * sizeof *promotion->items);
     promotion->n_items = n_items;
@@ -372,7 +372,7 @@ static void unpack_rollback(struct unpacker *in, struct promotion *out)
     unpack_array_of(in, 2);
     rollback_terms_unpack(in, &out->rollback);
     out->n_leaving = unpack_array(in);
-    CHECK(promotion_size(out) <= PROMOTION_ITEMS_MAX);
+    CHECK(out->n_leaving <= PROMOTION_ITEMS_MAX);
     out->items = memory_resize(out->items, (promotion_size(out) + 1) * sizeof *out->items);
     for (size_t i = out->n_items; i < promotion_size(out); i++) {
         out->items[i] = (struct promotion_item){.n_tags = 0};

@@ -14,8 +14,9 @@
 struct catalog_txn;
 struct unpacker;
 
-#define PROMOTION_ID_SIZE     26 /* A ULID: sorts by its time of creation. */
-#define PROMOTION_ITEMS_MAX   200
+#define PROMOTION_ID_SIZE     26  /* A ULID: sorts by its time of creation. */
+#define PROMOTION_ITEMS_MAX   200 /* That enter a stage. As many may leave it in a rollback. */
+#define PROMOTION_SIZE_MAX    (2 * PROMOTION_ITEMS_MAX)
 #define PROMOTION_TAGS_MAX    16 /* Of one item. */
 #define PROMOTION_TEXT_MAX    1024
 #define PROMOTION_REFUSAL_MAX 2048 /* Its text, which may be that of a gate. */

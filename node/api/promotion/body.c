@@ -84,12 +84,15 @@ static enum error parse_items(const json_t *document, struct promotion_request *
     size_t size = json_array_size(items) + json_array_size(withdraw);
     enum error error = OK;
 
-    if (withdraw != NULL && !json_is_array(withdraw)) {
-        return fail(why, ERROR_INVALID, "withdraw must be a list of images");
+    if ((withdraw != NULL && !json_is_array(withdraw)) ||
+        json_array_size(withdraw) > PROMOTION_ITEMS_MAX) {
+        return fail(why, ERROR_INVALID, "withdraw must be a list of at most %d images",
+                    PROMOTION_ITEMS_MAX);
     }
-    if ((items != NULL && !json_is_array(items)) || size == 0 || size > PROMOTION_ITEMS_MAX) {
-        return fail(why, ERROR_INVALID, "items%s must be a list of 1 to %d images",
-                    withdraw != NULL ? " together with withdraw" : "", PROMOTION_ITEMS_MAX);
+    if ((items != NULL && !json_is_array(items)) || size == 0 ||
+        json_array_size(items) > PROMOTION_ITEMS_MAX) {
+        return fail(why, ERROR_INVALID, "items must be a list of 1 to %d images",
+                    PROMOTION_ITEMS_MAX);
     }
     out->items = memory_zero(size * sizeof *out->items);
     for (; out->n_items < json_array_size(items) && error == OK; out->n_items++) {

@@ -32,7 +32,7 @@
 /* The images of a promotion that the caller may not see. */
 struct hidden {
     const struct promotion *promotion;
-    bool items[PROMOTION_ITEMS_MAX];
+    bool items[PROMOTION_SIZE_MAX];
     size_t n;
 };
 

@@ -256,7 +256,7 @@ function leavingOf({name, withdrawn, deleted}) {
 }
 
 function choiceProblem({items, withdraw = []}) {
-    if (items.length + withdraw.length > ITEMS_MOST) {
+    if (Math.max(items.length, withdraw.length) > ITEMS_MOST) {
         return `Select at most ${ITEMS_MOST} images, or run caisson rollback, which creates several promotions.`;
     }
     return items.length + withdraw.length === 0 && 'Select at least one image.';
