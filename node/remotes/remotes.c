@@ -70,6 +70,7 @@ static void downloads_closed_cb(void *data)
 
 void remotes_close(struct remotes *remotes, void (*closed_cb)(void *data), void *data)
 {
+    uses_report(remotes->uses);
     remotes_begin(remotes); /* Until the downloads are closed. */
     periodic_close(&remotes->job, closed_cb, data);
     lookups_cancel(remotes->lookups);

@@ -24,16 +24,14 @@
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
-#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
 /* More than a node serves between two reports; if it is full, pulls are not recorded. */
 #define USES_MAX 100000u
 #define HOUR_MS  (60u * 60 * 1000)
-#define PAUSE_MS (15u * 1000) /* Between two entries. */
-#define CACHE_MS 2000u        /* The same after a pull from a cache. */
-#define SOON_MS  250u         /* If one entry did not have room for all. */
+#define PAUSE_MS 2000u /* Between two entries. */
+#define SOON_MS  250u  /* If one entry did not have room for all. */
 /* Manifests in one entry, since its apply delays all other commands. */
 #define BATCH 250u
 /* Remotes need the order of pulls, but retention rules only the day, so pulls from other
@@ -54,9 +52,7 @@ struct use {
 struct uses {
     struct remotes *remotes;
     uint64_t interval_ms; /* Between two reports of the same manifest. */
-    uint64_t next_ms, cache_ms;
-    /* Set for caches, whose evictions depend on pulls: the build will push soon. */
-    atomic_bool is_urgent;
+    uint64_t next_ms;
     struct periodic_proposal propose;
     uv_mutex_t lock; /* Protects the fields below. */
     struct map map;
@@ -82,23 +78,8 @@ static bool is_noted(const struct uses *uses, uint64_t hash, struct bytes reposi
     return false;
 }
 
-static bool is_cache(struct worker *worker, struct bytes repository)
-{
-    struct catalog_txn txn;
-    bool is_one;
-
-    if (worker->catalog == NULL) {
-        return false;
-    }
-    catalog_read(worker->catalog, &txn);
-    is_one = catalog_is_cache(&txn, repository);
-    catalog_read_end(&txn);
-    return is_one;
-}
-
 void remote_used(struct worker *worker, struct bytes repository, const struct digest *digest)
 {
-    bool is_new = false;
     uint64_t hash;
     struct uses *uses;
     struct use *use;
@@ -117,12 +98,8 @@ void remote_used(struct worker *worker, struct bytes repository, const struct di
         map_add(&uses->map, &use->link, hash);
         list_append(&uses->ages, &use->age);
         uses->n++;
-        is_new = true;
     }
     uv_mutex_unlock(&uses->lock);
-    if (is_new && is_cache(worker, repository)) {
-        atomic_store(&uses->is_urgent, true);
-    }
 }
 
 void remote_last_note(struct worker *worker, const struct digest *digest)
@@ -250,26 +227,16 @@ static void sift(struct uses *uses, struct taken *taken, uint64_t now_ms)
     taken->n = n;
 }
 
-static bool is_due(struct uses *uses)
-{
-    uint64_t now = clock_monotonic_ms();
-
-    return !uses->propose.is_pending &&
-           (now >= uses->next_ms || (now >= uses->cache_ms && atomic_load(&uses->is_urgent)));
-}
-
-void uses_tick(struct uses *uses)
+void uses_report(struct uses *uses)
 {
     uint64_t pause_ms = uses->interval_ms < PAUSE_MS ? uses->interval_ms : PAUSE_MS;
     struct remotes *remotes = uses->remotes;
     uint64_t now_ms;
     struct taken *taken;
 
-    if (!is_due(uses)) {
+    if (uses->propose.is_pending) {
         return;
     }
-    uses->cache_ms = clock_monotonic_ms() + CACHE_MS;
-    atomic_store(&uses->is_urgent, false); /* Must precede reading the pulls. */
     taken = memory_zero(sizeof *taken);
     now_ms = agreed_time_ms(remotes->home);
     take(uses, taken);
@@ -281,6 +248,13 @@ void uses_tick(struct uses *uses)
         periodic_propose(&remotes->job, &uses->propose, "record pulls", proposed_cb);
     }
     free(taken);
+}
+
+void uses_tick(struct uses *uses)
+{
+    if (clock_monotonic_ms() >= uses->next_ms) {
+        uses_report(uses);
+    }
 }
 
 struct uses *uses_open(struct remotes *remotes, uint64_t interval_ms)

@@ -30,6 +30,9 @@ void remote_last(struct worker *worker, struct digest out[REMOTE_LAST]);
 /* interval_ms: between two reports of the same manifest of a remote; 0: an hour. */
 struct uses *uses_open(struct remotes *remotes, uint64_t interval_ms);
 void uses_tick(struct uses *uses); /* Call every REMOTES_TICK_MS. */
+/* Proposes the oldest pulls now, unless a proposal is pending. A node that stops calls this once.
+ */
+void uses_report(struct uses *uses);
 /* Call when no other thread uses it any more. */
 void uses_close(struct uses *uses);
 

@@ -8,7 +8,6 @@
 #include "store/catalog/cached/evictions.h"
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/grace.h"
-#include "store/catalog/content/image_cursor.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/pulls.h"
@@ -141,34 +140,10 @@ static struct keep_verdict by_age(const struct question *question)
                : kept_until(question, KEEP_REASON_UNDO, stamp_deadline(txn, since_ms, retired_ms));
 }
 
-/* The stamp of the last pull of the image or of one of its platforms. A platform that another index
- * or a tag keeps does not count, or it would keep every old index that contains it. */
-static uint64_t last_pull(const struct question *question)
-{
-    struct catalog_txn *txn = question->txn;
-    struct image_cursor cursor;
-    uint64_t last_ms = 0;
-
-    image_cursor_open(&cursor, txn, question->repository, question->digest, 0);
-    while (image_cursor_next(&cursor)) {
-        const struct digest *part = &cursor.at->digest;
-        uint64_t pulled_ms = catalog_last_pull(txn, question->repository, part);
-
-        if (reference_count(txn, question->repository, part) > 1 ||
-            untagged_since(txn, question->repository, part) == 0) {
-            image_cursor_skip(&cursor);
-        } else if (pulled_ms > last_ms) {
-            last_ms = pulled_ms;
-        }
-    }
-    /* Parts that the walk did not reach get a verdict of their own before they are deleted. */
-    (void)(image_cursor_close(&cursor, NULL) == OK);
-    return last_ms;
-}
-
 static struct keep_verdict by_pull(const struct question *question)
 {
-    uint64_t pulled_ms = stamp_time(question->txn, last_pull(question));
+    uint64_t pulled_ms = stamp_time(
+        question->txn, image_last_pull(question->txn, question->repository, question->digest));
     uint64_t period_ms = untagged_period(question->txn, question->repository, question->digest,
                                          question->deletion->draft);
 
@@ -218,7 +193,11 @@ static struct keep_verdict judge_untagged(const struct question *question)
     if (verdict.reason != KEEP_REASON_NONE && mode != DELETION_EXPLAINED) {
         return verdict;
     }
-    protection = by_protection(question);
+    /* A limit of "forever" outlasts every protection. Leases are named even then, as released. */
+    protection = verdict.reason == KEEP_REASON_SETTING && verdict.until_ms == 0 &&
+                         by_own_lease(question).reason == KEEP_REASON_NONE
+                     ? goes
+                     : by_protection(question);
     return protection.reason != KEEP_REASON_NONE ? protection : verdict;
 }
 

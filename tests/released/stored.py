@@ -144,7 +144,8 @@ def differences(cluster, node, answers):
             continue  # The quick way, for most.
         now = dict(_leaves(now))
         for place, value in _leaves(before):
-            if now.get(place) != value and not _is_of_the_moment(question, place):
+            if now.get(place) != value and not (_is_of_the_moment(question, place) or
+                                                _is_kept_longer(question, place, value, now.get(place))):
                 yield f"{question} {place}: {now.get(place, 'gone')}, was {value}"
 
 
@@ -159,6 +160,11 @@ def _leaves(value, place=""):
         yield place, SPAN.sub("a while", value)
     else:
         yield place, value
+
+
+def _is_kept_longer(question, place, before, now):
+    """Before level 9, the limit for untagged images ignored pulls. An image may stay longer, but never go sooner."""
+    return "/api/v1/gc/why/" in question and place.endswith("/until") and bool(before and now) and now > before
 
 
 def _is_of_the_moment(question, place):

@@ -9,6 +9,7 @@
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/pulls.h"
 #include "store/catalog/content/untagged.h"
+#include "tests/lib/nested_fixture.h"
 #include "tests/lib/retention_fixture.h"
 
 /* --- rules ------------------------------------------------------------------------------------ */
@@ -80,6 +81,23 @@ static void test_retention__keeps_what_is_young_or_was_pulled(void **state)
     assert_int_equal(retention_run(fixture), 0); /* "young" was pushed, if never pulled. */
     fixture->time_ms += 2 * DAY_MS;
     assert_int_equal(retention_run(fixture), 2);
+}
+
+static void test_retention__keeps_an_index_whose_platform_was_pulled(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct content_name platform = {text_of(WEB), nested_digest(0)};
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(fixture);
+
+    assert_int_equal(nested_chain(fixture, WEB, 1), OK);
+    put_rule(fixture, "used", "dev/**", "*", (struct retention_rule){.pulled_ms = 10 * DAY_MS});
+    fixture->time_ms += 20 * DAY_MS;
+    command_remote_used(&command, &id, text_of("node/1"), fixture->time_ms, &platform, 1);
+    assert_int_equal(fixture_apply(fixture, &command), OK);
+    assert_int_equal(retention_run(fixture), 0);
+    fixture->time_ms += 11 * DAY_MS;
+    assert_int_equal(retention_run(fixture), 1);
 }
 
 /* --- at the same moment ----------------------------------------------------------------------- */
@@ -308,6 +326,7 @@ int main(void)
         RETENTION_TEST(test_retention__resumes_only_in_its_repository),
         RETENTION_TEST(test_retention__counts_a_repeated_push),
         RETENTION_TEST(test_retention__keeps_what_is_young_or_was_pulled),
+        RETENTION_TEST(test_retention__keeps_an_index_whose_platform_was_pulled),
         RETENTION_TEST(test_retention__judges_again_when_it_is_applied),
         RETENTION_TEST(test_retention__removes_nothing_on_an_old_look),
         RETENTION_TEST(test_end__comes),

@@ -146,7 +146,7 @@ static void why_manifest(struct why *why)
         [KEEP_REASON_GRACE] = "lease",
         [KEEP_REASON_SETTING] = "setting for untagged manifests",
         [KEEP_REASON_UNDO] = "setting for untagged manifests",
-        [KEEP_REASON_PULL] = "a recent pull",
+        [KEEP_REASON_PULL] = "setting for untagged manifests",
         [KEEP_REASON_RESTORED] = "the wait after a restore"};
     struct reason detail = {""};
     struct keep_verdict verdict =
@@ -160,6 +160,8 @@ static void why_manifest(struct why *why)
         why_naming(why);
     } else if (verdict.reason == KEEP_REASON_UNDO) {
         explain(&detail, "a rule or an expiry removed its tag, and the undo period is not over");
+    } else if (verdict.reason == KEEP_REASON_PULL) {
+        explain(&detail, "the time limit counts from its last pull");
     } else if (detail.text[0] != '\0') {
         why_leases(why); /* Promotions and revisions have leases, too. */
         kept_by = json_array_size(why->names) > 0 ? "leases" : kept_by;

@@ -14,7 +14,9 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/caches.h"
 #include "store/catalog/content/content.h"
+#include "store/catalog/content/image_cursor.h"
 #include "store/catalog/content/manifests.h"
+#include "store/catalog/content/untagged.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/remotes.h"
@@ -43,6 +45,29 @@ uint64_t catalog_last_pull(struct catalog_txn *txn, struct bytes repository,
     }
     key = key_of_name_digest(repository, digest);
     return number_get(txn, TABLE_PULLS, table_key_view(&key));
+}
+
+uint64_t image_last_pull(struct catalog_txn *txn, struct bytes repository,
+                         const struct digest *digest)
+{
+    struct image_cursor cursor;
+    uint64_t last_ms = 0;
+
+    image_cursor_open(&cursor, txn, repository, digest, 0);
+    while (image_cursor_next(&cursor)) {
+        const struct digest *part = &cursor.at->digest;
+        uint64_t pulled_ms = catalog_last_pull(txn, repository, part);
+
+        if (cursor.depth > 0 && (reference_count(txn, repository, part) > 1 ||
+                                 untagged_since(txn, repository, part) == 0)) {
+            image_cursor_skip(&cursor);
+        } else if (pulled_ms > last_ms) {
+            last_ms = pulled_ms;
+        }
+    }
+    /* Parts that the walk did not reach get a verdict of their own before they are deleted. */
+    (void)(image_cursor_close(&cursor, NULL) == OK);
+    return last_ms;
 }
 
 /* Only manifests of remotes and caches are in a queue. */

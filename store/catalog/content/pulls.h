@@ -30,6 +30,11 @@ static inline uint64_t pulls_apart_ms(uint64_t period_ms)
 uint64_t catalog_last_pull(struct catalog_txn *txn, struct bytes repository,
                            const struct digest *digest);
 
+/* The same for an image, which a pull of one of its platforms also uses. A platform that another
+ * index or a tag keeps does not count, or it would keep every old index that contains it. */
+uint64_t image_last_pull(struct catalog_txn *txn, struct bytes repository,
+                         const struct digest *digest);
+
 /* These manifests were pulled by pulled_ms, a time of day, and after the last such entry. Skips
  * manifests that no longer exist; a later known time stays. */
 void command_remote_used(struct buffer *out, const struct command_id *id, struct bytes actor,
