@@ -15,7 +15,7 @@ from caisson import Cluster, digest_of
 from client_programs import Containerd, Docker
 from clients import Client, tar_of
 
-for folder in ("lib", "released"):
+for folder in ("lib", "nemesis", "released"):
     sys.path.insert(0, str(caisson.ROOT / "tests" / folder))
 # pylint: disable=wrong-import-position
 import docker_registry  # noqa: E402

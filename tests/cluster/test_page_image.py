@@ -56,8 +56,8 @@ def test_an_index_lists_the_evidence_of_its_platforms(cluster, open_browser, tmp
     attacher.sign(1, repository, image, [signer])
     page = open_browser(cluster.url(1)).log_in(cluster.admin)
     page.go(f"#/image/{repository}:1", ".list li", "SBOM by ci for linux/amd64")
-    page.press(".list a", "1 attachment")
-    page.until("tbody tr", "Signature the image")
+    page.press(".tabs a", "Signatures")
+    page.until("tbody tr", "Signature linux/amd64 verified")
 
 
 def test_a_signature_is_not_refused_where_no_key_could_check_it(cluster, open_browser, tmp_path):
