@@ -6403,6 +6403,12 @@ components:
       properties:
         cluster: {type: string}
         term: {type: integer}
+        node:
+          type: object
+          description: The node that answers
+          properties:
+            time: {type: string, format: date-time, description: The time that the nodes agree on}
+            cleanup_time: {type: string, format: date-time, description: 'The time that cleanup uses, which follows a jump ahead only after a day'}
         members:
           type: array
           items:

@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/json.h"
+#include "base/text/duration.h"
 #include "cli/doctor/bucket.h"
 #include "cli/doctor/findings.h"
 #include "cli/member_labels.h"
@@ -13,7 +14,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SKEW_MOST_MS   5000 /* Tokens and certificates depend on clocks. */
+#define APART_MOST_MS  (3600u * 1000) /* The clock of an operator's machine may be inexact. */
+#define SKEW_MOST_MS   5000           /* Tokens and certificates depend on clocks. */
 #define SLOW_SYNC_US   200000
 #define DISK_SOON_PART 10 /* Percent of free space. */
 #define DISK_BAD_PART  3
@@ -294,6 +296,33 @@ static void find_clock(const json_t *member, int64_t usual_ms, struct findings *
                      name_of(member), (int64_t)(llabs(skew_ms) / 1000),
                      skew_ms > 0 ? "ahead" : "behind");
         findings_fix(out, "Enable time synchronization on every node: timedatectl set-ntp true.");
+    }
+}
+
+void cluster_time_find(const json_t *cluster, uint64_t now_ms, struct findings *out)
+{
+    const json_t *node = json_object_get(cluster, "node");
+    uint64_t time_ms = cli_time_of(json_object_get(node, "time"));
+    uint64_t cleanup_ms = cli_time_of(json_object_get(node, "cleanup_time"));
+    uint64_t apart_ms = time_ms > now_ms ? time_ms - now_ms : now_ms - time_ms;
+    char text[DURATION_TEXT_MAX];
+
+    if (time_ms == 0) { /* Older versions do not report it. */
+        return;
+    }
+    if (apart_ms > APART_MOST_MS) {
+        duration_format(apart_ms, text);
+        findings_add(out, FINDING_SOON, "clock", "the cluster's time is %s %s this machine's", text,
+                     time_ms > now_ms ? "ahead of" : "behind");
+        findings_fix(out, time_ms > now_ms
+                              ? "If the nodes' clocks are wrong, correct them before you restart "
+                                "a node."
+                              : "If the nodes' clocks are wrong, stop cleanup with caisson hold "
+                                "create --all, and then correct them.");
+    } else if (time_ms > cleanup_ms + APART_MOST_MS) {
+        duration_format(time_ms - cleanup_ms, text);
+        findings_add(out, FINDING_GOOD, "clock",
+                     "the time moved ahead by %s, which cleanup ignores for up to a day", text);
     }
 }
 

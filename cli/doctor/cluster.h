@@ -3,6 +3,7 @@
 
 #include <jansson.h>
 #include <stdbool.h>
+#include <stdint.h>
 
 /* Derives findings from a cluster's answers. Pure. */
 
@@ -10,6 +11,9 @@ struct findings;
 
 /* For the answer to GET /api/v1/cluster. */
 void cluster_find(const json_t *cluster, struct findings *out);
+/* Compares the cluster's time with now_ms, the time of day on this machine. The nodes cannot notice
+ * that all their clocks are wrong. */
+void cluster_time_find(const json_t *cluster, uint64_t now_ms, struct findings *out);
 /* Does that answer list a problem of this kind, such as "unknown"? */
 bool cluster_has_problem(const json_t *cluster, const char *kind);
 /* The number of its members that are not in the standby site. */

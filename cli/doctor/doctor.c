@@ -196,6 +196,7 @@ static void ask_cluster(const struct cli_client *client, struct findings *out)
     if (is_answered) {
         cluster_await_reports(client, &reply);
         cluster_find(reply.body, out);
+        cluster_time_find(reply.body, clock_wall_ms(), out);
         cluster_layout_find(reply.body, out);
         bucket_find_lifecycle(reply.body, out);
         background_jobs_ask(client, reply.body, out);

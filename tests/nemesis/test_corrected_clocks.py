@@ -81,6 +81,7 @@ def test_a_cluster_recovers_from_a_wrong_time(nodes, tmp_path, days_at_start):
     release(cluster, name, "1.0.0")
     set_clocks(cluster, path, 365)
     release(cluster, name, "1.1.0")
+    assert "ahead of this machine's" in command.run(cluster, "doctor", code=1)
     set_clocks(cluster, path, 0)
 
     wait_until(lambda: may_push(cluster, 2, early, "any/app"), 20, "a push with a key from before")

@@ -6,6 +6,7 @@
 #include "tests/lib/test.h"
 
 #include <jansson.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -69,6 +70,41 @@ static void test_cluster__the_cause_comes_first(void **state)
     check_worst(
         CLUSTER(MEMBER("n1", ""), ", \"warnings\": [\"the certificate of n1 has expired\"]"),
         "of n1 has expired");
+}
+
+static void find_time(const json_t *cluster, struct findings *out)
+{
+    cluster_time_find(cluster, 1000000000000u, out); /* 2001-09-09T01:46:40Z */
+}
+
+static void test_cluster__its_time_is_compared_with_this_machine(void **state)
+{
+    static const struct {
+        const char *time, *cleanup_time, *what;
+        enum finding_level level;
+    } cases[] = {
+        {"2001-09-09T01:50", "2001-09-09T01:49", NULL, FINDING_GOOD},
+        {"2001-09-09T01:46", "2001-09-01T01:46", "moved ahead by 8d", FINDING_GOOD},
+        {"2001-09-19T01:46", "2001-09-09T01:46", "10d ahead of", FINDING_SOON},
+        {"2001-09-07T01:46", "2001-09-07T01:46", "2d behind", FINDING_SOON},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct findings *found;
+        char text[160];
+
+        snprintf(text, sizeof text,
+                 "{\"node\": {\"time\": \"%s:40Z\", \"cleanup_time\": \"%s:40Z\"}}", cases[i].time,
+                 cases[i].cleanup_time);
+        found = find(text, find_time);
+        assert_int_equal(found->n, cases[i].what != NULL);
+        if (found->n > 0) {
+            assert_non_null(strstr(found->list[0].what, cases[i].what));
+            assert_int_equal(found->list[0].level, cases[i].level);
+        }
+        free(found);
+    }
 }
 
 /* The one that is asked may be the one with the wrong clock. */
@@ -301,6 +337,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_cluster__the_cause_comes_first),
         cmocka_unit_test(test_cluster__the_clock_of_the_fewest_is_wrong),
+        cmocka_unit_test(test_cluster__its_time_is_compared_with_this_machine),
         cmocka_unit_test(test_cluster__copies_of_a_push_are_no_fault),
         cmocka_unit_test(test_cluster__no_quorum_is_worse_than_a_node),
         cmocka_unit_test(test_cluster__an_election_is_no_loss),

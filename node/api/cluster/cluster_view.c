@@ -15,6 +15,7 @@
 #include "node/content/uploads.h"
 #include "node/core/control/control.h"
 #include "node/core/control/troubles.h"
+#include "node/core/deletion_time.h"
 #include "node/core/log_time.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
@@ -289,6 +290,8 @@ void cluster_view_take(struct worker *worker, struct cluster_view *view)
     snprintf(view->cluster, sizeof view->cluster, "%s", worker->self->cluster);
     snprintf(view->node_name, sizeof view->node_name, "%s", worker->self->name);
     view->uptime_ms = clock_monotonic_ms() - worker->self->started_ms;
+    view->time_ms = agreed_time_ms(worker);
+    view->cleanup_time_ms = deletion_time_preview_ms(worker);
     view->resident_bytes = resident_bytes();
     blob_store_space(worker->content->blobs, &view->space);
     view->quarantined = blob_store_quarantined(worker->content->blobs);
@@ -440,7 +443,8 @@ static json_t *node_json(const struct cluster_view *view)
     const struct log_progress *log = &view->log.progress;
 
     return json_pack(
-        "{s:o, s:s, s:s, s:I, s:I, s:I, s:I, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}",
+        "{s:o, s:s, s:s, s:I, s:I, s:I, s:I, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I,"
+        " s:o, s:o}",
         "id", json_id(view->log.id), "name", view->node_name, "role",
         consensus_role_name(view->log.role), "last_index", (json_int_t)log->last_index,
         "commit_index", (json_int_t)log->commit_index, "applied_index",
@@ -450,7 +454,8 @@ static json_t *node_json(const struct cluster_view *view)
         "fsync_p99_us", (json_int_t)view->log.fsync_p99_us, "free_bytes",
         (json_int_t)view->space.free_bytes, "total_bytes", (json_int_t)view->space.total_bytes,
         "kept_free_bytes", (json_int_t)view->kept_free, "resident_bytes",
-        (json_int_t)view->resident_bytes, "uptime_ms", (json_int_t)view->uptime_ms);
+        (json_int_t)view->resident_bytes, "uptime_ms", (json_int_t)view->uptime_ms, "time",
+        json_of_time(view->time_ms), "cleanup_time", json_of_time(view->cleanup_time_ms));
 }
 
 /* seconds_left: null if nothing is moving. */

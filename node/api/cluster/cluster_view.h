@@ -97,6 +97,7 @@ struct cluster_view {
     struct blob_store_space space;
     uint64_t resident_bytes;
     uint64_t uptime_ms;
+    uint64_t time_ms, cleanup_time_ms; /* See agreed_time_ms() and deletion_time_ms(). */
     struct sites_view sites;
     struct verdict verdict;
 };

@@ -175,6 +175,7 @@ static enum error check_empty(const struct check *check, const struct form_field
                               struct form_place at, const char *place)
 {
     json_t *value = json_object_get(at.parent, at.key);
+    bool is_none_usual = field->usual != NULL && strcmp(field->usual, none_of(field)) == 0;
 
     if (field->type == FORM_SHOWN || field->empty == FORM_EMPTY_HARMLESS) {
         return OK;
@@ -185,10 +186,11 @@ static enum error check_empty(const struct check *check, const struct form_field
     *check->empty = at;
     if (field->empty == FORM_EMPTY_EXPLICIT && field->type != FORM_ANY) {
         return fail(check->why, ERROR_INVALID,
-                    "%s: must not be empty; give it a value, or write %s if that is what you mean",
-                    place, none_of(field));
+                    "%s: must not be empty; give it a value, or write %s%s", place, none_of(field),
+                    is_none_usual ? ", which is the same as leaving the key out"
+                                  : " if that is what you mean");
     }
-    if (field->usual != NULL && strcmp(field->usual, none_of(field)) != 0) {
+    if (field->usual != NULL && !is_none_usual) {
         return fail(
             check->why, ERROR_INVALID,
             "%s: must not be empty; give it a value, or remove the key to use the default, %s",
