@@ -21,9 +21,10 @@
 #include <string.h>
 #include <uv.h>
 
-#define POLL_MS   250
-#define SEARCH_MS (3600u * 1000) /* A node reads all records, and verifies the files it finds. */
-#define NAMES_MAX 1100
+#define POLL_MS    250
+#define RESTART_MS (10u * 1000)
+#define SEARCH_MS  (3600u * 1000) /* A node reads all records, and verifies the files it finds. */
+#define NAMES_MAX  1100
 
 static struct {
     const char *timeout;
@@ -42,6 +43,33 @@ static struct cli_call take_over_call(const char *path)
 }
 
 /* --- before ----------------------------------------------------------------------------------- */
+
+/* If a take-over has begun, the node may be restarting by itself. The caller owns *out. */
+static int fetch_preview(const struct cli_args *args, json_t **out)
+{
+    const char *path = CLI_PATH("/api/v1/dry-run/sites/%s/take-over", args->items[0]);
+    uint64_t began_ms = clock_monotonic_ms();
+    struct cli_reply reply;
+    int code;
+
+    for (;;) {
+        struct cli_call call = take_over_call(path);
+
+        call.is_quiet = clock_monotonic_ms() - began_ms < RESTART_MS;
+        code = cli_request(args->client, &call, &reply);
+        if (code == CLI_OK || !call.is_quiet) {
+            break;
+        }
+        progress_wait(began_ms, "waiting: %s", reply.why.text);
+        cli_reply_release(&reply);
+        uv_sleep(POLL_MS);
+    }
+    progress_wait_end();
+    code = code != CLI_OK ? code : cli_reply_check(&reply);
+    *out = code == CLI_OK ? json_incref(reply.body) : NULL;
+    cli_reply_release(&reply);
+    return code;
+}
 
 static void print_preview(const json_t *preview, void (*print)(const char *format, ...))
 {
@@ -301,8 +329,6 @@ static int confirm_and_run(const struct cli_args *args, const json_t *preview, u
 
 static int run_take_over(const struct cli_args *args)
 {
-    const char *path = CLI_PATH("/api/v1/dry-run/sites/%s/take-over", args->items[0]);
-    struct cli_call call;
     uint64_t timeout_ms;
     struct reason why;
     json_t *preview;
@@ -311,8 +337,7 @@ static int run_take_over(const struct cli_args *args)
     if (cli_parse_duration(given.timeout != NULL ? given.timeout : "5m", &timeout_ms, &why) != OK) {
         return cli_fail(CLI_USAGE, "--timeout: %s", why.text);
     }
-    call = take_over_call(path);
-    code = cli_fetch(args->client, &call, &preview);
+    code = fetch_preview(args, &preview);
     if (code == CLI_OK && !args->is_dry_run) {
         code = confirm_and_run(args, preview, timeout_ms);
     } else if (code == CLI_OK && cli_wants_data()) {

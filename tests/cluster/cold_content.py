@@ -19,6 +19,10 @@ def record(cluster, digest, node=1):
     return answer.json()
 
 
+def files(cluster, digest):
+    return list(cluster.dir.glob(f"node-*/**/blobs/sha256/{digest[7:9]}/{digest[7:]}"))
+
+
 def wait_cold(cluster, digest):
     caisson.wait_until(lambda: not record(cluster, digest)["holders"], 30, f"no disk has {digest}")
 
@@ -42,7 +46,7 @@ class Site:
         return self.cluster.call(node, f"/api/v1/blobs/{blob.digest}").json()
 
     def files(self, blob):
-        return list(self.cluster.dir.glob(f"node-*/**/blobs/sha256/{blob.digest[7:9]}/{blob.digest[7:]}"))
+        return files(self.cluster, blob.digest)
 
     def push(self, seed, size, repository="cold"):
         """Returns a Blob that has an object."""

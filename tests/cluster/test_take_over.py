@@ -397,6 +397,19 @@ def test_a_crash_at_any_step_is_mended_by_a_start_and_the_same_command(make, ste
 
 
 @pytest.mark.long
+def test_the_command_waits_for_a_node_that_restarts(make):
+    sites = make(1)
+    sites.wait_in_step()
+    sites.kill(1)
+    sites.kill(2)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        preview = pool.submit(sites.take_over, 2, "--dry-run")
+        caisson.let_pass(0.5)
+        sites.restart(2)
+        assert "Nothing was changed" in preview.result().stdout, preview.result()
+
+
+@pytest.mark.long
 def test_a_pledged_node_does_not_follow_the_old_site_when_it_returns(make):
     sites = make(2)
     sites.wait_in_step()
