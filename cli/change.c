@@ -105,6 +105,17 @@ json_t *cli_foresee_warnings(const struct cli_client *client, const struct cli_c
     return warnings;
 }
 
+void cli_change_foresee(const struct cli_args *args, struct cli_change *change)
+{
+    if (args->spelling != CLI_NEW && !args->is_dry_run) {
+        json_t *warnings = cli_foresee_warnings(args->client, &change->call);
+
+        change->warnings = change->warnings != NULL ? change->warnings : json_array();
+        (void)json_array_extend(change->warnings, warnings);
+        json_decref(warnings);
+    }
+}
+
 /* --- showing ---------------------------------------------------------------------------------- */
 
 static void print_difference(FILE *to, const json_t *trial)

@@ -2737,6 +2737,7 @@ paths:
                 grant: {type: array, items: {$ref: '#/components/schemas/Binding'}, description: Also removes deny rules with the same actions and pattern}
                 revoke: {type: array, items: {$ref: '#/components/schemas/Binding'}, description: "Grants with exactly these patterns, or deny rules if there are no such grants"}
                 deny: {type: array, items: {$ref: '#/components/schemas/Binding'}, description: Denied even if another grant allows it}
+                revoke_deny: {type: array, items: {$ref: '#/components/schemas/Binding'}, description: Removes the deny rules with exactly these patterns}
       responses:
         '200': {description: The grants that apply, content: {application/json: {schema: {$ref: '#/components/schemas/Subject'}}}}
         default: {$ref: '#/components/responses/Errors'}

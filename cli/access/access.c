@@ -1,6 +1,5 @@
 #include "base/json.h"
 #include "cli/access/grants.h"
-#include "cli/access/losses.h"
 #include "cli/account_argument.h"
 #include "cli/answers.h"
 #include "cli/change.h"
@@ -18,6 +17,10 @@
 #define SUBJECTS           "/api/v1/access/subjects/"
 #define NAME_A_SUBJECT     "specify a subject (a user or robot, group:NAME or anonymous)"
 #define SUBJECT_AND_GRANTS {2, CLI_ANY, NAME_A_SUBJECT ", then grants such as pull,push:dev/**"}
+
+static struct {
+    bool is_deny;
+} given;
 
 static void print_rows(struct cli_table *table, const json_t *list, const char *says)
 {
@@ -56,11 +59,40 @@ static void print_subject(const json_t *reply)
     cli_table_print(&table);
 }
 
+/* `access revoke` without --deny removes a deny rule if it finds no grant. That gives access, so a
+ * person at a terminal is asked first, and a script gets a warning. */
+static int confirm_deny_rules(const struct cli_args *args, struct cli_change *change)
+{
+    const struct cli_call call = {.method = "GET", .path = change->call.path};
+    const char *subject = args->items[0];
+    struct cli_args asking = *args;
+    char texts[CLI_URL_MAX / 2];
+    json_t *current, *lifted;
+    int code = cli_fetch(args->client, &call, &current);
+
+    lifted = cli_grants_lifted(current, change->call.body);
+    cli_join(lifted, " ", texts, sizeof texts);
+    if (json_array_size(lifted) > 0) {
+        asking.spelling = CLI_NEW;
+        code = cli_confirm(&asking, CLI_TEXT_OF("%s has no such grant, but a deny rule. Remove the "
+                                                "deny rule %s, and so give access?",
+                                                subject, texts));
+        change->warnings = json_pack(
+            "[o]", json_sprintf("warning: %s has no such grant, so this removes the deny rule %s "
+                                "and gives access; use --deny if that is what you mean",
+                                subject, texts));
+    }
+    json_decref(lifted);
+    json_decref(current);
+    return code;
+}
+
 /* kind: the member of the request that holds the grants. */
 static int change_grants(const struct cli_args *args, const char *kind)
 {
     struct cli_change change = {{.method = "POST"}, args->items[0], .print = print_subject};
     json_t *grants;
+    int code;
 
     if (cli_subject_check(args) != CLI_OK) {
         return CLI_USAGE;
@@ -71,8 +103,14 @@ static int change_grants(const struct cli_args *args, const char *kind)
     }
     change.call.path = CLI_PATH(SUBJECTS "%s", CLI_ENCODED(args->items[0]));
     change.call.body = json_pack("{s:o}", kind, grants);
+    code = strcmp(kind, "revoke") == 0 ? confirm_deny_rules(args, &change) : CLI_OK;
+    if (code != CLI_OK) {
+        json_decref(change.call.body);
+        json_decref(change.warnings);
+        return code;
+    }
     if (strcmp(kind, "grant") != 0) {
-        losses_of_gates(args, &change);
+        cli_change_foresee(args, &change);
     }
     return cli_change(args, &change);
 }
@@ -96,13 +134,15 @@ static int run_grant(const struct cli_args *args)
 
 static int run_revoke(const struct cli_args *args)
 {
-    return change_grants(args, "revoke");
+    return change_grants(args, given.is_deny ? "revoke_deny" : "revoke");
 }
 
 static int run_deny(const struct cli_args *args)
 {
     return change_grants(args, "deny");
 }
+
+static const struct cli_option revoke_options[] = {CLI_OPTION("--deny", given.is_deny), {0}};
 
 const struct cli_command cli_access_commands[] = {
     {"access list", CLI_KEPT, "list permissions and where they come from",
@@ -128,14 +168,18 @@ const struct cli_command cli_access_commands[] = {
      "  caisson access grant anonymous 'pull:public/**'\n",
      CLI_ACTION(run_grant, SUBJECT_AND_GRANTS, .changes = true)},
     {"access revoke", CLI_KEPT, "revoke grants or deny rules",
-     "Usage: caisson access revoke SUBJECT ACTIONS:PATTERN...\n"
+     "Usage: caisson access revoke SUBJECT ACTIONS:PATTERN... [OPTIONS]\n"
      "\n"
-     "Revokes the grant that has exactly this pattern. If there is no such grant, the\n"
-     "command removes the deny rule that `caisson access deny` created.\n"
+     "  --deny   remove a deny rule instead of a grant\n"
      "\n"
-     "Example:\n"
-     "  caisson access revoke alice 'push:dev/**'\n",
-     CLI_ACTION(run_revoke, SUBJECT_AND_GRANTS, .changes = true)},
+     "The pattern must be exactly that of the grant or the rule. If there is no such\n"
+     "grant but a deny rule, the command also removes the rule without --deny. It then\n"
+     "prints a warning, and asks first at a terminal.\n"
+     "\n"
+     "Examples:\n"
+     "  caisson access revoke alice 'push:dev/**'\n"
+     "  caisson access revoke alice 'push:dev/secret/**' --deny\n",
+     CLI_ACTION(run_revoke, SUBJECT_AND_GRANTS, revoke_options, .changes = true)},
     {"access deny", CLI_KEPT, "deny actions, even if a grant allows them",
      "Usage: caisson access deny SUBJECT ACTIONS:PATTERN...\n"
      "\n"

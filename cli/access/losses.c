@@ -6,17 +6,6 @@
 #include "cli/config/edit.h"
 #include "cli/report.h"
 
-void losses_of_gates(const struct cli_args *args, struct cli_change *change)
-{
-    if (args->spelling != CLI_NEW && !args->is_dry_run) {
-        json_t *warnings = cli_foresee_warnings(args->client, &change->call);
-
-        change->warnings = change->warnings != NULL ? change->warnings : json_array();
-        (void)json_array_extend(change->warnings, warnings);
-        json_decref(warnings);
-    }
-}
-
 /* The texts of before that after lacks; none if after is NULL. */
 static json_t *texts_lost(const json_t *before, const json_t *after)
 {
@@ -64,6 +53,6 @@ void losses_of_lists(struct setting_call *call)
                      texts_lost(json_object_get(now, "outside"), json_object_get(body, "outside")));
     loses |= warn_of(call, "grant", cli_grants_lost(now, body));
     if (loses) {
-        losses_of_gates(call->args, &call->change);
+        cli_change_foresee(call->args, &call->change);
     }
 }

@@ -1,6 +1,6 @@
 #include "cli/access/grants.h"
-#include "cli/access/losses.h"
 #include "cli/answers.h"
+#include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/config/setting.h"
@@ -42,7 +42,7 @@ static int prepare_robot(struct setting_call *call)
 
     if (call->verb == SETTING_DELETE) {
         change->was_silent = true;
-        losses_of_gates(call->args, change);
+        cli_change_foresee(call->args, change);
         return CLI_OK;
     }
     change->question = given.less.n > 0 ? change->question : NULL;

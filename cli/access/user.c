@@ -121,7 +121,7 @@ static int prepare_user(struct setting_call *call)
                   "user there",
                   names, call->name);
     }
-    losses_of_gates(call->args, change);
+    cli_change_foresee(call->args, change);
     return CLI_OK;
 }
 

@@ -276,11 +276,12 @@ static int run_rename(const struct cli_args *args)
     const char *from = args->items[0], *to = args->items[1];
     json_t *body =
         json_pack("{s:s, s:s, s:s*}", "from", from, "to", to, "alias_for", given.alias_for);
-
-    return cli_change(args, &(struct cli_change){
-                                .call = {.method = "POST", .path = "/api/v1/renames", .body = body},
+    struct cli_change change = {.call = {.method = "POST", .path = "/api/v1/renames", .body = body},
                                 .name = to,
-                                .done = CLI_TEXT_OF("renamed %s to %s", from, to)});
+                                .done = CLI_TEXT_OF("renamed %s to %s", from, to)};
+
+    cli_change_foresee(args, &change);
+    return cli_change(args, &change);
 }
 
 #define ONE_REPOSITORY {1, 1, "specify one repository: see caisson repository list"}

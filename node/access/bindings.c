@@ -206,13 +206,14 @@ enum error grants_take(struct grant_list *list, const struct grant_list *less, s
     for (size_t i = 0; i < less->n; i++) {
         struct bytes glob = less->items[i].glob;
         unsigned actions = less->items[i].grant & ACTIONS_ALL;
+        unsigned mark = less->items[i].grant & GRANT_DENIES;
 
-        if (!remove_actions(list, glob, actions, 0) &&
+        if (!remove_actions(list, glob, actions, mark) &&
             !remove_actions(list, glob, actions, GRANT_DENIES)) {
             return fail(why, ERROR_NOT_FOUND,
-                        "there is no such grant with exactly the pattern " BYTES_FMT
+                        "there is no such %s with exactly the pattern " BYTES_FMT
                         ": see caisson access list",
-                        BYTES_ARG(glob));
+                        mark != 0 ? "deny rule" : "grant", BYTES_ARG(glob));
         }
     }
     return OK;

@@ -33,8 +33,8 @@ void grants_pack(const struct grant_list *list, struct buffer *out);
  * ERROR_INVALID: too many entries. */
 enum error grants_add(struct grant_list *list, const struct grant_list *more,
                       struct reason *why) MUST_USE;
-/* Remove the entries of another list, either grants or refusals. Patterns must be equal.
- * ERROR_NOT_FOUND names a missing entry. */
+/* Remove the entries of another list, whose patterns must be equal. If a grant is not found, a deny
+ * rule is removed instead, because scripts rely on that. ERROR_NOT_FOUND names a missing entry. */
 enum error grants_take(struct grant_list *list, const struct grant_list *less,
                        struct reason *why) MUST_USE;
 /* The API's form of the grants (mark 0) or refusals (GRANT_DENIES). The caller owns it

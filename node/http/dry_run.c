@@ -8,6 +8,7 @@
 #include "node/http/response.h"
 #include "promotion/changes/policy_warnings.h"
 #include "promotion/views/shortfalls.h"
+#include "store/catalog/access/deny_rules.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/table.h"
@@ -114,6 +115,20 @@ static bool is_visible(const struct exchange *exchange, struct catalog_txn *txn,
            (repository.size > 0 && exchange_may_in(exchange, txn, ACTION_PULL, repository));
 }
 
+/* The caller owns the list. NULL: there are none. */
+static json_t *warnings_about_accounts(struct catalog_txn *txn, const json_t *difference)
+{
+    json_t *warnings = shortfalls_warn(txn, difference);
+
+    warnings = warnings != NULL ? warnings : json_array();
+    deny_rules_warn(txn, json_object_get(difference, "changes"), warnings);
+    if (json_array_size(warnings) == 0) {
+        json_decref(warnings);
+        return NULL;
+    }
+    return warnings;
+}
+
 void dry_run_answer(struct exchange *exchange, const json_t *difference, bool more,
                     json_t *waits_taken)
 {
@@ -137,7 +152,7 @@ void dry_run_answer(struct exchange *exchange, const json_t *difference, bool mo
         json_array_append_new(changes, change);
     }
     warnings = exchange_may_in(exchange, &txn, ACTION_ADMIN, BYTES_NONE)
-                   ? shortfalls_warn(&txn, difference)
+                   ? warnings_about_accounts(&txn, difference)
                    : NULL;
     catalog_read_end(&txn);
     answer = json_pack("{s:o, s:o*, s:o*, s:o*}", "changes", changes, "warnings", warnings, "more",

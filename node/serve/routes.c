@@ -36,6 +36,7 @@
 #include "node/api/openapi.h"
 #include "node/api/promotion/promotion.h"
 #include "node/api/remotes/remotes.h"
+#include "node/api/renames/renames.h"
 #include "node/api/repositories/caches.h"
 #include "node/api/repositories/repositories.h"
 #include "node/api/retention/retention.h"

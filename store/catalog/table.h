@@ -137,6 +137,7 @@ struct unpacker;
     X(TABLE_RELEASE_LISTS, "release-lists")                                                        \
     X(TABLE_WITHDRAWALS, "withdrawals")                                                            \
     X(TABLE_DELETED_VERSIONS, "deleted-versions")                                                  \
+    X(TABLE_KEPT_DENY_RULES, "kept-deny-rules")                                                    \
     X(TABLE_LEASE_HOLDERS, "lease-holders")
 
 enum table {

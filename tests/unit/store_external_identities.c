@@ -468,6 +468,29 @@ static void test_lapse__takes_the_groups_from_an_account_that_stays(void **state
     fixture_end(&fixture);
 }
 
+static void test_delete__keeps_deny_rules_for_the_next_login(void **state)
+{
+    struct catalog_fixture fixture;
+
+    (void)state;
+    start(&fixture);
+    fixture_set_level(&fixture, LEVEL_RELEASES);
+    assert_int_equal(log_in(&fixture, "id-1", "alice", "CN=Developers"), OK);
+    for (int is_denied = 1; is_denied >= 0; is_denied--) {
+        struct buffer command = fixture_command();
+        struct command_id id = fixture_id(&fixture);
+
+        assert_int_equal(
+            put_user(&fixture, "alice", is_denied ? ACTION_PULL | GRANT_DENIES : ACTION_ADD, false),
+            OK);
+        command_user_delete(&command, &id, text_of("admin"), text_of("alice"));
+        assert_int_equal(fixture_apply(&fixture, &command), OK);
+        assert_int_equal(log_in(&fixture, "id-1", "alice", "CN=Developers"), OK);
+        assert_int_equal(may_pull(&fixture, "alice"), !is_denied);
+    }
+    fixture_end(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -475,6 +498,7 @@ int main(void)
         cmocka_unit_test(test_login__takes_no_name_that_somebody_has),
         cmocka_unit_test(test_login__gets_no_name_that_differs_only_in_case),
         cmocka_unit_test(test_login__gets_no_name_of_a_scanner_with_a_tool),
+        cmocka_unit_test(test_delete__keeps_deny_rules_for_the_next_login),
         cmocka_unit_test(test_link__follows_a_person_to_a_new_id),
         cmocka_unit_test(test_check__bars_who_is_gone_and_lets_them_return),
         cmocka_unit_test(test_provider__counts_no_more_when_it_is_lost),

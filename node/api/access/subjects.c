@@ -218,11 +218,14 @@ struct grant_change {
 
 static enum error read_change(const json_t *body, struct grant_change *out, struct reason *why)
 {
-    static const char *const allowed[] = {"grant", "revoke", "deny", NULL};
+    static const char *const allowed[] = {"grant", "revoke", "deny", "revoke_deny", NULL};
     enum error error = document_check_members(body, "the change", allowed, NULL, why);
 
     if (error == OK) {
         error = grants_read(body, "revoke", 0, &out->less, why);
+    }
+    if (error == OK) {
+        error = grants_read(body, "revoke_deny", GRANT_DENIES, &out->less, why);
     }
     if (error == OK) {
         error = grants_read(body, "grant", 0, &out->more, why);

@@ -24,8 +24,6 @@ extern const struct route routes_subjects[];
 
 /* --- for all kinds of subjects ---------------------------------------------------------------- */
 
-#define NO_GRANTS BYTES_LITERAL("\x90") /* Packed. */
-
 /* A step that checks the name of a robot or an identity provider. */
 enum error subject_check_name(struct api_call *call) MUST_USE;
 /* Pack "bindings" and "deny" of the body as one list. A member that is omitted stays as in old.

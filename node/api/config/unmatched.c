@@ -10,6 +10,7 @@
 #include "node/core/log_time.h"
 #include "promotion/holds/holds.h"
 #include "store/catalog/content/read_only.h"
+#include "store/catalog/name.h"
 
 #include <string.h>
 
@@ -17,6 +18,8 @@
 
 struct search {
     struct pattern_scope scope;
+    void (*visit)(void *search, const struct setting_pattern *pattern);
+    struct bytes from, to; /* Of a rename. */
     struct pattern_counter counter;
     json_t *notes; /* By pattern, because many settings have the same one. */
     json_t *problems, *others;
@@ -89,7 +92,7 @@ static void search_state(struct search *search, const char *kind, struct bytes n
 
     search->kind = search->one = kind;
     search->name = name;
-    setting_patterns_walk(&search->scope, kind, setting, visit_pattern, search);
+    setting_patterns_walk(&search->scope, kind, setting, search->visit, search);
     json_decref(setting);
 }
 
@@ -103,7 +106,7 @@ static void search_kind(struct search *search, const struct setting_kind *kind)
     json_array_foreach(list, i, setting)
     {
         search->name = json_member_bytes(setting, kind->key);
-        setting_patterns_walk(&search->scope, kind->name, setting, visit_pattern, search);
+        setting_patterns_walk(&search->scope, kind->name, setting, search->visit, search);
     }
     json_decref(list);
 }
@@ -111,6 +114,7 @@ static void search_kind(struct search *search, const struct setting_kind *kind)
 enum error unmatched_list(struct api_call *call)
 {
     struct search search = {.scope = {.txn = call->txn},
+                            .visit = visit_pattern,
                             .notes = json_object(),
                             .problems = json_array(),
                             .others = json_array()};
@@ -135,4 +139,36 @@ enum error unmatched_list(struct api_call *call)
     json_decref(search.others);
     json_decref(search.notes);
     return OK;
+}
+
+/* A rename that would leave a deny rule is refused, so that needs no warning. */
+static void visit_for_rename(void *data, const struct setting_pattern *pattern)
+{
+    struct search *search = data;
+
+    if (pattern->is_protective && pattern->is_local && strcmp(pattern->member, "deny") != 0 &&
+        repository_glob_match(pattern->glob, search->from) &&
+        !repository_glob_match(pattern->glob, search->to)) {
+        json_t *setting = setting_text(search, pattern);
+
+        json_array_append_new(search->problems,
+                              json_sprintf("%s for " BYTES_FMT " does not apply to " BYTES_FMT,
+                                           json_string_value(setting), BYTES_ARG(pattern->glob),
+                                           BYTES_ARG(search->to)));
+        json_decref(setting);
+    }
+}
+
+json_t *settings_left_by_rename(struct api_call *call, struct bytes from, struct bytes to)
+{
+    struct search search = {.scope = {.txn = call->txn},
+                            .visit = visit_for_rename,
+                            .from = from,
+                            .to = to,
+                            .problems = json_array()};
+
+    for (size_t i = 0; i < setting_kinds_n; i++) {
+        search_kind(&search, &setting_kinds[i]);
+    }
+    return search.problems;
 }

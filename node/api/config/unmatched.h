@@ -1,7 +1,10 @@
 #ifndef NODE_API_CONFIG_UNMATCHED_H
 #define NODE_API_CONFIG_UNMATCHED_H
 
+#include "base/bytes.h"
 #include "base/error.h"
+
+#include <jansson.h>
 
 /* The stored settings whose patterns match no repository, for `caisson doctor`. */
 
@@ -9,5 +12,9 @@ struct api_call;
 
 /* The view of GET /api/v1/unmatched-patterns. */
 enum error unmatched_list(struct api_call *call) MUST_USE;
+
+/* A sentence for each quota, retention rule or other protective setting that applies to the
+ * repository `from`, but not to `to`. The caller owns the list. */
+json_t *settings_left_by_rename(struct api_call *call, struct bytes from, struct bytes to);
 
 #endif

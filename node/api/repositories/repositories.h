@@ -3,14 +3,10 @@
 
 #include "node/core/route.h"
 
-/* The routes that change repositories and their names. */
+/* The routes that change repositories. */
 
 /* /api/v1/repositories/{name}: set and delete tags; delete images, or all content. */
 extern const struct route routes_repository_content[];
-
-/* /api/v1/renames and /api/v1/aliases: new names for repositories, and old names that still work
- * (store/catalog/content/renames.h). */
-extern const struct route routes_renames[];
 
 /* /api/v1/overlaps: what an earlier version let into the names of promotion-only stages
  * (store/catalog/config/overlaps.h). */

@@ -202,18 +202,18 @@ export const person = {
     draw({subject, has_password: hasPassword, grants, deny, group, robot}) {
         const name = nameOf(subject);
         const change = (kind, grant) => act('POST', `access/subjects/${part(subject)}`, {[kind]: [grant]});
-        const revoke = ({actions, repositories}, verb, effect) => removalButton(verb,
+        const revoke = ({actions, repositories}, kind, verb, effect) => removalButton(verb,
             `Change the permissions of ${name}?`, `${name} ${effect}: ${grantText({actions, repositories})}.`,
-            () => change('revoke', {actions, repositories}));
-        const rights = (list, verb, effect) => table(['actions', 'repositories', 'source', 'manage'],
+            () => change(kind, {actions, repositories}));
+        const rights = (list, kind, verb, effect) => table(['actions', 'repositories', 'source', 'manage'],
             list.map((grant) => [grant.actions.join(', '), code(grant.repositories), grant.through ?? 'direct',
-                !grant.through && revoke(grant, verb, effect)]));
+                !grant.through && revoke(grant, kind, verb, effect)]));
 
         return [
             path(link('#/people', 'Users')),
             heading(name, hasPassword && passwordButton(name),
                 subject !== 'anonymous' && removalButton(`Remove ${name}`, `Remove ${name}?`,
-                    group ? 'Its members lose the permissions that the group gives them. This cannot be undone.'
+                    group ? 'Its grants and deny rules no longer apply to its members. This cannot be undone.'
                         : `${name} can no longer log in, and loses all permissions. This cannot be undone.`,
                     () => removeSubject(subject, name))),
             subject === 'anonymous' && h('p', {}, 'These permissions apply to everyone who is not logged in.'),
@@ -223,10 +223,11 @@ export const person = {
                 h('div', {class: 'card'}, robot.keys.map(keyState))),
             sectionWithActions('Allowed',
                 addButton('Add a grant', 'Grant', [grantFields()], (fields) => change('grant', grantOf(fields))),
-                grants.length > 0 ? rights(grants, 'Revoke', 'loses this grant') : nothingYet('No grants yet.')),
+                grants.length > 0 ? rights(grants, 'revoke', 'Revoke', 'loses this grant')
+                    : nothingYet('No grants yet.')),
             sectionWithActions('Denied',
                 addButton('Add a deny rule', 'Deny', [grantFields()], (fields) => change('deny', grantOf(fields))),
-                deny.length > 0 ? rights(deny, 'Remove the rule', 'is no longer denied')
+                deny.length > 0 ? rights(deny, 'revoke_deny', 'Remove the rule', 'is no longer denied')
                     : nothingYet('No deny rules. A deny rule overrides every grant.'))
         ];
     }

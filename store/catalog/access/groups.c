@@ -90,7 +90,7 @@ static struct bytes group_of(struct bytes subject)
 }
 
 /* TABLE_MEMBERSHIPS: subject -> [name of a group that lists it, ...]. */
-static void add_groups_of(struct catalog_txn *txn, struct bytes subject, struct names *names)
+void subject_listing_groups(struct catalog_txn *txn, struct bytes subject, struct names *names)
 {
     struct bytes value;
 
@@ -105,14 +105,14 @@ static void add_all_groups(struct catalog_txn *txn, struct bytes subject, struct
 {
     size_t i;
 
-    add_groups_of(txn, subject, names);
+    subject_listing_groups(txn, subject, names);
     if (!is_group(subject)) {
         external_groups(txn, subject, names);
     }
     for (i = 0; i < names->n; i++) {
         struct group_subject subject_of;
 
-        add_groups_of(txn, subject_of_group(names_at(names, i), &subject_of), names);
+        subject_listing_groups(txn, subject_of_group(names_at(names, i), &subject_of), names);
     }
 }
 
@@ -214,7 +214,7 @@ static void leave(struct catalog_txn *txn, struct bytes subject, struct bytes gr
     struct names before = {.n = 0}, after = {.n = 0};
     size_t i;
 
-    add_groups_of(txn, subject, &before);
+    subject_listing_groups(txn, subject, &before);
     for (i = 0; i < before.n; i++) {
         if (!bytes_equal(names_at(&before, i), group)) {
             names_append(&after, names_at(&before, i));
@@ -247,7 +247,7 @@ static bool enter(struct catalog_txn *txn, struct bytes subject, struct bytes gr
                            BYTES_ARG(subject));
         return false;
     }
-    add_groups_of(txn, subject, &names);
+    subject_listing_groups(txn, subject, &names);
     names_add(&names, group);
     if (names.n > GROUPS_OF_MAX) {
         (void)outcome_fail(outcome, ERROR_TOO_LARGE,
@@ -296,7 +296,7 @@ static unsigned chain_length(struct catalog_txn *txn, struct bytes name, bool is
             struct group_subject subject;
 
             if (is_up) {
-                add_groups_of(txn, subject_of_group(names_at(&level, i), &subject), &next);
+                subject_listing_groups(txn, subject_of_group(names_at(&level, i), &subject), &next);
             } else {
                 add_groups_in(txn, names_at(&level, i), &next);
             }

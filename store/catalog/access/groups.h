@@ -59,6 +59,8 @@ void command_group_delete(struct buffer *out, const struct command_id *id, struc
 void group_fields_pack(struct buffer *out, const struct group_record *group);
 /* Replace the record of a group. Its members' own records (TABLE_MEMBERSHIPS) stay as they are. */
 void group_store(const struct command_context *context, const struct group_record *group);
+/* Like subject_groups(), but only the groups that list the subject as a member. */
+void subject_listing_groups(struct catalog_txn *txn, struct bytes subject, struct names *names);
 /* Read a record of TABLE_GROUPS. */
 void group_unpack(struct bytes name, struct bytes value, struct group_record *out);
 

@@ -60,6 +60,7 @@ struct rights {
 };
 
 #define GRANTS_SIZE_MAX (64u * 1024) /* Of a packed list. */
+#define NO_GRANTS       BYTES_LITERAL("\x90")
 
 struct grant {
     struct bytes glob;

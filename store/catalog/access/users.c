@@ -8,6 +8,7 @@
 #include "base/pack.h"
 #include "store/catalog/access/account_name.h"
 #include "store/catalog/access/accounts.h"
+#include "store/catalog/access/deny_rules.h"
 #include "store/catalog/access/external_identities.h"
 #include "store/catalog/access/groups.h"
 #include "store/catalog/access/imported.h"
@@ -184,10 +185,15 @@ void user_store(const struct command_context *context, const struct user_fields 
 void user_store_external(const struct command_context *context, struct bytes name,
                          struct outcome *outcome)
 {
-    const struct user_fields user = user_without_password(
-        &(struct user_record){.name = name, .bindings = BYTES_LITERAL("\x90")});
+    struct user_fields user;
+    struct buffer rules;
 
+    buffer_init(&rules, GRANTS_SIZE_MAX);
+    deny_rules_take(context->txn, name, &rules);
+    user =
+        user_without_password(&(struct user_record){.name = name, .bindings = buffer_view(&rules)});
     (void)!user_store_new(context, &user, outcome);
+    buffer_release(&rules);
 }
 
 bool user_store_new(const struct command_context *context, const struct user_fields *user,
@@ -490,6 +496,7 @@ void apply_user_delete(const struct command_context *context, struct unpacker *b
         return;
     }
     move = account_move_of(name, user.person, BYTES_NONE);
+    deny_rules_keep(context->txn, &user);
     if (user.person.size > 0) {
         table_put(context->txn, TABLE_FORMER_ACCOUNTS, name, user.person);
     }

@@ -54,7 +54,8 @@ void user_store(const struct command_context *context, const struct user_fields 
  */
 bool user_store_new(const struct command_context *context, const struct user_fields *user,
                     struct outcome *outcome);
-/* The same for a user without a password here and without grants. */
+/* The same for a user without a password here and without grants. They may have deny rules
+ * (store/catalog/access/deny_rules.h). */
 void user_store_external(const struct command_context *context, struct bytes name,
                          struct outcome *outcome);
 /* Does the user need an identity provider to log in? */

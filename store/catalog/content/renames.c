@@ -9,6 +9,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/pack.h"
+#include "store/catalog/access/deny_rules.h"
 #include "store/catalog/apply.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/catalog_read.h"
@@ -336,6 +337,19 @@ static bool holds_are(struct catalog_txn *txn, const struct digest *expected,
     return outcome->error == OK;
 }
 
+/* False: the outcome has failed. Below LEVEL_RELEASES, only the proposer checks this. */
+static bool keeps_deny_rules(struct catalog_txn *txn, struct bytes from, struct bytes to,
+                             struct outcome *outcome)
+{
+    struct reason why;
+
+    if (catalog_level(txn) >= LEVEL_RELEASES &&
+        deny_rules_check_rename(txn, from, to, &why) != OK) {
+        (void)outcome_fail(outcome, ERROR_DENIED, "%s", why.text);
+    }
+    return outcome->error == OK;
+}
+
 static bool has_open_promotion(const struct command_context *context, struct bytes repository)
 {
     struct lease lease;
@@ -447,7 +461,8 @@ void apply_repository_rename(const struct command_context *context, struct unpac
         return;
     }
     if (!names_are_valid(context, from, to, outcome) || !may_move(context, from, outcome) ||
-        !holds_are(context->txn, &holds, outcome)) {
+        !holds_are(context->txn, &holds, outcome) ||
+        !keeps_deny_rules(context->txn, from, to, outcome)) {
         return;
     }
     aliases_follow(context, from, to);

@@ -47,8 +47,9 @@ void catalog_holds_mark(struct catalog_txn *txn, struct digest *out);
  * ERROR_REPOSITORY_UNKNOWN. ERROR_CONFLICT: the new name exists, or is an alias of another
  * repository, or only one of them is a cache. ERROR_BUSY: an image of the repository has an open
  * promotion, an upgrade is unfinished (catalog_order_is_due()), a history is moving, or the holds
- * differ from `holds` (NULL: ignore them). ERROR_DENIED: the repository is too large, or there are
- * ALIASES_MAX already. ERROR_PROMOTION_ONLY, ERROR_NAME_TAKEN, as for pushes. */
+ * differ from `holds` (NULL: ignore them). ERROR_DENIED: the repository is too large, it would
+ * leave a deny rule, or there are ALIASES_MAX already. ERROR_PROMOTION_ONLY, ERROR_NAME_TAKEN, as
+ * for pushes. */
 void command_repository_rename(struct buffer *out, const struct command_id *id, struct bytes actor,
                                struct bytes from, struct bytes to, uint64_t alias_ms,
                                const struct digest *holds);

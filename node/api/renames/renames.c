@@ -1,4 +1,4 @@
-#include "node/api/repositories/repositories.h"
+#include "node/api/renames/renames.h"
 
 #include "base/bytes.h"
 #include "base/clock.h"
@@ -6,13 +6,16 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/text/document.h"
+#include "node/api/config/unmatched.h"
 #include "node/api/operation.h"
 #include "node/core/log_time.h"
 #include "node/http/dry_run.h"
 #include "promotion/holds/holds.h"
+#include "store/catalog/access/deny_rules.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/history_move.h"
 #include "store/catalog/content/renames.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 
 #define PLACE "the new name"
@@ -106,6 +109,15 @@ static enum error rename_begin(struct api_call *call)
     from = bytes_of_string(renaming->from);
     to = bytes_of_string(renaming->to);
     error = error != OK ? error : check_freezes(call, from, to);
+    if (error == OK && catalog_level(call->txn) < LEVEL_RELEASES) { /* Later, apply checks it. */
+        error = deny_rules_check_rename(call->txn, from, to, call->why);
+    }
+    if (error == OK && exchange_is_dry_run(call->exchange)) {
+        json_t *fields = json_pack("{s:o}", "warnings", settings_left_by_rename(call, from, to));
+
+        dry_run_add(call->exchange, fields);
+        json_decref(fields);
+    }
     if (error == OK) {
         catalog_holds_mark(call->txn, &holds);
         command_repository_rename(call->command, call->id, call->actor, from, to, alias_ms, &holds);

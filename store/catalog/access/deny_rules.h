@@ -1,0 +1,36 @@
+#ifndef STORE_CATALOG_ACCESS_DENY_RULES_H
+#define STORE_CATALOG_ACCESS_DENY_RULES_H
+
+#include "base/bytes.h"
+#include "base/error.h"
+
+#include <jansson.h>
+
+/* A deny rule must not stop applying as the side effect of other work.
+ *
+ * - A repository cannot be renamed out of a deny rule.
+ * - A deleted user of a directory or an issuer gets a new account at their next login. From
+ *   LEVEL_RELEASES on, that account starts with the deny rules of the deleted one.
+ * - Whoever deletes a group, or removes a member, is warned about the group's deny rules. */
+
+struct catalog_txn;
+struct user_record;
+
+/* ERROR_DENIED: under the name `to`, somebody could do what a deny rule refuses under the name
+ * `from`. It reads all users and groups. */
+enum error deny_rules_check_rename(struct catalog_txn *txn, struct bytes from, struct bytes to,
+                                   struct reason *why) MUST_USE;
+
+/* For a dry run: appends a sentence to warnings for each group whose deny rules stop applying to
+ * somebody. before: the state without the changes. */
+void deny_rules_warn(struct catalog_txn *before, const json_t *changes, json_t *warnings);
+
+/* --- for the catalog's own files -------------------------------------------------------------- */
+
+/* Call this before the user is deleted, and removed from their groups. */
+void deny_rules_keep(struct catalog_txn *txn, const struct user_record *user);
+/* Appends the packed list of the rules that were kept for the name, and forgets them. The list is
+ * empty if there are none. */
+void deny_rules_take(struct catalog_txn *txn, struct bytes name, struct buffer *out);
+
+#endif
