@@ -113,11 +113,28 @@ class CrashWatch:
             cluster.close()
 
 
+class AnswerWatch:
+    """The plugin that fails a test if an answer of a node differs from the OpenAPI document."""
+
+    def __init__(self):
+        import answer_check
+        import caisson
+        caisson.answer_watchers.append(answer_check.watch)
+        self.problems = answer_check.problems
+
+    @pytest.fixture(autouse=True)
+    def _answers_are_documented(self):
+        yield
+        found, self.problems[:] = list(self.problems), []
+        assert not found, "\n".join(["these answers differ from docs/openapi.yaml:", *found])
+
+
 def pytest_configure(config):
     config.addinivalue_line("markers", "expects_crash(pattern): the test must cause a crash that matches")
     config.addinivalue_line("markers", "allows_crash(pattern): the test may cause crashes that match")
     if HELPERS.is_dir():  # The list of outcomes also works for tests outside this tree.
         config.pluginmanager.register(CrashWatch(config))
+        config.pluginmanager.register(AnswerWatch())
     for name, meaning in MARKS.items():
         config.addinivalue_line("markers", f"{name}: {meaning}")
     # pytest only warns about an exception in a thread, such as a failed assertion in a client.

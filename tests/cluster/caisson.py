@@ -31,6 +31,7 @@ CONFIG = "application/vnd.oci.image.config.v1+json"
 LAYER = "application/vnd.oci.image.layer.v1.tar"
 COPIED = 64 * 1024 + 1  # Content of this size is copied before its entry; smaller content travels in the log.
 BUSY = 3  # A busy machine may take this many times as long.
+answer_watchers = []  # Each is called with the method, the path and the answer of every Cluster.call().
 
 
 def version():
@@ -279,7 +280,10 @@ class Cluster:
     def call(self, node, path, method="GET", body=None, headers=None, auth=True, timeout=60):
         """Sends a request to a node. auth: True is the admin, None is nobody."""
         login = self.admin if auth is True else auth
-        return request(self.url(node) + path, method, body, headers, login, timeout)
+        answer = request(self.url(node) + path, method, body, headers, login, timeout)
+        for watch in answer_watchers:
+            watch(method, path, answer)
+        return answer
 
     # --- nodes ---
 

@@ -1,7 +1,5 @@
-"""The routes of the OpenAPI document: a valid body for each, and a check of answers against their schemas."""
+"""The routes of the OpenAPI document, and a valid body for each."""
 import re
-
-import jsonschema
 
 DIGEST = "sha256:" + "0" * 64
 PEM = "-----BEGIN CERTIFICATE-----"  # Of the right type: the content is checked later.
@@ -44,7 +42,7 @@ GOOD = {
     "putGroup": {"members": ["me"], "bindings": [{"repositories": "dev/**", "actions": ["pull"]}],
                  "deny": [{"repositories": "dev/a", "actions": ["pull"]}]},
     "changeSubject": {kind: [{"repositories": "dev/**", "actions": ["pull"]}]
-                      for kind in ("grant", "revoke", "deny")},
+                      for kind in ("grant", "revoke", "deny", "revoke_deny")},
     "putPassword": {"password": "long enough"},
     "importUser": {"password_hash": "$2y$05$abcdefghijklmnopqrstuuRZKRUSLHpdsaKOLNPQGHYnmRbTqDRxa",
                    "bindings": [{"repositories": "dev/**", "actions": ["pull"]}]},
@@ -131,22 +129,10 @@ def with_nulls(schema):
     return schema
 
 
-def check(document, answer, pattern, method="get"):
-    """Checks that the answer's status is documented, and that its body matches the schema."""
-    responses = document["paths"][pattern][method]["responses"]
-    response = responses.get(str(answer.status), responses.get("default"))
-    assert response is not None, (pattern, method, answer)
-    while "$ref" in response:
-        kind, name = response["$ref"].removeprefix("#/components/").split("/")
-        response = document["components"][kind][name]
-    content = response.get("content", {})
-    if "application/json" not in content:
-        return
-    assert answer.headers["Content-Type"].startswith("application/json"), answer
-    # References are relative to the root, which is the schema, so it needs their targets.
-    schema = {"allOf": [content["application/json"]["schema"]],
-              "components": document["components"]}
-    jsonschema.Draft4Validator(with_nulls(schema)).validate(answer.json())
+def operations(document):
+    """Returns {operationId: (method, path with its placeholders, description)}."""
+    return {one["operationId"]: (method.upper(), path, one) for path, methods in document["paths"].items()
+            for method, one in methods.items() if method != "parameters"}
 
 
 def changing(cluster):

@@ -8,7 +8,6 @@ import socket
 import pytest
 
 import caisson
-from openapi import check
 
 SIZE = 13_000_000
 
@@ -87,7 +86,6 @@ def test_a_missing_or_unusable_file_is_an_error(node, files):
     for name in ("linux-arm64", "linux-aarch64.sha256"):
         missing = get(node, f"/cli/{name}")
         assert missing.status == 404 and "caisson-cli" in missing.error()[1] and "scripts/static" in missing.error()[1]
-    check(get(node, "/api/v1/openapi.json").json(), missing, "/cli/{file}")
     (files / "caisson-linux-riscv64").write_text("not offered")
     for name in ("linux-riscv64", "caisson-linux-riscv64", "darwin-arm64", ".sha256"):
         unknown = get(node, f"/cli/{name}")
