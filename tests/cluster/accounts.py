@@ -24,8 +24,8 @@ def statuses(cluster, login, path="/v2/"):
     return [cluster.call(node, path, auth=login).status for node in NODES]
 
 
-def new_key(cluster, login, name, **more):
-    made = cluster.call(2, KEYS, "POST", {"name": name, **more}, auth=login)
+def new_key(cluster, login, name, node=2, **more):
+    made = cluster.call(node, KEYS, "POST", {"name": name, **more}, auth=login)
     assert made.status == 201, made
     return made.json()
 
