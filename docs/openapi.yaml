@@ -279,6 +279,8 @@ paths:
                 type: object
                 required: [authorities]
                 properties:
+                  rotates_keys: {type: boolean, description: "A new CA also replaces the keys for sessions, tokens and stored secrets. False below feature level 9"}
+                  has_former_keys: {type: boolean, description: "Such keys were replaced, and are trusted until the former CAs are forgotten"}
                   authorities:
                     type: array
                     items:
@@ -295,7 +297,8 @@ paths:
       summary: Replace the CA for connections between nodes
       description: >-
         Nodes automatically get certificates from the new CA within seconds. The former CA remains trusted for nodes
-        that are down.
+        that are down. From feature level 9 on, the keys for sessions, tokens and stored secrets are replaced too. What
+        the former keys issued remains valid until the former CAs are forgotten.
       operationId: replaceCa
       tags: [Cluster]
       x-caisson-right: admin
@@ -312,7 +315,9 @@ paths:
   /api/v1/cluster/ca/former:
     delete:
       summary: Stop trusting former CAs
-      description: Rejected with 409 while any node has a certificate from a former CA.
+      description: >-
+        Rejected with 409 while any node has a certificate from a former CA. From feature level 9 on, this also ends the
+        join tokens from before the last replacement, and the sessions and tokens of the keys that were replaced.
       operationId: forgetFormerCas
       tags: [Cluster]
       x-caisson-right: admin
@@ -3852,6 +3857,7 @@ paths:
                         id: {type: string}
                         expires: {type: string, format: date-time}
                         uses: {type: integer, description: How many nodes may still join with it}
+                        creator: {type: string, nullable: true, description: "The token is valid only while this user is an administrator. Null if it was created without a login, with the cluster, or below feature level 9"}
         default: {$ref: '#/components/responses/Errors'}
     post:
       summary: Create a join token for a node

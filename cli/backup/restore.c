@@ -254,8 +254,16 @@ static void print_bucket(const struct cluster_restore *cluster)
     }
 }
 
+#define REPEAT_NOTE                                                                                \
+    "Revocations and quarantines from after the backup are not in effect here. Before clients "    \
+    "use "                                                                                         \
+    "this cluster, repeat them: delete the users, robots and keys again, revoke the permissions, " \
+    "change the passwords, and quarantine the images. If you replaced keys with `caisson ca "      \
+    "rotate` after the backup, repeat that too."
+
 void backup_restoring_print_notes(const struct backup_restoring *restoring)
 {
+    cli_line(REPEAT_NOTE);
     cli_line("For 7 days, retention rules do not remove tags unless you run `caisson retention "
              "run`. Add --dry-run to see what they would remove.");
     cli_paused_webhooks_print((int64_t)restoring->cluster.paused_webhooks);
@@ -266,6 +274,9 @@ static void print_cluster(const struct backup_restoring *restoring, uint64_t n_m
 {
     const struct cluster_files *files = &restoring->cluster.files;
 
+    if (cli_wants_data() || cli_is_quiet()) {
+        cli_note(REPEAT_NOTE);
+    }
     if (cli_wants_data()) {
         json_t *made = json_pack("{s:s, s:s, s:s, s:s, s:I, s:I}", "backup", restoring->name,
                                  "cluster", files->identity.cluster, "node", files->identity.name,

@@ -6,11 +6,13 @@
 
 #include <string.h>
 
-/* `caisson ca`: the CA of the certificates between members. */
+/* `caisson ca`: the CA for connections between members, and the keys replaced with it. */
 
 static struct {
     bool is_forced;
 } given;
+
+#define CA "/api/v1/cluster/ca"
 
 static const char *const show_usage =
     "Usage: caisson ca show\n"
@@ -26,10 +28,10 @@ static const char *const show_usage =
 static const char *const rotate_usage =
     "Usage: caisson ca rotate\n"
     "\n"
-    "Creates a new CA, for example if the key of the old one may have leaked with a\n"
-    "stolen disk or backup. All nodes get new certificates within seconds, without\n"
-    "downtime. The old CA remains trusted, for nodes that are down, until you run\n"
-    "`caisson ca forget`.\n"
+    "Creates a new CA, and new keys for sessions, tokens and stored secrets. Use it\n"
+    "if the old ones may have leaked with a disk or a backup. All nodes get new\n"
+    "certificates within seconds, without downtime. The old CA and the old keys\n"
+    "remain trusted until you run `caisson ca forget`.\n"
     "\n"
     "Example:\n"
     "  caisson ca rotate\n";
@@ -40,8 +42,10 @@ static const char *const forget_usage =
     "  --force    continue even if a node still depends on a previous CA; that node\n"
     "             must then join again\n"
     "\n"
-    "Stops trusting the previous CAs. The cluster then rejects older join tokens, and\n"
-    "nodes that have been down since `caisson ca rotate`.\n"
+    "Stops trusting the previous CAs and the keys that were replaced with them. The\n"
+    "cluster then rejects sessions, tokens, keys of CI jobs and join tokens from\n"
+    "before `caisson ca rotate`, and nodes that have been down since then. Passwords,\n"
+    "the keys of users and robots, and stored secrets keep working.\n"
     "\n"
     "Example:\n"
     "  caisson ca forget\n";
@@ -62,28 +66,49 @@ static void print_authorities(const json_t *body)
 
 static int run_show(const struct cli_args *args)
 {
-    return cli_get(args->client, "/api/v1/cluster/ca", print_authorities);
+    return cli_get(args->client, CA, print_authorities);
+}
+
+/* Makes the change, with the warning unless the cluster reports the fact as true. A node of an
+ * earlier version reports nothing. */
+static int change_or_warn(const struct cli_args *args, struct cli_change *change, const char *fact,
+                          const char *warning)
+{
+    json_t *body;
+    int code = cli_fetch(args->client, &(struct cli_call){.method = "GET", .path = CA}, &body);
+
+    if (code == CLI_OK && !json_is_true(json_object_get(body, fact))) {
+        change->warnings = json_pack("[s]", warning);
+    }
+    json_decref(body);
+    return code != CLI_OK ? code : cli_change(args, change);
 }
 
 static int run_rotate(const struct cli_args *args)
 {
-    const struct cli_change change = {
-        .call = {.method = "POST", .path = "/api/v1/cluster/ca"},
+    struct cli_change change = {
+        .call = {.method = "POST", .path = CA},
         .done = "Created a new CA. Each node will get a certificate from it."};
 
-    return cli_change(args, &change);
+    return change_or_warn(args, &change, "rotates_keys",
+                          "The keys for sessions, tokens and stored secrets are not replaced, "
+                          "because that needs version 0.9 on all nodes. After the upgrade, run "
+                          "`caisson ca rotate` again.");
 }
 
 static int run_forget(const struct cli_args *args)
 {
-    const struct cli_change change = {
+    struct cli_change change = {
         .call = {.method = "DELETE",
-                 .path =
-                     CLI_PATH("/api/v1/cluster/ca/former%s", given.is_forced ? "?force=true" : "")},
+                 .path = CLI_PATH(CA "/former%s", given.is_forced ? "?force=true" : "")},
         .done = "Only the current CA is trusted now.",
-        .question = "Stop trusting the nodes and join tokens of the previous CAs?"};
+        .question = "Stop trusting the previous CAs, and the nodes, logins and join tokens that "
+                    "depend on them?"};
 
-    return cli_change(args, &change);
+    return change_or_warn(args, &change, "has_former_keys",
+                          "There are no former keys for sessions and tokens to forget, so no login "
+                          "ends. To replace these keys, run `caisson ca rotate` first, with "
+                          "version 0.9 or later on all nodes.");
 }
 
 static int run_cluster_ca(const struct cli_args *args)
@@ -99,9 +124,9 @@ static const struct cli_option force_options[] = {CLI_OPTION("--force", given.is
 const struct cli_command cli_ca_commands[] = {
     {"ca show", CLI_NEW, "show the trusted CAs and the nodes that use them", show_usage,
      CLI_ACTION(run_show)},
-    {"ca rotate", CLI_NEW, "replace the CA that nodes use with each other", rotate_usage,
+    {"ca rotate", CLI_NEW, "replace the CA and the keys for logins and secrets", rotate_usage,
      CLI_ACTION(run_rotate, .changes = true)},
-    {"ca forget", CLI_NEW, "stop trusting the previous CAs", forget_usage,
+    {"ca forget", CLI_NEW, "stop trusting the previous CAs and keys", forget_usage,
      CLI_ACTION(run_forget, .options = force_options, .changes = true)},
     CLI_OLD_SPELLING("cluster ca", "ca rotate",
                      "Its argument \"forget\" is now `caisson ca forget`.\n",

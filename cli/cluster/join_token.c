@@ -46,7 +46,7 @@ static const char *const create_usage =
     "\n"
     "Creates a join token and prints it on stdout. The token is shown only once. Keep\n"
     "it secret: anyone who has it can add a node, or replace a node by using its\n"
-    "name.\n"
+    "name. The token is valid only while you are an administrator.\n"
     "\n"
     "Example:\n"
     "  caisson join-token create --for 30m > token\n";
@@ -74,6 +74,7 @@ static const struct cli_column columns[] = {
     {"ID", "id"},
     {"EXPIRES", "expires", cli_cell_age},
     {"USES LEFT", "uses", uses_cell},
+    {"CREATOR", "creator", .absent = "-"},
     {0},
 };
 

@@ -90,7 +90,7 @@ static bool is_in_force(struct catalog_txn *txn, const json_t *claims, uint64_t 
 enum error job_key_read(struct catalog_txn *txn, struct signature_cache *known, struct bytes text,
                         uint64_t now_s, struct job_key *out)
 {
-    *out = (struct job_key){.claims = token_claims(txn, known, text)};
+    *out = (struct job_key){.claims = token_claims(txn, known, text, now_s)};
     if (out->claims == NULL || !is_in_force(txn, out->claims, now_s)) {
         json_decref(out->claims);
         out->claims = NULL;

@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "base/hex.h"
 #include "base/password.h"
+#include "store/catalog/access/seal_secrets.h"
 #include "store/catalog/access/users.h"
 
 #include <string.h>
@@ -12,8 +13,9 @@
 #define START    BYTES_LITERAL("cair_")
 #define MAC_SIZE 64
 
-/* False for a record without a password: everybody knows its hash. */
-static bool mac_of(const struct user_record *user, uint8_t mac[32])
+/* False for a record without a password: everybody knows its hash. secret is one of the cluster's,
+ * or empty for a token from before the first replacement of its keys. */
+static bool mac_of(const struct user_record *user, struct bytes secret, uint8_t mac[32])
 {
     static const uint8_t none[PASSWORD_HASH_SIZE];
     struct buffer message;
@@ -28,15 +30,39 @@ static bool mac_of(const struct user_record *user, uint8_t mac[32])
     buffer_append(&message, user->name);
     password_mac(user->hash, buffer_view(&message), mac);
     buffer_release(&message);
+    if (secret.size > 0) {
+        uint8_t inner[32];
+
+        memcpy(inner, mac, sizeof inner);
+        password_mac(secret, bytes_of(inner, sizeof inner), mac);
+    }
     return true;
 }
 
-bool refresh_token_write(const struct user_record *user, struct buffer *out)
+static bool is_trusted(struct catalog_txn *txn, const struct user_record *user,
+                       const uint8_t given[32])
 {
-    char text[MAC_SIZE + 1];
+    struct seal_secret secret = {.replaced_ms = 0};
     uint8_t mac[32];
 
-    if (!mac_of(user, mac)) {
+    while (seal_secret_next_trusted(txn, &secret)) {
+        if (mac_of(user, secret.text, mac) && password_hash_equal(given, mac)) {
+            return true;
+        }
+    }
+    return catalog_keys_forgotten(txn) == 0 && mac_of(user, BYTES_NONE, mac) &&
+           password_hash_equal(given, mac);
+}
+
+bool refresh_token_write(struct catalog_txn *txn, const struct user_record *user,
+                         struct buffer *out)
+{
+    char text[MAC_SIZE + 1];
+    struct bytes secret = BYTES_NONE;
+    uint8_t mac[32];
+
+    if ((catalog_keys_replaced(txn) != 0 && catalog_seal_secret(txn, &secret) != OK) ||
+        !mac_of(user, secret, mac)) {
         return false;
     }
     buffer_append(out, START);
@@ -49,7 +75,7 @@ bool refresh_token_write(const struct user_record *user, struct buffer *out)
 
 enum error refresh_token_read(struct catalog_txn *txn, struct bytes text, struct user_record *user)
 {
-    uint8_t mac[32], given[32];
+    uint8_t given[32];
     struct bytes name;
     size_t end;
 
@@ -59,9 +85,9 @@ enum error refresh_token_read(struct catalog_txn *txn, struct bytes text, struct
     }
     end = text.size - MAC_SIZE - 1;
     name = bytes_slice(text, START.size, end - START.size);
-    if (catalog_user(txn, name, user) != OK || !mac_of(user, mac) ||
+    if (catalog_user(txn, name, user) != OK ||
         !hex_parse(bytes_slice(text, end + 1, text.size), given, sizeof given) ||
-        !password_hash_equal(given, mac)) {
+        !is_trusted(txn, user, given)) {
         return ERROR_UNAUTHORIZED;
     }
     return OK;

@@ -3,10 +3,8 @@
 #include "base/base64.h"
 #include "base/bytes.h"
 #include "base/error.h"
-#include "base/memory.h"
 #include "base/pack.h"
 #include "base/random.h"
-#include "base/tls/seal.h"
 #include "node/core/cluster_seal.h"
 #include "store/catalog/access/auth_context.h"
 #include "store/catalog/access/users.h"
@@ -106,18 +104,6 @@ static enum error session_unpack(struct bytes plain, struct session_login *out)
     return OK;
 }
 
-static enum error unseal(struct catalog_txn *txn, struct bytes sealed, struct buffer *out)
-{
-    uint8_t key[SEAL_KEY_SIZE];
-    enum error error = cluster_seal_key(txn, PURPOSE, key);
-
-    if (error == OK) {
-        error = seal_open(key, sealed, out);
-    }
-    memory_wipe(key, sizeof key);
-    return error;
-}
-
 static bool still_counts(struct catalog_txn *txn, const struct session_login *session)
 {
     uint8_t now[USER_MARK_SIZE];
@@ -132,15 +118,19 @@ enum error session_read(struct catalog *catalog, struct bytes text, uint64_t now
 {
     struct buffer plain, sealed;
     struct catalog_txn txn;
+    uint64_t replaced_ms;
     bool counts;
 
     buffer_init(&plain, SESSION_TEXT_MAX);
     buffer_init(&sealed, SESSION_TEXT_MAX);
     catalog_read(catalog, &txn);
+    /* A former key counts only for sessions from its own time. These all end when it is forgotten,
+     * even if they were renewed with a later key. */
     counts = base64_decode(text, BASE64_STANDARD, &sealed) == OK &&
-             unseal(&txn, buffer_view(&sealed), &plain) == OK &&
-             session_unpack(buffer_view(&plain), out) == OK && out->ends_ms > now_ms &&
-             still_counts(&txn, out);
+             cluster_unseal_presented(&txn, PURPOSE, buffer_view(&sealed), &plain, &replaced_ms) ==
+                 OK &&
+             session_unpack(buffer_view(&plain), out) == OK && began_ms(out) < replaced_ms &&
+             out->ends_ms > now_ms && still_counts(&txn, out);
     catalog_read_end(&txn);
     buffer_release(&sealed);
     buffer_release(&plain);

@@ -13,6 +13,7 @@
 #include "store/catalog/access/token_keys.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/name.h"
+#include "store/catalog/stamps.h"
 
 #include <string.h>
 
@@ -89,8 +90,9 @@ static struct bytes take_part(struct bytes *text)
     return part;
 }
 
-/* Find the key named in the header. */
-static enum error find_key(struct catalog_txn *txn, struct bytes part, struct token_key *out)
+/* Find the key named in the header. Its age counts, because an idle cluster keeps its keys. */
+static enum error find_key(struct catalog_txn *txn, struct bytes part, uint64_t now_s,
+                           struct token_key *out)
 {
     const struct bytes start = BYTES_LITERAL(HEADER_START), end = BYTES_LITERAL(HEADER_END);
     enum error error = ERROR_UNAUTHORIZED;
@@ -110,7 +112,9 @@ static enum error find_key(struct catalog_txn *txn, struct bytes part, struct to
         }
     }
     buffer_release(&header);
-    return error;
+    return error == OK && stamp_age(txn, out->made_ms, now_s * 1000) >= TOKEN_KEY_LIFE_MS
+               ? ERROR_UNAUTHORIZED
+               : error;
 }
 
 static json_t *read_claims(struct bytes part)
@@ -173,13 +177,14 @@ static bool take_key(struct catalog_txn *txn, uint64_t now_s, struct token *toke
     return key.ends_ms > now_s * 1000;
 }
 
-json_t *token_claims(struct catalog_txn *txn, struct signature_cache *known, struct bytes text)
+json_t *token_claims(struct catalog_txn *txn, struct signature_cache *known, struct bytes text,
+                     uint64_t now_s)
 {
     struct bytes rest = text, header = take_part(&rest), payload = take_part(&rest);
     struct token_key key;
 
     return text.size <= TOKEN_MAX && rest.size > 0 && bytes_find(rest, '.') < 0 &&
-                   find_key(txn, header, &key) == OK &&
+                   find_key(txn, header, now_s, &key) == OK &&
                    signature_cache_verify(known, key.public_key, text)
                ? read_claims(payload)
                : NULL;
@@ -188,7 +193,7 @@ json_t *token_claims(struct catalog_txn *txn, struct signature_cache *known, str
 enum error token_read(struct catalog_txn *txn, struct signature_cache *known, struct bytes text,
                       uint64_t now_s, struct token *out)
 {
-    *out = (struct token){.claims = token_claims(txn, known, text)};
+    *out = (struct token){.claims = token_claims(txn, known, text, now_s)};
     if (out->claims == NULL || !is_in_force(txn, out->claims, now_s) ||
         !take_key(txn, now_s, out)) {
         json_decref(out->claims);

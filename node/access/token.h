@@ -55,9 +55,10 @@ enum error token_read(struct catalog_txn *txn, struct signature_cache *known, st
  * (node/access/job_key.h). ERROR_TOO_LARGE: they do not fit into a header. */
 enum error token_sign(const struct token_key *key, const json_t *claims,
                       struct buffer *out) MUST_USE;
-/* The claims of a text that this cluster signed, or NULL. known: as above. The caller frees them
- * (json_decref). */
-json_t *token_claims(struct catalog_txn *txn, struct signature_cache *known, struct bytes text);
+/* The claims of a text that this cluster signed with a key that is still valid, or NULL. known: as
+ * above. The caller frees them (json_decref). */
+json_t *token_claims(struct catalog_txn *txn, struct signature_cache *known, struct bytes text,
+                     uint64_t now_s);
 
 /* Does access grant the action ("pull", "push", "*") on this resource? */
 bool token_covers(const json_t *access, const char *type, struct bytes name, const char *action);

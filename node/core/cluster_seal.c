@@ -4,7 +4,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/tls/seal.h"
-#include "store/catalog/access/authorities.h"
+#include "store/catalog/access/seal_secrets.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/table.h"
 
@@ -44,16 +44,40 @@ enum error cluster_seal(struct catalog *catalog, const char *purpose, struct byt
     return error;
 }
 
-enum error cluster_unseal_in(struct catalog_txn *txn, const char *purpose, struct bytes sealed,
-                             struct buffer *out)
+/* Tries the secrets that next() yields. *secret begins zeroed, and ends as the one that fits. */
+static enum error unseal(struct catalog_txn *txn,
+                         bool (*next)(struct catalog_txn *txn, struct seal_secret *secret),
+                         const char *purpose, struct bytes sealed, struct buffer *out,
+                         struct seal_secret *secret)
 {
+    enum error error = ERROR_UNAVAILABLE;
     uint8_t key[SEAL_KEY_SIZE];
-    enum error error = cluster_seal_key(txn, purpose, key);
 
-    if (error == OK) {
+    while (error != OK && next(txn, secret)) {
+        seal_key_make(secret->text, purpose, key);
         error = seal_open(key, sealed, out);
     }
     memory_wipe(key, sizeof key);
+    return error;
+}
+
+enum error cluster_unseal_in(struct catalog_txn *txn, const char *purpose, struct bytes sealed,
+                             struct buffer *out)
+{
+    struct seal_secret secret = {.replaced_ms = 0};
+
+    return unseal(txn, seal_secret_next, purpose, sealed, out, &secret);
+}
+
+enum error cluster_unseal_presented(struct catalog_txn *txn, const char *purpose,
+                                    struct bytes sealed, struct buffer *out, uint64_t *replaced_ms)
+{
+    struct seal_secret secret = {.replaced_ms = 0};
+    enum error error = unseal(txn, seal_secret_next_trusted, purpose, sealed, out, &secret);
+
+    if (replaced_ms != NULL) {
+        *replaced_ms = secret.replaced_ms;
+    }
     return error;
 }
 

@@ -5,8 +5,8 @@
 #include "base/error.h"
 
 /* Texts that only members of this cluster can read (base/tls/seal.h): secrets in the replicated
- * state, and notes that clients carry between nodes. The key is derived from that of the cluster's
- * first CA (store/catalog/access/authorities.h). Anybody who can read a member's disk has it, too
+ * state, and notes that clients carry between nodes. The key is derived from the cluster's present
+ * secret (store/catalog/access/seal_secrets.h). Anybody who can read a member's disk has it, too
  * (docs/decisions/0006-ca-key-in-the-replicated-state.md); the seal keeps secrets out of answers,
  * logs and audit trails. Thread-safe. */
 
@@ -23,11 +23,18 @@ enum error cluster_seal(struct catalog *catalog, const char *purpose, struct byt
 /* The same for callers with an open transaction. */
 enum error cluster_seal_in(struct catalog_txn *txn, const char *purpose, struct bytes plain,
                            struct buffer *out) MUST_USE;
-/* Append the plain text to out. ERROR_INVALID: not sealed by this cluster for this purpose. */
+/* Append the plain text to out. This also opens texts of forgotten keys, so use it only for texts
+ * from the catalog. ERROR_INVALID: not sealed by this cluster for this purpose. */
 enum error cluster_unseal(struct catalog *catalog, const char *purpose, struct bytes sealed,
                           struct buffer *out) MUST_USE;
 /* The same for callers with an open transaction. */
 enum error cluster_unseal_in(struct catalog_txn *txn, const char *purpose, struct bytes sealed,
                              struct buffer *out) MUST_USE;
+
+/* The same for a text that a client presents: forgotten keys do not open it. replaced_ms, which may
+ * be NULL, receives the stamp at which its key was replaced, or UINT64_MAX for the present key. */
+enum error cluster_unseal_presented(struct catalog_txn *txn, const char *purpose,
+                                    struct bytes sealed, struct buffer *out,
+                                    uint64_t *replaced_ms) MUST_USE;
 
 #endif

@@ -54,7 +54,7 @@ static uint64_t put_key(struct fixture *fixture)
     return key.made_ms;
 }
 
-static void write_token(struct fixture *fixture)
+static void write_token_at(struct fixture *fixture, uint64_t now_s)
 {
     struct catalog_txn txn;
     struct user_record user;
@@ -65,9 +65,14 @@ static void write_token(struct fixture *fixture)
     assert_int_equal(catalog_user(&txn, text_of("ann"), &user), OK);
     assert_int_equal(catalog_token_key(&txn, 0, &key), OK);
     assert_int_equal(token_write(&key, user.name, user.revision, BYTES_NONE, fixture->access, NULL,
-                                 NOW_S, &fixture->token),
+                                 now_s, &fixture->token),
                      OK);
     catalog_read_end(&txn);
+}
+
+static void write_token(struct fixture *fixture)
+{
+    write_token_at(fixture, NOW_S);
 }
 
 /* The answer is the same whether or not the signature is remembered. */
@@ -101,6 +106,7 @@ static int fixture_setup(void **state)
     struct fixture *fixture = memory_zero(sizeof *fixture);
 
     fixture_init(&fixture->catalog);
+    fixture->catalog.time_ms = NOW_S * 1000ull;
     fixture->access = json_array();
     fixture->known = signature_cache_open();
     buffer_init(&fixture->token, 2 * TOKEN_MAX);
@@ -191,6 +197,17 @@ static void test_token__keys_are_replaced_and_the_last_one_is_kept(void **state)
     assert_int_equal(read_at(fixture, buffer_view(&fixture->token), NOW_S), ERROR_UNAUTHORIZED);
 }
 
+/* Whoever has an old key can sign a token with any dates. */
+static void test_token__a_key_ends_without_a_successor(void **state)
+{
+    struct fixture *fixture = *state;
+    const uint64_t end_s = NOW_S + TOKEN_KEY_LIFE_MS / 1000;
+
+    write_token_at(fixture, end_s - 10);
+    assert_int_equal(read_at(fixture, buffer_view(&fixture->token), end_s - 1), OK);
+    assert_int_equal(read_at(fixture, buffer_view(&fixture->token), end_s + 1), ERROR_UNAUTHORIZED);
+}
+
 static void test_token__scopes_are_cut_to_what_is_allowed(void **state)
 {
     static const char *const junk[] = {"",
@@ -251,6 +268,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_token__counts_for_its_time, fixture_setup,
+                                        fixture_teardown),
+        cmocka_unit_test_setup_teardown(test_token__a_key_ends_without_a_successor, fixture_setup,
                                         fixture_teardown),
         cmocka_unit_test_setup_teardown(test_token__every_changed_byte_is_refused, fixture_setup,
                                         fixture_teardown),

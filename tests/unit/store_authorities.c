@@ -1,5 +1,6 @@
 #include "store/catalog/access/authorities.h"
 #include "store/catalog/access/joining.h"
+#include "store/catalog/access/seal_secrets.h"
 
 #include "base/bytes.h"
 #include "base/error.h"

@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "store/catalog/access/authorities.h"
 #include "store/catalog/access/joining.h"
+#include "store/catalog/access/seal_secrets.h"
 #include "store/catalog/backup/backups.h"
 #include "store/catalog/content/collection.h"
 #include "store/catalog/content/holders.h"

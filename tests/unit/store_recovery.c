@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/pack.h"
 #include "store/catalog/access/authorities.h"
+#include "store/catalog/access/seal_secrets.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/content/replication.h"

@@ -8,6 +8,8 @@
 #include "node/core/cluster_seal.h"
 #include "node/core/log_time.h"
 #include "node/core/worker.h"
+#include "store/catalog/catalog_read.h"
+#include "store/catalog/table.h"
 
 #include <stdlib.h>
 
@@ -43,6 +45,18 @@ enum error sealed_note_write(struct worker *worker, const char *purpose, const j
     return error;
 }
 
+static enum error unseal(struct catalog *catalog, const char *purpose, struct bytes sealed,
+                         struct buffer *out)
+{
+    struct catalog_txn txn;
+    enum error error;
+
+    catalog_read(catalog, &txn);
+    error = cluster_unseal_presented(&txn, purpose, sealed, out, NULL);
+    catalog_read_end(&txn);
+    return error;
+}
+
 enum error sealed_note_read(struct worker *worker, const char *purpose, struct bytes text,
                             json_t **out)
 {
@@ -53,7 +67,7 @@ enum error sealed_note_read(struct worker *worker, const char *purpose, struct b
     *out = NULL;
     buffer_init(&plain, NOTE_MAX);
     if (text.size <= 4 * NOTE_MAX && text.size % 2 == 0 && hex_parse(text, sealed, text.size / 2) &&
-        cluster_unseal(worker->catalog, purpose, bytes_of(sealed, text.size / 2), &plain) == OK &&
+        unseal(worker->catalog, purpose, bytes_of(sealed, text.size / 2), &plain) == OK &&
         json_parse(buffer_view(&plain), NOTE_MAX, out, NULL) == OK &&
         json_member_int(*out, ENDS, 0) > (int64_t)agreed_time_ms(worker)) {
         error = OK;

@@ -246,7 +246,7 @@ static enum error write_tokens(struct exchange *exchange, struct catalog_txn *tx
     if (user.revision != 0 && exchange_login_key(exchange).size == 0 &&
         exchange_job(exchange) == NULL && catalog_level(txn) >= LEVEL_CLIENTS &&
         wants_refresh_token(exchange)) {
-        (void)refresh_token_write(&user, refresh);
+        (void)refresh_token_write(txn, &user, refresh);
     }
     return token_write(&key, user.name, user.revision, login_key, access, exchange_job(exchange),
                        now_ms / 1000, token);

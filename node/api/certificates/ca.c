@@ -13,6 +13,8 @@
 #include "node/cluster/tls_identity.h"
 #include "node/core/route.h"
 #include "store/catalog/access/authorities.h"
+#include "store/catalog/access/seal_secrets.h"
+#include "store/catalog/level.h"
 #include "store/catalog/members.h"
 #include "store/catalog/stamps.h"
 
@@ -79,7 +81,9 @@ static enum error ca_view(struct api_call *call)
         json_array_append_new(list,
                               authority_json(call->txn, former.certificate, former.replaced_ms));
     }
-    call->answer = json_pack("{s:o}", "authorities", list);
+    call->answer = json_pack("{s:o, s:b, s:b}", "authorities", list, "rotates_keys",
+                             catalog_level(call->txn) >= LEVEL_RELEASES, "has_former_keys",
+                             catalog_keys_replaced(call->txn) > catalog_keys_forgotten(call->txn));
     return OK;
 }
 
@@ -129,7 +133,8 @@ static enum error former_delete(struct api_call *call)
 const struct route routes_ca[] = {
     API_ROUTE(HTTP_GET_, "/api/v1/cluster/ca", ACCESS_ADMIN, .view = ca_view),
     API_ROUTE(HTTP_POST_, "/api/v1/cluster/ca", ACCESS_ADMIN, .change = ca_post,
-              .reads_first = true, .status = 201),
-    API_ROUTE(HTTP_DELETE_, "/api/v1/cluster/ca/former", ACCESS_ADMIN, .change = former_delete),
+              .reads_first = true, .waits_for_all = true, .status = 201),
+    API_ROUTE(HTTP_DELETE_, "/api/v1/cluster/ca/former", ACCESS_ADMIN, .change = former_delete,
+              .waits_for_all = true),
     {0},
 };

@@ -446,7 +446,8 @@ static void read_cb(struct control_read *read, enum error error)
         LOG_WARN("a join as %s was refused: its token is unknown, used up or expired",
                  joining->name);
         exchange_fail(exchange, ERROR_DENIED,
-                      &(struct reason){"the join token is unknown, used up or expired: create a "
+                      &(struct reason){"the join token is unknown, used up or expired, or its "
+                                       "creator is no longer an administrator: create a "
                                        "new one with 'caisson join-token create'"});
     }
     exchange_release(exchange);

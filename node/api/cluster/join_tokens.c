@@ -98,10 +98,12 @@ static enum error invitation_list(struct api_call *call)
 
         join_token_record_unpack(row.value, &token);
         join_token_id(row.key, id);
-        if (token.expires_ms > now_ms) {
-            json_array_append_new(list, json_pack("{s:s, s:o, s:I}", "id", id, "expires",
+        if (join_token_counts(call->txn, &token, now_ms)) {
+            json_t *creator = token.creator.size > 0 ? json_of_text(token.creator) : json_null();
+
+            json_array_append_new(list, json_pack("{s:s, s:o, s:I, s:o}", "id", id, "expires",
                                                   json_of_time(token.expires_ms), "uses",
-                                                  (json_int_t)token.uses));
+                                                  (json_int_t)token.uses, "creator", creator));
         }
     }
     call->answer = json_pack("{s:o}", "tokens", list);

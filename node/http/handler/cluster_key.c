@@ -71,12 +71,10 @@ void cluster_token_key_ensure(struct exchange *exchange, void (*cb)(struct excha
 {
     struct worker *worker = exchange_worker(exchange);
     struct catalog_txn txn;
-    struct token_key key;
     bool is_fresh;
 
     catalog_read(worker->catalog, &txn);
-    is_fresh = catalog_token_key(&txn, 0, &key) == OK &&
-               stamp_now(&txn, agreed_time_ms(worker)) < key.made_ms + TOKEN_KEY_MS;
+    is_fresh = !catalog_token_key_is_due(&txn, stamp_now(&txn, agreed_time_ms(worker)));
     catalog_read_end(&txn);
     if (is_fresh) {
         cb(exchange);

@@ -1,7 +1,6 @@
 /* The cluster's CAs and its members' certificates: ca.replace, ca.forget, member.certificates.
  *   TABLE_FORMER_CAS: index of the change -> [certificate, bridge, replaced_ms]
- *   TABLE_MEMBER_CERTIFICATES: member -> [[begins_s, ends_s], [begins_s, ends_s], CA's id]
- *   TABLE_META "seal-secret": the key of the first CA, once that is replaced */
+ *   TABLE_MEMBER_CERTIFICATES: member -> [[begins_s, ends_s], [begins_s, ends_s], CA's id] */
 
 #include "store/catalog/access/authorities.h"
 
@@ -10,17 +9,20 @@
 #include "base/error.h"
 #include "base/pack.h"
 #include "base/sha256.h"
+#include "store/catalog/access/joining.h"
+#include "store/catalog/access/seal_secrets.h"
+#include "store/catalog/access/token_keys.h"
 #include "store/catalog/apply.h"
 #include "store/catalog/command.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/level.h"
 #include "store/catalog/members.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#define PEM_MAX         (16u * 1024)
-#define SEAL_SECRET_KEY BYTES_LITERAL("seal-secret")
+#define PEM_MAX (16u * 1024)
 
 /* --- records ---------------------------------------------------------------------------------- */
 
@@ -61,28 +63,6 @@ bool former_ca_next(struct table_cursor *cursor, struct former_ca *out)
     former_ca_unpack(cursor->value, out);
     out->index = key_number(cursor->key, 0);
     return true;
-}
-
-enum error catalog_seal_secret(struct catalog_txn *txn, struct bytes *secret)
-{
-    struct cluster_record cluster;
-
-    if (table_get(txn, TABLE_META, SEAL_SECRET_KEY, secret) == OK) {
-        return OK;
-    }
-    if (catalog_cluster(txn, &cluster) != OK) {
-        return ERROR_NOT_FOUND;
-    }
-    *secret = cluster.ca_key;
-    return OK;
-}
-
-void seal_secret_keep(struct catalog_txn *txn)
-{
-    struct bytes secret;
-
-    CHECK(catalog_seal_secret(txn, &secret) == OK);
-    table_put(txn, TABLE_META, SEAL_SECRET_KEY, secret);
 }
 
 void ca_identify(struct bytes certificate, uint8_t id[SHA256_SIZE])
@@ -184,9 +164,18 @@ static void keep_newest(struct catalog_txn *txn, enum table table, uint64_t n)
     }
 }
 
-void certificates_clear(struct catalog_txn *txn)
+/* Also ends the trust in the keys that were replaced with them. There are no such keys below
+ * LEVEL_RELEASES. */
+static void forget_former_cas(struct catalog_txn *txn)
 {
     keep_newest(txn, TABLE_FORMER_CAS, 0);
+    seal_secrets_forget(txn);
+    token_keys_forget(txn);
+}
+
+void certificates_clear(struct catalog_txn *txn)
+{
+    forget_former_cas(txn);
     keep_newest(txn, TABLE_MEMBER_CERTIFICATES, 0);
 }
 
@@ -203,7 +192,11 @@ static void replace(const struct command_context *context, const struct cluster_
     pack_string(&former, bridge);
     pack_uint(&former, context->stamp_ms);
     CHECK(buffer_status(&former) == OK);
-    seal_secret_keep(context->txn);
+    if (catalog_level(context->txn) >= LEVEL_RELEASES) {
+        seal_secret_replace(context->txn, context->stamp_ms);
+    } else {
+        seal_secret_keep(context->txn);
+    }
     cluster_store(context->txn, next);
     table_put(context->txn, TABLE_FORMER_CAS, table_key_view(&key), buffer_view(&former));
     keep_newest(context->txn, TABLE_FORMER_CAS, FORMER_CAS_MAX);
@@ -322,6 +315,16 @@ static void name_late(struct catalog_txn *txn, struct bytes present, char *names
     }
 }
 
+/* The stamp of the newest former CA, which must exist. */
+static uint64_t last_replacement(struct catalog_txn *txn)
+{
+    struct table_cursor cursor = former_ca_cursor_back(txn);
+    struct former_ca newest;
+
+    CHECK(former_ca_next(&cursor, &newest));
+    return newest.replaced_ms;
+}
+
 void apply_ca_forget(const struct command_context *context, struct unpacker *body,
                      struct outcome *outcome)
 {
@@ -349,7 +352,10 @@ void apply_ca_forget(const struct command_context *context, struct unpacker *bod
             late);
         return;
     }
-    keep_newest(context->txn, TABLE_FORMER_CAS, 0);
+    if (catalog_level(context->txn) >= LEVEL_RELEASES) {
+        join_tokens_forget(context->txn, last_replacement(context->txn));
+    }
+    forget_former_cas(context->txn);
 }
 
 /* --- member.certificates: [member, certificates] ---------------------------------------------- */

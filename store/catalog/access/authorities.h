@@ -13,7 +13,9 @@
  * about its certificates. The present CA is in struct cluster_record.
  *
  * A former CA signs nothing, but members trust it until it is forgotten, so that a member that was
- * away during the change, or has an older join token, can still connect. */
+ * away during the change, or has an older join token, can still connect. From LEVEL_RELEASES on,
+ * the keys for sessions, tokens and sealed texts are replaced and forgotten with the CA
+ * (store/catalog/access/seal_secrets.h). */
 
 struct catalog_txn;
 struct command_context;
@@ -34,10 +36,6 @@ struct former_ca {
     RECORD_FOR_EACH (ca, former_ca_cursor_back(txn), former_ca_next)
 struct table_cursor former_ca_cursor_back(struct catalog_txn *txn);
 bool former_ca_next(struct table_cursor *cursor, struct former_ca *out);
-
-/* The secret from which the keys of sealed texts are derived (node/core/cluster_seal.h): the key of
- * the cluster's first CA, even after that is replaced. ERROR_NOT_FOUND before cluster.create. */
-enum error catalog_seal_secret(struct catalog_txn *txn, struct bytes *secret) MUST_USE;
 
 /* The id of a CA in commands and reports: the SHA-256 of its certificate's PEM text. */
 void ca_identify(struct bytes certificate, uint8_t id[SHA256_SIZE]);
@@ -71,11 +69,10 @@ void command_member_certificates(struct buffer *out, const struct command_id *id
 
 /* --- for the catalog's own files -------------------------------------------------------------- */
 
-/* The catalog becomes that of another cluster, with its own CA: forget the former CAs and the
- * members' reports about their certificates. The result of catalog_seal_secret() stays. */
+/* The catalog becomes that of another cluster, with its own CA: forget the former CAs, the keys
+ * that were replaced with them, and the members' reports about their certificates. The result of
+ * catalog_seal_secret() stays. */
 void certificates_clear(struct catalog_txn *txn);
-/* Before the cluster gets another CA: the result of catalog_seal_secret() stays. */
-void seal_secret_keep(struct catalog_txn *txn);
 /* Read a record of TABLE_FORMER_CAS, except the index, which is its key. */
 void former_ca_unpack(struct bytes value, struct former_ca *out);
 void member_certificates_left(const struct command_context *context, uint64_t member);

@@ -7,6 +7,8 @@
 #include "base/pack.h"
 #include "base/password.h"
 #include "store/catalog/access/authorities.h"
+#include "store/catalog/access/groups.h"
+#include "store/catalog/access/rights.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/apply.h"
 #include "store/catalog/command.h"
@@ -172,16 +174,39 @@ void command_join_token_put(struct buffer *out, const struct command_id *id, str
     pack_uint(out, uses);
 }
 
-/* TABLE_JOIN_TOKENS: sha256 -> [expires_ms, uses left]; used up ones are removed. */
+/* TABLE_JOIN_TOKENS: sha256 -> [expires_ms, uses left (, created_ms, creator)]; used up ones are
+ * removed. */
 void join_token_record_unpack(struct bytes value, struct join_token_record *out)
 {
     struct unpacker in;
+    bool has_origin;
 
     unpack_start(&in, value);
-    unpack_array_of(&in, 2);
+    has_origin = unpack_array(&in) > 2;
     out->expires_ms = unpack_uint(&in);
     out->uses = unpack_uint(&in);
+    out->created_ms = has_origin ? unpack_uint(&in) : 0;
+    out->creator = has_origin ? unpack_string(&in, ACTOR_MAX) : BYTES_NONE;
     record_check(&in, TABLE_JOIN_TOKENS);
+}
+
+/* Is the account that had this name at the stamp an administrator of the cluster now? */
+static bool administers(struct catalog_txn *txn, struct bytes name, uint64_t stamp_ms)
+{
+    struct rights rights;
+
+    if (!catalog_account_persists(txn, name, stamp_ms)) {
+        return false;
+    }
+    rights = subject_rights(txn, name, BYTES_NONE);
+    return (rights_settle(&rights) & ACTION_ADMIN) != 0;
+}
+
+bool join_token_counts(struct catalog_txn *txn, const struct join_token_record *token,
+                       uint64_t now_ms)
+{
+    return token->uses > 0 && token->expires_ms > now_ms &&
+           (token->creator.size == 0 || administers(txn, token->creator, token->created_ms));
 }
 
 void join_token_id(struct bytes sha256, char id[JOIN_TOKEN_ID_SIZE + 1])
@@ -198,8 +223,8 @@ bool catalog_join_token_is_good(struct catalog_txn *txn, const uint8_t sha256[32
     TABLE_FOR_EACH (row, txn, TABLE_JOIN_TOKENS) {
         CHECK(row.key.size == JOIN_TOKEN_SHA256_SIZE);
         join_token_record_unpack(row.value, &token);
-        is_good |= password_hash_equal(row.key.data, sha256) && token.uses > 0 &&
-                   token.expires_ms > now_ms;
+        is_good |= password_hash_equal(row.key.data, sha256) &&
+                   join_token_counts(txn, &token, now_ms);
     }
     return is_good;
 }
@@ -215,21 +240,27 @@ void join_token_store(struct catalog_txn *txn, struct bytes sha256,
         CHECK(error == OK);
         return;
     }
-    buffer_init(&value, 64);
-    pack_array(&value, 2);
+    buffer_init(&value, 64 + ACTOR_MAX);
+    pack_array(&value, token->created_ms != 0 ? 4 : 2);
     pack_uint(&value, token->expires_ms);
     pack_uint(&value, token->uses);
+    if (token->created_ms != 0) {
+        pack_uint(&value, token->created_ms);
+        pack_string(&value, token->creator);
+    }
     table_put(txn, TABLE_JOIN_TOKENS, sha256, buffer_view(&value));
     buffer_release(&value);
 }
 
-static bool find_expired(struct catalog_txn *txn, uint64_t now_ms, struct table_key *out)
+/* Finds a token that does not count at now_ms, or was created before the stamp. */
+static bool find_ended(struct catalog_txn *txn, uint64_t now_ms, uint64_t stamp_ms,
+                       struct table_key *out)
 {
     struct join_token_record token;
 
     TABLE_FOR_EACH (row, txn, TABLE_JOIN_TOKENS) {
         join_token_record_unpack(row.value, &token);
-        if (token.expires_ms <= now_ms) {
+        if (!join_token_counts(txn, &token, now_ms) || token.created_ms < stamp_ms) {
             *out = key_of_name(row.key);
             return true;
         }
@@ -237,25 +268,36 @@ static bool find_expired(struct catalog_txn *txn, uint64_t now_ms, struct table_
     return false;
 }
 
-static void tokens_expire(const struct command_context *context, uint64_t now_ms)
+static void remove_ended(struct catalog_txn *txn, uint64_t now_ms, uint64_t stamp_ms)
 {
     struct table_key key;
 
-    while (find_expired(context->txn, now_ms, &key)) {
-        CHECK(table_delete(context->txn, TABLE_JOIN_TOKENS, table_key_view(&key)) == OK);
+    while (find_ended(txn, now_ms, stamp_ms, &key)) {
+        CHECK(table_delete(txn, TABLE_JOIN_TOKENS, table_key_view(&key)) == OK);
     }
 }
 
-void join_tokens_clear(const struct command_context *context)
+void join_tokens_forget(struct catalog_txn *txn, uint64_t stamp_ms)
 {
-    tokens_expire(context, UINT64_MAX);
+    remove_ended(txn, 0, stamp_ms);
+}
+
+/* The token of a new cluster has the actor "admin", but no client asked for it. In open mode, a
+ * client needs no rights, and may have no account. */
+static struct bytes creator_of(const struct command_context *context)
+{
+    bool has_client = context->rights.size > 0 || context->from.size > 0;
+
+    return has_client && administers(context->txn, context->actor, context->stamp_ms)
+               ? context->actor
+               : BYTES_NONE;
 }
 
 void apply_join_token_put(const struct command_context *context, struct unpacker *body,
                           struct outcome *outcome)
 {
     struct bytes sha256;
-    struct join_token_record token;
+    struct join_token_record token = {.created_ms = 0};
 
     unpack_array_of(body, 3);
     sha256 = unpack_bin(body, JOIN_TOKEN_SHA256_SIZE);
@@ -269,7 +311,11 @@ void apply_join_token_put(const struct command_context *context, struct unpacker
                            "a join token requires a SHA-256 hash and at least one use");
         return;
     }
-    tokens_expire(context, context->now_ms);
+    if (catalog_level(context->txn) >= LEVEL_RELEASES) {
+        token.created_ms = context->stamp_ms;
+        token.creator = creator_of(context);
+    }
+    remove_ended(context->txn, context->now_ms, 0);
     if (table_count(context->txn, TABLE_JOIN_TOKENS) >= TOKENS_MAX) {
         (void)outcome_fail(outcome, ERROR_TOO_LARGE,
                            "the limit of %d join tokens is reached: wait until some expire",
@@ -333,17 +379,18 @@ static bool token_spend(const struct command_context *context, struct bytes sha2
     if (sha256.size == JOIN_TOKEN_SHA256_SIZE &&
         table_get(context->txn, TABLE_JOIN_TOKENS, sha256, &value) == OK) {
         join_token_record_unpack(value, &token);
-        if (token.expires_ms > context->now_ms && token.uses > 0) {
+        if (join_token_counts(context->txn, &token, context->now_ms)) {
             token.uses--;
             join_token_store(context->txn, sha256, &token);
             return true;
         }
     }
-    (void)outcome_fail(outcome, ERROR_DENIED,
-                       "the join token is unknown, used up or expired: create a new one with '%s'",
-                       catalog_level(context->txn) >= LEVEL_GUARANTEES
-                           ? "caisson join-token create"
-                           : "caisson cluster token create");
+    (void)outcome_fail(
+        outcome, ERROR_DENIED,
+        "the join token is unknown, used up or expired, or its creator is no longer an "
+        "administrator: create a new one with '%s'",
+        catalog_level(context->txn) >= LEVEL_GUARANTEES ? "caisson join-token create"
+                                                        : "caisson cluster token create");
     return false;
 }
 

@@ -43,7 +43,17 @@ void command_cluster_create(struct buffer *out, const struct command_id *id,
 
 struct join_token_record {
     uint64_t expires_ms, uses; /* uses: the remaining ones. */
+    /* From LEVEL_RELEASES on: the stamp of join-token.put, and the administrator who asked for it.
+     * The name is borrowed. It is empty for the token of a new cluster, and if the caller was not
+     * logged in. */
+    uint64_t created_ms;
+    struct bytes creator;
 };
+
+/* Can a node join with it at this time of day? A token counts only while its creator's account
+ * exists and administers the cluster. */
+bool join_token_counts(struct catalog_txn *txn, const struct join_token_record *token,
+                       uint64_t now_ms);
 
 #define JOIN_TOKEN_SHA256_SIZE 32
 #define JOIN_TOKEN_ID_SIZE     12 /* Hex digits. */
@@ -66,6 +76,7 @@ void member_retire(const struct command_context *context, uint64_t id);
 /* uses 0: remove the token, which must exist. */
 void join_token_store(struct catalog_txn *txn, struct bytes sha256,
                       const struct join_token_record *token);
-void join_tokens_clear(const struct command_context *context);
+/* Removes the tokens that were created before this stamp, or at an unknown time. */
+void join_tokens_forget(struct catalog_txn *txn, uint64_t stamp_ms);
 
 #endif

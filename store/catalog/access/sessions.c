@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/pack.h"
+#include "store/catalog/access/seal_secrets.h"
 #include "store/catalog/apply.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
@@ -23,6 +24,7 @@ bool catalog_session_has_ended(struct catalog_txn *txn, struct bytes session)
 
     /* Stamps never go back, so a session stays ended after its id has left the table. */
     return table_get(txn, TABLE_ENDED_SESSIONS, session, &value) == OK ||
+           key_number(session, 0) < catalog_keys_forgotten(txn) ||
            (catalog_level(txn) >= LEVEL_RELEASES &&
             key_number(session, 0) + SESSION_MOST_MS < catalog_last_stamp(txn));
 }

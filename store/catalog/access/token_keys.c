@@ -1,4 +1,4 @@
-/* TABLE_TOKEN_KEYS: made_ms -> [private key, public key]. At most two. */
+/* TABLE_TOKEN_KEYS: made_ms -> [private key, public key]. */
 
 #include "store/catalog/access/token_keys.h"
 
@@ -6,9 +6,11 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/pack.h"
+#include "store/catalog/access/seal_secrets.h"
 #include "store/catalog/apply.h"
 #include "store/catalog/command.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/level.h"
 #include "store/catalog/table.h"
 
 static struct table_key key_of_time(uint64_t made_ms)
@@ -20,19 +22,38 @@ static struct table_key key_of_time(uint64_t made_ms)
     return key;
 }
 
-struct key_times {
-    uint64_t newest_ms, oldest_ms; /* 0: there is none. */
-};
-
-static struct key_times key_times(struct catalog_txn *txn)
+/* The stamp of the newest key, or 0 if there is none. */
+static uint64_t newest_key(struct catalog_txn *txn)
 {
-    struct key_times times = {0, 0};
+    uint64_t made_ms = 0;
 
     TABLE_FOR_EACH (row, txn, TABLE_TOKEN_KEYS) {
-        times.newest_ms = key_number(row.key, 0);
-        times.oldest_ms = times.oldest_ms == 0 ? times.newest_ms : times.oldest_ms;
+        made_ms = key_number(row.key, 0);
     }
-    return times;
+    return made_ms;
+}
+
+static void delete_before(struct catalog_txn *txn, uint64_t stamp_ms)
+{
+    struct table_key key;
+
+    while (table_first_key(table_cursor_under(txn, TABLE_TOKEN_KEYS, BYTES_NONE), &key) &&
+           key_number(table_key_view(&key), 0) < stamp_ms) {
+        CHECK(table_delete(txn, TABLE_TOKEN_KEYS, table_key_view(&key)) == OK);
+    }
+}
+
+void token_keys_forget(struct catalog_txn *txn)
+{
+    delete_before(txn, catalog_keys_forgotten(txn));
+}
+
+bool catalog_token_key_is_due(struct catalog_txn *txn, uint64_t stamp_ms)
+{
+    uint64_t made_ms = newest_key(txn);
+
+    return made_ms == 0 || stamp_ms >= made_ms + TOKEN_KEY_MS ||
+           made_ms < catalog_keys_replaced(txn);
 }
 
 enum error catalog_token_key(struct catalog_txn *txn, uint64_t made_ms, struct token_key *out)
@@ -41,7 +62,7 @@ enum error catalog_token_key(struct catalog_txn *txn, uint64_t made_ms, struct t
     struct unpacker in;
     struct bytes value;
 
-    out->made_ms = made_ms != 0 ? made_ms : key_times(txn).newest_ms;
+    out->made_ms = made_ms != 0 ? made_ms : newest_key(txn);
     key = key_of_time(out->made_ms);
     if (table_get(txn, TABLE_TOKEN_KEYS, table_key_view(&key), &value) != OK) {
         return ERROR_NOT_FOUND;
@@ -65,10 +86,22 @@ void command_token_key_put(struct buffer *out, const struct command_id *id, stru
     pack_bin(out, public_key);
 }
 
+/* Makes room for a new key. The newest one always stays, in case the clocks have jumped ahead.
+ * After an early replacement, older ones may still have tokens in use. */
+static void delete_old(const struct command_context *context)
+{
+    uint64_t kept_ms = newest_key(context->txn);
+
+    if (catalog_level(context->txn) >= LEVEL_RELEASES &&
+        context->stamp_ms < kept_ms + TOKEN_KEY_LIFE_MS) {
+        kept_ms = context->stamp_ms > TOKEN_KEY_LIFE_MS ? context->stamp_ms - TOKEN_KEY_LIFE_MS : 0;
+    }
+    delete_before(context->txn, kept_ms);
+}
+
 void apply_token_key_put(const struct command_context *context, struct unpacker *body,
                          struct outcome *outcome)
 {
-    struct key_times old = key_times(context->txn);
     struct bytes private_key, public_key;
     struct table_key key;
     struct buffer value;
@@ -84,13 +117,10 @@ void apply_token_key_put(const struct command_context *context, struct unpacker 
                            TOKEN_KEY_SIZE);
         return;
     }
-    if (old.newest_ms != 0 && context->stamp_ms - old.newest_ms < TOKEN_KEY_MS) {
+    if (!catalog_token_key_is_due(context->txn, context->stamp_ms)) {
         return;
     }
-    if (old.oldest_ms != old.newest_ms) {
-        key = key_of_time(old.oldest_ms);
-        CHECK(table_delete(context->txn, TABLE_TOKEN_KEYS, table_key_view(&key)) == OK);
-    }
+    delete_old(context);
     buffer_init(&value, 128);
     pack_array(&value, 2);
     pack_bin(&value, private_key);

@@ -5,14 +5,16 @@
 #include "base/error.h"
 
 /* The keys that sign clients' tokens (node/access/token.h). They are in the replicated state, so
- * that each node can verify tokens that another one signed. A key signs for TOKEN_KEY_MS, and is
- * kept until its successor is replaced, long after its last token has expired. */
+ * that each node can verify tokens that another one signed. A key signs for TOKEN_KEY_MS, or
+ * until the cluster's keys are replaced (store/catalog/access/seal_secrets.h). Its signatures count
+ * until TOKEN_KEY_LIFE_MS after its creation, when everything that it signed has expired. */
 
 struct catalog_txn;
 struct command_id;
 
-#define TOKEN_KEY_SIZE 32 /* Ed25519, private and public. */
-#define TOKEN_KEY_MS   (24u * 3600 * 1000)
+#define TOKEN_KEY_SIZE    32 /* Ed25519, private and public. */
+#define TOKEN_KEY_MS      (24u * 3600 * 1000)
+#define TOKEN_KEY_LIFE_MS (2ull * TOKEN_KEY_MS)
 
 struct token_key {
     uint64_t made_ms; /* Time of its command; identifies the key. */
@@ -23,9 +25,14 @@ struct token_key {
 enum error catalog_token_key(struct catalog_txn *txn, uint64_t made_ms,
                              struct token_key *out) MUST_USE;
 
-/* Changes nothing while the newest key is younger than TOKEN_KEY_MS, because two nodes may propose
- * one at the same time. */
+/* Does the cluster need a new key before it signs anything at this stamp? */
+bool catalog_token_key_is_due(struct catalog_txn *txn, uint64_t stamp_ms);
+
+/* Changes nothing unless a key is due, because two nodes may propose one at the same time. */
 void command_token_key_put(struct buffer *out, const struct command_id *id, struct bytes actor,
                            struct bytes private_key, struct bytes public_key);
+
+/* For the catalog's own files: deletes the keys from before catalog_keys_forgotten(). */
+void token_keys_forget(struct catalog_txn *txn);
 
 #endif

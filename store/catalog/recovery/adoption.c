@@ -6,6 +6,7 @@
 #include "base/pack.h"
 #include "store/catalog/access/authorities.h"
 #include "store/catalog/access/joining.h"
+#include "store/catalog/access/seal_secrets.h"
 #include "store/catalog/apply.h"
 #include "store/catalog/backup/backups.h"
 #include "store/catalog/catalog_state.h"

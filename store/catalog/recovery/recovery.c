@@ -7,6 +7,7 @@
 #include "base/pack.h"
 #include "store/catalog/access/authorities.h"
 #include "store/catalog/access/joining.h"
+#include "store/catalog/access/seal_secrets.h"
 #include "store/catalog/backup/backups.h"
 #include "store/catalog/command.h"
 #include "store/catalog/events/webhooks.h"
@@ -101,10 +102,11 @@ static void recover(const struct command_context *context, struct recovery *reco
     }
     settle_first(context->txn, &recovery->first);
     member_join(context, &recovery->first, outcome);
-    join_tokens_clear(context);
+    join_tokens_forget(context->txn, UINT64_MAX);
     if (recovery->token_sha256.size > 0) {
         join_token_store(context->txn, recovery->token_sha256,
-                         &(struct join_token_record){recovery->token_expires_ms, UINT32_MAX});
+                         &(struct join_token_record){.expires_ms = recovery->token_expires_ms,
+                                                     .uses = UINT32_MAX});
     }
     cluster_store(context->txn, &recovery->cluster);
     recovery_note(context, old_id, recovery, leaving);
