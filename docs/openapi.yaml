@@ -1839,15 +1839,62 @@ paths:
       responses:
         '200':
           description: The Ed25519 key of receipts, proofs, drills and exports
+          content: {application/json: {schema: {$ref: '#/components/schemas/SigningKey'}}}
+        default: {$ref: '#/components/responses/Errors'}
+    post:
+      summary: Replace the cluster's signing key
+      description: >-
+        The prepared key becomes the current one, and the receipts of stages are then signed again. Without a prepared
+        key, the cluster creates one, or responds with 409 if a stage has receipts. Requires feature level 9.
+      operationId: rotateSigningKey
+      tags: [Transfers]
+      x-caisson-right: admin
+      responses:
+        '200':
+          description: The keys after the rotation
+          content: {application/json: {schema: {$ref: '#/components/schemas/SigningKey'}}}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/signing-key/next:
+    post:
+      summary: Create the cluster's next signing key
+      description: >-
+        It signs nothing until the next rotation, and replaces a key that was prepared before. Requires feature level 9.
+      operationId: prepareSigningKey
+      tags: [Transfers]
+      x-caisson-right: admin
+      responses:
+        '200':
+          description: The keys, including `next`
+          content: {application/json: {schema: {$ref: '#/components/schemas/SigningKey'}}}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/signing-key/former:
+    delete:
+      summary: Stop trusting the cluster's former signing keys
+      description: >-
+        Responds with 404 if there are none. Requires feature level 9.
+      operationId: forgetFormerSigningKeys
+      tags: [Transfers]
+      x-caisson-right: admin
+      responses:
+        '204': {description: Forgotten}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/signing-key/receipts:
+    get:
+      summary: Count the receipts of stages that the current key has not signed yet
+      description: >-
+        Admission policies need a former key until the number is 0.
+      operationId: countOutdatedReceipts
+      tags: [Transfers]
+      x-caisson-right: admin
+      responses:
+        '200':
+          description: The number of receipts
           content:
             application/json:
               schema:
                 type: object
-                required: [key, pem, cluster]
-                properties:
-                  key: {type: string, description: In hex}
-                  pem: {type: string}
-                  cluster: {type: string}
+                required: [outdated]
+                properties: {outdated: {type: integer}}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/exceptions:
     get:
@@ -6554,6 +6601,25 @@ components:
               type: object
               description: The latest series of collections without a pause of a minute, by any leader; absent before the first
               required: [began, ended, manifests, links, blobs, bytes]
+    SigningKey:
+      type: object
+      required: [key, pem, cluster]
+      properties:
+        key: {type: string, description: In hex}
+        pem: {type: string}
+        cluster: {type: string}
+        next:
+          type: object
+          description: The key that the next rotation will use; absent if none is prepared
+          required: [key, pem]
+          properties: {key: {type: string}, pem: {type: string}}
+        former:
+          type: array
+          description: The replaced keys that are not forgotten, newest first
+          items:
+            type: object
+            required: [key, pem, replaced]
+            properties: {key: {type: string}, pem: {type: string}, replaced: {type: string, format: date-time}}
     Proof:
       type: object
       required: [id, repository, digest, closure, actor, time, blobs, bytes]
@@ -6566,7 +6632,7 @@ components:
         time: {type: string}
         blobs: {type: integer}
         bytes: {type: integer}
-        key: {type: string, description: 'The cluster''s public key (Ed25519), in hex'}
+        key: {type: string, description: 'The key of the first statement, or else the cluster''s public key (Ed25519), in hex'}
         copies: {type: integer, description: The lowest number of proven copies of any blob}
         cold_blobs: {type: integer, description: Blobs that are in the bucket and may leave the disks; absent if there are none}
         waiting: {type: array, items: {type: string}, description: Nodes of the active site that have not responded}
@@ -6580,6 +6646,7 @@ components:
               damaged: {type: array, items: {type: string}}
               document: {type: string, description: The signed text}
               signature: {type: string}
+              key: {type: string, description: 'The public key that signed it, in hex; empty if that key was forgotten'}
     User:
       type: object
       required: [name, bindings]

@@ -27,7 +27,8 @@
     X(cli_audit_commands) X(cli_event_commands)                                                    \
     X(cli_remote_commands) X(cli_cached_commands)                                                  \
     X(cli_mirror_config_commands) X(cli_import_commands) X(cli_export_commands)                    \
-    X(cli_signing_key_commands) X(cli_virtual_commands) X(cli_backup_commands)                     \
+    X(cli_signing_key_commands) X(cli_key_rotation_commands)                                       \
+    X(cli_virtual_commands) X(cli_backup_commands)                                                 \
     X(cli_backups_commands) X(cli_verify_commands) X(cli_restore_commands)                         \
     X(cli_backup_repair_commands)                                                                  \
     X(cli_mirror_commands) X(cli_retention_commands) X(cli_scanner_commands)                       \

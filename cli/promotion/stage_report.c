@@ -33,10 +33,19 @@ static struct {
 struct run {
     struct report_chain chain;
     struct report_output json, html;
+    struct signed_key trusted[SIGNED_KEYS_MAX]; /* For `stage verify`. */
+    size_t n_trusted;
     struct reason why;
 };
 
 /* --- pages ------------------------------------------------------------------------------------ */
+
+static bool read_named_key(const json_t *envelope, struct signed_key *out)
+{
+    const json_t *signature = json_array_get(json_object_get(envelope, "signatures"), 0);
+
+    return hex_parse(json_member_bytes(signature, "keyid"), out->bytes, sizeof out->bytes);
+}
 
 static enum error take_page(struct run *run, const json_t *envelope)
 {
@@ -191,12 +200,9 @@ static int conclude(const struct run *run)
 static enum error take_answer(struct run *run, const json_t *answer)
 {
     const json_t *envelope = json_object_get(answer, "page");
-    const json_t *signature = json_array_get(json_object_get(envelope, "signatures"), 0);
-    struct signed_key *key = &run->chain.key;
     enum error error;
 
-    if (run->chain.n_pages == 0 &&
-        !hex_parse(json_member_bytes(signature, "keyid"), key->bytes, sizeof key->bytes)) {
+    if (run->chain.n_pages == 0 && !read_named_key(envelope, &run->chain.key)) {
         return fail(&run->why, ERROR_CORRUPT, "the server sent a page without a signature");
     }
     error = take_page(run, envelope);
@@ -289,6 +295,23 @@ static int run_report(const struct cli_args *args)
 
 /* --- stage verify ----------------------------------------------------------------------------- */
 
+/* Chooses the trusted key that the first envelope names, which must then have signed all of them.
+ * If it names none of the keys, the verification with the first one fails and says so. */
+static void choose_key(struct run *run, const json_t *envelope)
+{
+    struct signed_key named;
+
+    run->chain.key = run->trusted[0];
+    if (!read_named_key(envelope, &named)) {
+        return;
+    }
+    for (size_t i = 0; i < run->n_trusted; i++) {
+        if (memcmp(named.bytes, run->trusted[i].bytes, sizeof named.bytes) == 0) {
+            run->chain.key = run->trusted[i];
+        }
+    }
+}
+
 static enum error check_end(FILE *file, struct reason *why)
 {
     return report_input_peek(file) == EOF && !ferror(file)
@@ -307,6 +330,9 @@ static enum error read_pages(struct run *run, FILE *file)
         json_t *envelope = NULL;
 
         error = report_input_read(file, &envelope, &run->why);
+        if (error == OK && run->chain.n_pages == 0) {
+            choose_key(run, envelope);
+        }
         error = error != OK ? error : take_page(run, envelope);
         json_decref(envelope);
         (void)report_input_peek(file);
@@ -371,6 +397,7 @@ static int verify_receipt(struct run *run, const char *path, FILE *file)
 
     error = error != OK ? error : check_end(file, &run->why);
     if (error == OK) {
+        choose_key(run, envelope);
         error = report_envelope_read(envelope, &run->chain.key, RECEIPT_TYPE, &promotion, &unused,
                                      &run->why);
     }
@@ -407,7 +434,7 @@ static int run_verify(const struct cli_args *args)
     if (given.html != NULL && report_paths_are_same(path, given.html)) {
         return cli_fail(CLI_USAGE, "--html must not name the report itself");
     }
-    if (signed_key_read(given.public_key, &run.chain.key, &run.why) != OK) {
+    if (signed_keys_read(given.public_key, run.trusted, &run.n_trusted, &run.why) != OK) {
         return cli_fail(CLI_USAGE, "%s", run.why.text);
     }
     file = fopen(path, "re");
@@ -465,7 +492,8 @@ const struct cli_command cli_stage_report_commands[] = {
     {"stage verify", CLI_NEW, "verify a stage's report or a receipt, offline",
      "Usage: caisson stage verify FILE --public-key FILE [OPTIONS]\n"
      "\n"
-     "  --public-key FILE    the output of `caisson signing-key show`\n"
+     "  --public-key FILE    the output of `caisson signing-key show`; add --all to\n"
+     "                       that command if the key was rotated since the signing\n"
      "  --html FILE          write a readable version of the verified report\n"
      "  --allow-incomplete   exit with 0 even if the report is incomplete\n"
      "\n"

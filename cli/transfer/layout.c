@@ -425,8 +425,7 @@ enum error layout_open(const struct source_options *given, struct source **out, 
     layout->is_signed = layout_file_exists(files, LAYOUT_LIST);
     if (given->trust != NULL) {
         layout->must_be_signed = true;
-        layout->n_keys = 1;
-        error = signed_key_read(given->trust, &layout->keys[0], why);
+        error = signed_keys_read(given->trust, layout->keys, &layout->n_keys, why);
     }
     if (error == OK) {
         error = read_layout(layout, why);

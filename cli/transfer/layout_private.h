@@ -19,7 +19,7 @@
 struct layout_files;
 struct manifest;
 
-#define LAYOUT_KEYS_MAX (KNOWN_KEYS_MAX + 1) /* Including the cluster's own key. */
+#define LAYOUT_KEYS_MAX (KNOWN_KEYS_MAX + SIGNED_KEYS_MAX) /* Including the cluster's own keys. */
 
 /* One entry of index.json, or a referrer that `cosign save` wrote without one. */
 struct layout_image {

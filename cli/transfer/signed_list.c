@@ -8,7 +8,10 @@
 #include "base/plain_text.h"
 #include "base/text/document.h"
 
-#define KEY_FILE_MAX     (16u * 1024)
+#include <string.h>
+
+#define KEY_FILE_MAX     (64u * 1024)
+#define PEM_END          "-----END PUBLIC KEY-----"
 #define STATEMENT_MAX    ((size_t)4 << 20)
 #define SUBJECTS_MAX     100000u
 #define PREDICATE_EXPORT "urn:caisson:export:v1"
@@ -27,13 +30,35 @@ enum error signed_key_parse(struct bytes text, struct signed_key *out, struct re
                 "it has no Ed25519 public key: `caisson signing-key show` prints a cluster's key");
 }
 
-enum error signed_key_read(const char *path, struct signed_key *out, struct reason *why)
+/* Keys of other kinds are skipped, because no cluster signs with them. */
+static enum error parse_keys(const char *text, struct signed_key out[SIGNED_KEYS_MAX], size_t *n,
+                             struct reason *why)
+{
+    const char *at = text, *end;
+    struct signed_key key;
+
+    *n = 0;
+    while ((end = strstr(at, PEM_END)) != NULL) {
+        end += strlen(PEM_END);
+        if (signature_key_of_pem(bytes_of(at, (size_t)(end - at)), key.bytes)) {
+            if (*n == SIGNED_KEYS_MAX) {
+                return fail(why, ERROR_INVALID, "it has more than %u keys", SIGNED_KEYS_MAX);
+            }
+            out[(*n)++] = key;
+        }
+        at = end;
+    }
+    return *n > 0 ? OK : signed_key_parse(bytes_of_string(text), &out[(*n)++], why);
+}
+
+enum error signed_keys_read(const char *path, struct signed_key out[SIGNED_KEYS_MAX], size_t *n,
+                            struct reason *why)
 {
     struct buffer text;
     enum error error = plain_text_read("", path, KEY_FILE_MAX, &text, why);
 
     if (error == OK) {
-        error = signed_key_parse(buffer_view(&text), out, why);
+        error = parse_keys(buffer_string(&text), out, n, why);
         if (error != OK) {
             reason_prefix(why, "%s", path);
         }
@@ -85,7 +110,7 @@ static enum error check_signature(const json_t *signature, const char *type, str
                     : fail(why, ERROR_DENIED,
                            "the list of images was signed with the key %.64s, which is not known "
                            "here: get the public key from the cluster that it comes from (`caisson "
-                           "signing-key show`), and specify that file with --trust",
+                           "signing-key show --all`), and specify that file with --trust",
                            key_id != NULL ? key_id : "of nobody");
 }
 

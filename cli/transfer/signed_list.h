@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "promotion/evidence/signature.h"
+#include "promotion/record/signing_key.h"
 
 #include <jansson.h>
 
@@ -17,6 +18,9 @@ struct signed_key {
     uint8_t bytes[SIGNATURE_KEY_SIZE];
 };
 
+/* A cluster's current, next and former keys. */
+#define SIGNED_KEYS_MAX (FORMER_SIGNING_KEYS_MAX + 2)
+
 struct signed_list {
     json_t *images; /* Maps "repository:tag" or "repository@digest" to "sha256:...". */
     json_t *times;  /* Maps "repository:tag" to the time of its push, as text, if that is known. */
@@ -26,8 +30,11 @@ struct signed_list {
 /* Parse a public key in PEM, as `caisson signing-key show` prints it, or as 64 hex digits.
  * ERROR_INVALID. */
 enum error signed_key_parse(struct bytes text, struct signed_key *out, struct reason *why) MUST_USE;
-/* The same from a file. */
-enum error signed_key_read(const char *path, struct signed_key *out, struct reason *why) MUST_USE;
+/* Reads all keys of a file, as `caisson signing-key show --all` prints them, and sets *n to their
+ * number, which is at least 1. Fails like signed_key_parse(), and if the file is unreadable or has
+ * too many keys. */
+enum error signed_keys_read(const char *path, struct signed_key out[SIGNED_KEYS_MAX], size_t *n,
+                            struct reason *why) MUST_USE;
 
 /* Read a list that was signed with one of the keys. Call signed_list_release() in any case.
  * ERROR_DENIED: signed with another key; ERROR_CORRUPT: changed after signing, or damaged. */

@@ -1,5 +1,4 @@
-/* `caisson signing-key ...`: the key with which a cluster signs its exports, and the trusted keys
- * of other clusters. */
+/* `caisson signing-key ...`: the cluster's public keys, and the trusted keys of other clusters. */
 
 #include "cli/transfer/signing_key.h"
 
@@ -7,10 +6,12 @@
 #include "base/error.h"
 #include "base/hex.h"
 #include "base/json.h"
+#include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/config/setting.h"
 #include "cli/options.h"
+#include "cli/output.h"
 #include "cli/report.h"
 #include "cli/table.h"
 #include "cli/transfer/layout.h"
@@ -22,6 +23,7 @@
 
 static struct {
     const char *file;
+    bool shows_all;
 } given;
 
 static const struct cli_column columns[] = {
@@ -39,6 +41,24 @@ static void print_own_key(const json_t *body)
     printf("%s", pem != NULL ? pem : "");
 }
 
+static void print_own_keys(const json_t *body)
+{
+    const json_t *next = json_object_get(body, "next"), *former;
+    size_t i;
+
+    cli_line("# The current key: %s", cli_text(body, "key"));
+    print_own_key(body);
+    if (next != NULL) {
+        cli_line("# The next key: %s", cli_text(next, "key"));
+        print_own_key(next);
+    }
+    json_array_foreach(json_object_get(body, "former"), i, former)
+    {
+        cli_line("# Replaced at %s: %s", cli_text(former, "replaced"), cli_text(former, "key"));
+        print_own_key(former);
+    }
+}
+
 static void print_key(const json_t *key)
 {
     cli_fields_print(columns, key);
@@ -46,8 +66,12 @@ static void print_key(const json_t *key)
 
 static int run_show(const struct cli_args *args)
 {
-    return args->n > 0 ? cli_setting_show(args)
-                       : cli_get(args->client, "/api/v1/signing-key", print_own_key);
+    if (args->n == 0) {
+        return cli_get(args->client, "/api/v1/signing-key",
+                       given.shows_all ? print_own_keys : print_own_key);
+    }
+    return given.shows_all ? cli_fail(CLI_USAGE, "--all shows this cluster's keys: omit the name")
+                           : cli_setting_show(args);
 }
 
 static void print_keys(const json_t *body)
@@ -65,15 +89,20 @@ static int read_key(const struct setting_call *call, json_t *body)
     const char *file = call->args->n > 1 ? call->args->items[1] : given.file;
     char hex[2 * sizeof(struct signed_key) + 1];
     struct reason why = {""};
-    struct signed_key key;
+    struct signed_key found[SIGNED_KEYS_MAX];
+    size_t n;
 
     if (file == NULL) {
         return cli_fail(CLI_USAGE, "specify the key file: --key-file FILE");
     }
-    if (signed_key_read(file, &key, &why) != OK) {
+    if (signed_keys_read(file, found, &n, &why) != OK) {
         return cli_fail(call->args->spelling == CLI_NEW ? CLI_USAGE : CLI_FAILED, "%s", why.text);
     }
-    hex_format(bytes_of(key.bytes, sizeof key.bytes), hex);
+    if (n > 1) {
+        cli_note("%s has %zu keys, but only the first is used: add each key under its own name",
+                 file, n);
+    }
+    hex_format(bytes_of(found[0].bytes, sizeof found[0].bytes), hex);
     json_object_set_new(body, "key", json_string(hex));
     return CLI_OK;
 }
@@ -100,6 +129,7 @@ static void trust(struct source *source, const json_t *object)
 void layout_trust_known(struct source *source, const struct cli_client *client)
 {
     static const char *const paths[] = {"/api/v1/signing-key", "/api/v1/signing-keys"};
+    static const char *const lists[] = {"former", "keys"};
 
     for (size_t i = 0; i < 2 && layout_is_signed(source); i++) {
         const struct cli_call call = {.method = "GET", .path = paths[i]};
@@ -110,7 +140,7 @@ void layout_trust_known(struct source *source, const struct cli_client *client)
         /* If this user may not read the keys, the check's message has the remedy. */
         if (cli_request(client, &call, &reply) == CLI_OK && reply.status == 200) {
             trust(source, reply.body);
-            json_array_foreach(json_object_get(reply.body, "keys"), k, key)
+            json_array_foreach(json_object_get(reply.body, lists[i]), k, key)
             {
                 trust(source, key);
             }
@@ -120,6 +150,7 @@ void layout_trust_known(struct source *source, const struct cli_client *client)
 }
 
 static const struct cli_option options[] = {CLI_OPTION("--key-file", given.file), {0}};
+static const struct cli_option show_options[] = {CLI_OPTION("--all", given.shows_all), {0}};
 
 const struct cli_command cli_signing_key_commands[] = {
     {"signing-key list", CLI_KEPT, "list the trusted keys of other clusters",
@@ -131,15 +162,18 @@ const struct cli_command cli_signing_key_commands[] = {
      "  caisson signing-key list\n",
      CLI_ACTION(run_list)},
     {"signing-key show", CLI_NEW, "print this cluster's public key, or a trusted one",
-     "Usage: caisson signing-key show [NAME]\n"
+     "Usage: caisson signing-key show [NAME] [--all]\n"
      "\n"
-     "Without a name, prints the public key (Ed25519, PEM) that verifies this\n"
-     "cluster's exports, receipts, proofs and drills. The key never changes. Give it\n"
-     "to the clusters that import your exports.\n"
+     "  --all    also print the next key, and the former keys that are not forgotten\n"
+     "\n"
+     "Without a name, prints the public half (Ed25519, PEM) of the key that now signs\n"
+     "this cluster's exports, receipts, reports, proofs and drills. Give it to the\n"
+     "clusters that import your exports. `caisson stage verify` and the option --trust\n"
+     "of an import also accept the output of --all.\n"
      "\n"
      "Example:\n"
      "  caisson signing-key show > cluster.pub\n",
-     CLI_ACTION(run_show, {0, 1, NAME_A_CLUSTER, cli_is_name}, .setting = &keys)},
+     CLI_ACTION(run_show, {0, 1, NAME_A_CLUSTER, cli_is_name}, show_options, .setting = &keys)},
     {"signing-key create", CLI_NEW, "trust the exports of another cluster",
      "Usage: caisson signing-key create NAME --key-file FILE\n"
      "\n"

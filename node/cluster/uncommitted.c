@@ -32,7 +32,8 @@ static bool is_content(enum command_kind kind)
 /* The bodies of these commands begin with a secret. */
 static bool is_secret(enum command_kind kind)
 {
-    return kind == COMMAND_TOKEN_KEY_PUT || kind == COMMAND_SIGNING_KEY_PUT;
+    return kind == COMMAND_TOKEN_KEY_PUT || kind == COMMAND_SIGNING_KEY_PUT ||
+           kind == COMMAND_SIGNING_KEY_PREPARE || kind == COMMAND_SIGNING_KEY_ROTATE;
 }
 
 /* The first tag of a manifest.put; empty: it has none. */

@@ -50,6 +50,7 @@
 struct review {
     uint64_t term, holds, pipelines; /* At its start; catalog_last_change() of the tables. */
     uint64_t platforms;              /* holds_measure_platforms() */
+    uint64_t rotated_ms;             /* signing_key_rotated() */
     uint64_t due_ms;
     struct digest last;
     bool is_running;
@@ -251,9 +252,11 @@ static void review_some(struct review *review, struct catalog_txn *txn, uint64_t
                         struct stage_receipts_work *work)
 {
     uint64_t platforms = holds_measure_platforms(txn, now_ms);
+    uint64_t rotated_ms = signing_key_rotated(txn);
     size_t before = work->n_unsettled;
 
-    if (platforms != review->platforms) {
+    if (platforms != review->platforms || rotated_ms != review->rotated_ms) {
+        review->rotated_ms = rotated_ms;
         review->platforms = platforms;
         review->due_ms = 0;
     }

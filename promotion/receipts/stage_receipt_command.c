@@ -8,17 +8,20 @@
 #include "promotion/record/apply.h"
 #include "promotion/record/attachment.h"
 #include "promotion/record/receipted.h"
+#include "promotion/record/signing_key.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/grace.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/level.h"
 #include "store/catalog/placement.h"
 
 /* stage.receipt has two bodies: [[image, ...]] settles, and
  * [image, subject, piece, piece, piece, media type, artifact type, annotations, references] stores.
- * A piece is [digest, size, [holder, ...], as of]. */
+ * A piece is [digest, size, [holder, ...], as of]. Once the signing key has been rotated, the
+ * second body has one more field: the stamp of the rotation that brought the key which signed. */
 
 #define SETTLE_FIELDS 1
 #define STORE_FIELDS  9
@@ -66,7 +69,7 @@ void command_stage_receipt_store(struct buffer *out, const struct command_id *id
     const struct manifest_record *facts = &pieces[RECEIPT_MANIFEST].facts;
 
     command_begin(out, COMMAND_STAGE_RECEIPT, id, ACTOR);
-    pack_array(out, STORE_FIELDS);
+    pack_array(out, STORE_FIELDS + (wanted->rotated_ms > 0));
     pack_digest(out, &wanted->image);
     pack_digest(out, &wanted->subject);
     for (size_t i = 0; i < RECEIPT_PIECES; i++) {
@@ -80,6 +83,9 @@ void command_stage_receipt_store(struct buffer *out, const struct command_id *id
     pack_string(out, facts->artifact_type);
     pack_string(out, facts->annotations);
     pack_bin(out, facts->references);
+    if (wanted->rotated_ms > 0) {
+        pack_uint(out, wanted->rotated_ms);
+    }
 }
 
 /* False: a digest is missing. */
@@ -109,6 +115,8 @@ static bool store(const struct command_context *context, struct bytes repository
                   struct outcome *outcome)
 {
     char tag[ATTACHMENT_TAG_SIZE];
+    struct tag_record old;
+    bool replaces;
 
     for (size_t i = 0; i < RECEIPT_PIECES; i++) {
         const struct made_manifest *piece = &pieces[i];
@@ -128,27 +136,37 @@ static bool store(const struct command_context *context, struct bytes repository
         return false;
     }
     attachment_tag(subject, ATTACHMENT_TAG_ATT, tag);
+    replaces = catalog_tag(context->txn, repository, bytes_of_string(tag), &old) == OK;
     tag_set(context, repository, bytes_of_string(tag), &pieces[RECEIPT_MANIFEST].digest);
+    /* No quarantine would withdraw a receipt that has lost its tag. */
+    if (replaces && catalog_count_tags(context->txn, repository, &old.digest, 1) == 0) {
+        manifest_remove(context->txn, repository, &old.digest);
+    }
     return true;
 }
 
 static void apply_store(const struct command_context *context, struct unpacker *body,
-                        struct outcome *outcome)
+                        bool names_key, struct outcome *outcome)
 {
     struct made_manifest pieces[RECEIPT_PIECES] = {{.n_holders = 0}};
     struct receipted_image image;
     struct digest id, subject;
+    uint64_t rotated_ms;
+    bool has_digests;
 
     unpack_digest(body, &id);
     unpack_digest(body, &subject);
-    if (!pieces_unpack(body, pieces) || unpack_end(body) != OK || id.algorithm == 0) {
+    has_digests = pieces_unpack(body, pieces);
+    rotated_ms = names_key ? unpack_uint(body) : 0;
+    if (!has_digests || unpack_end(body) != OK || id.algorithm == 0) {
         (void)outcome_fail(outcome, ERROR_INVALID, "stage.receipt: malformed command");
         return;
     }
     if (!receipted_image_load(context->txn, &id, &image)) {
         return;
     }
-    if (!stage_receipt_is_wanted(context, &image, &subject) ||
+    if (rotated_ms != signing_key_rotated(context->txn) ||
+        !stage_receipt_is_wanted(context, &image, &subject) ||
         store(context, image.receipts, &subject, pieces, outcome)) {
         stage_receipts_settle(context, &id);
     }
@@ -162,8 +180,9 @@ void apply_stage_receipt(const struct command_context *context, struct unpacker 
 
     if (n == SETTLE_FIELDS) {
         apply_settle(context, body, outcome);
-    } else if (n == STORE_FIELDS) {
-        apply_store(context, body, outcome);
+    } else if (n == STORE_FIELDS ||
+               (n == STORE_FIELDS + 1 && catalog_level(context->txn) >= LEVEL_RELEASES)) {
+        apply_store(context, body, n > STORE_FIELDS, outcome);
     } else {
         (void)outcome_fail(outcome, ERROR_INVALID, "stage.receipt: malformed command");
     }

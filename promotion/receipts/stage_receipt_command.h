@@ -15,8 +15,8 @@ void command_stage_receipts_settle(struct buffer *out, const struct command_id *
                                    const struct stage_receipts_work *work);
 
 enum stage_receipt_piece { RECEIPT_CONFIG, RECEIPT_ENVELOPE, RECEIPT_MANIFEST, RECEIPT_PIECES };
-/* Store a receipt, unless it is there or no longer wanted. Of the two blobs' facts only the size
- * counts. Errors as for a push. */
+/* Store a receipt, unless it is there, is no longer wanted, or was signed with a former key. Of the
+ * two blobs' facts only the size counts. Errors as for a push. */
 void command_stage_receipt_store(struct buffer *out, const struct command_id *id,
                                  const struct stage_receipt_wanted *wanted,
                                  const struct made_manifest pieces[RECEIPT_PIECES]);

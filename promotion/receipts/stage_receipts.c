@@ -14,6 +14,7 @@
 #include "promotion/record/promotion.h"
 #include "promotion/record/receipted.h"
 #include "promotion/record/revisions.h"
+#include "promotion/record/signing_key.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
@@ -25,7 +26,8 @@
 #include <stdio.h>
 
 /* A receipt exists only while an active image has its subject as a part; an active image that does
- * not wait has all its receipts. stage_receipts_settle() restores both for one image. */
+ * not wait has all its receipts, signed with the current key. stage_receipts_settle() restores both
+ * for one image. */
 
 #define SEARCHED_MAX 100u /* Images of earlier promotions for one command, roughly. */
 #define SCANS_MAX    ((size_t)32 * 1024) /* Bytes of scan evidence in one receipt. */
@@ -71,17 +73,28 @@ static enum standing judge(struct catalog_txn *txn, const struct receipted_image
     return search.is_held ? IMAGE_HELD : IMAGE_ADMITTED;
 }
 
-/* The manifest of the part's receipt; algorithm 0: it has none. */
-static struct digest receipt_of(struct catalog_txn *txn, const struct receipted_image *image,
-                                const struct digest *part)
+static bool find_receipt(struct catalog_txn *txn, const struct receipted_image *image,
+                         const struct digest *part, struct tag_record *out)
 {
     char tag[ATTACHMENT_TAG_SIZE];
-    struct tag_record record;
 
     attachment_tag(part, ATTACHMENT_TAG_ATT, tag);
-    return catalog_tag(txn, image->receipts, bytes_of_string(tag), &record) == OK
-               ? record.digest
-               : (struct digest){.algorithm = 0};
+    return catalog_tag(txn, image->receipts, bytes_of_string(tag), out) == OK;
+}
+
+/* apply stores only receipts of the current key, so the time of the tag tells which key signed. */
+static bool is_outdated(const struct tag_record *receipt, uint64_t rotated_ms)
+{
+    return receipt->time_ms < rotated_ms;
+}
+
+static bool lacks_receipt(struct catalog_txn *txn, const struct receipted_image *image,
+                          const struct digest *part)
+{
+    struct tag_record receipt;
+
+    return !find_receipt(txn, image, part, &receipt) ||
+           is_outdated(&receipt, signing_key_rotated(txn));
 }
 
 static bool lacks_receipts(struct catalog_txn *txn, const struct receipted_image *image)
@@ -89,7 +102,7 @@ static bool lacks_receipts(struct catalog_txn *txn, const struct receipted_image
     struct digest part;
 
     RECEIPTED_PART_FOR_EACH (part, image) {
-        if (receipt_of(txn, image, &part).algorithm == 0) {
+        if (lacks_receipt(txn, image, &part)) {
             return true;
         }
     }
@@ -103,11 +116,26 @@ bool stage_receipt_is_wanted(const struct command_context *context,
 
     RECEIPTED_PART_FOR_EACH (part, image) {
         if (digest_equal(&part, subject)) {
-            return image->is_active && receipt_of(context->txn, image, subject).algorithm == 0 &&
+            return image->is_active && lacks_receipt(context->txn, image, subject) &&
                    judge(context->txn, image, context->now_ms) == IMAGE_ADMITTED;
         }
     }
     return false;
+}
+
+uint64_t stage_receipts_count_outdated(struct catalog_txn *txn)
+{
+    uint64_t rotated_ms = signing_key_rotated(txn), n = 0;
+    struct receipted_stage stage;
+    struct tag_record receipt;
+    struct bytes tag;
+
+    RECEIPTED_STAGE_FOR_EACH (stage, txn, BYTES_NONE) {
+        TAG_RECORD_FOR_EACH (tag, receipt, txn, stage.receipts) {
+            n += is_outdated(&receipt, rotated_ms);
+        }
+    }
+    return n;
 }
 
 /* --- settling an image ------------------------------------------------------------------------ */
@@ -139,11 +167,12 @@ static void withdraw(const struct command_context *context, struct receipted_ima
     receipted_image_save(context->txn, image);
     receipted_set_waiting(context->txn, image, false);
     RECEIPTED_PART_FOR_EACH (part, image) {
-        struct digest receipt = receipt_of(context->txn, image, &part);
+        struct tag_record receipt;
 
-        if (receipt.algorithm != 0 && !is_needed(context->txn, image->receipts, &part) &&
-            tags_clear_of(context, image->receipts, &receipt, SIZE_MAX)) {
-            manifest_remove(context->txn, image->receipts, &receipt);
+        if (find_receipt(context->txn, image, &part, &receipt) &&
+            !is_needed(context->txn, image->receipts, &part) &&
+            tags_clear_of(context, image->receipts, &receipt.digest, SIZE_MAX)) {
+            manifest_remove(context->txn, image->receipts, &receipt.digest);
         }
     }
 }
@@ -448,11 +477,12 @@ static void want_receipts(struct catalog_txn *txn, const struct receipted_image 
     }
     scans = kept_scans_load(txn, promotion.id);
     RECEIPTED_PART_FOR_EACH (part, image) {
-        if (work->n_wanted < STAGE_RECEIPTS_STEP && receipt_of(txn, image, &part).algorithm == 0) {
+        if (work->n_wanted < STAGE_RECEIPTS_STEP && lacks_receipt(txn, image, &part)) {
             struct stage_receipt_wanted *wanted = &work->wanted[work->n_wanted++];
 
             wanted->image = image->id;
             wanted->subject = part;
+            wanted->rotated_ms = signing_key_rotated(txn);
             wanted->statement = statement_of(txn, image, &promotion, &part);
             kept_scans_show(scans, &(struct scanned_part){image->repository, &image->root, &part},
                             SCANS_MAX, json_object_get(wanted->statement, "predicate"));
@@ -491,6 +521,17 @@ void stage_receipts_find(struct catalog_txn *txn, uint64_t now_ms, struct table_
     table_key_init(place);
 }
 
+static bool is_settled(struct catalog_txn *txn, const struct receipted_image *image,
+                       uint64_t now_ms)
+{
+    if (judge(txn, image, now_ms) != (image->is_active ? IMAGE_ADMITTED : IMAGE_HELD)) {
+        return false;
+    }
+    /* Only a rotation takes valid receipts from an image without making it wait. */
+    return !image->is_active || signing_key_rotated(txn) == 0 || receipted_is_waiting(txn, image) ||
+           !lacks_receipts(txn, image);
+}
+
 bool stage_receipts_review(struct catalog_txn *txn, uint64_t now_ms, struct digest *last,
                            struct stage_receipts_work *work)
 {
@@ -502,7 +543,7 @@ bool stage_receipts_review(struct catalog_txn *txn, uint64_t now_ms, struct dige
         struct receipted_image image;
 
         CHECK(receipted_image_load(txn, &id, &image));
-        if (judge(txn, &image, now_ms) != (image.is_active ? IMAGE_ADMITTED : IMAGE_HELD)) {
+        if (!is_settled(txn, &image, now_ms)) {
             work->unsettled[work->n_unsettled++] = id;
         }
         receipted_image_release(&image);

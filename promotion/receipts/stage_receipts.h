@@ -19,7 +19,8 @@
  *                  +--- the quarantine ends --- held <--+ a quarantine blocks pulls of a part
  *
  * The commit itself notes that an image waits, so none is lost with a leader. The leader
- * (node/promoter/receipter.h) only proposes; apply judges each image again. */
+ * (node/promoter/receipter.h) only proposes; apply judges each image again. After a rotation of the
+ * signing key, every image waits again, and keeps each receipt until a new one replaces it. */
 
 struct command_context;
 struct pipeline;
@@ -32,6 +33,9 @@ struct receipted_image;
 /* True while the leader has yet to store a receipt for an image of this committed promotion. One
  * lookup while no image waits; false for an empty or unknown id. */
 bool stage_receipts_are_pending(struct catalog_txn *txn, struct bytes id);
+/* Counts the receipts that were signed before the last rotation of the key. This takes time,
+ * because it reads all receipts. */
+uint64_t stage_receipts_count_outdated(struct catalog_txn *txn);
 
 /* --- for other commands of promotion/ --------------------------------------------------------- */
 
@@ -49,7 +53,7 @@ void stage_receipts_recheck(const struct command_context *context, const struct 
 void stage_receipts_settle(const struct command_context *context, const struct digest *id);
 /* Enter some of the images that stages had before their receipts, newest first. */
 void stage_receipts_search(const struct command_context *context);
-/* Should the subject have a receipt as a part of the image, and has none? */
+/* Should the subject have a receipt as a part of the image, and has none of the current key? */
 bool stage_receipt_is_wanted(const struct command_context *context,
                              const struct receipted_image *image, const struct digest *subject);
 
@@ -61,7 +65,8 @@ bool stage_receipt_is_wanted(const struct command_context *context,
 struct stage_receipt_wanted {
     struct digest image, subject;
     char repository[NAME_MAX_SIZE + 1]; /* For the receipt. */
-    json_t *statement;                  /* To sign; the caller owns it. */
+    uint64_t rotated_ms; /* signing_key_rotated(), which identifies the key that must sign. */
+    json_t *statement;   /* To sign; the caller owns it. */
 };
 
 /* A bounded part of what is to be done. */
@@ -79,7 +84,7 @@ struct stage_receipts_work {
 void stage_receipts_find(struct catalog_txn *txn, uint64_t now_ms, struct table_key *place,
                          struct stage_receipts_work *out);
 /* Add the unsettled ones among the images after *last (algorithm 0: from the first), and advance
- * it. Due after each change of holds or pipelines. True: there are no more. */
+ * it. Due after each change of holds, pipelines or the key. True: there are no more. */
 bool stage_receipts_review(struct catalog_txn *txn, uint64_t now_ms, struct digest *last,
                            struct stage_receipts_work *work);
 /* The next time after now_ms at which a quarantine ends by itself; UINT64_MAX: none does. */

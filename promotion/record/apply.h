@@ -60,6 +60,12 @@ void apply_evidence_record(const struct command_context *context, struct unpacke
 
 void apply_signing_key_put(const struct command_context *context, struct unpacker *body,
                            struct outcome *outcome);
+void apply_signing_key_prepare(const struct command_context *context, struct unpacker *body,
+                               struct outcome *outcome);
+void apply_signing_key_rotate(const struct command_context *context, struct unpacker *body,
+                              struct outcome *outcome);
+void apply_signing_key_forget(const struct command_context *context, struct unpacker *body,
+                              struct outcome *outcome);
 void apply_drill_result(const struct command_context *context, struct unpacker *body,
                         struct outcome *outcome);
 void apply_proof_ask(const struct command_context *context, struct unpacker *body,

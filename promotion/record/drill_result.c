@@ -217,7 +217,7 @@ static void keep_record(const struct command_context *context, const struct dril
 static enum error check_signature(struct catalog_txn *txn, const struct drill_record *record,
                                   struct reason *why)
 {
-    if (!signing_key_signed(txn, record->document, record->signature)) {
+    if (signing_key_signer(txn, record->document, record->signature).size == 0) {
         return fail(why, ERROR_DENIED, "the drill's result is not signed with the cluster's key");
     }
     return OK;

@@ -373,8 +373,11 @@ void apply_proof_answer(const struct command_context *context, struct unpacker *
     }
     if (!catalog_holder_is_live(context->txn, member)) {
         error = fail(&why, ERROR_DENIED, "no node has this id");
-    } else if (!signing_key_signed(context->txn, document, signature)) {
-        error = fail(&why, ERROR_DENIED, "the statement is not signed with the cluster's key");
+    } else if (signing_key_signer(context->txn, document, signature).size == 0) {
+        /* A node that is behind may have signed with a forgotten key. It must try again, but would
+         * take ERROR_DENIED to mean that it has left the cluster. */
+        error = fail(&why, signing_key_rotated(context->txn) > 0 ? ERROR_CONFLICT : ERROR_DENIED,
+                     "the statement is not signed with the cluster's key");
     } else if (proof_is_answered(context->txn, id, member)) {
         error = fail(&why, ERROR_EXISTS, "this node has already responded");
     } else {

@@ -191,6 +191,9 @@ struct unpacker;
     X(COMMAND_PROMOTION_OVERRIDE, 130, "promotion.override")                                       \
     X(COMMAND_PIPELINE_DECIDE, 131, "pipeline.decide")                                             \
     X(COMMAND_SIGNING_KEY_PUT, 140, "signing-key.put")                                             \
+    X(COMMAND_SIGNING_KEY_PREPARE, 146, "signing-key.prepare")                                     \
+    X(COMMAND_SIGNING_KEY_ROTATE, 147, "signing-key.rotate")                                       \
+    X(COMMAND_SIGNING_KEY_FORGET, 148, "signing-key.forget")                                       \
     X(COMMAND_KNOWN_KEY_PUT, 142, "known-key.put")                                                 \
     X(COMMAND_DRILL_RESULT, 141, "drill.result")                                                   \
     X(COMMAND_EVIDENCE_RECORD, 150, "evidence.record")                                             \

@@ -156,6 +156,10 @@ static const struct expected {
     {GET, "/api/v1/signing-key", ACCESS_LOGIN},
     {GET, "/api/v1/signing-keys", ACCESS_LOGIN},
     /* Administration. */
+    {POST, "/api/v1/signing-key", ACCESS_ADMIN},
+    {POST, "/api/v1/signing-key/next", ACCESS_ADMIN},
+    {DELETE, "/api/v1/signing-key/former", ACCESS_ADMIN},
+    {GET, "/api/v1/signing-key/receipts", ACCESS_ADMIN},
     {PUT | DELETE, "/api/v1/signing-keys/{cluster}", ACCESS_ADMIN},
     {GET, "/api/v1/users", ACCESS_ADMIN},
     {GET | PUT | DELETE, "/api/v1/users/{user}", ACCESS_ADMIN},

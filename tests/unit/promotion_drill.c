@@ -13,6 +13,7 @@
 #include "store/catalog/repositories/manifest_commands.h"
 #include "store/catalog/table.h"
 #include "tests/lib/promotion_fixture.h"
+#include "tests/lib/signing_key_fixture.h"
 #include "tests/lib/site_fixture.h"
 
 #define SHOP_TEST(name) cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)
@@ -21,15 +22,7 @@ static const uint8_t other_key[SIGNATURE_KEY_SIZE] = {7};
 
 static void make_key(struct catalog_fixture *fixture, uint8_t private_key[SIGNATURE_KEY_SIZE])
 {
-    uint8_t public_key[SIGNATURE_KEY_SIZE];
-    struct buffer command = fixture_command();
-    struct command_id id = fixture_id(fixture);
-
-    signature_make_key(private_key, public_key);
-    command_signing_key_put(&command, &id, text_of("node/1"),
-                            bytes_of(private_key, SIGNATURE_KEY_SIZE),
-                            bytes_of(public_key, SIGNATURE_KEY_SIZE));
-    assert_int_equal(fixture_apply(fixture, &command), OK);
+    assert_int_equal(fixture_signing_key(fixture, command_signing_key_put, private_key), OK);
 }
 
 static enum error record(struct catalog_fixture *fixture, const char *name,
@@ -66,6 +59,64 @@ static void test_drill__the_first_key_stays_and_only_its_signatures_are_taken(vo
     assert_int_equal(record(fixture, "a", second, RESULT(true, 0, 20)), ERROR_DENIED);
     assert_int_equal(record(fixture, "a", first, RESULT(true, 0, 20)), OK);
     assert_int_equal(record(fixture, "a", first, RESULT(true, 0, 20)), ERROR_EXISTS);
+}
+
+static void test_signing_key__counts_from_its_rotation_until_it_is_forgotten(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    uint8_t first[SIGNATURE_KEY_SIZE], lost[SIGNATURE_KEY_SIZE], next[SIGNATURE_KEY_SIZE];
+    uint8_t unused[SIGNATURE_KEY_SIZE], last[SIGNATURE_KEY_SIZE];
+    const char *result = RESULT(true, 0, 20);
+
+    assert_int_equal(fixture_signing_key(fixture, command_signing_key_rotate, unused),
+                     ERROR_CONFLICT);
+    make_key(fixture, first);
+    assert_int_equal(fixture_forget_signing_keys(fixture), ERROR_NOT_FOUND);
+    assert_int_equal(fixture_signing_key(fixture, command_signing_key_prepare, lost), OK);
+    assert_int_equal(fixture_signing_key(fixture, command_signing_key_prepare, next), OK);
+    assert_int_equal(record(fixture, "a", next, result), ERROR_DENIED);
+    assert_int_equal(fixture_signing_key(fixture, command_signing_key_rotate, unused), OK);
+    assert_int_equal(record(fixture, "a", lost, result), ERROR_DENIED);
+    assert_int_equal(record(fixture, "a", unused, result), ERROR_DENIED);
+    assert_int_equal(record(fixture, "a", next, result), OK);
+    assert_int_equal(fixture_signing_key(fixture, command_signing_key_rotate, last), OK);
+    assert_int_equal(record(fixture, "b", first, result), OK);
+    assert_int_equal(record(fixture, "c", next, result), OK);
+    assert_int_equal(fixture_forget_signing_keys(fixture), OK);
+    assert_int_equal(record(fixture, "d", first, result), ERROR_DENIED);
+    assert_int_equal(record(fixture, "d", next, result), ERROR_DENIED);
+    assert_int_equal(record(fixture, "d", last, result), OK);
+    assert_int_equal(record(fixture, "a", last, result), ERROR_EXISTS);
+}
+
+static void test_signing_key__has_a_limit_of_former_keys(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    uint8_t key[SIGNATURE_KEY_SIZE];
+
+    make_key(fixture, key);
+    for (unsigned i = 0; i < FORMER_SIGNING_KEYS_MAX; i++) {
+        assert_int_equal(fixture_signing_key(fixture, command_signing_key_rotate, key), OK);
+    }
+    assert_int_equal(fixture_signing_key(fixture, command_signing_key_rotate, key), ERROR_CONFLICT);
+    assert_int_equal(fixture_forget_signing_keys(fixture), OK);
+    assert_int_equal(fixture_signing_key(fixture, command_signing_key_rotate, key), OK);
+}
+
+static void test_signing_key__cannot_be_replaced_below_its_level(void **state)
+{
+    struct catalog_fixture fixture;
+    uint8_t key[SIGNATURE_KEY_SIZE];
+
+    (void)state;
+    shop_open_at(&fixture, LEVEL_RELEASES - 1);
+    make_key(&fixture, key);
+    assert_int_equal(fixture_signing_key(&fixture, command_signing_key_prepare, key),
+                     ERROR_UNSUPPORTED);
+    assert_int_equal(fixture_signing_key(&fixture, command_signing_key_rotate, key),
+                     ERROR_UNSUPPORTED);
+    assert_int_equal(fixture_forget_signing_keys(&fixture), ERROR_UNSUPPORTED);
+    fixture_end(&fixture);
 }
 
 static void test_drill__the_worst_of_a_kind_is_kept(void **state)
@@ -277,6 +328,12 @@ static void test_gate_drill__wants_a_rehearsal_of_the_current_standby_site(void 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(
+            test_signing_key__counts_from_its_rotation_until_it_is_forgotten, shop_setup,
+            shop_teardown),
+        cmocka_unit_test_setup_teardown(test_signing_key__has_a_limit_of_former_keys, shop_setup,
+                                        shop_teardown),
+        cmocka_unit_test(test_signing_key__cannot_be_replaced_below_its_level),
         SHOP_TEST(test_drill__the_first_key_stays_and_only_its_signatures_are_taken),
         SHOP_TEST(test_drill__the_worst_of_a_kind_is_kept),
         SHOP_TEST(test_drill__what_says_too_little_is_refused),

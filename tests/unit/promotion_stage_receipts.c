@@ -19,6 +19,7 @@
 #include "tests/lib/nested_fixture.h"
 #include "tests/lib/promotion_fixture.h"
 #include "tests/lib/retention_fixture.h"
+#include "tests/lib/signing_key_fixture.h"
 #include "tests/lib/virtual_fixture.h"
 
 /* Which images have the receipts of a stage. The tests play the leader. */
@@ -82,6 +83,10 @@ static enum error store(struct catalog_fixture *fixture, const struct stage_rece
                                            .n_holders = n_holders,
                                            .as_of_ms = fixture->time_ms};
         pieces[i].digest.raw[9] ^= (uint8_t)(i + 1);
+        for (size_t k = 0; k < sizeof wanted->rotated_ms;
+             k++) { /* Another key signs other bytes. */
+            pieces[i].digest.raw[10 + k] ^= (uint8_t)(wanted->rotated_ms >> 8 * k);
+        }
     }
     references_pack(&references, NULL, 0);
     pieces[RECEIPT_MANIFEST].facts.media_type = text_of(IMAGE_TYPE);
@@ -307,6 +312,71 @@ static void test_receipts__are_judged_again_by_apply(void **state)
     quarantine(fixture, "H1", (struct hold){.digest = image, .blocks_pull = true});
     assert_int_equal(store(fixture, &work.wanted[0], 2), OK);
     assert_false(has(fixture, "A") || has(fixture, "B") || is_pending(fixture, "A", 0));
+}
+
+static void rotate(struct catalog_fixture *fixture)
+{
+    uint8_t key[SIGNATURE_KEY_SIZE];
+
+    assert_int_equal(fixture_signing_key(fixture, command_signing_key_put, key), OK);
+    assert_int_equal(fixture_signing_key(fixture, command_signing_key_rotate, key), ERROR_CONFLICT);
+    assert_int_equal(fixture_signing_key(fixture, command_signing_key_prepare, key), OK);
+    assert_int_equal(fixture_signing_key(fixture, command_signing_key_rotate, key), OK);
+}
+
+/* Each receipt must be one manifest, so that no replaced one can be pulled by its digest. */
+static void check_receipts(struct catalog_fixture *fixture, uint64_t n_outdated, size_t n_all)
+{
+    struct catalog_txn txn;
+    size_t n = 0;
+
+    catalog_read(fixture->catalog, &txn);
+    assert_int_equal(stage_receipts_count_outdated(&txn), n_outdated);
+    ROW_FOR_EACH (row, manifest_cursor(&txn, text_of(RECEIPTS), &(struct digest){.algorithm = 0})) {
+        n++;
+    }
+    catalog_read_end(&txn);
+    assert_int_equal(n, n_all);
+}
+
+static void test_receipts__are_signed_again_after_a_rotation(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct digest held;
+
+    assert_int_equal(shop_pipeline(fixture, "shop", IN(RECEIPTS)), OK);
+    (void)promote_index(fixture, "A", "amd", "arm");
+    (void)promote_index(fixture, "B", "amd", "riscv");
+    held = promote(fixture, "C");
+    (void)lead(fixture);
+    check_receipts(fixture, 0, 6);
+    rotate(fixture);
+    check_receipts(fixture, 6, 6);
+    quarantine(fixture, "H1", (struct hold){.digest = held, .blocks_pull = true});
+    check_receipts(fixture, 5, 5);
+    (void)lead(fixture);
+    check_receipts(fixture, 0, 5);
+    assert_false(has(fixture, "C") || is_pending(fixture, "A", 0));
+    lift(fixture, "H1");
+    (void)lead(fixture);
+    check_receipts(fixture, 0, 6);
+}
+
+static void test_receipts__of_a_replaced_key_are_not_stored(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct stage_receipts_work work;
+
+    assert_int_equal(shop_pipeline(fixture, "shop", IN(RECEIPTS)), OK);
+    (void)promote(fixture, "A");
+    for (unsigned i = 0; i < 2; i++) { /* The first key, and then a later one. */
+        (void)find(fixture, &(struct digest){.algorithm = 0}, &work);
+        rotate(fixture);
+        assert_int_equal(store(fixture, &work.wanted[0], 2), OK);
+        assert_false(has(fixture, "A"));
+    }
+    assert_int_equal(lead(fixture), 1);
+    check_receipts(fixture, 0, 1);
 }
 
 static void test_receipts__go_when_the_image_is_collected(void **state)
@@ -666,6 +736,8 @@ int main(void)
         SHOP_TEST(test_receipts__go_with_the_entry_of_a_quarantine),
         SHOP_TEST(test_receipts__return_when_the_quarantine_of_a_layer_ends),
         SHOP_TEST(test_receipts__are_judged_again_by_apply),
+        SHOP_TEST(test_receipts__are_signed_again_after_a_rotation),
+        SHOP_TEST(test_receipts__of_a_replaced_key_are_not_stored),
         SHOP_TEST(test_receipts__go_when_the_image_is_collected),
         SHOP_TEST(test_receipts__follow_the_setting),
         SHOP_TEST(test_receipts__have_a_repository_of_their_own),

@@ -29,17 +29,15 @@
 static json_t *record_json(struct catalog_txn *txn, const struct drill_record *record)
 {
     char time[CLOCK_TEXT_MAX], key_text[2 * SIGNATURE_SIZE + 1] = "";
-    struct signing_key key = {BYTES_NONE, BYTES_NONE};
-    bool is_valid = signing_key_find(txn, &key) == OK &&
-                    signature_is_valid(key.public_key, record->document, record->signature);
+    struct bytes signer = signing_key_signer(txn, record->document, record->signature);
 
-    hex_format(key.public_key, key_text);
+    hex_format(signer, key_text);
     clock_format(stamp_time(txn, record->time_ms), time);
     return json_pack("{s:o, s:s, s:I, s:o, s:b, s:b, s:s, s:s}", "id", json_of_text(record->id),
                      "recorded", time, "index", (json_int_t)record->index, "actor",
                      json_of_text(record->actor), "passed", (int)record->is_passed, "proven",
-                     (int)drill_is_proven(record), "signature", is_valid ? "valid" : "invalid",
-                     "key", key_text);
+                     (int)drill_is_proven(record), "signature",
+                     signer.size > 0 ? "valid" : "invalid", "key", key_text);
 }
 
 static json_t *report_of(const struct drill_record *record)

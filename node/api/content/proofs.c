@@ -144,19 +144,20 @@ static enum error proofs_list(struct api_call *call)
 
 static json_t *statement_json(struct catalog_txn *txn, const struct proof_statement *statement)
 {
-    char signature[2 * SIGNATURE_SIZE + 1];
+    char key[2 * SIGNATURE_KEY_SIZE + 1], signature[2 * SIGNATURE_SIZE + 1];
     json_t *document = NULL, *object;
 
+    hex_format(signing_key_signer(txn, statement->document, statement->signature), key);
     hex_format(bytes_slice(statement->signature, 0, SIGNATURE_SIZE), signature);
     if (json_parse(statement->document, PROOF_STATEMENT_MAX, &document, NULL) != OK) {
         document = json_object(); /* Never happens: apply has parsed it. */
     }
     object = json_pack(
-        "{s:o, s:O, s:O, s:O, s:O, s:O, s:o, s:s, s:o}", "node",
+        "{s:o, s:O, s:O, s:O, s:O, s:O, s:o, s:s, s:s, s:o}", "node",
         json_sprintf("%016" PRIx64, statement->member), "name", json_object_get(document, "name"),
         "blobs", json_object_get(document, "blobs"), "bytes", json_object_get(document, "bytes"),
         "root", json_object_get(document, "root"), "damaged", json_object_get(document, "damaged"),
-        "time", stamp_json(txn, statement->time_ms), "signature", signature, "document",
+        "time", stamp_json(txn, statement->time_ms), "key", key, "signature", signature, "document",
         json_of_text(statement->document));
     json_decref(document);
     return object;
@@ -185,6 +186,7 @@ static json_t *proof_whole(struct catalog_txn *txn, const struct proof *proof)
     char key_text[2 * SIGNATURE_KEY_SIZE + 1] = "";
     size_t n_cold = count_cold(txn, proof);
     struct signing_key key;
+    const char *signer;
 
     if (signing_key_find(txn, &key) == OK) {
         hex_format(key.public_key, key_text);
@@ -198,7 +200,9 @@ static json_t *proof_whole(struct catalog_txn *txn, const struct proof *proof)
             json_array_append_new(waiting, json_of_text(member.name));
         }
     }
-    json_object_set_new(object, "key", json_string(key_text));
+    /* A client that verifies all statements with this key needs the one that signed them. */
+    signer = json_member_string(json_array_get(statements, 0), "key");
+    json_object_set_new(object, "key", json_string(signer != NULL ? signer : key_text));
     json_object_set_new(object, "statements", statements);
     json_object_set_new(object, "waiting", waiting);
     json_object_set_new(object, "copies",

@@ -12,6 +12,7 @@
 #include "node/core/worker.h"
 #include "node/http/handler/cluster_key.h"
 #include "promotion/evidence/signature.h"
+#include "promotion/receipts/stage_receipts.h"
 #include "promotion/record/signing_key.h"
 #include "store/catalog/access/known_keys.h"
 #include "store/catalog/stamps.h"
@@ -19,19 +20,45 @@
 
 /* --- this cluster's key ----------------------------------------------------------------------- */
 
-static json_t *key_json(const struct signing_key *key, const char *cluster)
+static json_t *key_json(struct bytes public_key)
 {
     char hex[2 * SIGNATURE_KEY_SIZE + 1];
     struct buffer pem;
     json_t *object;
 
     buffer_init(&pem, 256);
-    signature_key_pem(key->public_key, &pem);
-    hex_format(key->public_key, hex);
-    object = json_pack("{s:s, s:o, s:s}", "key", hex, "pem", json_of_text(buffer_view(&pem)),
-                       "cluster", cluster);
+    signature_key_pem(public_key, &pem);
+    hex_format(public_key, hex);
+    object = json_pack("{s:s, s:o}", "key", hex, "pem", json_of_text(buffer_view(&pem)));
     buffer_release(&pem);
     return object;
+}
+
+static enum error own_keys_view(struct api_call *call)
+{
+    struct bytes next = signing_key_next(call->txn);
+    struct former_signing_key former;
+    struct signing_key key;
+    json_t *list;
+    enum error error = signing_key_find(call->txn, &key);
+
+    if (error != OK) {
+        return error;
+    }
+    list = json_array();
+    FORMER_SIGNING_KEY_FOR_EACH (former, call->txn) {
+        json_t *object = key_json(former.public_key);
+
+        json_object_set_new(object, "replaced", stamp_json(call->txn, former.replaced_ms));
+        json_array_append_new(list, object);
+    }
+    call->answer = key_json(key.public_key);
+    json_object_set_new(call->answer, "cluster", json_string(call->worker->self->cluster));
+    json_object_set_new(call->answer, "former", list);
+    if (next.size > 0) {
+        json_object_set_new(call->answer, "next", key_json(next));
+    }
+    return OK;
 }
 
 bool signing_key_need(struct api_call *call, struct signing_key *out)
@@ -49,9 +76,40 @@ static enum error own_key_get(struct api_call *call)
 {
     struct signing_key key;
 
+    return signing_key_need(call, &key) ? own_keys_view(call) : OK;
+}
+
+/* The first key is created if needed, so that the steps of a rotation work on every cluster. */
+static enum error propose_key(struct api_call *call, key_encoder encode)
+{
+    struct signing_key key;
+
     if (signing_key_need(call, &key)) {
-        call->answer = key_json(&key, call->worker->self->cluster);
+        key_command(call->command, call->actor, encode);
     }
+    return OK;
+}
+
+static enum error next_post(struct api_call *call)
+{
+    return propose_key(call, command_signing_key_prepare);
+}
+
+static enum error own_key_post(struct api_call *call)
+{
+    return propose_key(call, command_signing_key_rotate);
+}
+
+static enum error former_delete(struct api_call *call)
+{
+    command_signing_key_forget(call->command, call->id, call->actor);
+    return OK;
+}
+
+static enum error receipts_view(struct api_call *call)
+{
+    call->answer =
+        json_pack("{s:I}", "outdated", (json_int_t)stage_receipts_count_outdated(call->txn));
     return OK;
 }
 
@@ -128,6 +186,13 @@ enum error signing_key_delete(struct api_call *call)
 const struct route routes_signing_keys[] = {
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/signing-key", ACCESS_LOGIN, .change = own_key_get,
               .reads_first = true),
+    API_ROUTE(HTTP_POST_, "/api/v1/signing-key", ACCESS_ADMIN, .change = own_key_post,
+              .reads_first = true, .view = own_keys_view),
+    API_ROUTE(HTTP_POST_, "/api/v1/signing-key/next", ACCESS_ADMIN, .change = next_post,
+              .reads_first = true, .view = own_keys_view),
+    API_ROUTE(HTTP_DELETE_, "/api/v1/signing-key/former", ACCESS_ADMIN, .change = former_delete),
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/signing-key/receipts", ACCESS_ADMIN,
+              .view = receipts_view, .is_long = true),
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/signing-keys", ACCESS_LOGIN,
               .view = signing_keys_view),
     API_ROUTE(HTTP_PUT_, "/api/v1/signing-keys/{cluster}", ACCESS_ADMIN, .body = API_BODY_JSON,

@@ -9,8 +9,12 @@
 
 /* Public keys of clusters.
  *
- *   GET    /api/v1/signing-key              {"key": hex, "pem", "cluster"}: for everything this
- *                                           cluster signs
+ *   GET    /api/v1/signing-key              {"key": hex, "pem", "cluster", "former", "next"}: for
+ *                                           everything this cluster signs
+ *   POST   /api/v1/signing-key/next         prepare the next key; the answer is the same
+ *   POST   /api/v1/signing-key              rotate the key; the answer is the same
+ *   DELETE /api/v1/signing-key/former       forget the former keys; 204
+ *   GET    /api/v1/signing-key/receipts     {"outdated"}: stage receipts to be signed again
  *   GET    /api/v1/signing-keys             {"keys": [{"name", "key", "added", "by"}]}: of other
  *                                           clusters, whose exports are accepted
  *   PUT    /api/v1/signing-keys/{cluster}   {"key": hex}; 204

@@ -176,15 +176,20 @@ static enum error position_read(struct api_call *call, struct bytes pipeline, st
     uint8_t signature[SIGNATURE_SIZE], message[sizeof CURSOR_DOMAIN + CURSOR_MAX] = CURSOR_DOMAIN;
     struct bytes rest = bytes_slice(cursor, 2 * sizeof signature, SIZE_MAX);
     size_t start = strlen(CURSOR_DOMAIN), size = rest.size / 2;
+    struct signing_key key;
     const json_t *report;
 
+    /* Only the current key counts. Whoever has a former one could otherwise make up a position,
+     * and have the current key sign it. */
     if (size > CURSOR_MAX ||
         !hex_parse(bytes_slice(cursor, 0, 2 * sizeof signature), signature, sizeof signature) ||
-        !hex_parse(rest, message + start, size) ||
-        !signing_key_signed(call->txn, bytes_of(message, start + size),
+        !hex_parse(rest, message + start, size) || signing_key_find(call->txn, &key) != OK ||
+        !signature_is_valid(key.public_key, bytes_of(message, start + size),
                             bytes_of(signature, sizeof signature)) ||
         json_parse(bytes_of(message + start, size), CURSOR_MAX, out, NULL) != OK) {
-        return fail(call->why, ERROR_INVALID, "after must be the field next of the previous page");
+        return fail(call->why, ERROR_INVALID,
+                    "after must be the field next of the previous page; if the signing key was "
+                    "rotated since then, start the report again");
     }
     report = json_object_get(*out, "report");
     if (!bytes_equal(json_member_bytes(report, "pipeline"), pipeline) ||

@@ -8,7 +8,7 @@
 struct command_id;
 struct exchange;
 
-/* command_signing_key_put() or command_token_key_put(). */
+/* Writes a command that carries a new key, such as command_signing_key_put(). */
 typedef void (*key_encoder)(struct buffer *out, const struct command_id *id, struct bytes actor,
                             struct bytes private_key, struct bytes public_key);
 
