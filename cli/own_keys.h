@@ -27,8 +27,13 @@ bool own_key_find_at(const char *server, struct own_key *out);
 void own_key_lend(const char *lender, const char *borrower);
 bool own_key_has_ended(const struct own_key *key);
 void own_key_release(struct own_key *key);
-/* CLI_OK, or an exit code after a message. */
-int own_key_put(const char *host, const struct own_key *key);
+/* Do the variables of a known CI platform identify a job? */
+bool own_key_is_in_job(void);
+/* Does any CI job still have a valid key of its own for the host? */
+bool own_key_is_kept_by_jobs(const char *host);
+/* CLI_OK, or an exit code after a message. With is_of_job, other jobs of this user do not find the
+ * key, if own_key_is_in_job(). */
+int own_key_put(const char *host, const struct own_key *key, bool is_of_job);
 int own_key_remove(const char *host);
 /* {HOST: USER} for the keys that have not expired. The caller releases it (json_decref). */
 json_t *own_key_users(void);

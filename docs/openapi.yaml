@@ -832,6 +832,8 @@ paths:
               schema:
                 type: object
                 required: [copies, write_quorum, members, repositories]
+                properties:
+                  is_complete: {type: boolean, description: False if checking your permissions for some patterns would take too long}
         default: {$ref: '#/components/responses/Errors'}
     put:
       summary: Set copies, write_quorum and store for the cluster or a repository pattern
@@ -1472,7 +1474,9 @@ paths:
               schema:
                 type: object
                 required: [quotas]
-                properties: {quotas: {type: array, items: {$ref: '#/components/schemas/Quota'}}}
+                properties:
+                  quotas: {type: array, items: {$ref: '#/components/schemas/Quota'}}
+                  is_complete: {type: boolean, description: False if checking your permissions for some patterns would take too long}
         default: {$ref: '#/components/responses/Errors'}
     put:
       summary: Set max_bytes, max_tags or both for a repository pattern
@@ -1608,6 +1612,7 @@ paths:
                 type: object
                 required: [read_only]
                 properties:
+                  is_complete: {type: boolean, description: False if checking your permissions for some patterns would take too long}
                   read_only:
                     type: array
                     items:
@@ -4523,6 +4528,7 @@ paths:
                         pulled: {type: string, format: date-time, nullable: true}
                         may_push: {type: boolean, description: "Whether the caller can currently push, restore and set expiry times here"}
                         may_delete: {type: boolean, description: Whether the caller can currently delete here}
+                        may_administer: {type: boolean, description: Whether the caller has the permission admin here}
                   pattern: {type: string, description: 'The parameter repositories, if it was given'}
                   last: {type: string, nullable: true, description: Pass this value to get the next page. Null on the last page}
         default: {$ref: '#/components/responses/Errors'}
@@ -5694,6 +5700,7 @@ paths:
                 type: object
                 required: [holds]
                 properties:
+                  is_complete: {type: boolean, description: False if checking your permissions for some patterns would take too long}
                   holds: {type: array, items: {$ref: '#/components/schemas/Hold'}}
                   hidden:
                     type: array
@@ -5709,7 +5716,7 @@ paths:
       summary: Freeze a stage, a pipeline, some repositories or everything
       operationId: createFreeze
       tags: [Promotions]
-      x-caisson-right: admin
+      x-caisson-right: login
       requestBody:
         required: true
         content:
@@ -5733,7 +5740,7 @@ paths:
       summary: Lift a freeze or a quarantine
       operationId: liftHold
       tags: [Promotions]
-      x-caisson-right: admin
+      x-caisson-right: login
       parameters:
         - {name: reason, in: query, schema: {type: string}}
       responses:
@@ -5745,7 +5752,7 @@ paths:
       summary: List the open promotions that would continue if this hold were lifted
       operationId: listHoldPromotions
       tags: [Promotions]
-      x-caisson-right: admin
+      x-caisson-right: login
       parameters:
         - {name: with, in: query, description: The ids of further holds to treat as lifted, schema: {type: array, items: {type: string}}}
         - {name: n, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
@@ -5777,7 +5784,7 @@ paths:
       summary: Quarantine a digest and every image that contains it
       operationId: createQuarantine
       tags: [Promotions]
-      x-caisson-right: admin
+      x-caisson-right: login
       requestBody:
         required: true
         content:
@@ -5787,12 +5794,26 @@ paths:
               required: [digest, reason]
               properties:
                 digest: {type: string}
+                repositories: {type: string, description: 'A pattern. By default, all repositories for an administrator of the cluster. Others get one hold for each of their patterns that has the digest'}
                 mode: {type: string, enum: [block-promotion, block-pull]}
                 reason: {type: string, maxLength: 512}
                 until: {type: string, format: date-time}
                 for: {type: string, example: 4h}
       responses:
-        '201': {$ref: '#/components/responses/Object'}
+        '201':
+          description: The quarantine is active
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [id, kind]
+                properties:
+                  id: {type: string, description: 'If there are several holds, that of the last'}
+                  kind: {type: string, enum: [quarantine]}
+                  holds:
+                    type: array
+                    description: All new holds, unless the quarantine applies to all repositories
+                    items: {type: object, required: [id, repositories], properties: {id: {type: string}, repositories: {type: string}}}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/audit/entries:
     get:
@@ -5913,8 +5934,9 @@ components:
               groups: {type: array, items: {type: string}}
               has_password: {type: boolean, description: "The account has a password in this registry, which can be changed here"}
               administrator: {type: boolean}
+              administers: {type: array, items: {type: string}, description: The patterns of repositories on which the caller can set holds}
               expires: {type: string, format: date-time, description: When the session expires unless it is used}
-              key: {type: object, description: The key that the caller logged in with, properties: {name: {type: string}, expires: {type: string, format: date-time}}}
+              key: {type: object, description: The key that the caller logged in with, properties: {name: {type: string}, limits: {type: array, items: {type: object}}, expires: {type: string, format: date-time}}}
               job: {type: object, description: The origin of the job that logged in with its token}
     PersonKey:
       description: The key as name and password, shown once
@@ -6455,6 +6477,7 @@ components:
       type: object
       required: [cluster, term, leader, members, can_lose_a_node]
       properties:
+        metrics_login: {type: boolean, description: Whether the node that answers requires a login for its metrics}
         cluster: {type: string}
         term: {type: integer}
         node:
@@ -7504,6 +7527,8 @@ components:
       required: [id, kind, reason, by, since, until]
       properties:
         kind: {type: string, enum: [freeze, quarantine, automatic]}
+        owner: {type: string, enum: [cluster, team], description: Only administrators of the cluster can lift a hold of the cluster}
+        may_lift: {type: boolean, description: 'In the list of holds: whether the caller can lift it'}
         platforms: {type: array, items: {type: string}, description: 'In the list of holds, for the quarantine of an index: up to 256 of the platforms that it covers and that the caller may read'}
     AuditEntry:
       type: object

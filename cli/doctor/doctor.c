@@ -186,6 +186,16 @@ static void robots_and_keys_find(const json_t *answer, struct findings *out)
     robot_keys_find(answer, out);
 }
 
+/* This is the default, and scrapers rely on it, so it is no fault. */
+static void public_metrics_find(const json_t *cluster, struct findings *out)
+{
+    if (json_is_false(json_object_get(cluster, "metrics_login"))) {
+        findings_add(out, FINDING_GOOD, "metrics",
+                     "/metrics needs no login, and shows the names of pipelines and webhooks and "
+                     "the vulnerabilities of stages; to require one, set metrics_login: true");
+    }
+}
+
 static void ask_cluster(const struct cli_client *client, struct findings *out)
 {
     const struct cli_call call = {.method = "GET", .path = "/api/v1/cluster", .is_quiet = true};
@@ -201,6 +211,7 @@ static void ask_cluster(const struct cli_client *client, struct findings *out)
         bucket_find_lifecycle(reply.body, out);
         background_jobs_ask(client, reply.body, out);
         backups_find(reply.body, clock_wall_ms(), out);
+        public_metrics_find(reply.body, out);
     } else if (code == CLI_OK) {
         find_refusal(client, &reply, out);
     } else {

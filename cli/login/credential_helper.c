@@ -110,7 +110,7 @@ static int run_store(void)
         host = own_key_host(url);
         key.user = memory_string(user);
         key.password = memory_string(secret);
-        code = own_key_put(host, &key);
+        code = own_key_put(host, &key, false);
         memory_wipe(key.password, strlen(secret));
         free(key.password);
         free(key.user);

@@ -265,7 +265,7 @@ static int hand_out(const char *host, const struct own_key *key)
     const char *named = cli_variable("CAISSON_URL");
     char *preferred = own_key_host(named != NULL ? named : host);
     bool is_stored = given.is_stored || !helper_is_installed();
-    int own = own_key_put(host, key), code;
+    int own = own_key_put(host, key, given.is_job), code;
 
     /* Jobs may have no home to write to, and name their server anyway. */
     if (cli_server_remember(host, key, is_stored) == CLI_OK) {
@@ -281,6 +281,10 @@ static int hand_out(const char *host, const struct own_key *key)
     } else if (code == CLI_OK && is_stored && !given.is_stored && !given.is_job) {
         cli_note("docker-credential-" HELPER_NAME " is not in PATH, so the key is in docker's "
                  "config.json");
+    } else if (code == CLI_OK && is_stored && given.is_job && own_key_is_in_job() &&
+               cli_variable("DOCKER_CONFIG") == NULL) {
+        cli_note("the key is in ~/.docker/config.json, where other jobs on this runner can use "
+                 "it: set DOCKER_CONFIG to a temporary directory of the job");
     }
     if (strcmp(preferred, host) != 0) {
         cli_note("CAISSON_URL is set, so commands still connect to %s", preferred);

@@ -11,6 +11,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 /* `caisson logout`: undoes `caisson login`, and nothing else. */
 
@@ -36,11 +37,13 @@ static void end_key(const char *host, const struct own_key *key)
     if (key->server[0] == '\0' || own_key_has_ended(key)) {
         return;
     }
-    /* 401: the key has ended already. 404: it is a job's, or the registry has no keys. */
+    /* 401: the key has ended already. 404: it is a job's, which the registry does not store. */
     if (cli_request(&client, &call, &reply) != CLI_OK ||
-        (reply.status >= 300 && reply.status != 401 && reply.status != 404)) {
-        cli_note("the key could not be revoked at %s: it expires %s%s", host,
-                 key->expires[0] != '\0' ? "on " : "automatically", key->expires);
+        (reply.status >= 300 && reply.status != 401)) {
+        cli_note("%s at %s: it stays valid until it expires%s%s",
+                 reply.status == 404 ? "the key of a job cannot be revoked"
+                                     : "the key could not be revoked",
+                 host, key->expires[0] != '\0' ? " on " : "", key->expires);
     }
     cli_reply_release(&reply);
 }
@@ -75,6 +78,17 @@ static bool find_stored(const char *typed, const char *host, struct own_key *out
     return true;
 }
 
+static bool docker_has_key(const char *host, const struct own_key *key)
+{
+    struct own_key stored = {.server = NULL};
+    bool has = key->password != NULL && docker_config_find(host, &stored.user, &stored.password) &&
+               strcmp(stored.password, key->password) == 0;
+
+    own_key_release(&stored);
+    return has;
+}
+
+/* While other jobs on this runner are logged in, they need the credential helper and the server. */
 static int log_out(const char *typed, const char *host, bool *had_key)
 {
     struct own_key key = {.server = NULL};
@@ -89,10 +103,12 @@ static int log_out(const char *typed, const char *host, bool *had_key)
             end_key(host, &key);
         }
         code = own_key_remove(host);
-        code = code == CLI_OK ? docker_config_forget(host, key.user, key.password) : code;
+        if (code == CLI_OK && (!own_key_is_kept_by_jobs(host) || docker_has_key(host, &key))) {
+            code = docker_config_forget(host, key.user, key.password);
+        }
     }
     own_key_release(&key);
-    return code == CLI_OK ? cli_server_forget(host) : code;
+    return code == CLI_OK && !own_key_is_kept_by_jobs(host) ? cli_server_forget(host) : code;
 }
 
 static void print_result(const char *host, bool had_key)
@@ -143,7 +159,8 @@ const struct cli_command cli_logout_commands[] = {
      "  --server URL   the same as HOST; default: CAISSON_URL, or your last login\n"
      "\n"
      "Revokes the key from `caisson login`, removes it from all of your clients, and\n"
-     "forgets the server. Logins that other programs created are kept.\n"
+     "forgets the server. Logins that other programs created are kept. The key of a CI\n"
+     "job cannot be revoked, and stays valid until it expires.\n"
      "\n"
      "Examples:\n"
      "  caisson logout\n"

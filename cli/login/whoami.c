@@ -68,6 +68,7 @@ static void print_person(const json_t *person)
     cli_table_init(&table, 4, headings);
     print_rights(&table, grants, "allow");
     print_rights(&table, json_object_get(person, "deny"), "deny");
+    print_rights(&table, json_object_get(json_object_get(person, "key"), "limits"), "limit");
     cli_table_print(&table);
 }
 

@@ -146,15 +146,29 @@ static int run_show(const struct cli_args *args)
 
 /* --- create, freeze, quarantine --------------------------------------------------------------- */
 
-static void print_held(const json_t *body)
+static void print_one_held(const char *kind, const json_t *hold)
 {
-    const char *id = cli_text(body, "id");
+    const char *id = cli_text(hold, "id");
+    const char *repositories = cli_text(hold, "repositories");
 
     if (cli_is_quiet()) {
         cli_line("%s", id);
     } else {
-        cli_line("%s %s is active", cli_text(body, "kind"), id);
+        cli_line("%s %s is active%s%s", kind, id, repositories[0] != '\0' ? " in " : "",
+                 repositories);
         cli_line("to lift it, run: caisson hold delete %s", id);
+    }
+}
+
+static void print_held(const json_t *body)
+{
+    const json_t *holds = json_object_get(body, "holds");
+
+    if (holds == NULL) {
+        print_one_held(cli_text(body, "kind"), body);
+    }
+    for (size_t i = 0; i < json_array_size(holds); i++) {
+        print_one_held(cli_text(body, "kind"), json_array_get(holds, i));
     }
 }
 
@@ -213,7 +227,8 @@ static int run_quarantine(const struct cli_args *args)
 
     return code != CLI_OK ? code
                           : create(args, "/api/v1/quarantines",
-                                   json_pack("{s:s, s:s}", "digest", image.digest, "mode",
+                                   json_pack("{s:s, s:s*, s:s}", "digest", image.digest,
+                                             "repositories", given.repositories, "mode",
                                              given.blocks_pull ? "block-pull" : "block-promotion"));
 }
 
@@ -433,7 +448,7 @@ static int lift_one(const struct cli_args *args, const json_t *hold)
 }
 
 /* Each hold takes a request of its own, but there is one result for all. */
-static int lift(const struct cli_args *args, const json_t *holds)
+static int lift_all(const struct cli_args *args, const json_t *holds)
 {
     json_t *changes = json_array(), *result = json_pack("{s:o}", "changes", changes);
     int code = CLI_OK;
@@ -459,6 +474,33 @@ static int lift(const struct cli_args *args, const json_t *holds)
         cli_print_data(result);
     }
     json_decref(result);
+    return code;
+}
+
+/* A team can lift its own holds although one of the cluster remains. If it can lift none, the
+ * server explains why. */
+static int lift(const struct cli_args *args, const json_t *holds)
+{
+    json_t *own = json_array(), *others = json_array(), *hold;
+    size_t i;
+    int code;
+
+    json_array_foreach(holds, i, hold)
+    {
+        json_array_append(json_is_false(json_object_get(hold, "may_lift")) ? others : own, hold);
+    }
+    code = lift_all(args, json_array_size(own) > 0 ? own : others);
+    if (code == CLI_OK && json_array_size(own) > 0 && json_array_size(others) > 0) {
+        (void)fflush(stdout);
+        json_array_foreach(others, i, hold)
+        {
+            cli_note("%s %s remains, because you may not lift it: ask %s", cli_text(hold, "kind"),
+                     cli_text(hold, "id"), cli_text(hold, "by"));
+        }
+        code = CLI_BLOCKED;
+    }
+    json_decref(own);
+    json_decref(others);
     return code;
 }
 
@@ -670,7 +712,10 @@ static const struct cli_option create_options[] = {
 };
 static const struct cli_option freeze_options[] = {PIPELINE_OPTION, END_OPTIONS, {0}};
 static const struct cli_option quarantine_options[] = {
-    CLI_OPTION("--block-pull", given.blocks_pull), END_OPTIONS, {0}};
+    CLI_OPTION("--block-pull", given.blocks_pull),
+    CLI_OPTION("--repositories", given.repositories),
+    END_OPTIONS,
+    {0}};
 static const struct cli_option unfreeze_options[] = {PIPELINE_OPTION, REASON_OPTION, {0}};
 static const struct cli_option lift_options[] = {REASON_OPTION, {0}};
 
@@ -722,15 +767,18 @@ const struct cli_command cli_hold_commands[] = {
     {"image quarantine", CLI_NEW, "block an image from promotions, or also from pulls",
      "Usage: caisson image quarantine IMAGE --reason TEXT [OPTIONS]\n"
      "\n"
-     "  --block-pull         also block pulls\n" END_HELP "\n"
-     "The quarantine applies to the digest in all repositories. IMAGE can also be the\n"
-     "full digest of a config or a layer, which blocks every image that contains it.\n"
+     "  --block-pull         also block pulls\n"
+     "  --repositories GLOB  block the image only in these repositories\n" END_HELP "\n"
+     "By default, the quarantine applies to the digest in all repositories that you\n"
+     "administer. IMAGE can also be the full digest of a config or a layer, which\n"
+     "blocks every image that contains it.\n"
      "\n"
      "Example:\n"
      "  caisson image quarantine dev/shop/web:1.4.2 --reason CVE-2026-1111\n",
      &quarantine_action},
     {"image unquarantine", CLI_NEW, "lift the quarantines of an image",
      "Usage: caisson image unquarantine IMAGE [OPTIONS]\n\n" LIFT_HELP
+     "\nExit codes: 0 lifted, 2 a quarantine remains that you may not lift.\n"
      "\nExample:\n  caisson image unquarantine dev/shop/web:1.4.2\n",
      &unquarantine_action},
     CLI_OLD_SPELLING("holds", "hold list", "", &list_action),

@@ -20,6 +20,7 @@
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/read_only.h"
 #include "store/catalog/content/rules.h"
+#include "store/catalog/glob_pairs.h"
 #include "store/catalog/name.h"
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
@@ -48,21 +49,31 @@ static bool is_granted(struct decision *decision)
            (rights_settle(rights_of(decision)) & decision->action) != 0;
 }
 
-/* Check the limits of a key that may do less than its owner. */
-static bool is_within_limits(const struct decision *decision)
+bool access_key_limits(const struct access_view *view, struct bytes *limits)
 {
-    const struct access_view *view = decision->view;
-    struct rights rights = {.allowed = 0};
     struct login_key key;
 
+    *limits = BYTES_NONE;
     if (view->identity->key == NULL || view->txn == NULL) {
-        return true;
-    }
-    if (catalog_key(view->txn, bytes_of(view->identity->key, KEY_HASH_SIZE), &key) != OK) {
         return false;
     }
-    rights_add(&rights, key.limits, decision->repository);
-    return (rights_settle(&rights) & decision->action) != 0;
+    if (catalog_login_key(view->txn, bytes_of(view->identity->key, KEY_HASH_SIZE), &key) != OK) {
+        return true;
+    }
+    *limits = key.limits;
+    return key.limits.size > 0;
+}
+
+bool access_key_allows(const struct access_view *view, unsigned action, struct bytes repository)
+{
+    struct rights rights = {.allowed = 0};
+    struct bytes limits;
+
+    if (!access_key_limits(view, &limits)) {
+        return true;
+    }
+    rights_add(&rights, limits, repository);
+    return (rights_settle(&rights) & action) != 0;
 }
 
 /* A token never allows approving or administering. */
@@ -89,7 +100,7 @@ static bool scope_covers(const json_t *scope, unsigned action, struct bytes repo
 static bool is_in_scope(const struct decision *decision)
 {
     return scope_covers(decision->view->identity->scope, decision->action, decision->repository) &&
-           is_within_limits(decision);
+           access_key_allows(decision->view, decision->action, decision->repository);
 }
 
 /* --- the steps -------------------------------------------------------------------------------- */
@@ -256,6 +267,79 @@ bool access_view_may(const struct access_view *view, unsigned action, struct byt
     return decision_take(&decision, STEP_CALLER, STEP_GRANTS) == DECISION_STEPS;
 }
 
+/* The rights that hold in all repositories of a glob. */
+struct common_rights {
+    struct bytes glob;
+    struct rights rights;
+};
+
+static void add_common_rights(void *data, struct bytes through, struct bytes grants)
+{
+    struct common_rights *common = data;
+    struct grant grant;
+
+    (void)through;
+    GRANT_FOR_EACH (grant, grants) {
+        if ((grant.bits & GRANT_DENIES) != 0) {
+            common->rights.denied |=
+                repository_globs_overlap(grant.glob, common->glob) ? grant.bits & ACTIONS_ALL : 0;
+        } else if (repository_glob_covers(grant.glob, common->glob)) {
+            common->rights.allowed |= grant.bits & ACTIONS_ALL;
+        }
+    }
+}
+
+bool access_view_may_all(const struct access_view *view, unsigned action, struct bytes glob)
+{
+    struct bytes subject = bytes_of(view->identity->name, view->identity->size), limits;
+    struct common_rights owner = {.glob = glob}, key = {.glob = glob};
+
+    /* Taken as a name, the glob passes all other steps, and enters the auth context. */
+    if (glob.size == 0 || glob.size > NAME_MAX_SIZE || !access_view_may(view, action, glob)) {
+        return false;
+    }
+    if (access_key_limits(view, &limits)) {
+        add_common_rights(&key, BYTES_NONE, limits);
+        action &= rights_settle(&key.rights);
+    }
+    if (!view->is_everything && !subject_rights(view->txn, subject, BYTES_NONE).is_administrator) {
+        subject_walk(view->txn, subject, add_common_rights, &owner);
+        action &= rights_settle(&owner.rights);
+    }
+    return action != 0;
+}
+
+struct pattern_walk {
+    access_pattern_visit visit;
+    void *data;
+};
+
+static void visit_patterns(void *data, struct bytes through, struct bytes grants)
+{
+    const struct pattern_walk *walk = data;
+    struct grant grant;
+
+    (void)through;
+    GRANT_FOR_EACH (grant, grants) {
+        if ((grant.bits & GRANT_DENIES) == 0) {
+            walk->visit(walk->data, grant.glob,
+                        rights_settle(&(struct rights){.allowed = grant.bits & ACTIONS_ALL}));
+        }
+    }
+}
+
+void access_view_patterns(const struct access_view *view, access_pattern_visit visit, void *data)
+{
+    struct pattern_walk walk = {visit, data};
+    struct bytes limits;
+
+    if (access_key_limits(view, &limits)) {
+        visit_patterns(&walk, BYTES_NONE, limits);
+    }
+    subject_walk(view->txn, bytes_of(view->identity->name, view->identity->size), visit_patterns,
+                 &walk);
+}
+
 /* Decide by the steps up to last, none of which need more than rights. */
 static enum decision_step decide(struct worker *worker, const struct identity *identity,
                                  unsigned action, struct bytes repository, enum decision_step last)
@@ -345,6 +429,18 @@ static enum error check_account(struct worker *worker, const struct identity *id
     return OK;
 }
 
+static enum error check_on_cluster(struct worker *worker, const struct identity *identity,
+                                   unsigned action, const char *what, struct reason *why)
+{
+    enum decision_step step = decide(worker, identity, action, BYTES_NONE, STEP_GRANTS);
+
+    if (step == STEP_SCOPE && identity->scope == NULL) {
+        return fail(why, ERROR_DENIED, "%s may %s, but this key is limited to fewer permissions",
+                    identity->name, what);
+    }
+    return step == DECISION_STEPS ? OK : refuse(identity, what, why);
+}
+
 enum error access_decide(struct worker *worker, const struct identity *identity, enum access access,
                          struct bytes repository, struct reason *why)
 {
@@ -369,13 +465,9 @@ enum error access_decide(struct worker *worker, const struct identity *identity,
     case ACCESS_DELETE:
         return access_check_action(worker, identity, ACTION_DELETE, repository, why);
     case ACCESS_ADMIN:
-        return access_may(worker, identity, ACTION_ADMIN, BYTES_NONE)
-                   ? OK
-                   : refuse(identity, "administer the cluster", why);
+        return check_on_cluster(worker, identity, ACTION_ADMIN, "administer the cluster", why);
     case ACCESS_AUDIT:
-        return access_may(worker, identity, ACTION_AUDIT, BYTES_NONE)
-                   ? OK
-                   : refuse(identity, "read the audit trail", why);
+        return check_on_cluster(worker, identity, ACTION_AUDIT, "read the audit trail", why);
     case ACCESS_PEER:
         return identity->kind == IDENTITY_NODE
                    ? OK

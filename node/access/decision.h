@@ -66,6 +66,21 @@ bool decision_is_full(const struct decision *decision, struct bytes *glob);
 
 /* May the identity do one of these actions, by the steps up to STEP_GRANTS? */
 bool access_view_may(const struct access_view *view, unsigned action, struct bytes repository);
+/* Like access_view_may(), for every name that the glob can match, whether it exists or not. One
+ * grant must cover the whole glob, and no deny rule may overlap it. The view needs a catalog. */
+bool access_view_may_all(const struct access_view *view, unsigned action, struct bytes glob);
+/* Visits the pattern of each grant of the identity and of each limit of its key, with the actions
+ * that it includes. They only tell where to look, because deny rules are left out. The patterns are
+ * borrowed from the catalog. */
+typedef void (*access_pattern_visit)(void *data, struct bytes glob, unsigned actions);
+void access_view_patterns(const struct access_view *view, access_pattern_visit visit, void *data);
+/* Returns false if the identity has no limited key. Otherwise *limits is a packed list of grants,
+ * borrowed from the catalog. A key that this node does not know allows nothing. */
+bool access_key_limits(const struct access_view *view, struct bytes *limits);
+/* Do the limits of the identity's key, if it has any, include one of these actions? The steps of a
+ * decision include this check. Call it where the account's name gives a right, instead of a grant.
+ */
+bool access_key_allows(const struct access_view *view, unsigned action, struct bytes repository);
 /* Like access_view_may(), using this node's current catalog. */
 bool access_may(struct worker *worker, const struct identity *identity, unsigned action,
                 struct bytes repository);

@@ -237,6 +237,12 @@ static void explain_step(const struct decision *decision, enum decision_step ste
         explain_account(decision, because, way_out);
         break;
     case STEP_SCOPE:
+        if (!access_key_allows(decision->view, decision->action, repository)) {
+            buffer_print(because, "the limits of the key do not include %s on " BYTES_FMT, verb,
+                         BYTES_ARG(repository));
+            buffer_print(way_out, "log in with another key");
+            break;
+        }
         buffer_print(because, "the token is not for %s on " BYTES_FMT, verb, BYTES_ARG(repository));
         buffer_print(way_out, "get a token with that scope");
         break;

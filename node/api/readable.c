@@ -3,10 +3,13 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "node/http/exchange.h"
-#include "store/catalog/access/groups.h"
 #include "store/catalog/access/rights.h"
+#include "store/catalog/catalog_read.h"
 #include "store/catalog/content/wanted_copies.h"
+#include "store/catalog/glob_pairs.h"
+#include "store/catalog/matching.h"
 #include "store/catalog/name.h"
+#include "store/catalog/stage_rules.h"
 
 /* --- content ---------------------------------------------------------------------------------- */
 
@@ -26,62 +29,83 @@ bool digest_is_readable(const struct exchange *exchange, struct catalog_txn *txn
     return false;
 }
 
-/* --- patterns --------------------------------------------------------------------------------- */
+/* --- settings --------------------------------------------------------------------------------- */
 
-struct overlap {
-    struct bytes glob;
-    unsigned actions; /* One of them is enough. */
+#define WORK_MAX       250000u /* Names to read for one request: about 50 ms. */
+#define WORK_OF_RIGHTS 20u     /* A check of rights takes about as long as this many names. */
+
+struct search {
+    struct settings_viewer *viewer;
+    unsigned actions;
+    struct bytes setting;
     bool is_found;
 };
 
-static struct bytes literal_part(struct bytes glob)
+void settings_viewer_init(struct settings_viewer *viewer, const struct exchange *exchange,
+                          struct catalog_txn *txn)
 {
-    ptrdiff_t star = bytes_find(glob, '*');
-
-    return star < 0 ? glob : bytes_slice(glob, 0, (size_t)star);
+    *viewer = (struct settings_viewer){
+        .txn = txn,
+        .sees_all = exchange_may_in(exchange, txn, ACTION_ADMIN | ACTION_AUDIT, BYTES_NONE)};
+    exchange_view_access(exchange, txn, &viewer->access);
 }
 
-static void check_grants(void *data, struct bytes through, struct bytes grants)
+/* name may be a pattern, which stands for repositories that do not exist yet. */
+static void try_name(struct search *search, struct bytes name)
 {
-    struct overlap *overlap = data;
-    struct bytes wanted = literal_part(overlap->glob);
-    struct grant grant;
+    search->is_found = search->is_found ||
+                       (repository_glob_match(search->setting, name) &&
+                        access_view_may(&search->viewer->access, search->actions, name));
+}
 
-    (void)through;
-    if (!rights_are_valid(grants)) {
+static void try_repositories(struct search *search, struct bytes granted)
+{
+    struct bytes a = repository_glob_prefix(granted), b = repository_glob_prefix(search->setting);
+    struct settings_viewer *viewer = search->viewer;
+    struct bytes name;
+
+    REPOSITORY_FOR_EACH_UNDER (name, viewer->txn, a.size > b.size ? a : b) {
+        if (++viewer->work > WORK_MAX) {
+            viewer->is_cut = true;
+            return;
+        }
+        if (repository_glob_match(search->setting, name) && repository_glob_match(granted, name)) {
+            viewer->work += WORK_OF_RIGHTS;
+            try_name(search, name);
+        }
+        if (search->is_found) {
+            return;
+        }
+    }
+}
+
+static void try_grant(void *data, struct bytes granted, unsigned actions)
+{
+    struct search *search = data;
+    struct stage_rule rule;
+
+    if (search->is_found || (actions & search->actions) == 0 ||
+        !repository_globs_overlap(granted, search->setting)) {
         return;
     }
-    GRANT_FOR_EACH (grant, grants) {
-        struct bytes granted = literal_part(grant.glob);
-
-        overlap->is_found |=
-            (grant.bits & GRANT_DENIES) == 0 && (grant.bits & overlap->actions) != 0 &&
-            (wanted.size == overlap->glob.size
-                 ? repository_glob_match(grant.glob, wanted)
-                 : bytes_starts_with(granted, wanted) || bytes_starts_with(wanted, granted));
+    try_name(search, granted);
+    STAGE_RULE_FOR_EACH_NEAR (rule, search->viewer->txn, granted) {
+        try_name(search, rule.pattern);
+    }
+    if (!search->is_found) {
+        try_repositories(search, granted);
     }
 }
 
-static bool may_meet(const struct exchange *exchange, struct catalog_txn *txn, struct bytes glob,
-                     unsigned actions)
+bool setting_is_visible(struct settings_viewer *viewer, unsigned actions, struct bytes glob)
 {
-    struct overlap overlap = {glob, actions,
-                              exchange_may_in(exchange, txn, ACTION_ADMIN, BYTES_NONE)};
+    struct search search = {viewer, actions, glob, false};
 
-    if (!overlap.is_found) {
-        subject_walk(txn, exchange_actor(exchange), check_grants, &overlap);
+    if (viewer->sees_all || glob.size == 0 || access_view_may(&viewer->access, actions, glob)) {
+        return true;
     }
-    return overlap.is_found;
-}
-
-bool pattern_is_writable(const struct exchange *exchange, struct catalog_txn *txn,
-                         struct bytes glob)
-{
-    return may_meet(exchange, txn, glob, ACTION_PUSH | ACTIONS_PUSH | ACTION_ADMIN);
-}
-
-bool pattern_is_readable(const struct exchange *exchange, struct catalog_txn *txn,
-                         struct bytes glob)
-{
-    return glob.size == 0 || may_meet(exchange, txn, glob, ACTIONS_ALL);
+    if (glob.size <= NAME_MAX_SIZE && bytes_find(glob, '*') >= 0) {
+        access_view_patterns(&viewer->access, try_grant, &search);
+    }
+    return search.is_found;
 }

@@ -2,6 +2,7 @@
 #define NODE_API_READABLE_H
 
 #include "base/bytes.h"
+#include "node/access/decision.h"
 
 /* Which entries of public lists the caller may see. */
 
@@ -14,14 +15,25 @@ struct exchange;
  * need for theirs. */
 bool digest_is_readable(const struct exchange *exchange, struct catalog_txn *txn,
                         const struct digest *digest);
-/* May the caller push, or do part of a push, in a repository whose name matches the glob? As exact
- * as pattern_is_readable(). */
-bool pattern_is_writable(const struct exchange *exchange, struct catalog_txn *txn,
-                         struct bytes glob);
-/* May the caller do anything in a repository whose name matches the glob? True for an empty glob.
- * Unless the glob is a plain name, this compares only the text before the first '*' of both
- * patterns, so it may return true where the rest excludes it. */
-bool pattern_is_readable(const struct exchange *exchange, struct catalog_txn *txn,
-                         struct bytes glob);
+
+/* Decides which settings with a pattern of repositories a caller may see. It lasts as long as its
+ * transaction, and needs no release. */
+struct settings_viewer {
+    /* Some patterns were treated as hidden, because comparing them would have taken too long. */
+    bool is_cut;
+    bool sees_all;
+    /* Private. */
+    struct catalog_txn *txn;
+    struct access_view access;
+    size_t work;
+};
+
+void settings_viewer_init(struct settings_viewer *viewer, const struct exchange *exchange,
+                          struct catalog_txn *txn);
+/* Does the setting apply to the caller? It does if the caller has one of the actions (enum action)
+ * on its whole pattern, or on a grant, a stage or an existing repository that its pattern matches.
+ * Deny rules and the limits of keys count. Everybody sees an empty pattern, which means all
+ * repositories. Administrators and auditors of the cluster see all settings. */
+bool setting_is_visible(struct settings_viewer *viewer, unsigned actions, struct bytes glob);
 
 #endif

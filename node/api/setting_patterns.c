@@ -33,6 +33,7 @@ static const struct place places[] = {
     {NULL, "deny", "deny rule", PROTECTS | MAY_BE_BACKED},
     {"keys", "limits", "limit"},
     {"holds", "repositories", "freeze", PROTECTS},
+    {"quarantines", "repositories", "quarantine", PROTECTS},
     {"read-only", "repositories", "read-only mode", PROTECTS},
     {"quotas", "repositories", "quota", PROTECTS},
     {"copies", "repositories", "replication setting", PROTECTS},

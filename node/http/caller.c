@@ -15,6 +15,7 @@
 #include "node/http/anonymous.h"
 #include "node/http/certificate.h"
 #include "node/http/exchange.h"
+#include "node/http/key_limits.h"
 #include "node/http/private.h"
 #include "node/http/remote_name.h"
 #include "node/http/response.h"
@@ -133,9 +134,10 @@ enum error caller_decide(const struct exchange *exchange, const struct identity 
                          struct reason *why)
 {
     enum access access = exchange->match.route->access;
+    enum error error = key_limits_check_route(exchange, identity, why);
 
-    if (is_browsing(exchange, identity)) {
-        return OK;
+    if (error != OK || is_browsing(exchange, identity)) {
+        return error;
     }
     if (exchange->match.repository.size > 0 && exchange_has_image_key(exchange)) {
         if (!is_opened_by_key(exchange, identity)) {
@@ -206,6 +208,7 @@ void exchange_write_credential(const struct exchange *exchange, struct buffer *o
 
 bool caller_take_header(struct exchange *exchange)
 {
+    static const uint8_t no_key[KEY_HASH_SIZE];
     struct bytes text = exchange_header(exchange, CREDENTIAL_HEADER);
     struct auth_context auth;
     struct buffer packed;
@@ -219,6 +222,13 @@ bool caller_take_header(struct exchange *exchange)
                auth_context_unpack(buffer_view(&packed), &auth) == OK;
     if (is_valid) {
         exchange->credential = auth.credential;
+    }
+    /* Handlers of the API check further permissions here, to which the limits of a key apply. */
+    if (is_valid &&
+        bytes_starts_with(bytes_of_string(exchange->match.route->pattern),
+                          BYTES_LITERAL("/api/")) &&
+        memcmp(auth.credential.key, no_key, sizeof no_key) != 0) {
+        exchange->identity.key = exchange->credential.key;
     }
     buffer_release(&packed);
     return is_valid;

@@ -66,7 +66,7 @@ static bool is_public(const struct exchange *exchange)
     enum access access = exchange->match.route->access;
 
     return access == ACCESS_PUBLIC ||
-           (access == ACCESS_STATUS && !exchange->connection->listener->options.has_metrics_login);
+           (access == ACCESS_STATUS && !exchange_status_needs_login(exchange));
 }
 
 static void enter_route(struct exchange *exchange)

@@ -73,6 +73,9 @@ struct access_view;
 void exchange_view_access(const struct exchange *exchange, struct catalog_txn *txn,
                           struct access_view *out);
 
+/* Do routes of the class ACCESS_STATUS need a login where this request arrived? */
+bool exchange_status_needs_login(const struct exchange *exchange);
+
 /* Did the request come from a peer, on the internal listener? Then do not forward it again. */
 bool exchange_is_internal(const struct exchange *exchange);
 

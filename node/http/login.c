@@ -96,22 +96,11 @@ static void certificate_again_cb(struct access_refresh *refreshed)
     exchange_release(exchange);
 }
 
-/* Helm's index shows no more than pulls do, and Helm needs it to find a chart. */
-static bool takes_limited_keys(const struct exchange *exchange)
-{
-    return exchange_is_v2(exchange) ||
-           bytes_starts_with(bytes_of_string(exchange->match.route->pattern),
-                             BYTES_LITERAL("/helm/"));
-}
-
 static enum error decide(struct exchange *exchange, struct reason *why)
 {
     exchange->is_admitted = false;
     if ((exchange_method(exchange) & (HTTP_GET_ | HTTP_HEAD_)) == 0) {
         exchange->identity.rights = &exchange->rights;
-    }
-    if (exchange->identity.key != NULL && !takes_limited_keys(exchange)) {
-        return fail(why, ERROR_DENIED, "this key is limited to images: log in with another key");
     }
     return caller_decide(exchange, &exchange->identity, why);
 }

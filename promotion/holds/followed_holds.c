@@ -83,12 +83,12 @@ struct comparison {
  * needed to tell which hold is a copy of which. */
 static void id_make(const struct hold_follower *follower, struct hold_change *change)
 {
-    char digest[DIGEST_TEXT_MAX], text[NAME_MAX_SIZE + DIGEST_TEXT_MAX];
+    char digest[DIGEST_TEXT_MAX], text[2 * NAME_MAX_SIZE + DIGEST_TEXT_MAX];
     struct digest hash;
 
     digest_format(&change->digest, digest);
-    snprintf(text, sizeof text, "%s %s %d %d %u", follower->mirror, digest, change->blocks_pull,
-             change->is_everywhere, change->hops);
+    snprintf(text, sizeof text, "%s %s %d %d %u%s", follower->mirror, digest, change->blocks_pull,
+             change->is_everywhere, change->hops, change->repositories);
     digest_of(DIGEST_SHA256, bytes_of_string(text), &hash);
     for (size_t i = 0; i < PROMOTION_ID_SIZE; i++) {
         change->id[i] = (char)('0' + hash.raw[i] % 8);
@@ -111,6 +111,12 @@ static void want(struct comparison *comparison, const json_t *entry, const struc
         return;
     }
     change.hops = (unsigned)their_hops + 1;
+    if (bytes_equal_string(json_member_bytes(entry, "owner"), "team")) {
+        snprintf(change.repositories, sizeof change.repositories, BYTES_FMT,
+                 BYTES_ARG(json_member_bytes(entry, "repositories")));
+        change.is_everywhere = false;
+        change.hops = HOPS_MAX;
+    }
     id_make(follower, &change);
     /* Once everywhere, it stays so, even if the remote's copy is evicted. */
     if (json_object_get(comparison->here, change.id) == NULL &&
@@ -304,7 +310,7 @@ enum error followed_holds_compare(struct catalog_txn *txn, const struct hold_fol
 void command_hold_change(struct buffer *out, const struct command_id *id,
                          const struct hold_follower *follower, const struct hold_change *change)
 {
-    char text[ACTOR_MAX + 1], scope[NAME_MAX_SIZE + 1] = "";
+    char text[ACTOR_MAX + 1], scope[2 * NAME_MAX_SIZE + 2] = "";
     struct bytes actor = actor_make(text, bytes_of_string(follower->mirror), change->hops);
 
     if (change->is_lifted) {
@@ -313,7 +319,12 @@ void command_hold_change(struct buffer *out, const struct command_id *id,
         return;
     }
     if (!change->is_everywhere) {
-        snprintf(scope, sizeof scope, BYTES_FMT "/**", BYTES_ARG(remote_of(follower)));
+        struct bytes remote = remote_of(follower), glob = bytes_of_string(change->repositories);
+
+        if (glob.size == 0 || remote.size + 1 + glob.size > NAME_MAX_SIZE) {
+            glob = BYTES_LITERAL("**");
+        }
+        snprintf(scope, sizeof scope, BYTES_FMT "/" BYTES_FMT, BYTES_ARG(remote), BYTES_ARG(glob));
     }
     command_hold_put(out, id, actor,
                      &(struct hold){.id = bytes_of_string(change->id),

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "promotion/holds/holds.h"
 #include "promotion/record/promotion.h"
+#include "store/catalog/name.h"
 
 #include <jansson.h>
 
@@ -14,8 +15,9 @@
  * content, it holds everywhere, as the image may have been promoted. Otherwise it holds only in the
  * remote: the other site has no say about content that it never gave us.
  *
- * A quarantine is passed on through two sites at most, so that sites which follow each other do not
- * keep it alive. */
+ * A team's quarantine holds only in the remote's copies of that team's repositories, and is not
+ * passed on. Any other quarantine is passed on through two sites at most, so that sites which
+ * follow each other do not keep it alive. */
 
 struct catalog_txn;
 struct command_id;
@@ -32,6 +34,7 @@ struct hold_change {
     bool is_lifted; /* Then only id counts. */
     struct digest digest;
     bool blocks_pull, is_everywhere;
+    char repositories[NAME_MAX_SIZE + 1]; /* Of a team's quarantine there; otherwise "". */
     unsigned hops; /* 1: it was set at the followed site; 2: at one that that site follows. */
     char reason[HOLD_REASON_MAX + 1];
 };

@@ -12,6 +12,8 @@
 #include "promotion/receipts/stage_receipts.h"
 #include "promotion/record/apply.h"
 #include "promotion/record/promotion.h"
+#include "store/catalog/access/groups.h"
+#include "store/catalog/access/users.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/manifests.h"
@@ -52,15 +54,19 @@ static const char *const closed_names[] = {[HOLD_FREEZE] = "freeze.closed",
                                            [HOLD_QUARANTINE] = "quarantine.cleared",
                                            [HOLD_AUTOMATIC] = "automatic.released"};
 
-/* hold.put: [id, the first eight fields of a record]; hold.lift: [id, reason]. */
+/* hold.put: [id, the first eight fields of a record(, true: it is of a team)].
+ * hold.lift: [id, reason]. */
 
 void command_hold_put(struct buffer *out, const struct command_id *id, struct bytes actor,
                       const struct hold *hold)
 {
     command_begin(out, COMMAND_HOLD_PUT, id, actor);
-    pack_array(out, 9);
+    pack_array(out, 9u + hold->is_of_team);
     pack_string(out, hold->id);
     hold_pack_scope(out, hold);
+    if (hold->is_of_team) {
+        pack_bool(out, true);
+    }
 }
 
 void command_hold_lift(struct buffer *out, const struct command_id *id, struct bytes actor,
@@ -118,8 +124,19 @@ static void save_hold(const struct command_context *context, struct hold *hold)
     audit_append(context, opened_names[hold->kind], hold->pipeline, BYTES_NONE, hold_details(hold));
 }
 
+/* A requester without an account used an open cluster, which makes everybody an administrator. */
+static bool is_rollback_of_team(struct catalog_txn *txn, const struct promotion *rollback)
+{
+    struct user_record user;
+
+    return catalog_level(txn) >= LEVEL_RELEASES &&
+           catalog_user(txn, rollback->requester, &user) == OK &&
+           !subject_rights(txn, rollback->requester, BYTES_NONE).is_administrator;
+}
+
 void hold_automatic(const struct command_context *context, const struct promotion *rollback)
 {
+    bool is_of_team = is_rollback_of_team(context->txn, rollback);
     struct bytes repository = BYTES_NONE;
     struct hold hold;
 
@@ -133,7 +150,7 @@ void hold_automatic(const struct command_context *context, const struct promotio
     }
     HOLD_FOR_EACH (hold, context->txn, context->now_ms) {
         if (hold.kind == HOLD_AUTOMATIC && bytes_equal(hold.pipeline, rollback->pipeline) &&
-            bytes_equal(hold.stage, rollback->to) &&
+            bytes_equal(hold.stage, rollback->to) && (is_of_team || !hold.is_of_team) &&
             (hold.repositories.size == 0 || bytes_equal(hold.repositories, repository))) {
             return;
         }
@@ -143,6 +160,7 @@ void hold_automatic(const struct command_context *context, const struct promotio
                          .pipeline = rollback->pipeline,
                          .stage = rollback->to,
                          .repositories = repository,
+                         .is_of_team = is_of_team,
                          .reason = repository.size > 0
                                        ? BYTES_LITERAL("the repository was rolled back")
                                        : BYTES_LITERAL("the stage was rolled back")};
@@ -197,16 +215,33 @@ static void withdraw_receipts(const struct command_context *context, const struc
     platforms_release(&platforms);
 }
 
+/* No team may use up the room that other teams and the cluster's administrators need. */
+static bool has_room_for_team(const struct command_context *context)
+{
+    size_t of_teams = 0, of_account = 0;
+    struct hold hold;
+
+    HOLD_FOR_EACH (hold, context->txn, context->now_ms) {
+        if (hold.is_of_team && hold.kind != HOLD_AUTOMATIC) {
+            of_teams++;
+            of_account += bytes_equal(hold.actor, context->actor);
+        }
+    }
+    return of_teams < TEAM_HOLDS_MAX && of_account < ACCOUNT_HOLDS_MAX;
+}
+
 void apply_hold_put(const struct command_context *context, struct unpacker *body,
                     struct outcome *outcome)
 {
     struct hold hold = {0};
+    size_t n = unpack_array(body);
+    bool has_flag = n == 10 && catalog_level(context->txn) >= LEVEL_RELEASES;
     struct bytes before;
 
-    unpack_array_of(body, 9);
     hold.id = unpack_string(body, PROMOTION_ID_SIZE);
     hold_unpack_scope(body, &hold);
-    if (unpack_end(body) != OK || !is_valid(&hold)) {
+    hold.is_of_team = has_flag && unpack_bool(body);
+    if ((n != 9 && !has_flag) || unpack_end(body) != OK || !is_valid(&hold)) {
         (void)outcome_fail(outcome, ERROR_INVALID, "hold.put: malformed command");
         return;
     }
@@ -221,6 +256,11 @@ void apply_hold_put(const struct command_context *context, struct unpacker *body
             outcome, ERROR_TOO_LARGE,
             "the limit of %d active freezes and quarantines is reached: lift some first",
             HOLDS_MAX);
+    } else if (hold.is_of_team && !has_room_for_team(context)) {
+        (void)outcome_fail(outcome, ERROR_TOO_LARGE,
+                           "administrators of repositories can have %d active freezes and "
+                           "quarantines each, and %d together: lift some first",
+                           ACCOUNT_HOLDS_MAX, TEAM_HOLDS_MAX);
     } else {
         save_hold(context, &hold);
         if (hold.blocks_pull) {

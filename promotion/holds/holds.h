@@ -13,7 +13,8 @@ struct command_id;
  * name, because the next build usually has the same defect. */
 void hold_automatic(const struct command_context *context, const struct promotion *rollback);
 
-/* ERROR_EXISTS: the id is taken. ERROR_TOO_LARGE: HOLDS_MAX are in force. */
+/* ERROR_EXISTS: the id is taken. ERROR_TOO_LARGE: HOLDS_MAX are in force, or the limit for
+ * holds of teams is reached. */
 void command_hold_put(struct buffer *out, const struct command_id *id, struct bytes actor,
                       const struct hold *hold);
 /* ERROR_NOT_FOUND. */

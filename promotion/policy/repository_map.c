@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/text/field_name.h"
-#include "store/catalog/matching.h"
+#include "store/catalog/glob_pairs.h"
 #include "store/catalog/name.h"
 
 #include <string.h>
@@ -91,58 +91,10 @@ enum error repository_pattern_map(const struct repository_pattern *source,
     return OK;
 }
 
-/* The width of the wildcard at i; 0 for a plain character or the end. */
-static size_t wildcard_width(struct bytes text, size_t i)
-{
-    return i >= text.size || text.data[i] != '*'          ? 0
-           : i + 1 < text.size && text.data[i + 1] == '*' ? 2
-                                                          : 1;
-}
-
-/* Mark the pairs of positions that a common name can reach from (i, j): a wildcard may end, or
- * match the other pattern's next character. */
-static void overlap_step(struct bytes a, struct bytes b, size_t i, size_t j, bool *reached)
-{
-    size_t columns = b.size + 1, wa = wildcard_width(a, i), wb = wildcard_width(b, j);
-
-    if (wa > 0) {
-        reached[(i + wa) * columns + j] = true;
-    }
-    if (wb > 0) {
-        reached[i * columns + j + wb] = true;
-    }
-    if (wa > 0 && wb == 0 && j < b.size && (wa == 2 || b.data[j] != '/')) {
-        reached[i * columns + j + 1] = true;
-    }
-    if (wb > 0 && wa == 0 && i < a.size && (wb == 2 || a.data[i] != '/')) {
-        reached[(i + 1) * columns + j] = true;
-    }
-    if (wa == 0 && wb == 0 && i < a.size && j < b.size && a.data[i] == b.data[j]) {
-        reached[(i + 1) * columns + j + 1] = true;
-    }
-}
-
 bool repository_pattern_overlap(const struct repository_pattern *a,
                                 const struct repository_pattern *b)
 {
-    static const size_t side = NAME_MAX_SIZE + 1;
-    bool reached[(NAME_MAX_SIZE + 1) * (NAME_MAX_SIZE + 1)];
-    size_t columns = b->text.size + 1, i, j;
-
-    PRE(a->text.size < side && b->text.size < side);
-    if (!repository_globs_may_meet(a->text, b->text)) {
-        return false;
-    }
-    memset(reached, 0, (a->text.size + 1) * columns * sizeof *reached);
-    reached[0] = true;
-    for (i = 0; i <= a->text.size; i++) {
-        for (j = 0; j <= b->text.size; j++) {
-            if (reached[i * columns + j]) {
-                overlap_step(a->text, b->text, i, j, reached);
-            }
-        }
-    }
-    return reached[a->text.size * columns + b->text.size];
+    return repository_globs_overlap(a->text, b->text);
 }
 
 bool repository_pattern_may_meet(const struct repository_pattern *pattern, struct bytes glob)

@@ -20,8 +20,9 @@
 #include <stdlib.h>
 
 /* TABLE_HOLDS: id -> [kind, pipeline, stage, repositories, digest or nil, blocks pull, reason,
- * until, actor, time(, platforms, unread, fingerprints)]. platforms and unread are the lists of a
- * struct platforms. The next command about holds deletes those that have ended. */
+ * until, actor, time(, platforms, unread, fingerprints)(, true: it is of a team)].
+ * platforms and unread are the lists of a struct platforms. The next command about holds deletes
+ * those that have ended. */
 
 static const char *const kind_names[] = {
     [HOLD_FREEZE] = "freeze",
@@ -62,10 +63,12 @@ void hold_unpack_scope(struct unpacker *in, struct hold *hold)
 void hold_read(struct bytes key, struct bytes value, struct hold *out)
 {
     struct unpacker in;
+    size_t n;
 
     *out = (struct hold){.id = key};
     unpack_start(&in, value);
-    out->has_platforms = unpack_array(&in) > 10;
+    n = unpack_array(&in);
+    out->has_platforms = n >= 13;
     hold_unpack_scope(&in, out);
     out->actor = unpack_string(&in, ACTOR_MAX);
     out->time_ms = unpack_uint(&in);
@@ -74,6 +77,7 @@ void hold_read(struct bytes key, struct bytes value, struct hold *out)
         out->unread = unpack_bin(&in, value.size);
         out->fingerprints = unpack_bin(&in, value.size);
     }
+    out->is_of_team = (n == 11 || n == 14) && unpack_bool(&in);
     CHECK(unpack_end(&in) == OK);
 }
 
@@ -82,7 +86,7 @@ void hold_write(struct catalog_txn *txn, const struct hold *hold)
     struct buffer value;
 
     buffer_init(&value, 4096 + hold->platforms.size + hold->unread.size + hold->fingerprints.size);
-    pack_array(&value, hold->has_platforms ? 13 : 10);
+    pack_array(&value, (hold->has_platforms ? 13u : 10u) + hold->is_of_team);
     hold_pack_scope(&value, hold);
     pack_string(&value, hold->actor);
     pack_uint(&value, hold->time_ms);
@@ -90,6 +94,9 @@ void hold_write(struct catalog_txn *txn, const struct hold *hold)
         pack_bin(&value, hold->platforms);
         pack_bin(&value, hold->unread);
         pack_bin(&value, hold->fingerprints);
+    }
+    if (hold->is_of_team) {
+        pack_bool(&value, true);
     }
     CHECK(buffer_status(&value) == OK);
     table_put(txn, TABLE_HOLDS, hold->id, buffer_view(&value));
@@ -217,6 +224,7 @@ void hold_store_platforms(struct catalog_txn *txn, struct bytes id)
 struct search {
     struct catalog_txn *txn;
     const struct promotion *promotion;
+    struct bytes repositories;       /* Only the images of this glob count. Empty: all. */
     struct manifest_record *foreign; /* The promoted manifests with foreign layers. */
     size_t n_foreign;
     struct digest_set manifests;    /* All that are promoted. */
@@ -250,6 +258,12 @@ static bool has_foreign(const struct manifest_record *manifest)
     return false;
 }
 
+static bool item_matches(const struct promotion_item *item, struct bytes glob)
+{
+    return glob.size == 0 || repository_glob_match(glob, item->target) ||
+           repository_glob_match(glob, item->source);
+}
+
 /* Foreign layers that were never pushed are not in the closure, but clients that pull the image
  * fetch them. */
 static void find_manifests(struct search *search)
@@ -262,6 +276,9 @@ static void find_manifests(struct search *search)
     for (i = 0; i < promotion->n_items; i++) {
         const struct promotion_item *item = &promotion->items[i];
 
+        if (!item_matches(item, search->repositories)) {
+            continue;
+        }
         for (k = 0; k < item->closure.n; k++) {
             const struct closure_entry *entry = &item->closure.entries[k];
 
@@ -285,6 +302,13 @@ static void find_manifests(struct search *search)
     }
 }
 
+static void search_release(struct search *search)
+{
+    free(search->foreign);
+    digest_set_release(&search->manifests);
+    digest_set_release(&search->fingerprints);
+}
+
 static bool is_promoted(const struct search *search, const struct digest *digest)
 {
     const struct promotion *promotion = search->promotion;
@@ -293,6 +317,9 @@ static bool is_promoted(const struct search *search, const struct digest *digest
     for (i = 0; i < promotion->n_items; i++) {
         const struct closure *closure = &promotion->items[i].closure;
 
+        if (!item_matches(&promotion->items[i], search->repositories)) {
+            continue;
+        }
         for (k = 0; k < closure->n; k++) {
             if (digest_equal(&closure->entries[k].digest, digest)) {
                 return true;
@@ -312,8 +339,7 @@ static bool is_in_repositories(const struct promotion *promotion, struct bytes g
     size_t i;
 
     for (i = 0; i < promotion_size(promotion); i++) {
-        if (repository_glob_match(glob, promotion->items[i].target) ||
-            repository_glob_match(glob, promotion->items[i].source)) {
+        if (item_matches(&promotion->items[i], glob)) {
             return true;
         }
     }
@@ -329,14 +355,11 @@ static bool is_in_scope(const struct hold *hold, const struct promotion *promoti
 }
 
 /* Sets hold->is_found_by_content. */
-static bool stops(struct hold *hold, const struct search *search)
+static bool has_content(struct hold *hold, const struct search *search)
 {
     struct buffer fingerprints;
     struct digest fingerprint;
 
-    if (!is_in_scope(hold, search->promotion)) {
-        return false;
-    }
     if (hold->digest.algorithm == 0 || is_promoted(search, &hold->digest) ||
         has_platform(search->txn, hold, NULL, &search->manifests)) {
         return true;
@@ -349,6 +372,25 @@ static bool stops(struct hold *hold, const struct search *search)
     }
     buffer_release(&fingerprints);
     return hold->is_found_by_content;
+}
+
+static bool stops(struct hold *hold, const struct search *search)
+{
+    struct search own = {search->txn, search->promotion, hold->repositories};
+    bool is_stopped;
+
+    if (!is_in_scope(hold, search->promotion) || !has_content(hold, search)) {
+        return false;
+    }
+    if (!hold->is_of_team || hold->kind != HOLD_QUARANTINE) {
+        return true;
+    }
+    /* The content may be in another team's image of the same promotion. */
+    hold->is_found_by_content = false;
+    find_manifests(&own);
+    is_stopped = has_content(hold, &own);
+    search_release(&own);
+    return is_stopped;
 }
 
 bool hold_find(struct catalog_txn *txn, const struct promotion *promotion, uint64_t now_ms,
@@ -376,9 +418,7 @@ bool hold_find_among(struct catalog_txn *txn, const struct promotion *promotion,
             break;
         }
     }
-    free(search.foreign);
-    digest_set_release(&search.manifests);
-    digest_set_release(&search.fingerprints);
+    search_release(&search);
     return is_found;
 }
 

@@ -31,6 +31,9 @@ enum hold_kind {
 
 #define HOLD_REASON_MAX 512
 #define HOLDS_MAX       1000
+/* Of these, the freezes and quarantines of all teams, and those of one account. */
+#define TEAM_HOLDS_MAX    400
+#define ACCOUNT_HOLDS_MAX 100
 
 struct hold {
     struct bytes id; /* PROMOTION_ID_SIZE, made by the proposer. */
@@ -41,6 +44,9 @@ struct hold {
     bool blocks_pull;                           /* Quarantine: pulls are refused, too. */
     struct bytes reason;
     uint64_t until_ms; /* 0: until it is lifted. */
+    /* From LEVEL_RELEASES on: it was not set by an administrator of the cluster, so those with
+     * rights on all its repositories may lift it (node/api/promotion/hold_rights.h). */
+    bool is_of_team;
     /* Set by apply. */
     struct bytes actor;
     uint64_t time_ms;

@@ -24,12 +24,13 @@
 json_t *view_hold(struct catalog_txn *txn, const struct hold *hold)
 {
     return json_pack(
-        "{s:o, s:s, s:o, s:o, s:o, s:o, s:s, s:o, s:o, s:o, s:o}", "id", json_of_text(hold->id),
-        "kind", hold_kind_name(hold->kind), "pipeline", json_of_text(hold->pipeline), "stage",
-        json_of_text(hold->stage), "repositories", json_of_text(hold->repositories), "digest",
-        json_of_digest(&hold->digest), "mode", hold->blocks_pull ? "block-pull" : "block-promotion",
-        "reason", json_of_text(hold->reason), "by", json_of_text(hold->actor), "since",
-        stamp_json(txn, hold->time_ms), "until", json_of_time(hold->until_ms));
+        "{s:o, s:s, s:o, s:o, s:o, s:o, s:s, s:o, s:o, s:o, s:o, s:s}", "id",
+        json_of_text(hold->id), "kind", hold_kind_name(hold->kind), "pipeline",
+        json_of_text(hold->pipeline), "stage", json_of_text(hold->stage), "repositories",
+        json_of_text(hold->repositories), "digest", json_of_digest(&hold->digest), "mode",
+        hold->blocks_pull ? "block-pull" : "block-promotion", "reason", json_of_text(hold->reason),
+        "by", json_of_text(hold->actor), "since", stamp_json(txn, hold->time_ms), "until",
+        json_of_time(hold->until_ms), "owner", hold->is_of_team ? "team" : "cluster");
 }
 
 /* Webhooks are objects with this type at any depth: gates may hold gates. */

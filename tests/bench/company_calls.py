@@ -128,7 +128,8 @@ NOT_ALONE = {"explainAccess": ("action", "repository"), "getStatistics": ("of",)
              "getImage": ("compare",)}
 FOR_VISITORS = {"listRepositories": {}, "getReadme": {}, "getToken": {},
                 "listTags": {"name": "public/tool0"}, "getImage": {"name": "public/tool0", "digest": "1.0.0"}}
-NOT_FOR_USERS = ("getScanner",)  # Only its own account and administrators may read a scanner.
+# Only its own account and administrators may read a scanner, and only those who may lift a hold see what that releases.
+NOT_FOR_USERS = ("getScanner", "listHoldPromotions")
 
 
 def variants(operation):

@@ -222,3 +222,34 @@ def test_kubernetes(job):
     pod.expect_login(done)
     without = pod.log_in(variables)
     assert without.returncode == 1 and "CAISSON_ID_TOKEN_FILE" in without.stderr, without
+
+
+def test_parallel_jobs_keep_their_own_logins(job):
+    """Neither job has directories of its own, but the credential helper is installed."""
+    gitlab, github = job("gitlab"), job("github")
+    (gitlab.place / "docker-credential-caisson").symlink_to(caisson.BINARY)
+    first, second = {"CI_JOB_ID": "1"}, {"CI_JOB_ID": "2"}
+
+    def step(variables, *command):
+        return subprocess.run(command, input=gitlab.host, capture_output=True, text=True, timeout=60, check=False,
+                              env={"PATH": f"{gitlab.place}:/usr/bin:/bin", "HOME": str(gitlab.place),
+                                   "DOCKER_CONFIG": str(gitlab.place), **variables})
+
+    assert gitlab.log_in({**first, "CAISSON_ID_TOKEN": gitlab.token()}).returncode == 0
+    assert github.log_in({**second, "CAISSON_ID_TOKEN": github.token()}).returncode == 0
+    assert "gitlab-job" in step(first, caisson.BINARY, "whoami").stdout
+    assert "gitlab-job" in step(first, "docker-credential-caisson", "get").stdout
+    assert "-job" not in step({"CI_JOB_ID": "3"}, "docker-credential-caisson", "get").stdout
+    ended = step(first, caisson.BINARY, "logout")
+    assert ended.returncode == 0 and "cannot be revoked" in ended.stderr and "stays valid" in ended.stderr, ended
+    assert "-job" not in step(first, "docker-credential-caisson", "get").stdout
+    assert "github-job" in step(second, caisson.BINARY, "whoami").stdout
+    assert gitlab.host in json.loads((gitlab.place / "config.json").read_text())["credHelpers"]
+
+
+def test_a_login_in_the_runners_docker_file_gets_a_warning(job):
+    gitlab = job("gitlab")
+    variables = {"CI_JOB_ID": "1", "CAISSON_ID_TOKEN": gitlab.token()}
+    assert "other jobs" not in gitlab.log_in(variables).stderr
+    done = gitlab.log_in({**variables, "DOCKER_CONFIG": ""})
+    assert done.returncode == 0 and "other jobs on this runner" in done.stderr, done

@@ -37,7 +37,7 @@ def test_limits(cluster):
         assert statuses(cluster, key, "/v2/keys/other/tags/list") == [403] * 3
     upload = cluster.call(1, "/v2/keys/lee/blobs/uploads/", "POST", auth=key)
     assert upload.status == 403 and "limited to fewer permissions" in upload.error()[1], upload
-    assert statuses(cluster, key, "/api/v1/pipelines") == [403] * 3
+    assert statuses(cluster, key, "/api/v1/pipelines") == [200] * 3
     token = cluster.call(1, "/token?scope=repository:keys/lee:pull,push", auth=key).json()["token"]
     bearer = {"Authorization": f"Bearer {token}"}
     assert cluster.call(2, "/v2/keys/lee/tags/list", headers=bearer, auth=None).status == 200

@@ -41,6 +41,12 @@ def test_metrics_can_need_a_login(fresh_cluster, run):
     assert [cluster.call(1, path, auth=None).status for path in ("/healthz", "/readyz")] == [200] * 2
     assert "node-1" in run("cluster", "status", env=admin_env(cluster, 1)).stdout
     assert "Log in with --user" in run("doctor", "--server", cluster.url(1)).stdout
+    assert "metrics_login" not in run("doctor", env=admin_env(cluster, 1)).stdout
+
+
+def test_doctor_mentions_public_metrics(cluster, run):
+    findings = json.loads(run("doctor", "-o", "json", env=admin_env(cluster, 1)).stdout)["findings"]
+    assert [one["level"] for one in findings if "metrics_login" in one["what"]] == ["good"]
 
 
 def test_metrics_name_the_build(cluster, run):

@@ -5,7 +5,7 @@ import pytest
 
 import caisson
 from browser import axe
-from releases import page_as
+from releases import login, page_as
 
 pytestmark = pytest.mark.long
 
@@ -143,6 +143,29 @@ def test_a_quarantine_and_a_freeze(shop, open_browser):
     agree(page, "Freeze prod")
     page.until("p.bad", "prod is frozen by admin: stocktaking, until")
     ask(page, "Lift the freeze", "the stage prod of shop")
+    agree(page, "Lift")
+    assert not shop.do("GET", "/holds")["holds"]
+
+
+def test_a_team_holds_its_own_repositories(shop, open_browser):
+    shop.do("PUT", "/users/lead", {"password": login("lead")[1], "bindings": [
+        {"repositories": "**", "actions": ["pull"]}, {"repositories": "*/team/**", "actions": ["admin"]}]})
+    shop.push("acts/team/held", "1.0")
+    page = page_as(shop, open_browser, "lead")
+    page.go("#/image/acts/team/held:1.0", "h1", "1.0")
+    ask(page, "Quarantine", "in the repositories that you administer")
+    page.fill("reason", "a backdoor", "dialog")
+    agree(page, "Quarantine")
+    ask(page, "Lift the quarantine", "in */team/**")
+    agree(page, "Lift")
+
+    page.go("#/stage/shop/prod", "h1", "prod")
+    ask(page, "Freeze", "Open promotions")
+    page.press("dialog option", "*/team/**")
+    page.fill("reason", "stocktaking", "dialog")
+    agree(page, "Freeze prod")
+    page.until("p.bad", "*/team/** is frozen by lead")
+    ask(page, "Lift the freeze", "in */team/**")
     agree(page, "Lift")
     assert not shop.do("GET", "/holds")["holds"]
 

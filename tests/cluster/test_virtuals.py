@@ -245,7 +245,8 @@ def test_helms_index_has_what_a_limited_key_may_pull(nodes):
         assert charts(nodes, folder, auth=key) == {"shop": [f"{folder}/a/shop:1.0.0"]}
     (only,) = nodes.call(1, "/helm/index.yaml", auth=key).json()["entries"]["shop"]
     assert only["urls"][0].endswith(f"/{virtual.apps}/a/shop:1.0.0")
-    assert nodes.call(1, "/api/v1/repositories", auth=key).status == 403
+    listed = nodes.call(1, "/api/v1/repositories", auth=key).body.decode()
+    assert f"{virtual.apps}/a/shop" in listed and f"{virtual.apps}/b/shop" not in listed
 
 
 def test_helms_index_has_no_tag_that_contradicts_the_chart(nodes):

@@ -146,10 +146,10 @@ static const struct expected {
     {GET, "/api/v1/unmatched-patterns", ACCESS_ADMIN},
     {GET | POST, "/api/v1/statuses", ACCESS_LOGIN},
     {GET, "/api/v1/holds", ACCESS_LOGIN},
-    {POST, "/api/v1/holds", ACCESS_ADMIN},
-    {DELETE, "/api/v1/holds/{id}", ACCESS_ADMIN},
-    {GET, "/api/v1/holds/{id}/promotions", ACCESS_ADMIN},
-    {POST, "/api/v1/quarantines", ACCESS_ADMIN},
+    {POST, "/api/v1/holds", ACCESS_LOGIN},
+    {DELETE, "/api/v1/holds/{id}", ACCESS_LOGIN},
+    {GET, "/api/v1/holds/{id}/promotions", ACCESS_LOGIN},
+    {POST, "/api/v1/quarantines", ACCESS_LOGIN},
     {POST, "/api/v1/imports", ACCESS_ADMIN},   /* Fills a stage past its gates. */
     {POST, "/api/v1/exports", ACCESS_LOGIN},   /* The handler checks `pull` for each image. */
     {POST, "/api/v1/transfers", ACCESS_LOGIN}, /* The handler checks `push` for each name. */

@@ -118,6 +118,60 @@ static void test_follow__only_what_came_from_there_is_blocked_everywhere(void **
     fixture_end(&site);
 }
 
+static void test_follow__a_team_blocks_only_copies_of_its_repositories(void **state)
+{
+    struct hold hold = quarantine_of("one");
+    struct catalog_fixture site;
+
+    (void)state;
+    site_init(&site);
+    (void)cache_one(&site, WEB, "one", "1");
+    hold.is_of_team = true;
+    hold.repositories = text_of("library/**");
+    assert_int_equal(follow(&site, json_pack("{s:[o]}", "holds", view_hold(NULL, &hold))), OK);
+    assert_true(is_blocked(&site, WEB, "one"));
+    assert_false(is_blocked(&site, "hub/other/web", "one"));
+    assert_false(is_blocked(&site, "prod/web", "one"));
+    fixture_end(&site);
+}
+
+static enum error put_numbered(struct catalog_fixture *site, struct hold hold, unsigned number)
+{
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(site);
+    char name[PROMOTION_ID_SIZE + 1];
+
+    snprintf(name, sizeof name, "%026u", number);
+    hold.id = bytes_of_string(name);
+    command_hold_put(&command, &id, hold.actor, &hold);
+    return fixture_apply(site, &command);
+}
+
+static void test_team_holds__need_their_level_and_leave_room(void **state)
+{
+    struct hold hold = quarantine_of("one");
+    struct catalog_fixture site;
+    char actor[16];
+
+    (void)state;
+    site_init(&site);
+    hold.is_of_team = true;
+    assert_int_equal(put_numbered(&site, hold, 0), ERROR_INVALID);
+    fixture_set_level(&site, LEVEL_RELEASES);
+    for (unsigned i = 0; i < TEAM_HOLDS_MAX; i++) {
+        if (i == ACCOUNT_HOLDS_MAX) {
+            assert_int_equal(put_numbered(&site, hold, i), ERROR_TOO_LARGE);
+        }
+        snprintf(actor, sizeof actor, "lead-%u", i / ACCOUNT_HOLDS_MAX);
+        hold.actor = bytes_of_string(actor);
+        assert_int_equal(put_numbered(&site, hold, i), OK);
+    }
+    hold.actor = text_of("another");
+    assert_int_equal(put_numbered(&site, hold, TEAM_HOLDS_MAX), ERROR_TOO_LARGE);
+    assert_int_equal(put_numbered(&site, quarantine_of("one"), TEAM_HOLDS_MAX), OK);
+    fixture_end(&site);
+}
+
 static void test_follow__platforms_of_an_index_that_never_came(void **state)
 {
     const struct digest platform = digest_of_text("one");
@@ -228,6 +282,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_follow__only_what_came_from_there_is_blocked_everywhere),
+        cmocka_unit_test(test_follow__a_team_blocks_only_copies_of_its_repositories),
+        cmocka_unit_test(test_team_holds__need_their_level_and_leave_room),
         cmocka_unit_test(test_follow__platforms_of_an_index_that_never_came),
         cmocka_unit_test(test_follow__old_and_malformed_lists_lift_nothing),
         cmocka_unit_test(test_follow__hidden_quarantines_count_for_known_digests),

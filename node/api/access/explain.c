@@ -12,6 +12,7 @@
 #include "node/api/operation.h"
 #include "node/api/service/service.h"
 #include "node/core/log_time.h"
+#include "node/http/caller.h"
 #include "node/http/exchange.h"
 #include "node/http/hidden_names.h"
 #include "node/http/remote_name.h"
@@ -96,6 +97,10 @@ static enum error explain_view(struct api_call *call)
     snprintf(verb, sizeof verb, "%.*s", BYTES_ARG(action));
     decision.repository = exchange_repository(call->exchange, decision.repository);
     find_image(call->txn, tag, &decision, missing);
+    if (bytes_equal(user, call->actor) && exchange_login_key(call->exchange).size > 0 &&
+        exchange_job(call->exchange) == NULL) {
+        identity.key = exchange_login_key(call->exchange).data;
+    }
     access_view_open(&view, call->worker, &identity, call->txn);
     decision.view = &view;
     call->answer = decision_explain(&decision, verb);

@@ -14,6 +14,7 @@
 #include "node/core/log_time.h"
 #include "node/http/caller.h"
 #include "node/http/exchange.h"
+#include "node/http/key_limits.h"
 #include "node/http/response.h"
 #include "store/catalog/access/external_identities.h"
 #include "store/catalog/access/keys.h"
@@ -244,6 +245,10 @@ static enum error key_delete(struct api_call *call)
     if (catalog_key_named(call->txn, name, &key) != OK ||
         (!bytes_equal(key.owner, call->actor) && !is_admin(call))) {
         return fail(call->why, ERROR_NOT_FOUND, "you have no key " BYTES_FMT, BYTES_ARG(name));
+    }
+    if (!bytes_equal(key.hash, hash) &&
+        !exchange_key_allows(call->exchange, call->txn, ACTION_ADMIN, BYTES_NONE)) {
+        return fail(call->why, ERROR_DENIED, "a limited key can revoke only itself");
     }
     command_key_delete(call->command, call->id, call->actor, name);
     return OK;

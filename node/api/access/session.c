@@ -3,10 +3,12 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "node/access/bindings.h"
 #include "node/access/session.h"
 #include "node/api/access/subjects.h"
 #include "node/api/json_body.h"
 #include "node/api/operation.h"
+#include "node/api/promotion/hold_rights.h"
 #include "node/core/worker.h"
 #include "node/http/caller.h"
 #include "node/http/exchange.h"
@@ -32,6 +34,7 @@ static json_t *person_json(struct exchange *exchange, struct catalog_txn *txn,
                                subject_has_password(txn, user), "administrator",
                                exchange_may_in(exchange, txn, ACTION_ADMIN, BYTES_NONE));
 
+    json_object_set_new(person, "administers", hold_rights_patterns(exchange, txn));
     if (session != NULL) {
         json_object_set_new(person, "expires", json_of_time(session->ends_ms));
     }
@@ -51,6 +54,10 @@ static enum error session_view(struct api_call *call)
         json_object_set_new(call->answer, "key",
                             json_pack("{s:o, s:o}", "name", json_of_text(key.name), "expires",
                                       json_of_time(key.ends_ms)));
+        if (key.limits.size > 0) {
+            json_object_set_new(json_object_get(call->answer, "key"), "limits",
+                                grants_json(key.limits, 0));
+        }
     }
     json_object_set_new(call->answer, "job", json_deep_copy(exchange_job(call->exchange)));
     return OK;

@@ -210,6 +210,17 @@ static enum error read_password(struct api_call *call, struct bytes *out)
     return OK;
 }
 
+/* Otherwise a stolen key could be turned into a login that never expires. */
+static enum error check_not_own_key(const struct api_call *call)
+{
+    if (bytes_equal(call->actor, call->name) &&
+        (exchange_login_key(call->exchange).size > 0 || exchange_job(call->exchange) != NULL)) {
+        return fail(call->why, ERROR_DENIED,
+                    "log in with your password to change it, not with a key");
+    }
+    return OK;
+}
+
 static enum error password_check(struct api_call *call)
 {
     bool is_admin = exchange_may_in(call->exchange, call->txn, ACTION_ADMIN, BYTES_NONE);
@@ -220,9 +231,8 @@ static enum error password_check(struct api_call *call)
                         : fail(call->why, ERROR_DENIED,
                                "only an administrator may change another user's password");
     }
-    if (exchange_login_key(call->exchange).size > 0 || exchange_job(call->exchange) != NULL) {
-        return fail(call->why, ERROR_DENIED,
-                    "log in with your password to change it, not with a key");
+    if (check_not_own_key(call) != OK) {
+        return ERROR_DENIED;
     }
     if (!is_admin && catalog_user(call->txn, call->name, &user) == OK &&
         user_is_external(call->txn, &user)) {
@@ -354,7 +364,9 @@ enum error account_put(struct api_call *call, bool is_robot)
         error = check_file(call, is_robot, &old, &user);
     }
     if (error == OK && (password.size == 0 || set_password(call, password, &user))) {
-        if (is_new || !is_unchanged(&old, user)) {
+        /* A script may repeat the current password. Files of settings have none. */
+        error = bytes_equal(user.hash, old.hash) ? OK : check_not_own_key(call);
+        if (error == OK && (is_new || !is_unchanged(&old, user))) {
             write_user(call, user);
         }
         call->status = is_new ? 201 : 200;

@@ -35,6 +35,8 @@ static void handle_cluster(struct exchange *exchange)
     if (view.sites.has_standby) {
         json_object_set_new(answer, "sites", sites_view_json(&view.sites));
     }
+    json_object_set_new(answer, "metrics_login",
+                        json_boolean(exchange_status_needs_login(exchange)));
     take_over_add_status(exchange_worker(exchange), answer);
     exchange_answer_json(exchange, 200, answer);
 }

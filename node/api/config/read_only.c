@@ -7,15 +7,18 @@
 #include "node/api/operation.h"
 #include "node/api/pattern.h"
 #include "node/api/readable.h"
+#include "store/catalog/access/rights.h"
 #include "store/catalog/stamps.h"
 
 static enum error read_only_list(struct api_call *call)
 {
     json_t *list = json_array();
     struct read_only mode;
+    struct settings_viewer viewer;
 
+    settings_viewer_init(&viewer, call->exchange, call->txn);
     READ_ONLY_FOR_EACH (mode, call->txn) {
-        if (pattern_is_readable(call->exchange, call->txn, mode.glob)) {
+        if (setting_is_visible(&viewer, ACTIONS_ALL, mode.glob)) {
             json_array_append_new(list, json_pack("{s:o, s:o, s:o, s:o}", "repositories",
                                                   json_of_text(mode.glob), "text",
                                                   json_of_text(mode.text), "since",
@@ -23,7 +26,7 @@ static enum error read_only_list(struct api_call *call)
                                                   json_of_text(mode.actor)));
         }
     }
-    call->answer = json_pack("{s:o}", "read_only", list);
+    call->answer = json_pack("{s:o, s:b}", "read_only", list, "is_complete", !viewer.is_cut);
     return OK;
 }
 

@@ -14,6 +14,7 @@
 #include "node/core/control/control.h"
 #include "node/core/worker.h"
 #include "raft/consensus.h"
+#include "store/catalog/access/rights.h"
 #include "store/catalog/bucket/objects.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/settings.h"
@@ -78,10 +79,12 @@ static enum error copies_list(struct api_call *call)
     struct replication_setting setting;
     struct placement members;
     json_t *list = json_array();
+    struct settings_viewer viewer;
     struct bytes glob;
 
+    settings_viewer_init(&viewer, call->exchange, call->txn);
     REPLICATION_SETTING_FOR_EACH (glob, setting, call->txn) {
-        if (pattern_is_readable(call->exchange, call->txn, glob)) {
+        if (setting_is_visible(&viewer, ACTIONS_ALL, glob)) {
             json_array_append_new(list, copies_json(glob, &setting));
         }
     }
@@ -91,6 +94,7 @@ static enum error copies_list(struct api_call *call)
                              "write_quorum", (int)setting.write_quorum, "members",
                              (json_int_t)members.n, "notice", notice(call->txn, &setting, &members),
                              "repositories", list);
+    json_object_set_new(call->answer, "is_complete", json_boolean(!viewer.is_cut));
     add_store(call->answer, &setting);
     return OK;
 }

@@ -3,9 +3,30 @@
 #include "base/json.h"
 #include "node/api/operation.h"
 #include "node/core/log_time.h"
+#include "node/http/key_limits.h"
+#include "store/catalog/access/rights.h"
 #include "store/catalog/content/lease_holders.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/stamps.h"
+
+/* The end of a sync releases leases of the holder in all repositories. */
+static bool key_allows_holder(struct api_call *call, struct bytes holder)
+{
+    const struct lease start = {.repository = BYTES_NONE};
+    struct lease lease;
+
+    if (exchange_key_allows(call->exchange, call->txn, ACTION_LEASE, BYTES_NONE)) {
+        return true;
+    }
+    LEASE_FOR_EACH_AFTER(lease, call->txn, BYTES_NONE, &start, agreed_time_ms(call->worker))
+    {
+        if (bytes_equal(lease.holder, holder) &&
+            !exchange_key_allows(call->exchange, call->txn, ACTION_LEASE, lease.repository)) {
+            return false;
+        }
+    }
+    return true;
+}
 
 enum error lease_sync_finish(struct api_call *call)
 {
@@ -21,6 +42,11 @@ enum error lease_sync_finish(struct api_call *call)
     if (holder.size == 0 || holder.size > LEASE_HOLDER_MAX || started_ms <= 0) {
         return fail(call->why, ERROR_INVALID,
                     "a sync needs its holder, and the started_ms from its first lease");
+    }
+    if (!key_allows_holder(call, holder)) {
+        return fail(
+            call->why, ERROR_DENIED,
+            "this holder has leases in repositories that are beyond the limits of this key");
     }
     command_lease_sync_finish(call->command, call->id, call->actor, holder, (uint64_t)started_ms);
     return OK;

@@ -10,6 +10,7 @@
 #include "node/api/operation.h"
 #include "node/api/pattern.h"
 #include "node/api/readable.h"
+#include "store/catalog/access/rights.h"
 #include "store/catalog/content/caches.h"
 #include "store/catalog/table.h"
 
@@ -32,6 +33,7 @@ static enum error quota_list(struct api_call *call)
 {
     struct quota quota;
     struct bytes glob;
+    struct settings_viewer viewer;
     uint64_t percent;
     json_t *list;
     enum error error = api_query_uint(call, "used", 0, 100, &percent);
@@ -40,10 +42,11 @@ static enum error quota_list(struct api_call *call)
         return error;
     }
     list = json_array();
+    settings_viewer_init(&viewer, call->exchange, call->txn);
     QUOTA_FOR_EACH (glob, quota, call->txn) {
         if ((percent == 0 || is_used(quota.used.bytes, quota.max_bytes, percent) ||
              is_used(quota.used.tags, quota.max_tags, percent)) &&
-            pattern_is_writable(call->exchange, call->txn, glob)) {
+            setting_is_visible(&viewer, ACTIONS_PUSH, glob)) {
             json_array_append_new(
                 list, json_pack("{s:o, s:o, s:o, s:I, s:I}", "repositories", json_of_text(glob),
                                 "max_bytes", maximum(quota.max_bytes), "max_tags",
@@ -51,7 +54,7 @@ static enum error quota_list(struct api_call *call)
                                 "tags", (json_int_t)quota.used.tags));
         }
     }
-    call->answer = json_pack("{s:o}", "quotas", list);
+    call->answer = json_pack("{s:o, s:b}", "quotas", list, "is_complete", !viewer.is_cut);
     return OK;
 }
 

@@ -12,6 +12,7 @@
 #include "node/http/exchange.h"
 #include "node/http/handler/ask_members.h"
 #include "node/http/handler/forward.h"
+#include "node/http/key_limits.h"
 #include "node/http/response.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/catalog_read.h"
@@ -125,6 +126,13 @@ static void all_answered(struct exchange *exchange)
 {
     const struct gathering *gathering = exchange_data(exchange);
 
+    for (size_t i = json_array_size(gathering->uploads); i-- > 0;) {
+        if (!exchange_key_allows(
+                exchange, NULL, ACTIONS_UPLOAD,
+                json_member_bytes(json_array_get(gathering->uploads, i), "repository"))) {
+            json_array_remove(gathering->uploads, i);
+        }
+    }
     exchange_answer_json(
         exchange, 200,
         json_pack("{s:O, s:O}", "uploads", gathering->uploads, "missing", gathering->missing));

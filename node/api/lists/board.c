@@ -8,6 +8,7 @@
 #include "node/api/lists/page.h"
 #include "node/api/lists/tagged.h"
 #include "node/api/operation.h"
+#include "node/api/promotion/hold_rights.h"
 #include "node/api/read.h"
 #include "node/api/readable.h"
 #include "node/api/version_tags.h"
@@ -20,6 +21,7 @@
 #include "promotion/views/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
+#include "store/catalog/glob_pairs.h"
 #include "store/catalog/name.h"
 #include "store/catalog/table.h"
 
@@ -254,28 +256,20 @@ static json_t *moving_json(struct board *board)
 
 /* --- stages ----------------------------------------------------------------------------------- */
 
-/* Could a freeze's pattern match repositories of the stage? Compares only the text before the first
- * wildcard of both patterns, so it may return true where the rest excludes it. */
-static bool may_meet(struct bytes glob, const struct stage *stage)
-{
-    ptrdiff_t star = bytes_find(glob, '*');
-    struct bytes head = star < 0 ? glob : bytes_slice(glob, 0, (size_t)star);
-
-    return bytes_starts_with(head, stage->repos.prefix) ||
-           bytes_starts_with(stage->repos.prefix, head);
-}
-
 static json_t *freezes_json(struct board *board, const struct stage *stage, uint64_t now_ms)
 {
     json_t *list = json_array();
+    struct settings_viewer viewer;
     struct hold hold;
 
+    settings_viewer_init(&viewer, board->exchange, board->txn);
     HOLD_FOR_EACH (hold, board->txn, now_ms) {
         if (hold.kind != HOLD_QUARANTINE &&
             (hold.pipeline.size == 0 || bytes_equal_string(hold.pipeline, board->pipeline->name)) &&
             (hold.stage.size == 0 || bytes_equal_string(hold.stage, stage->name)) &&
-            may_meet(hold.repositories, stage) &&
-            pattern_is_readable(board->exchange, board->txn, hold.repositories)) {
+            (hold.repositories.size == 0 ||
+             repository_globs_overlap(hold.repositories, stage->repos.text)) &&
+            hold_is_visible(&viewer, board->txn, &hold)) {
             json_array_append_new(list, view_hold(board->txn, &hold));
         }
     }

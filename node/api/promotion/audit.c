@@ -13,6 +13,7 @@
 #include "node/events/event.h"
 #include "node/events/sentence.h"
 #include "node/http/exchange.h"
+#include "node/http/key_limits.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/users.h"
@@ -138,6 +139,7 @@ static bool is_for(struct exchange *caller, struct catalog_txn *txn,
 
     /* An earlier account of the same name may have belonged to another person. */
     if (bytes_equal(record->actor, exchange_actor(caller)) &&
+        exchange_key_allows(caller, txn, ACTION_ADMIN, BYTES_NONE) &&
         catalog_account_stands(txn, record->actor, record->time_ms)) {
         return true;
     }

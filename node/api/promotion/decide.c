@@ -9,6 +9,7 @@
 #include "node/api/promotion/call.h"
 #include "node/api/promotion/linked.h"
 #include "node/api/promotion/visible.h"
+#include "node/api/promotion/you.h"
 #include "node/core/worker.h"
 #include "node/http/dry_run.h"
 #include "node/http/exchange.h"
@@ -153,6 +154,9 @@ static void decide(struct promotion_call *call)
     }
     plan_hash = promotion.plan_hash;
     error = decision_plan(call, &plan_hash, &why);
+    if (error == OK) {
+        error = login_check_decision(call->exchange, &promotion, call->kind == CALL_CANCEL, &why);
+    }
     if (error == OK && is_visible) {
         error = linked_call_begin_decision(call, &promotion, &why);
     }

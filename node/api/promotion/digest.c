@@ -6,7 +6,9 @@
 #include "base/json.h"
 #include "node/api/mirrors/followed.h"
 #include "node/api/operation.h"
+#include "node/api/promotion/hold_rights.h"
 #include "node/api/promotion/visible.h"
+#include "node/api/readable.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
 #include "promotion/holds/holds.h"
@@ -255,16 +257,21 @@ static json_t *statuses_json(const struct about *about)
 static json_t *holds_json(const struct about *about)
 {
     json_t *list = json_array();
+    struct settings_viewer viewer;
     struct hold hold;
 
+    settings_viewer_init(&viewer, about->exchange, about->txn);
     HOLD_FOR_EACH (hold, about->txn, about->now_ms) {
-        if (hold_covers(about->txn, &hold, &about->digest)) {
+        if (hold_covers(about->txn, &hold, &about->digest) &&
+            hold_is_visible(&viewer, about->txn, &hold)) {
             json_array_append_new(
                 list,
-                json_pack("{s:o, s:s, s:o, s:b, s:o, s:o}", "id", json_of_text(hold.id), "kind",
-                          hold_kind_name(hold.kind), "reason", json_of_text(hold.reason),
+                json_pack("{s:o, s:s, s:o, s:b, s:o, s:o, s:o, s:b}", "id", json_of_text(hold.id),
+                          "kind", hold_kind_name(hold.kind), "reason", json_of_text(hold.reason),
                           "blocks_pull", (int)hold.blocks_pull, "actor", json_of_text(hold.actor),
-                          "time", stamp_json(about->txn, hold.time_ms)));
+                          "time", stamp_json(about->txn, hold.time_ms), "repositories",
+                          json_of_text(hold.repositories), "may_lift",
+                          hold_may_lift(about->exchange, about->txn, &hold)));
         }
     }
     return list;

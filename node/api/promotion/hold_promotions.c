@@ -5,6 +5,7 @@
 #include "base/json.h"
 #include "node/api/list_page.h"
 #include "node/api/operation.h"
+#include "node/api/promotion/hold_rights.h"
 #include "node/api/promotion/visible.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
@@ -151,7 +152,7 @@ static json_t *page_json(struct api_call *call, struct bytes lifted, uint64_t n_
 
 enum error hold_promotions_list(struct api_call *call)
 {
-    struct bytes id = call->name, record;
+    struct bytes id = call->name;
     struct buffer lifted;
     size_t i = 0;
     uint64_t n;
@@ -165,10 +166,7 @@ enum error hold_promotions_list(struct api_call *call)
     }
     buffer_init(&lifted, SIZE_MAX / 8);
     do {
-        if (id.size != PROMOTION_ID_SIZE || table_get(call->txn, TABLE_HOLDS, id, &record) != OK) {
-            error = fail(call->why, ERROR_NOT_FOUND,
-                         "there is no active freeze or quarantine with this id");
-        }
+        error = hold_check_lift(call, id);
         buffer_append(&lifted, id);
     } while (error == OK && exchange_query(call->exchange, "with", i++, &id));
     if (error == OK) {

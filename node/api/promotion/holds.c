@@ -9,21 +9,24 @@
 #include "node/api/operation.h"
 #include "node/api/pattern.h"
 #include "node/api/promotion/hold_promotions.h"
+#include "node/api/promotion/hold_rights.h"
 #include "node/api/promotion/promotion.h"
 #include "node/api/read.h"
 #include "node/api/readable.h"
 #include "node/core/log_time.h"
 #include "node/core/route.h"
+#include "node/http/exchange.h"
 #include "promotion/holds/followed_holds.h"
 #include "promotion/lifecycle/commands.h"
 #include "promotion/record/promotion.h"
 #include "promotion/views/view.h"
+#include "store/catalog/access/rights.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/platforms.h"
 #include "store/catalog/table.h"
 
-/* Freezes and quarantines: administrators set and lift them. Users see those that affect their
- * repositories or content, or a whole stage. */
+/* The routes of freezes and quarantines. node/api/promotion/hold_rights.h decides who may use them.
+ */
 
 /* "until" or "for", or neither. */
 static enum error read_end(const json_t *body, const char *place, uint64_t now_ms, struct hold *out,
@@ -90,8 +93,8 @@ static enum error read_scope(const json_t *body, const char *place, struct hold 
         empty = json_object_get(body, keys[i]) != NULL && texts[i]->size == 0 ? keys[i] : empty;
     }
     if (empty != NULL && !is_narrow) {
-        return fail(why, ERROR_INVALID, "%s: %s is empty; to freeze everything, omit it", place,
-                    empty);
+        return fail(why, ERROR_INVALID, "%s: %s is empty; to %s, omit it", place, empty,
+                    out->kind == HOLD_FREEZE ? "freeze everything" : "cover all your repositories");
     }
     if ((out->pipeline.size > 0 && !pipeline_name_is_valid(out->pipeline)) ||
         (out->stage.size > 0 && !pipeline_name_is_valid(out->stage))) {
@@ -122,7 +125,8 @@ static enum error read_freeze(const json_t *body, uint64_t now_ms, struct hold *
 static enum error read_quarantine(const json_t *body, uint64_t now_ms, struct hold *out,
                                   struct reason *why)
 {
-    static const char *const allowed[] = {"digest", "mode", "reason", "until", "for", NULL};
+    static const char *const allowed[] = {"digest", "repositories", "mode", "reason",
+                                          "until",  "for",          NULL};
     static const char *const modes[] = {"block-promotion", "block-pull", NULL};
     static const char place[] = "the quarantine";
     size_t mode = 0;
@@ -130,6 +134,9 @@ static enum error read_quarantine(const json_t *body, uint64_t now_ms, struct ho
 
     if (error == OK) {
         error = document_choice(body, place, "mode", modes, &mode, why);
+    }
+    if (error == OK) {
+        error = read_scope(body, place, out, why);
     }
     if (error != OK) {
         return error;
@@ -170,32 +177,88 @@ static enum error freeze_post(struct api_call *call)
                     "no pipeline has a stage \"" BYTES_FMT "\": see caisson stage list",
                     BYTES_ARG(hold.stage));
     }
-    write_hold(call, hold, now_ms);
-    return OK;
-}
-
-static enum error quarantine_post(struct api_call *call)
-{
-    uint64_t now_ms = agreed_time_ms(call->worker);
-    struct hold hold = {.kind = HOLD_QUARANTINE};
-    enum error error = read_quarantine(call->body, now_ms, &hold, call->why);
-
+    error = hold_check_new(call, &hold);
     if (error == OK) {
         write_hold(call, hold, now_ms);
     }
     return error;
 }
 
+#define PATTERNS_MAX 20u /* Of one request for a quarantine. */
+
+/* A hold has one pattern, so a team's quarantine without a scope becomes one hold for each of the
+ * team's patterns that has the content. */
+struct quarantining {
+    json_t *patterns, *holds;
+};
+
+static void quarantining_release(void *state)
+{
+    struct quarantining *quarantining = state;
+
+    json_decref(quarantining->patterns);
+    json_decref(quarantining->holds);
+}
+
+static enum error find_patterns(struct api_call *call, const struct hold *hold)
+{
+    struct quarantining *state = call->state;
+    bool is_given = hold->repositories.size > 0 ||
+                    exchange_may_in(call->exchange, call->txn, ACTION_ADMIN, BYTES_NONE);
+
+    state->holds = json_array();
+    state->patterns = is_given ? json_pack("[o]", json_of_text(hold->repositories))
+                               : hold_rights_patterns_of(call->exchange, call->txn, &hold->digest);
+    if (json_array_size(state->patterns) == 0) {
+        return fail(call->why, ERROR_DENIED, "no repository that you administer has this digest");
+    }
+    return json_array_size(state->patterns) <= PATTERNS_MAX
+               ? OK
+               : fail(call->why, ERROR_INVALID,
+                      "this digest is in too many of your repositories: choose some with "
+                      "--repositories PATTERN");
+}
+
+static enum error quarantine_post(struct api_call *call)
+{
+    struct quarantining *state = call->state;
+    uint64_t now_ms = agreed_time_ms(call->worker);
+    struct hold hold = {.kind = HOLD_QUARANTINE};
+    enum error error = read_quarantine(call->body, now_ms, &hold, call->why);
+
+    if (error == OK && state->patterns == NULL) {
+        error = find_patterns(call, &hold);
+    }
+    if (error == OK) {
+        hold.repositories =
+            json_bytes(json_array_get(state->patterns, json_array_size(state->holds)));
+        error = hold_check_new(call, &hold);
+    }
+    if (error != OK) {
+        return error;
+    }
+    write_hold(call, hold, now_ms);
+    json_array_append_new(state->holds,
+                          json_pack("{s:O, s:o}", "id", json_object_get(call->answer, "id"),
+                                    "repositories", json_of_text(hold.repositories)));
+    if (hold.repositories.size > 0) {
+        json_object_set(call->answer, "holds", state->holds);
+    }
+    call->has_more = json_array_size(state->holds) < json_array_size(state->patterns);
+    return OK;
+}
+
 static enum error hold_delete(struct api_call *call)
 {
     struct bytes reason = api_query(call, "reason");
+    enum error error;
 
     if (reason.size > HOLD_REASON_MAX) {
         return fail(call->why, ERROR_INVALID, "reason must be at most %d bytes", HOLD_REASON_MAX);
     }
-    if (call->name.size != PROMOTION_ID_SIZE) {
-        return fail(call->why, ERROR_NOT_FOUND,
-                    "there is no freeze or quarantine with this id: see GET /api/v1/holds");
+    error = hold_check_lift(call, call->name);
+    if (error != OK) {
+        return error;
     }
     command_hold_lift(call->command, call->id, call->actor, call->name, reason);
     return OK;
@@ -203,7 +266,7 @@ static enum error hold_delete(struct api_call *call)
 
 #define PLATFORMS_SHOWN 256u /* For one hold. */
 
-/* NULL: the caller may read neither its digest nor one of its platforms. */
+/* NULL: the caller may not lift it, and may read neither its digest nor one of its platforms. */
 static json_t *quarantine_json(struct api_call *call, const struct hold *hold)
 {
     json_t *readable = json_array(), *object = NULL;
@@ -221,7 +284,8 @@ static json_t *quarantine_json(struct api_call *call, const struct hold *hold)
     if (json_array_size(readable) > 0) {
         object = view_hold(call->txn, hold);
         json_object_set(object, "platforms", readable);
-    } else if (digest_is_readable(call->exchange, call->txn, &hold->digest)) {
+    } else if (digest_is_readable(call->exchange, call->txn, &hold->digest) ||
+               hold_may_lift(call->exchange, call->txn, hold)) {
         object = view_hold(call->txn, hold);
     }
     json_decref(readable);
@@ -233,34 +297,42 @@ static enum error holds_list(struct api_call *call)
     json_t *list = json_array();
     json_t *hidden = query_is(call->exchange, "hidden", "true") ? json_array() : NULL;
     uint64_t now_ms = agreed_time_ms(call->worker);
+    struct settings_viewer viewer;
     struct hold hold;
 
+    settings_viewer_init(&viewer, call->exchange, call->txn);
     HOLD_FOR_EACH (hold, call->txn, now_ms) {
         bool is_quarantine = hold.kind == HOLD_QUARANTINE;
-        json_t *quarantine = is_quarantine ? quarantine_json(call, &hold) : NULL;
+        json_t *object = !hold_is_visible(&viewer, call->txn, &hold) ? NULL
+                         : is_quarantine                             ? quarantine_json(call, &hold)
+                                                                     : view_hold(call->txn, &hold);
 
-        if (quarantine != NULL) {
-            json_array_append_new(list, quarantine);
-        } else if (!is_quarantine &&
-                   pattern_is_readable(call->exchange, call->txn, hold.repositories)) {
-            json_array_append_new(list, view_hold(call->txn, &hold));
-        } else if (is_quarantine && hidden != NULL) {
+        if (object != NULL) {
+            json_object_set_new(object, "may_lift",
+                                json_boolean(hold_may_lift(call->exchange, call->txn, &hold)));
+            json_array_append_new(list, object);
+        } else if (is_quarantine && !hold.is_of_team && hidden != NULL) {
             json_array_append_new(hidden, view_hidden_hold(&hold));
         }
     }
-    call->answer = json_pack("{s:o, s:o*}", "holds", list, "hidden", hidden);
+    call->answer = json_pack("{s:o, s:o*, s:b}", "holds", list, "hidden", hidden, "is_complete",
+                             !viewer.is_cut);
     return OK;
 }
 
 const struct route routes_holds[] = {
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/holds", ACCESS_LOGIN, .view = holds_list,
               .is_long = true),
-    API_ROUTE(HTTP_POST_, "/api/v1/holds", ACCESS_ADMIN, .body = API_BODY_JSON, .reads_first = true,
-              .patterns = "holds", .change = freeze_post, .status = 201),
-    API_ROUTE(HTTP_DELETE_, "/api/v1/holds/{id}", ACCESS_ADMIN, .change = hold_delete),
-    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/holds/{id}/promotions", ACCESS_ADMIN,
+    API_ROUTE(HTTP_POST_, "/api/v1/holds", ACCESS_LOGIN, .check = hold_check_caller,
+              .body = API_BODY_JSON, .reads_first = true, .patterns = "holds",
+              .change = freeze_post, .status = 201),
+    API_ROUTE(HTTP_DELETE_, "/api/v1/holds/{id}", ACCESS_LOGIN, .reads_first = true,
+              .change = hold_delete),
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/holds/{id}/promotions", ACCESS_LOGIN,
               .view = hold_promotions_list, .is_long = true),
-    API_ROUTE(HTTP_POST_, "/api/v1/quarantines", ACCESS_ADMIN, .body = API_BODY_JSON,
-              .reads_first = true, .change = quarantine_post, .status = 201),
+    API_ROUTE(HTTP_POST_, "/api/v1/quarantines", ACCESS_LOGIN, .check = hold_check_caller,
+              .body = API_BODY_JSON, .state_size = sizeof(struct quarantining),
+              .state_release = quarantining_release, .reads_first = true, .patterns = "quarantines",
+              .change = quarantine_post, .status = 201),
     {0},
 };

@@ -9,6 +9,7 @@
 #include "base/text/document.h"
 #include "node/api/promotion/call.h"
 #include "node/api/promotion/visible.h"
+#include "node/api/promotion/you.h"
 #include "node/core/log_time.h"
 #include "node/core/worker.h"
 #include "node/http/dry_run.h"
@@ -91,18 +92,24 @@ void linked_call_write_create(const struct promotion_call *call, const struct co
 
 /* --- deciding --------------------------------------------------------------------------------- */
 
-static bool is_visible(const struct promotion_call *call, struct bytes id)
+/* Returns ERROR_NOT_FOUND without a message if the caller may not see the promotion. */
+static enum error check_linked(const struct promotion_call *call, struct bytes id,
+                               struct reason *why)
 {
     struct promotion promotion = {0};
     struct catalog_txn txn;
+    enum error error;
     bool is_shown;
 
     catalog_read(exchange_worker(call->exchange)->catalog, &txn);
     is_shown = promotion_load(&txn, id, &promotion) == OK &&
                promotion_is_visible(call->exchange, &txn, &promotion);
     catalog_read_end(&txn);
+    error = is_shown
+                ? login_check_decision(call->exchange, &promotion, call->kind == CALL_CANCEL, why)
+                : ERROR_NOT_FOUND;
     promotion_release(&promotion);
-    return is_shown;
+    return error;
 }
 
 /* Unlike the promotion in the path, a linked one has no default plan, so that nobody approves a
@@ -125,14 +132,15 @@ static enum error add_entry(const struct promotion_call *call, const struct prom
         return fail(why, ERROR_INVALID, "linked: each entry requires the id%s of a promotion",
                     is_vote ? " and the plan_hash" : "");
     }
-    if (!linked_has(promotion->linked, id) || !is_visible(call, id)) {
+    error = linked_has(promotion->linked, id) ? check_linked(call, id, why) : ERROR_NOT_FOUND;
+    if (error == ERROR_NOT_FOUND) {
         return fail(why, ERROR_NOT_FOUND,
                     "linked: entry %zu is not a promotion that is linked to this one, or it was "
                     "deleted",
                     decision->n);
     }
     decision->ids[decision->n++] = id;
-    return OK;
+    return error;
 }
 
 enum error linked_call_begin_decision(struct promotion_call *call,

@@ -17,6 +17,7 @@
 #include "node/core/log_time.h"
 #include "node/http/dry_run.h"
 #include "node/http/exchange.h"
+#include "node/http/key_limits.h"
 #include "promotion/changes/earlier_proposals.h"
 #include "promotion/changes/import.h"
 #include "promotion/changes/policy_warnings.h"
@@ -262,8 +263,10 @@ enum error policy_change_get(struct api_call *call)
     if (policy_load(call->txn, call->name, &showing.in_force, NULL) == OK) {
         const struct people_rule *rule = &showing.in_force->changes;
 
-        showing.is_whole = exchange_may(call->exchange, ACTION_ADMIN, BYTES_NONE) ||
-                           (rule->min > 0 && approvers_include(call->txn, rule, call->actor));
+        showing.is_whole =
+            exchange_may(call->exchange, ACTION_ADMIN, BYTES_NONE) ||
+            (rule->min > 0 && approvers_include(call->txn, rule, call->actor) &&
+             exchange_key_allows(call->exchange, call->txn, ACTION_APPROVE, BYTES_NONE));
         call->answer = find_change(&showing, wanted.size > 0 ? &revision : NULL);
     }
     pipeline_release(showing.in_force);

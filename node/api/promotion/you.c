@@ -7,6 +7,7 @@
 #include "base/memory.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
+#include "node/http/key_limits.h"
 #include "promotion/evaluation/evaluate.h"
 #include "promotion/gates/approvals.h"
 #include "promotion/gates/gate.h"
@@ -153,13 +154,41 @@ static void find_in_stage(struct bytes actor, struct catalog_txn *txn, const str
     out->is_awaited = out->may_approve && waits_for_people(evaluation);
 }
 
+static bool key_lets_decide(const struct exchange *exchange, struct catalog_txn *txn,
+                            const struct promotion *promotion, bool is_cancel)
+{
+    bool is_requester = bytes_equal(exchange_actor(exchange), promotion->requester);
+
+    for (size_t i = 0; i < promotion_size(promotion); i++) {
+        const struct promotion_item *item = &promotion->items[i];
+
+        if (!exchange_key_allows(exchange, txn, ACTION_APPROVE, item->target) &&
+            !(is_cancel && is_requester &&
+              exchange_key_allows(exchange, txn, ACTION_PROMOTE, item->source))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+enum error login_check_decision(const struct exchange *exchange, const struct promotion *promotion,
+                                bool is_cancel, struct reason *why)
+{
+    return key_lets_decide(exchange, NULL, promotion, is_cancel)
+               ? OK
+               : fail(why, ERROR_DENIED,
+                      "this key is limited to fewer permissions than this decision needs: log in "
+                      "with another key");
+}
+
 void promotion_you_find(struct exchange *exchange, struct catalog_txn *txn,
                         const struct stage *stage, const struct promotion *promotion,
                         const struct evaluation *evaluation, struct promotion_you *out)
 {
     struct bytes actor = exchange_actor(exchange);
 
-    *out = (struct promotion_you){.may_cancel = bytes_equal(actor, promotion->requester)};
+    *out = (struct promotion_you){.may_cancel = bytes_equal(actor, promotion->requester) &&
+                                                key_lets_decide(exchange, txn, promotion, true)};
     out->owns_requester =
         !bytes_equal(actor, promotion->requester) &&
         bytes_equal(catalog_person(txn, actor), catalog_person(txn, promotion->requester));

@@ -4,13 +4,14 @@
 #include "base/text/document.h"
 #include "base/text/instant.h"
 #include "base/text/letters.h"
-#include "node/access/decision.h"
 #include "node/api/json_body.h"
 #include "node/api/operation.h"
 #include "node/api/pattern_matches.h"
+#include "node/api/readable.h"
 #include "node/api/scans/exception_reach.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
+#include "node/http/key_limits.h"
 #include "promotion/changes/exception_commands.h"
 #include "promotion/changes/vote.h"
 #include "promotion/pipelines/policy_load.h"
@@ -76,36 +77,6 @@ void exception_describe_pending(struct catalog_txn *txn, struct bytes body, json
     json_object_set_new(object, "after", named_settings(&after));
 }
 
-struct viewer {
-    struct pattern_counter counter;
-    bool sees_all;
-    bool is_cut; /* Some patterns were not compared, because that would take too long. */
-};
-
-static void viewer_init(struct viewer *viewer, const struct api_call *call)
-{
-    *viewer = (struct viewer){.sees_all = exchange_may_in(call->exchange, call->txn,
-                                                          ACTION_ADMIN | ACTION_AUDIT, BYTES_NONE)};
-    pattern_counter_init(&viewer->counter, call->exchange, call->txn);
-}
-
-/* The pattern is first treated as a name, because the target of a promotion may not exist yet. */
-static bool may_see(struct viewer *viewer, const struct exception_record *exception)
-{
-    json_t *note;
-    int64_t n;
-
-    if (viewer->sees_all ||
-        access_view_may(&viewer->counter.access, ACTION_PULL, exception->repositories)) {
-        return true;
-    }
-    note = pattern_note(&viewer->counter, exception->repositories, NULL, 1);
-    n = json_member_int(note, "matches", -1);
-    json_decref(note);
-    viewer->is_cut |= n < 0;
-    return n > 0;
-}
-
 /* As for a pipeline's other pending changes, only administrators and its voters may see them.
  * known: the earlier answers, by pipeline. */
 static bool may_see_votes(struct api_call *call, const json_t *name, json_t *known)
@@ -117,6 +88,7 @@ static bool may_see_votes(struct api_call *call, const json_t *name, json_t *kno
         bool may = exchange_may_in(call->exchange, call->txn, ACTION_ADMIN, BYTES_NONE) ||
                    (policy_load(call->txn, json_bytes(name), &pipeline, NULL) == OK &&
                     pipeline->changes.min > 0 &&
+                    exchange_key_allows(call->exchange, call->txn, ACTION_APPROVE, BYTES_NONE) &&
                     approvers_include(call->txn, &pipeline->changes, call->actor));
 
         pipeline_release(pipeline);
@@ -162,11 +134,11 @@ static enum error exception_list(struct api_call *call)
 {
     struct exception_record exception;
     json_t *list = json_array();
-    struct viewer viewer;
+    struct settings_viewer viewer;
 
-    viewer_init(&viewer, call);
+    settings_viewer_init(&viewer, call->exchange, call->txn);
     EXCEPTION_FOR_EACH (exception, call->txn) {
-        if (may_see(&viewer, &exception)) {
+        if (setting_is_visible(&viewer, ACTION_PULL, exception.repositories)) {
             json_array_append_new(list, exception_json(call, &exception));
         }
     }
@@ -178,11 +150,11 @@ static enum error exception_list(struct api_call *call)
 static enum error exception_show(struct api_call *call)
 {
     struct exception_record exception;
-    struct viewer viewer;
+    struct settings_viewer viewer;
 
-    viewer_init(&viewer, call);
+    settings_viewer_init(&viewer, call->exchange, call->txn);
     if (catalog_exception(call->txn, call->name, &exception) != OK ||
-        !may_see(&viewer, &exception)) {
+        !setting_is_visible(&viewer, ACTION_PULL, exception.repositories)) {
         return api_not_found(call, "exception", "exception");
     }
     call->answer = exception_json(call, &exception);

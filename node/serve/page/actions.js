@@ -39,9 +39,10 @@ export function imageActions(name, digest, known, about) {
     const holds = known?.holds ?? [];
 
     return onlyThere([
-        me?.administrator && holds.map((hold) => liftButton(
+        holds.filter((hold) => hold.may_lift).map((hold) => liftButton(
             {...hold, digest, by: hold.actor, since: hold.time, mode: hold.blocks_pull && 'block-pull'})),
-        me?.administrator && !holds.some((hold) => hold.blocks_pull) &&
+        (me?.administrator || about?.may_administer) &&
+            !holds.some((hold) => hold.blocks_pull && !hold.repositories) &&
             button('Quarantine', () => askToQuarantine(name, digest)),
         about?.may_delete && button('Delete image', () => askToDeleteImage(name, digest), 'danger')]);
 }
@@ -273,7 +274,8 @@ export function askToHold({title, preview, verb, route, scope, usualTime, fields
             fields,
             choice('Duration', 'for', [['1h', 'an hour'], ['4h', '4 hours'], ['24h', 'a day'], ['7d', 'a week'],
                 ['', 'until it is lifted']], usualTime)],
-        action: ({for: time, ...given}) => act('POST', route, {...scope, ...given, ...(time && {for: time})})});
+        action: ({for: time, repositories, ...given}) => act('POST', route,
+            {...scope, ...given, ...(time && {for: time}), ...(repositories && {repositories})})});
 }
 
 function askToQuarantine(name, digest) {
@@ -282,7 +284,8 @@ function askToQuarantine(name, digest) {
 
         return [
             h('p', {}, 'The quarantine applies to ', code(`${name}@${short(digest)}`, digest),
-                ' in every repository, and to every image that contains it. Nothing is deleted.'),
+                me.administrator ? ' in every repository' : ' in the repositories that you administer',
+                ', and to every image that contains it. Nothing is deleted.'),
             facts(tagsFact('Tags', tags), runsIn), gap];
     };
 
@@ -297,14 +300,15 @@ function holdScope({digest, pipeline, stage: name}) {
 }
 
 /**
- * @param {any} hold a quarantine, or a hold of whole stages, of GET /holds
+ * @param {any} hold of GET /holds
  */
 export function liftButton(hold) {
     const what = hold.kind === 'quarantine' ? 'quarantine' : 'freeze';
     const preview = async () => [
         h('p', {}, `This ${what} will no longer block ${hold.mode === 'block-pull' ? 'pulls and ' : ''}promotions.`),
         await releasedBy(hold.id),
-        facts(['Applies to', holdScope(hold)], ['Reason', hold.reason], ['Set', moment(hold.since), ' by ', hold.by])];
+        facts(['Applies to', holdScope(hold), hold.repositories && `, in ${hold.repositories}`],
+            ['Reason', hold.reason], ['Set', moment(hold.since), ' by ', hold.by])];
 
     return button(`Lift the ${what}`, () => confirmAction({title: `Lift the ${what}?`, preview, verb: 'Lift',
         fields: [field('Reason (recorded in the audit trail)', {name: 'reason', maxlength: 500})],

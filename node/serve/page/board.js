@@ -135,7 +135,7 @@ function task({id, kind, to, what, withdraws, channels, reason, requester, creat
 
 /* A hold that stops promotions to a stage or some of its repositories; after a rollback, only the automatic ones. */
 export function frozen(name, {kind, repositories, reason, by, until}) {
-    const what = kind === 'automatic' ? `Automatic promotions to ${name} were paused by`
+    const what = kind === 'automatic' ? `Automatic promotions to ${repositories || name} were paused by`
         : `${repositories || name} is frozen by`;
 
     return h('p', {class: 'bad'}, `${what} ${by}: ${reason}`, until && [', until ', moment(until)]);

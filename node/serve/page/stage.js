@@ -5,7 +5,7 @@ import {askToHold, liftButton, someNames} from './actions.js';
 import {address, link} from './addresses.js';
 import {frozen} from './board.js';
 import {get, part} from './calls.js';
-import {button, field, filterField, form} from './controls.js';
+import {button, choice, field, filterField, form} from './controls.js';
 import {empty, facts, h, heading, mark, nextPage, path, section, table} from './elements.js';
 import {ago, code, count, fromLocalTime, localTime} from './formats.js';
 import {stagesAfter} from './image.js';
@@ -47,9 +47,10 @@ export const stage = {
             path(link(address('board', pipeline), pipeline), name),
             heading(place.query.at ? `What was in ${name}` : `What is in ${name}`,
                 reportButton(pipeline, name),
-                me.administrator && button('Freeze', () => askToFreeze(pipeline, name))),
+                (me.administrator || me.administers?.length > 0) &&
+                    button('Freeze', () => askToFreeze(pipeline, name))),
             freezes.map((freeze) =>
-                h('div', {class: 'freeze'}, frozen(name, freeze), me.administrator && liftButton(freeze))),
+                h('div', {class: 'freeze'}, frozen(name, freeze), freeze.may_lift && liftButton(freeze))),
             h('p', {class: 'choices'}, diffLinks(pipelines, pipeline, name),
                 link(address('board', pipeline, {tab: 'promotions', stage: name}), 'Promotions'),
                 link(address('board', pipeline, {tab: 'vulnerabilities', stage: name}), 'Vulnerabilities')),
@@ -192,11 +193,11 @@ function olderRevisions(place, revisions) {
 
 /* --- freezes --------------------------------------------------------------------------------------------------- */
 
-/* True for a freeze of everything, of the pipeline or of the stage. Freezes of single repositories are shown at their
- * promotions. */
+/* True for a freeze of everything, of the pipeline or of the stage. Freezes of repositories that name no stage are
+ * shown at their promotions. */
 function concerns(hold, pipeline, name) {
-    return hold.kind !== 'quarantine' && !hold.repositories && (!hold.pipeline || hold.pipeline === pipeline) &&
-        (!hold.stage || hold.stage === name);
+    return hold.kind !== 'quarantine' && (!hold.pipeline || hold.pipeline === pipeline) &&
+        (hold.stage ? hold.stage === name : !hold.repositories);
 }
 
 function askToFreeze(pipeline, name) {
@@ -211,5 +212,7 @@ function askToFreeze(pipeline, name) {
     };
 
     askToHold({title: `Freeze ${name}?`, preview, verb: `Freeze ${name}`, route: 'holds',
-        scope: {pipeline, stage: name}, usualTime: '4h'});
+        scope: {pipeline, stage: name}, usualTime: '4h',
+        fields: me.administrator ? []
+            : [choice('Repositories', 'repositories', [['', 'the whole stage'], ...me.administers], '')]});
 }

@@ -1,0 +1,69 @@
+/* Comparisons of two globs, against the names that they match. */
+
+#include "store/catalog/glob_pairs.h"
+#include "store/catalog/name.h"
+#include "tests/lib/catalog_fixture.h"
+
+#define N_GLOBS 341u  /* All texts of up to 4 of "ab/" and the star. */
+#define N_NAMES 1093u /* All texts of up to 6 of "ab/". */
+
+/* The text with this number, among those that consist of the first n_letters letters. */
+static struct bytes text_at(unsigned number, unsigned n_letters, char out[8])
+{
+    size_t size = 0;
+
+    for (; number > 0; number = (number - 1) / n_letters) {
+        out[size++] = "ab/*"[(number - 1) % n_letters];
+    }
+    return bytes_of(out, size);
+}
+
+static void test_pairs__agree_with_the_names_that_match(void **state)
+{
+    static bool matches[N_GLOBS][N_NAMES];
+    char a[8], b[8];
+
+    (void)state;
+    for (unsigned i = 0; i < N_GLOBS * N_NAMES; i++) {
+        matches[i / N_NAMES][i % N_NAMES] =
+            repository_glob_match(text_at(i / N_NAMES, 4, a), text_at(i % N_NAMES, 3, b));
+    }
+    for (unsigned i = 0; i < N_GLOBS * N_GLOBS; i++) {
+        struct bytes outer = text_at(i / N_GLOBS, 4, a), inner = text_at(i % N_GLOBS, 4, b);
+        bool has_common = false, has_uncovered = false;
+
+        for (unsigned k = 0; k < N_NAMES; k++) {
+            has_common |= matches[i % N_GLOBS][k] & matches[i / N_GLOBS][k];
+            has_uncovered |= matches[i % N_GLOBS][k] & !matches[i / N_GLOBS][k];
+        }
+        assert_int_equal(repository_globs_overlap(outer, inner), has_common);
+        assert_false(has_uncovered && repository_glob_covers(outer, inner));
+        assert_true(repository_glob_covers(inner, inner));
+    }
+}
+
+static void test_covers__takes_the_usual_grants(void **state)
+{
+    static const char *const pairs[][2] = {{"**", "*/shop/**"},
+                                           {"*/shop/**", "prod/shop/*"},
+                                           {"team/**", "team/prod/web-*"},
+                                           {"*/shop/*", "prod/shop/web"}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++) {
+        struct bytes outer = bytes_of_string(pairs[i][0]), inner = bytes_of_string(pairs[i][1]);
+
+        assert_true(repository_glob_covers(outer, inner));
+        assert_false(repository_glob_covers(inner, outer));
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_pairs__agree_with_the_names_that_match),
+        cmocka_unit_test(test_covers__takes_the_usual_grants),
+    };
+
+    return cmocka_run_group_tests_name("store/glob_pairs", tests, NULL, NULL);
+}
