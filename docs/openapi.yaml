@@ -5649,9 +5649,10 @@ paths:
       x-caisson-right: pull
       parameters:
         - {name: digest, in: query, required: true, schema: {type: string}}
+        - {name: repository, in: query, schema: {type: string}, description: List only the reports that count in this repository}
       responses:
         '200':
-          description: The newest report for each context and reporter
+          description: The newest report for each context, reporter and pipeline that the caller may see
           content:
             application/json:
               schema:
@@ -5666,6 +5667,13 @@ paths:
       operationId: createStatus
       tags: [Promotions]
       x-caisson-right: pull
+      parameters:
+        - name: repository
+          in: query
+          schema: {type: string}
+          description: >-
+            The report counts only in this repository's pipelines. Without it, or below feature level 9, the report
+            counts in all pipelines. The response has `pipelines`, as in the list of reports.
       requestBody:
         required: true
         content:
@@ -7521,7 +7529,9 @@ components:
     Status:
       type: object
       required: [context, reporter, state, url, description, time, until]
-      properties: {state: {type: string, enum: [pending, success, failure, error]}}
+      properties:
+        state: {type: string, enum: [pending, success, failure, error]}
+        pipelines: {description: 'The names of the pipelines in which it was reported, or null if it was reported for the digest alone'}
     Hold:
       type: object
       required: [id, kind, reason, by, since, until]

@@ -223,6 +223,10 @@ static void print_why(const json_t *body)
                  "that scan result, or the receipt of a promotion that relied on it.");
         print_scan_keepers(body);
     }
+    if (json_is_true(json_object_get(body, "is_deleted_evidence"))) {
+        cli_line("It belongs to an attachment that was deleted in a pipeline. It is kept as long "
+                 "as the image that it was attached to, because it may be a failed result.");
+    }
     if (until_ms != 0) {
         cli_line("The content itself has a lease until %s.", CLI_TIME(until_ms));
     }

@@ -27,22 +27,30 @@ static void print_list(const json_t *body)
     cli_table_list(columns, json_object_get(body, "statuses"));
 }
 
+/* "" for a bare digest, even if only one repository has it. */
+static const char *repository_of(const struct cli_image *image)
+{
+    return image->named[0] != '\0' ? image->repository : "";
+}
+
 static int run_list(const struct cli_args *args)
 {
     struct cli_image image;
     int code = cli_image_read(args->client, args->items[0], &image);
 
-    return code != CLI_OK
-               ? code
-               : cli_get(args->client, CLI_PATH("/api/v1/statuses?digest=%s", image.digest),
-                         print_list);
+    return code != CLI_OK ? code
+                          : cli_get(args->client,
+                                    CLI_PATH("/api/v1/statuses?digest=%s&repository=%s",
+                                             image.digest, repository_of(&image)),
+                                    print_list);
 }
 
-static int report(const struct cli_args *args, const char *digest)
+static int report(const struct cli_args *args, const struct cli_image *image)
 {
+    const char *digest = image->digest;
     const struct cli_change change = {
         .call = {.method = "POST",
-                 .path = "/api/v1/statuses",
+                 .path = CLI_PATH("/api/v1/statuses?repository=%s", repository_of(image)),
                  .body = json_pack("{s:s, s:s, s:s, s:s*, s:s*, s:s*}", "digest", digest, "context",
                                    given.context, "state", given.state, "url", given.url,
                                    "description", given.reason, "ttl", given.lifetime)},
@@ -64,7 +72,7 @@ static int run_create(const struct cli_args *args)
         return cli_fail(CLI_USAGE, "a report requires both --context and --state");
     }
     code = cli_image_read(args->client, args->items[0], &image);
-    return code != CLI_OK ? code : report(args, image.digest);
+    return code != CLI_OK ? code : report(args, &image);
 }
 
 static int run_list_or_create(const struct cli_args *args)
@@ -108,8 +116,9 @@ const struct cli_command cli_check_commands[] = {
      "\n"
      "You are recorded as the reporter. A gate of type status lists the reporters that\n"
      "it accepts. The report replaces your previous report for this check, and applies\n"
-     "to the image's digest. If the tag may have moved since the test, specify the\n"
-     "digest that was tested.\n"
+     "to the image's digest in the pipeline of the repository. If IMAGE is a digest\n"
+     "without a repository, the report applies in all pipelines. If the tag may have\n"
+     "moved since the test, specify REPOSITORY@DIGEST.\n"
      "\n"
      "Example:\n"
      "  caisson check create test/shop/web:1.4.2 --context e2e --state success\n",

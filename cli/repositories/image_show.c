@@ -90,8 +90,12 @@ static void print_reports(const json_t *body)
     print_platform_evidence(body);
     json_array_foreach(json_object_get(body, "statuses"), i, one)
     {
-        cli_line("check %s: %s, reported by %s", cli_text(one, "context"), cli_text(one, "state"),
-                 cli_text(one, "reporter"));
+        char pipelines[256];
+
+        cli_join(json_object_get(one, "pipelines"), ", ", pipelines, sizeof pipelines);
+        cli_line("check %s: %s, reported by %s%s%s", cli_text(one, "context"),
+                 cli_text(one, "state"), cli_text(one, "reporter"),
+                 pipelines[0] != '\0' ? " in pipeline " : "", pipelines);
     }
     json_array_foreach(json_object_get(body, "holds"), i, one)
     {

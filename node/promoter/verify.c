@@ -6,11 +6,13 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/pack.h"
 #include "base/pool.h"
 #include "node/content/manifest_load.h"
 #include "node/core/control/control.h"
 #include "node/core/log_time.h"
 #include "node/core/worker.h"
+#include "node/http/handler/pull_rule.h"
 #include "node/promoter/subcharts_read.h"
 #include "node/scans/blob_load.h"
 #include "promotion/evaluation/evidence_record.h"
@@ -28,6 +30,8 @@
 #include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
+#include "store/catalog/content/detached.h"
+#include "store/catalog/content/holders.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/level.h"
 #include "store/catalog/scans/scan_commands.h"
@@ -59,6 +63,7 @@
 #define LAYERS_MAX       EVIDENCE_SIGNATURES_MAX
 #define LAYERS_BYTES_MAX ((uint64_t)64 * 1024 * 1024)
 #define FIXED_BLOBS      2 /* The evidence's manifest, and the subject. */
+#define SUBJECT_BLOB     1
 #define PROPOSING_MAX    16
 
 /* The proposal of a task's result; it frees itself. */
@@ -312,6 +317,14 @@ static void load_next(struct verify *verify)
     struct bytes repository = bytes_of_string(task_of(verify)->repository);
 
     verify->load.data = verify;
+    /* Detached evidence may be in no repository any more, but its subject is. */
+    if (verify->is_detached && verify->n_loaded < verify->n_blobs &&
+        verify->n_loaded != SUBJECT_BLOB) {
+        pullable_load_start(verify->worker, &verify->load,
+                            &(struct pullable){.digest = verify->blobs[verify->n_loaded].digest},
+                            EVIDENCE_BLOB_MAX, loaded_cb);
+        return;
+    }
     if (verify->n_loaded < FIXED_BLOBS) {
         manifest_load_start(verify->worker, &verify->load, repository,
                             &verify->blobs[verify->n_loaded].digest, loaded_cb);
@@ -358,6 +371,27 @@ static void add_layers(struct verify *verify, struct catalog_txn *txn,
     }
 }
 
+_Static_assert(DETACHED_LAYERS_MAX <= LAYERS_MAX && DETACHED_BYTES_MAX <= EVIDENCE_BLOB_MAX,
+               "all layers of detached evidence can be loaded");
+
+/* Returns false if the evidence is not detached. */
+static bool add_detached_layers(struct verify *verify, struct catalog_txn *txn)
+{
+    const struct evidence_task *task = task_of(verify);
+    struct detached detached;
+    struct unpacker in;
+
+    DETACHED_FOR_EACH_OF (detached, txn, &task->subject, &task->evidence) {
+        unpack_start(&in, detached.layers);
+        for (size_t n = unpack_array(&in); n > 0; n--) {
+            unpack_digest(&in, &verify->blobs[verify->n_blobs].digest);
+            verify->blobs[verify->n_blobs++].n_uses = 1;
+        }
+        return true;
+    }
+    return false;
+}
+
 /* Returns false if the evidence is gone. */
 static bool find_blobs(struct verify *verify)
 {
@@ -369,16 +403,17 @@ static bool find_blobs(struct verify *verify)
     PRE(verify->blobs == NULL);
     verify->blobs = memory_zero((FIXED_BLOBS + LAYERS_MAX) * sizeof *verify->blobs);
     verify->blobs[0].digest = task->evidence;
-    verify->blobs[1].digest = task->subject;
+    verify->blobs[SUBJECT_BLOB].digest = task->subject;
     verify->n_blobs = FIXED_BLOBS;
     catalog_read(verify->worker->catalog, &txn);
     is_there =
         catalog_manifest(&txn, bytes_of_string(task->repository), &task->evidence, &manifest) == OK;
-    if (is_there) {
+    verify->is_detached = add_detached_layers(verify, &txn);
+    if (is_there && !verify->is_detached) {
         add_layers(verify, &txn, &manifest);
     }
     catalog_read_end(&txn);
-    return is_there;
+    return is_there || verify->is_detached;
 }
 
 /* --- excerpts of scan results ----------------------------------------------------------------- */

@@ -40,7 +40,8 @@ struct verify {
     uint64_t now_ms;
     struct evidence_facts found;
     struct buffer excerpt;
-    bool is_cut; /* Some of the evidence's layers were not loaded. */
+    bool is_detached; /* The evidence was deleted: see store/catalog/content/detached.h. */
+    bool is_cut;      /* Some of the evidence's layers were not loaded. */
     enum error status;
     struct reason why;
     size_t n_proposing; /* Records that are proposed, but not yet applied. */

@@ -14,8 +14,10 @@
 #include "promotion/record/apply.h"
 #include "promotion/record/finding_records.h"
 #include "promotion/record/findings.h"
+#include "promotion/record/signed_results.h"
 #include "promotion/record/subcharts.h"
 #include "store/catalog/command.h"
+#include "store/catalog/content/detached.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/level.h"
 
@@ -232,6 +234,28 @@ static enum error check_recording(struct catalog_txn *txn, const struct recordin
     return error;
 }
 
+/* Keep what must outlast the finding. Detached evidence is no longer needed once it is known to be
+ * no signed statement, such as a plain signature. Refused evidence may be one, by another key. */
+static void note_facts(struct catalog_txn *txn, const struct recording *recording)
+{
+    struct evidence_fact fact;
+    struct unpacker in;
+    bool may_be_verdict;
+
+    unpack_start(&in, recording->finding.refusals);
+    may_be_verdict = unpack_array(&in) > 0;
+    unpack_start(&in, recording->finding.facts);
+    for (size_t n = unpack_array(&in); n > 0; n--) {
+        evidence_fact_unpack(&in, &fact);
+        may_be_verdict = may_be_verdict ||
+                         (fact.signer_kind != SIGNER_NONE && fact.predicate_type.size > 0);
+        signed_result_note(txn, recording->pipeline, &fact);
+    }
+    if (!may_be_verdict) {
+        detached_release(txn, &recording->place.subject, &recording->place.evidence);
+    }
+}
+
 void apply_evidence_record(const struct command_context *context, struct unpacker *body,
                            struct outcome *outcome)
 {
@@ -249,5 +273,7 @@ void apply_evidence_record(const struct command_context *context, struct unpacke
     }
     if (error != OK) {
         (void)outcome_fail(outcome, error, "%s", why.text);
+        return;
     }
+    note_facts(context->txn, &recording);
 }

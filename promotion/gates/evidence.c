@@ -15,6 +15,7 @@
 #include "promotion/evidence/trust.h"
 #include "promotion/gates/answers.h"
 #include "promotion/gates/fact_summary.h"
+#include "promotion/gates/former_results.h"
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gates.h"
@@ -25,6 +26,7 @@
 #include "promotion/record/findings.h"
 #include "promotion/record/image_walk.h"
 #include "promotion/record/promotion.h"
+#include "promotion/record/signed_results.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/level.h"
 #include "store/catalog/stamps.h"
@@ -460,6 +462,20 @@ static bool is_superseded(const struct withdrawn_search *search, const struct ev
     return is_one;
 }
 
+/* Returns false if there is no more room. */
+static bool append_withdrawn(struct findings *findings, const struct evidence_fact *fact)
+{
+    findings->details += fact->details.size;
+    if (findings->details > FINDINGS_DETAILS_MAX || findings->n_withdrawn == FINDINGS_FACTS_MAX) {
+        findings->is_too_much = true;
+        return false;
+    }
+    findings->withdrawn = memory_resize(findings->withdrawn,
+                                        (findings->n_withdrawn + 1) * sizeof *findings->withdrawn);
+    findings->withdrawn[findings->n_withdrawn++] = *fact;
+    return true;
+}
+
 static void add_withdrawn(const struct withdrawn_search *search, struct bytes facts)
 {
     struct evidence_case *one = search->one;
@@ -478,15 +494,47 @@ static void add_withdrawn(const struct withdrawn_search *search, struct bytes fa
             !is_kept(one, search->is_wanted, &fact) || is_superseded(search, &fact)) {
             continue;
         }
-        findings->details += fact.details.size;
-        if (findings->details > FINDINGS_DETAILS_MAX ||
-            findings->n_withdrawn == FINDINGS_FACTS_MAX) {
-            findings->is_too_much = true;
+        if (!append_withdrawn(findings, &fact)) {
             return;
         }
-        findings->withdrawn = memory_resize(findings->withdrawn, (findings->n_withdrawn + 1) *
-                                                                     sizeof *findings->withdrawn);
-        findings->withdrawn[findings->n_withdrawn++] = fact;
+    }
+}
+
+/* A failure that the present keys do not verify ends with a newer result under its signer's id. If
+ * that id was removed, it ends with any newer result that was pushed after the removal. */
+static bool is_lifted(const struct withdrawn_search *search, const struct evidence_fact *failure)
+{
+    const struct findings *findings = &search->one->findings;
+    uint64_t removed_ms = former_signer_removed_ms(search->one, failure);
+    struct dated *dated = date(search->one, search->source_of, failure, 1);
+    bool is_over = removed_ms == 0 && !is_kept(search->one, search->is_wanted, failure);
+
+    for (size_t i = 0; i < findings->n_facts && !is_over; i++) {
+        is_over = is_older(dated, &search->attached[i]) &&
+                  (removed_ms == 0 ? bytes_equal(findings->facts[i].signer, failure->signer)
+                                   : search->attached[i].pushed_ms > removed_ms);
+    }
+    free(dated);
+    return is_over;
+}
+
+static void add_former_results(const struct withdrawn_search *search)
+{
+    struct evidence_case *one = search->one;
+    struct signed_result result;
+    struct finding finding;
+
+    SIGNED_RESULT_FOR_EACH (result, one->input->txn, one->subject) {
+        if (!search->is_wanted(one, &result.fact) || !former_result_counts(one, &result)) {
+            continue;
+        }
+        if (former_result_is_verified(one, &result.fact, &finding)) {
+            add_withdrawn(search, finding.facts);
+        } else if (evidence_is_recent(one, &result.fact, one->rule->max_age_ms) &&
+                   (result.is_pass || !is_lifted(search, &result.fact)) &&
+                   !append_withdrawn(&one->findings, &result.fact)) {
+            return;
+        }
     }
 }
 
@@ -502,8 +550,11 @@ void evidence_keep_newest(struct evidence_case *one, evidence_choice is_wanted,
     search.attached = dated = date(one, source_of, findings->facts, findings->n_facts);
     FINDING_FOR_EACH (finding, one->input->txn, one->subject, &one->input->stage->trust,
                       one->input->now_ms) {
-        add_withdrawn(&search, finding.facts);
+        if (finding_counts(one->input->txn, findings, one->subject, &finding)) {
+            add_withdrawn(&search, finding.facts);
+        }
     }
+    add_former_results(&search);
     findings->n_facts = keep_undone(findings->facts, findings->n_facts, dated);
     free(dated);
 
@@ -523,8 +574,11 @@ bool evidence_none_withdrawn(struct evidence_case *one, evidence_judge judge)
     if (one->out->result == GATE_PASS) {
         return !evidence_is_unknown(one, findings);
     }
-    snprintf(one->out->next, sizeof one->out->next,
-             "attach something newer: that this was deleted does not take it back");
+    snprintf(one->out->next, sizeof one->out->next, "%s",
+             i == 0 || findings->withdrawn[i - 1].trust_revision ==
+                           finding_trust_number(&one->input->stage->trust)
+                 ? "attach something newer: that this was deleted does not take it back"
+                 : "attach a newer result: a change of the keys does not take this one back");
     return false;
 }
 
@@ -556,6 +610,9 @@ bool evidence_drop_revoked(struct evidence_case *one, evidence_source_of source_
 
     FINDING_FOR_EACH (finding, one->input->txn, one->subject, &one->input->stage->trust,
                       one->input->now_ms) {
+        if (!finding_counts(one->input->txn, &one->findings, one->subject, &finding)) {
+            continue;
+        }
         unpack_start(&in, finding.facts);
         for (size_t n = unpack_array(&in); n > 0; n--) {
             evidence_fact_unpack(&in, &fact);

@@ -19,6 +19,7 @@
 #include "store/catalog/access/groups.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/content/manifests.h"
+#include "store/catalog/content/verdict_scope.h"
 #include "store/catalog/level.h"
 #include "store/catalog/stamps.h"
 
@@ -27,7 +28,7 @@
 
 /* "status": checks reported about the image's digest, by the reporters that the policy trusts. Of
  * several trusted reports for one context the newest counts: a later failure revokes an earlier
- * success. A report counts as long as the account that made it exists. */
+ * success. A success counts as long as the account that reported it exists. */
 
 #define CONTEXTS_MAX 16
 
@@ -112,7 +113,7 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
     return error;
 }
 
-/* The newest report that counts for a context. */
+/* The report that decides a context. */
 struct report {
     bool is_found, is_fresh;
     struct status_record status;
@@ -141,6 +142,51 @@ static bool has_reporter(struct catalog_txn *txn, const struct status_record *st
            catalog_account_persists(txn, status->reporter, status->time_ms);
 }
 
+/* The deletion of an account must not uncover an earlier success. */
+static bool counts(const struct gate_input *input, const struct wanted_context *wanted,
+                   const struct status_record *status)
+{
+    return bytes_equal_string(status->context, wanted->name) &&
+           is_trusted(wanted, status->reporter) &&
+           verdict_reach(input->txn, &status->scope, input->promotion->pipeline) !=
+               VERDICT_FOREIGN &&
+           (has_reporter(input->txn, status) ||
+            (status->state != STATUS_SUCCESS && catalog_level(input->txn) >= LEVEL_RELEASES));
+}
+
+/* A report that came into the pipeline with its repository replaces only the reports of its own
+ * scope. Otherwise a rename could lift another team's failure. */
+static bool is_replaced(const struct gate_input *input, const struct digest *digest,
+                        const struct wanted_context *wanted, const struct status_record *status)
+{
+    struct digest scope_id = verdict_scope_id(&status->scope);
+    struct status_record later;
+
+    STATUS_FOR_EACH (later, input->txn, digest) {
+        if (later.time_ms > status->time_ms && counts(input, wanted, &later)) {
+            struct digest id = verdict_scope_id(&later.scope);
+
+            if (digest_equal(&id, &scope_id) ||
+                verdict_reach(input->txn, &later.scope, input->promotion->pipeline) ==
+                    VERDICT_OWN) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Of two reports that both stand, the one that is not a success decides, or else the newer one. */
+static bool outweighs(struct catalog_txn *txn, const struct status_record *a,
+                      const struct status_record *b)
+{
+    if ((a->state == STATUS_SUCCESS) != (b->state == STATUS_SUCCESS) &&
+        catalog_level(txn) >= LEVEL_RELEASES) {
+        return b->state == STATUS_SUCCESS;
+    }
+    return a->time_ms >= b->time_ms;
+}
+
 static struct report find_report(const struct gate_input *input, const struct digest *digest,
                                  const struct wanted_context *wanted)
 {
@@ -149,10 +195,8 @@ static struct report find_report(const struct gate_input *input, const struct di
     struct status_record status;
 
     STATUS_FOR_EACH (status, input->txn, digest) {
-        if (!bytes_equal_string(status.context, wanted->name) ||
-            !is_trusted(wanted, status.reporter) ||
-            (report.is_found && status.time_ms < report.status.time_ms) ||
-            !has_reporter(input->txn, &status)) {
+        if (!counts(input, wanted, &status) || is_replaced(input, digest, wanted, &status) ||
+            (report.is_found && !outweighs(input->txn, &status, &report.status))) {
             continue;
         }
         report.is_found = true;
@@ -167,26 +211,29 @@ static struct report find_report(const struct gate_input *input, const struct di
 
 _Static_assert(GATE_CHECK_SIZE > STATUS_CONTEXT_MAX, "an outcome has room for the name of a check");
 
-static void decide_context(const struct gate_input *input, const struct digest *digest,
+static void decide_context(const struct gate_input *input, const struct promotion_item *item,
                            const struct wanted_context *wanted, bool is_short,
                            struct gate_outcome *out)
 {
-    struct report report = find_report(input, digest, wanted);
+    struct report report = find_report(input, &item->root, wanted);
+    /* A report without a repository would count for all pipelines. */
+    struct bytes repository = catalog_level(input->txn) >= LEVEL_RELEASES ? item->source
+                                                                          : BYTES_NONE;
     const char *first = json_is_string(wanted->reporters)
                             ? json_string_value(wanted->reporters)
                             : json_string_value(json_array_get(wanted->reporters, 0));
     int width = gate_width(out, 64);
     char text[DIGEST_TEXT_MAX];
 
-    digest_format(digest, text);
+    digest_format(&item->root, text);
     if (report.is_found && report.is_fresh && report.status.state == STATUS_SUCCESS) {
         return;
     }
     snprintf(out->check, sizeof out->check, "%s", wanted->name);
     snprintf(out->next, sizeof out->next,
-             "%.*s has to run: caisson status-check %.*s%s --context '%.*s' --state success", width,
-             first, is_short ? 19 : (int)sizeof text, text, is_short ? "..." : "", width,
-             wanted->name);
+             "%.*s has to run: caisson status-check %.*s%s%.*s%s --context '%.*s' --state success",
+             width, first, BYTES_ARG(repository), repository.size > 0 ? "@" : "",
+             is_short ? 19 : (int)sizeof text, text, is_short ? "..." : "", width, wanted->name);
     if (report.is_found && report.is_fresh && report.status.state != STATUS_PENDING) {
         gate_refuse(out, GATE_FAIL, "STATUS_FAILED");
         snprintf(out->text, sizeof out->text, "check %.*s of %.19s said %s, by %.*s %.*s", width,
@@ -239,8 +286,8 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
 
     for (i = 0; i < input->promotion->n_items && out->result == GATE_PASS; i++) {
         for (k = 0; k < settings->n && out->result == GATE_PASS; k++) {
-            decide_context(input, &input->promotion->items[i].root, &settings->contexts[k],
-                           is_short, out);
+            decide_context(input, &input->promotion->items[i], &settings->contexts[k], is_short,
+                           out);
             hint_at_part(input, &input->promotion->items[i], &settings->contexts[k], out);
         }
     }
@@ -261,7 +308,7 @@ static void list_steps(const struct gate_input *input, json_t *steps)
         for (k = 0; k < settings->n; k++) {
             struct gate_outcome one = {.result = GATE_PASS};
 
-            decide_context(input, &item->root, &settings->contexts[k], false, &one);
+            decide_context(input, item, &settings->contexts[k], false, &one);
             if (one.result != GATE_PASS) {
                 json_array_append_new(steps, json_sprintf("%.*s: %s; %s", BYTES_ARG(item->source),
                                                           one.text, one.next));

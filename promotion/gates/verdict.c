@@ -9,6 +9,7 @@
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gates.h"
+#include "promotion/record/signed_results.h"
 
 #include <stdio.h>
 
@@ -49,15 +50,13 @@ static enum error parse_review(const struct gate_document *document, struct gate
 static bool is_test(const struct evidence_case *one, const struct evidence_fact *fact)
 {
     (void)one;
-    return bytes_equal_string(fact->predicate_type,
-                              "https://in-toto.io/attestation/test-result/v0.1");
+    return bytes_equal_string(fact->predicate_type, PREDICATE_TEST_RESULT);
 }
 
 static bool is_review(const struct evidence_case *one, const struct evidence_fact *fact)
 {
     (void)one;
-    return bytes_equal_string(fact->predicate_type,
-                              "https://in-toto.io/attestation/human-review/v0.1");
+    return bytes_equal_string(fact->predicate_type, PREDICATE_HUMAN_REVIEW);
 }
 
 /* True if enough signers say yes, and none says no. Otherwise the outcome has the reason. */

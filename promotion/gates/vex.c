@@ -190,7 +190,9 @@ static void list_load(const struct evidence_case *one, const json_t *signers,
 
     *out = (struct vex_list){.claims = json_object(), .newest = json_object()};
     FINDING_FOR_EACH (finding, input->txn, subject, &input->stage->trust, input->now_ms) {
-        add_documents(&search, finding.facts);
+        if (finding_counts(input->txn, findings, subject, &finding)) {
+            add_documents(&search, finding.facts);
+        }
     }
     json_array_foreach(search.documents, i, document)
     {

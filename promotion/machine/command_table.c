@@ -29,7 +29,7 @@ const struct command_row promotion_commands[] = {
     {COMMAND_PIPELINE_DECIDE, "pipeline.decide", apply_pipeline_decide},
     {COMMAND_PROMOTION_OVERRIDE, "promotion.override", apply_promotion_override},
     {COMMAND_COPIES_BAD, "copies.bad", apply_copies_bad},
-    {COMMAND_STATUS_PUT, "status.put", apply_status_put},
+    {COMMAND_STATUS_PUT, "status.put", apply_status_put, .body_level = level_of_releases},
     {COMMAND_HOLD_PUT, "hold.put", apply_hold_put},
     {COMMAND_HOLD_LIFT, "hold.lift", apply_hold_lift},
     {COMMAND_EXCEPTION_PUT, "exception.put", apply_exception_put, LEVEL_VERIFIED},

@@ -25,22 +25,6 @@ void attachment_tag(const struct digest *subject, size_t number, char name[ATTAC
              hex, suffixes[number]);
 }
 
-#define HEX_SIZE 64u
-
-bool attachment_subject(struct bytes tag, struct digest *subject)
-{
-    char text[DIGEST_TEXT_MAX] = "sha256:";
-    struct bytes prefix = BYTES_LITERAL("sha256-");
-
-    if (!bytes_starts_with(tag, prefix) || tag.size < prefix.size + HEX_SIZE ||
-        (tag.size > prefix.size + HEX_SIZE && tag.data[prefix.size + HEX_SIZE] != '.')) {
-        return false;
-    }
-    memcpy(text + prefix.size, tag.data + prefix.size, HEX_SIZE);
-    text[prefix.size + HEX_SIZE] = '\0';
-    return digest_parse(bytes_of_string(text), subject) == OK;
-}
-
 bool attachment_is_receipt(struct catalog_txn *txn, struct bytes repository, struct bytes tag)
 {
     struct manifest_record manifest;

@@ -19,9 +19,6 @@ struct manifest_record;
 /* The tags for a digest, by number: "sha256-<hex>" (an index of referrers), then with ".att",
  * ".sbom" and ".sig". */
 void attachment_tag(const struct digest *subject, size_t number, char name[ATTACHMENT_TAG_SIZE]);
-/* The digest that a tag of the tag schemes stands for. False for other tags, and for those of a
- * SHA-512, which hold only a part of it. */
-bool attachment_subject(struct bytes tag, struct digest *subject);
 
 /* The artifact type of the receipts of a stage, by which other sites know them. */
 #define ATTACHMENT_RECEIPT_TYPE "application/vnd.caisson.stage-receipt.v1"

@@ -11,13 +11,14 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/level.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
-/* TABLE_EVIDENCE: subject, revision of the keys, evidence -> [time, verifier, facts, refusals]; and
- * under "v" the newest verifier revision in use: findings of older ones no longer count at any
- * member. Under "s", statement -> the time when a signed statement was first pushed; kept for ever,
- * since it could be pushed again at any time.
+/* TABLE_EVIDENCE: subject, revision of the keys, evidence -> [time, verifier, facts, refusals(,
+ * true)]; and under "v" the newest verifier revision in use: findings of older ones no longer count
+ * at any member. Under "s", statement -> the time when a signed statement was first pushed; kept
+ * for ever, since it could be pushed again at any time.
  *
  * TABLE_EVIDENCE_AGES: time, the key above -> "-": the order in which to delete records. Each new
  * record deletes up to FORGET_MAX old ones, so that no command has to delete many. */
@@ -66,13 +67,15 @@ static void age_key(uint64_t time_ms, struct bytes record, struct table_key *key
 static void read_record(struct bytes value, struct finding *out)
 {
     struct unpacker in;
+    bool has_mark;
 
     unpack_start(&in, value);
-    unpack_array_of(&in, 4);
+    has_mark = unpack_array(&in) == 5;
     out->time_ms = unpack_uint(&in);
     out->verifier_revision = unpack_uint(&in);
     out->facts = unpack_raw(&in);
     out->refusals = unpack_raw(&in);
+    out->is_scoped = has_mark && unpack_bool(&in);
     CHECK(unpack_end(&in) == OK);
 }
 
@@ -116,6 +119,7 @@ struct table_cursor finding_cursor(struct catalog_txn *txn, const struct digest 
 bool finding_next(struct table_cursor *cursor, uint64_t now_ms, struct finding *out)
 {
     while (table_cursor_next(cursor)) {
+        key_last_digest(cursor->key, cursor->prefix_size, &out->evidence);
         read_record(cursor->value, out);
         if (!is_over(cursor->txn, out, now_ms)) {
             return true;
@@ -245,16 +249,20 @@ static void date_statements(struct catalog_txn *txn, const struct finding *findi
 static void save_record(const struct command_context *context, const struct finding *finding,
                         struct bytes key)
 {
+    bool is_scoped = catalog_level(context->txn) >= LEVEL_RELEASES;
     struct table_key age;
     struct buffer value;
 
     forget_old(context);
     buffer_init(&value, FINDING_SIZE_MAX * 2);
-    pack_array(&value, 4);
+    pack_array(&value, is_scoped ? 5 : 4);
     pack_uint(&value, context->stamp_ms);
     pack_uint(&value, finding->verifier_revision);
     buffer_append(&value, finding->facts);
     buffer_append(&value, finding->refusals);
+    if (is_scoped) {
+        pack_bool(&value, true);
+    }
     CHECK(buffer_status(&value) == OK);
     table_put(context->txn, TABLE_EVIDENCE, key, buffer_view(&value));
     age_key(context->stamp_ms, key, &age);

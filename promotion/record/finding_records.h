@@ -19,6 +19,9 @@ struct finding {
     struct digest evidence;
     uint64_t time_ms, verifier_revision;
     struct bytes facts, refusals; /* Packed arrays. */
+    /* It was stored from LEVEL_RELEASES on. For earlier findings, nothing says where their evidence
+     * was attached once it is deleted. */
+    bool is_scoped;
 };
 
 /* ERROR_NOT_FOUND: it was not verified with these keys, or too long ago, or by an older verifier
@@ -27,7 +30,7 @@ enum error finding_find(struct catalog_txn *txn, const struct finding_place *pla
                         struct finding *out) MUST_USE;
 
 /* The valid records about the subject under these keys, even if their evidence is no longer
- * attached. finding.evidence is not set. Borrowed from the transaction. */
+ * attached. Borrowed from the transaction. */
 #define FINDING_FOR_EACH(finding, txn, subject, trust, now_ms)                                     \
     RECORD_FOR_EACH_WHERE (finding, finding_cursor(txn, subject, trust), finding_next, now_ms)
 struct table_cursor finding_cursor(struct catalog_txn *txn, const struct digest *subject,

@@ -11,9 +11,11 @@
 #include "promotion/record/attachment.h"
 #include "promotion/record/finding_records.h"
 #include "promotion/record/image_walk.h"
+#include "store/catalog/content/detached.h"
 #include "store/catalog/content/index_parts.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/content/verdict_scope.h"
 #include "store/catalog/level.h"
 
 #include <stdio.h>
@@ -197,6 +199,43 @@ static bool is_outdated(struct catalog_txn *txn, const struct finding *finding)
     return false;
 }
 
+static bool counts_in(struct catalog_txn *txn, const struct verdict_scope *scope,
+                      const void *repository)
+{
+    return verdict_counts_in(txn, scope, *(const struct bytes *)repository);
+}
+
+bool findings_count_evidence(struct catalog_txn *txn, const struct findings *findings,
+                             const struct digest *subject, const struct digest *evidence)
+{
+    return findings_are_of(findings, evidence) ||
+           evidence_has_scope(txn, subject, evidence, counts_in, &findings->repository);
+}
+
+bool finding_counts(struct catalog_txn *txn, const struct findings *findings,
+                    const struct digest *subject, const struct finding *finding)
+{
+    return !finding->is_scoped ||
+           findings_count_evidence(txn, findings, subject, &finding->evidence);
+}
+
+/* Detached evidence may be a failure, so gates wait for it like for attached evidence. */
+static void add_unverified_detached(struct catalog_txn *txn, struct finding_place place,
+                                    uint64_t now_ms, struct findings *out)
+{
+    struct detached detached;
+    struct finding finding;
+
+    DETACHED_FOR_EACH (detached, txn, &place.subject) {
+        place.evidence = detached.evidence;
+        if (out->n_unverified < FINDINGS_MAX && !findings_are_of(out, &detached.evidence) &&
+            finding_find(txn, &place, now_ms, &finding) != OK &&
+            verdict_counts_in(txn, &detached.scope, out->repository)) {
+            out->unverified[out->n_unverified++] = detached.evidence;
+        }
+    }
+}
+
 void findings_load(struct catalog_txn *txn, struct bytes repository, const struct digest *subject,
                    const struct manifest_record *index, const struct digest *trust, uint64_t now_ms,
                    struct findings *out)
@@ -206,7 +245,8 @@ void findings_load(struct catalog_txn *txn, struct bytes repository, const struc
     struct finding finding;
     size_t i;
 
-    *out = (struct findings){.attached = memory_alloc(FINDINGS_MAX * sizeof *out->attached),
+    *out = (struct findings){.repository = repository,
+                             .attached = memory_alloc(FINDINGS_MAX * sizeof *out->attached),
                              .unverified = memory_alloc(FINDINGS_MAX * sizeof *out->unverified)};
     REFERRER_FOR_EACH (referrer, manifest, txn, repository, subject) {
         /* Those of this index are added below; those of other builds do not move with it. */
@@ -227,6 +267,8 @@ void findings_load(struct catalog_txn *txn, struct bytes repository, const struc
             out->unverified[out->n_unverified++] = out->attached[i];
         }
     }
+    add_unverified_detached(txn, (struct finding_place){.subject = *subject, .trust = *trust},
+                            now_ms, out);
 }
 
 void findings_release(struct findings *findings)

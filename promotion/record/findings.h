@@ -10,13 +10,14 @@
  * with its reason, and the evidence is not verified again.
  *
  * A finding covers one subject, one piece of evidence and one revision of the keys. It counts while
- * the evidence is attached in the source repository (a negative one even longer:
- * evidence_none_withdrawn()) and the pipeline has exactly these keys. After FINDING_KEPT_MS it is
- * deleted, and made again on demand. A pipeline without keys has no findings, and no gates that
- * would need them. */
+ * the evidence is attached in the source repository and the pipeline has exactly these keys. A
+ * negative one also counts after its evidence is deleted (evidence_none_withdrawn()). After
+ * FINDING_KEPT_MS it is deleted, and made again on demand. A pipeline without keys has no findings,
+ * and no gates that would need them. */
 
 struct catalog_txn;
 struct evidence_fact;
+struct finding;
 struct manifest_record;
 
 #define FINDING_KEPT_MS      ((uint64_t)30 * 24 * 3600 * 1000)
@@ -35,13 +36,16 @@ struct finding_refusal {
 
 /* All findings about one digest. */
 struct findings {
+    struct bytes repository;     /* Borrowed from the caller of findings_load(). */
     struct evidence_fact *facts; /* Those that hold now. */
     size_t n_facts;
     struct finding_refusal *refusals; /* Including facts that no longer hold. */
     size_t n_refusals;
     struct digest *attached; /* All evidence. */
     size_t n_attached;
-    struct digest *unverified; /* The part of it not verified with these keys yet. */
+    /* The evidence that was not verified with these keys yet. It includes detached evidence
+     * (store/catalog/content/detached.h). */
+    struct digest *unverified;
     size_t n_unverified;
     /* The attached evidence exceeds the limits, in number or in one piece: the lists are
      * incomplete. */
@@ -64,5 +68,12 @@ void findings_load(struct catalog_txn *txn, struct bytes repository, const struc
 void findings_release(struct findings *findings);
 /* True if this piece of evidence is attached. */
 bool findings_are_of(const struct findings *findings, const struct digest *evidence);
+/* True if this piece of evidence is or was attached in the repository of the findings, or in
+ * another one of its pipelines. Pipelines with the same keys share findings, but not verdicts. */
+bool findings_count_evidence(struct catalog_txn *txn, const struct findings *findings,
+                             const struct digest *subject, const struct digest *evidence);
+/* The same for the evidence of a finding. A finding from below LEVEL_RELEASES always counts. */
+bool finding_counts(struct catalog_txn *txn, const struct findings *findings,
+                    const struct digest *subject, const struct finding *finding);
 
 #endif

@@ -2,10 +2,11 @@
 #define PROMOTION_RECORD_STATUSES_H
 
 #include "base/bytes.h"
+#include "store/catalog/content/verdict_scope.h"
 #include "store/catalog/table.h"
 
 /* Status reports about a digest: "e2e: success", sent by a CI job. The newest report of each
- * (digest, context, reporter) is kept. A report is only its reporter's claim: a gate of type
+ * (digest, context, reporter, scope) is kept. A report is only its reporter's claim: a gate of type
  * "status" names the reporters that it trusts. */
 
 struct catalog_txn;
@@ -17,8 +18,8 @@ enum status_state { STATUS_PENDING = 1, STATUS_SUCCESS, STATUS_FAILURE, STATUS_E
 #define STATUS_CONTEXT_MAX 128
 #define STATUS_URL_MAX     1024
 #define STATUS_TEXT_MAX    512
-/* The limit for one reporter and digest, so that no reporter can fill the state with claims or
- * crowd out others. */
+/* The limit for one reporter, digest and scope, so that no reporter can fill the state with claims
+ * or crowd out others. */
 #define STATUSES_PER_REPORTER_MAX 256
 
 struct status_record {
@@ -28,6 +29,7 @@ struct status_record {
     struct bytes url, description;
     uint64_t time_ms;  /* Of the report. */
     uint64_t until_ms; /* The report expires then; 0: never. */
+    struct verdict_scope scope;
 };
 
 const char *status_state_name(enum status_state state);
@@ -36,7 +38,8 @@ bool status_state_parse(struct bytes text, enum status_state *out);
 /* Letters, digits and "._-/ ", from 1 to STATUS_CONTEXT_MAX bytes. */
 bool status_context_is_valid(struct bytes context);
 
-/* All reports about a digest, by context and reporter. Borrowed from the transaction. */
+/* The reports about a digest in all scopes, by context and reporter. Borrowed from the transaction.
+ */
 #define STATUS_FOR_EACH(status, txn, digest)                                                       \
     RECORD_FOR_EACH (status, status_cursor(txn, digest), status_next)
 struct table_cursor status_cursor(struct catalog_txn *txn, const struct digest *digest);
@@ -49,5 +52,11 @@ void status_read(struct bytes names, struct bytes value, struct status_record *o
 void command_status_put(struct buffer *out, const struct command_id *id, struct bytes actor,
                         const struct digest *digest, struct bytes context, enum status_state state,
                         struct bytes url, struct bytes description, uint64_t ttl_ms);
+/* The same for a report that is given in a repository, which needs LEVEL_RELEASES. An empty
+ * repository stands for the digest alone. */
+void command_status_put_in(struct buffer *out, const struct command_id *id, struct bytes actor,
+                           struct bytes repository, const struct digest *digest,
+                           struct bytes context, enum status_state state, struct bytes url,
+                           struct bytes description, uint64_t ttl_ms);
 
 #endif

@@ -133,9 +133,10 @@ def test_why_names_every_image_that_misses_a_check(cluster, run, is_part):
         return [shlex.split(line.split("has to run: caisson ")[1])
                 for line in shown.splitlines() if "-> " in line]
 
-    assert [command[2] for command in commands()] == list(digests.values())
+    images = {part: f"test/{name}/{part}@{digest}" for part, digest in digests.items()}
+    assert [command[2] for command in commands()] == list(images.values())
     assert run(*commands()[1], env=admin_env(cluster, 1)).returncode == 0
-    assert [command[2] for command in commands()] == [digests["api"], digests["web"]]
+    assert [command[2] for command in commands()] == [images["api"], images["web"]]
     for command in commands():
         assert run(*command, env=admin_env(cluster, 1)).returncode == 0
     done = cluster.call(3, f"{API}/promotions/{promotion}?wait=20")

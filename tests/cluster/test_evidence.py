@@ -150,6 +150,31 @@ def test_reports_are_believed_from_their_signers_and_the_newest_counts(cluster, 
     shop.committed(refused.json()["errors"][0]["detail"]["id"])
 
 
+@pytest.mark.slow
+def test_teams_with_one_digest_do_not_see_each_others_verdicts(cluster, keys):
+    gate = {"id": "scan", "type": "vulnerabilities", "max": {"critical": 0}}
+    shop, pay = (Shop(cluster, keys, [gate]) for _ in range(2))
+    digest = cluster.push_image(1, pay.repository, "1.0", shop.name)
+    assert digest == shop.digest
+    ours, theirs = (new_user(cluster, "u" + team.name, ["pull"], f"dev/{team.name}/**") for team in (shop, pay))
+    Attacher(cluster).attest(1, shop.repository, digest, keys["ci"], VULNERABILITIES, trivy("CVE-2026-2222"))
+    shop.promote(1, dry_run=True)
+    command.run(cluster, "check", "create", shop.repository + ":1.0", "--context", "e2e", "--state", "failure",
+                auth=ours)
+
+    def read(path, member, auth=True):
+        return cluster.call(1, f"/api/v1/{path}", auth=auth).json()[member]
+
+    for path, member in ((f"statuses?digest={digest}", "statuses"), (f"digests/{digest}", "statuses"),
+                         ("findings?cve=CVE-2026-2222", "findings")):
+        assert len(read(path, member, ours)) == 1 and read(path, member, theirs) == [], path
+    assert read(f"statuses?digest={digest}&repository={pay.repository}", "statuses") == []
+    assert read(f"statuses?digest={digest}", "statuses")[0]["pipelines"] == [shop.name]
+    report = {"digest": digest, "context": "e2e", "state": "success"}
+    for repository, auth in ((shop.repository, theirs), ("misspelled/web", True)):
+        assert call(cluster, 1, f"/api/v1/statuses?repository={repository}", report, "POST", auth).status == 404
+
+
 def test_openvex_excuses_what_does_not_affect_the_image(cluster, keys):
     shop = Shop(cluster, keys, [
         {"id": "scan", "type": "vulnerabilities", "signers": ["ci"], "max": {"critical": 0},

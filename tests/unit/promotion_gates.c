@@ -261,7 +261,7 @@ static void test_status__believes_who_is_named(void **state)
 }
 
 /* Nor does a new account take over what another one reported under its name. */
-static void test_status__a_removed_reporter_counts_no_more(void **state)
+static void test_status__a_removed_reporter_passes_nothing(void **state)
 {
     struct catalog_fixture *fixture = *state, old = {0};
     struct digest image = digest_of_text("one");
@@ -277,10 +277,10 @@ static void test_status__a_removed_reporter_counts_no_more(void **state)
     shop_remove_user(fixture, "ci");
     assert_string_equal(attempt(fixture, "A", "1.0"), "STATUS_FAILED"); /* By qa. */
     shop_remove_user(fixture, "qa");
-    assert_string_equal(shop_commit(fixture, "A").code, "STATUS_MISSING");
+    assert_string_equal(shop_commit(fixture, "A").code, "STATUS_FAILED");
     fixture->time_ms += HOUR_MS;
     shop_user(fixture, "ci", "dev/**", ACTION_PUSH);
-    assert_string_equal(shop_commit(fixture, "A").code, "STATUS_MISSING");
+    assert_string_equal(shop_commit(fixture, "A").code, "STATUS_FAILED");
     /* Where nobody logs in, there is no account that could go. */
     assert_int_equal(report(fixture, "anonymous", &image, "e2e", STATUS_SUCCESS, 0), OK);
     assert_int_equal(shop_commit(fixture, "A").status, OK);
@@ -532,7 +532,7 @@ int main(void)
         SHOP_TEST(test_annotations__are_required_and_denied),
         SHOP_TEST(test_annotations__of_an_index_and_of_its_images),
         SHOP_TEST(test_status__believes_who_is_named),
-        SHOP_TEST(test_status__a_removed_reporter_counts_no_more),
+        SHOP_TEST(test_status__a_removed_reporter_passes_nothing),
         SHOP_TEST(test_status__texts_are_those_of_the_level),
         SHOP_TEST(test_status__is_about_what_is_there),
         SHOP_TEST(test_hold__freezes_what_it_covers),

@@ -211,7 +211,7 @@ static json_t *why_json(struct why *why)
     struct manifest_record manifest;
     struct bytes name;
     json_t *scans = NULL, *receipts = NULL;
-    bool is_package_list, is_complete;
+    bool is_used_outside, is_detached, is_complete;
     size_t n = 0;
 
     why->repositories = json_array();
@@ -228,20 +228,23 @@ static json_t *why_json(struct why *why)
             break;
         }
     }
-    /* Only scans use content that no repository has. */
-    is_package_list = n == 0 && catalog_uses(why->txn, &why->digest) > 0;
-    why->is_kept = why->is_kept || is_package_list || until_ms > why->now_ms;
+    /* Only scans and detached evidence use content that no repository has. */
+    is_used_outside = n == 0 && catalog_uses(why->txn, &why->digest) > 0;
+    why->is_kept = why->is_kept || is_used_outside || until_ms > why->now_ms;
     is_complete = n < REPOSITORIES_MAX && why->naming.left > 0 && !why->is_cut;
-    if (is_package_list) {
+    if (is_used_outside) {
         scans = why_scans(why, &is_complete);
         receipts = kept_scans_search(
             why->txn, &(struct kept_search){is_same, &why->digest, NAMES_MAX}, &is_complete);
     }
-    return json_pack("{s:o, s:b, s:o, s:o, s:b, s:o*, s:o*, s:o*}", "digest",
+    is_detached = is_used_outside && is_complete &&
+                  json_array_size(scans) + json_array_size(receipts) == 0;
+    return json_pack("{s:o, s:b, s:o, s:o, s:b, s:o*, s:o*, s:o*, s:o*}", "digest",
                      json_of_digest(&why->digest), "is_kept", (int)why->is_kept, "lease_until",
                      stamp_json(why->txn, until_ms), "repositories", why->repositories,
                      "is_complete", (int)is_complete, "is_package_list",
-                     is_package_list ? json_true() : NULL, "scans", scans, "receipts", receipts);
+                     is_used_outside && !is_detached ? json_true() : NULL, "is_deleted_evidence",
+                     is_detached ? json_true() : NULL, "scans", scans, "receipts", receipts);
 }
 
 enum error gc_why_get(struct api_call *call)

@@ -15,6 +15,7 @@
 #include "node/api/lists/tagged.h"
 #include "node/api/operation.h"
 #include "node/api/read.h"
+#include "node/api/verdicts.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/naming.h"
@@ -29,8 +30,10 @@
 #include "promotion/record/scan_search.h"
 #include "promotion/scans/image_scan.h"
 #include "store/catalog/access/rights.h"
+#include "store/catalog/content/detached.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/rules.h"
+#include "store/catalog/content/verdict_scope.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/name.h"
 #include "store/catalog/repositories/digests.h"
@@ -53,6 +56,7 @@
 struct listing {
     struct findings_search *search;
     const struct scan_query *query;
+    const struct exchange *exchange;
     struct access_view access;
     struct catalog_txn *txn;
     uint64_t now_ms;
@@ -262,6 +266,16 @@ static void read_attached(struct listing *listing, const struct evidence_fact *f
     json_decref(details);
 }
 
+static bool is_searched(struct catalog_txn *txn, const struct verdict_scope *scope,
+                        const void *data)
+{
+    const struct listing *listing = data;
+    struct bytes only = listing->search->query.repository;
+
+    return (only.size == 0 || verdict_counts_in(txn, scope, only)) &&
+           verdict_is_visible(listing->exchange, txn, scope, &listing->subject);
+}
+
 /* Of the current image, or of its index, whose findings are listed when it is the current one. */
 static void visit_facts(void *data, const struct finding_place *place, struct bytes facts)
 {
@@ -270,6 +284,10 @@ static void visit_facts(void *data, const struct finding_place *place, struct by
     struct evidence_fact fact;
     struct unpacker in;
 
+    if (!evidence_has_scope(listing->txn, &place->subject, &place->evidence, is_searched,
+                            listing)) {
+        return;
+    }
     unpack_start(&in, facts);
     for (size_t n = unpack_array(&in); n > 0; n--) {
         evidence_fact_unpack(&in, &fact);
@@ -501,6 +519,7 @@ bool findings_step(struct api_call *call)
 {
     struct findings_search *search = call->state;
     struct listing listing = {.search = search,
+                              .exchange = call->exchange,
                               .query = &search->query.scan,
                               .txn = call->txn,
                               .now_ms = agreed_time_ms(call->worker),

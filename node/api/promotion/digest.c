@@ -9,6 +9,7 @@
 #include "node/api/promotion/hold_rights.h"
 #include "node/api/promotion/visible.h"
 #include "node/api/readable.h"
+#include "node/api/verdicts.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
 #include "promotion/holds/holds.h"
@@ -16,7 +17,6 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/attachment.h"
 #include "promotion/record/promotion.h"
-#include "promotion/record/statuses.h"
 #include "promotion/releases/environment.h"
 #include "promotion/views/release_states.h"
 #include "store/catalog/access/rights.h"
@@ -239,21 +239,6 @@ static void add_open_promotions(struct about *about)
     }
 }
 
-static json_t *statuses_json(const struct about *about)
-{
-    json_t *list = json_array();
-    struct status_record status;
-
-    STATUS_FOR_EACH (status, about->txn, &about->digest) {
-        json_array_append_new(
-            list, json_pack("{s:o, s:o, s:s, s:o, s:o}", "context", json_of_text(status.context),
-                            "reporter", json_of_text(status.reporter), "state",
-                            status_state_name(status.state), "url", json_of_text(status.url),
-                            "time", stamp_json(about->txn, status.time_ms)));
-    }
-    return list;
-}
-
 static json_t *holds_json(const struct about *about)
 {
     json_t *list = json_array();
@@ -297,15 +282,15 @@ static json_t *about_json(struct about *about, uint64_t size)
     is_complete = !residence_is_cut(about) &&
                   json_array_size(about->repositories) < REPOSITORIES_MAX &&
                   json_array_size(about->releases) < RELEASES_LISTED_MAX;
-    return json_pack("{s:o, s:I, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:b, s:b, s:o}",
-                     "digest", json_of_digest(&about->digest), "size", (json_int_t)size,
-                     "repositories", about->repositories, "residence", about->residence,
-                     "promotions", about->promotions, "statuses", statuses_json(about), "holds",
-                     holds_json(about), "evidence", about->evidence.own, "origins", about->origins,
-                     "followed", followed_promotions(about->exchange, about->txn, &about->digest),
-                     "leases", about->leases, "platform_evidence", about->evidence.platforms,
-                     "is_platform_evidence_cut", (int)about->evidence.is_cut, "is_complete",
-                     (int)is_complete, "releases", about->releases);
+    return json_pack(
+        "{s:o, s:I, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:b, s:b, s:o}", "digest",
+        json_of_digest(&about->digest), "size", (json_int_t)size, "repositories",
+        about->repositories, "residence", about->residence, "promotions", about->promotions,
+        "statuses", verdict_checks_json(about->exchange, about->txn, &about->digest, BYTES_NONE),
+        "holds", holds_json(about), "evidence", about->evidence.own, "origins", about->origins,
+        "followed", followed_promotions(about->exchange, about->txn, &about->digest), "leases",
+        about->leases, "platform_evidence", about->evidence.platforms, "is_platform_evidence_cut",
+        (int)about->evidence.is_cut, "is_complete", (int)is_complete, "releases", about->releases);
 }
 
 enum error digest_get(struct api_call *call)

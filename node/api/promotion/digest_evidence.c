@@ -115,6 +115,9 @@ static void add_findings(json_t *list, const struct pipeline *checker,
                             signature_is_unchecked(can_check, refusal->code) ? json_true() : NULL));
     }
     for (i = 0; i < findings->n_unverified; i++) {
+        if (!findings_are_of(findings, &findings->unverified[i])) {
+            continue; /* It was deleted. */
+        }
         add(list, json_pack("{s:o, s:o, s:s}", "evidence", json_of_digest(&findings->unverified[i]),
                             "pipeline", json_of_text(pipeline), "state", "not looked at"));
     }

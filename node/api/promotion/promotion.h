@@ -57,8 +57,8 @@ extern const struct route routes_promotion[];
  *
  *   POST   /api/v1/statuses          {"digest", "context", "state": "pending" | "success" |
  *                                    "failure" | "error", "url", "description", "ttl": "24h"}; the
- *                                    caller is the reporter; 201
- *   GET    /api/v1/statuses          ?digest=: {"digest", "statuses": [...]}
+ *                                    caller is the reporter; ?repository=; 201
+ *   GET    /api/v1/statuses          ?digest=&repository=: {"digest", "statuses": [...]}
  *   POST   /api/v1/holds             {"pipeline", "stage", "repositories": GLOB, "reason", "until":
  *                                    "2099-12-24T00:00:00Z" or "for": "4h"}; 201 {"id"}
  *   POST   /api/v1/quarantines       {"digest", "mode": "block-promotion" | "block-pull", "reason",

@@ -8,8 +8,13 @@
 #include "node/api/operation.h"
 #include "node/api/promotion/promotion.h"
 #include "node/api/readable.h"
+#include "node/api/verdicts.h"
 #include "node/core/route.h"
-#include "store/catalog/stamps.h"
+#include "node/http/remote_name.h"
+#include "store/catalog/content/manifests.h"
+#include "store/catalog/content/verdict_scope.h"
+#include "store/catalog/level.h"
+#include "store/catalog/name.h"
 
 #include <string.h>
 #include <strings.h>
@@ -83,11 +88,67 @@ static enum error read_report(const json_t *body, struct report *out, struct rea
 
 /* --- steps ------------------------------------------------------------------------------------ */
 
+/* The repository is in the query, because earlier versions refuse unknown members of the body. *out
+ * is its full name, or empty if there is none. */
+static enum error read_repository(struct api_call *call, struct bytes *out)
+{
+    *out = exchange_repository(call->exchange, api_query(call, "repository"));
+    return out->size == 0 || repository_name_is_valid(*out)
+               ? OK
+               : fail(call->why, ERROR_INVALID, "repository must be a name such as dev/web");
+}
+
+/* A report under a misspelled name would count nowhere, and a failure would go unnoticed. */
+static enum error check_scope(struct api_call *call, const struct verdict_scope *scope,
+                              const struct digest *digest)
+{
+    struct manifest_record manifest;
+
+    if (verdict_is_visible(call->exchange, call->txn, scope, digest) &&
+        (verdict_scope_has_pipeline(scope) ||
+         catalog_manifest(call->txn, scope->repository, digest, &manifest) == OK)) {
+        return OK;
+    }
+    return fail(call->why, ERROR_MANIFEST_UNKNOWN,
+                BYTES_FMT
+                " does not have this image, or you may neither pull from it nor push to it",
+                BYTES_ARG(scope->repository));
+}
+
+static enum error propose_report(struct api_call *call, const struct report *report,
+                                 struct bytes repository)
+{
+    struct verdict_scope scope = {.renames = 0};
+    struct buffer memory = {0};
+    enum error error = OK;
+
+    /* Until all members can store a scope, a report is about the digest alone. */
+    if (repository.size > 0 && catalog_level(call->txn) >= LEVEL_RELEASES) {
+        scope = verdict_scope_of(call->txn, repository, &memory);
+        error = check_scope(call, &scope, &report->digest);
+    }
+    if (error == OK) {
+        command_status_put_in(call->command, call->id, call->actor, scope.repository,
+                              &report->digest, report->context, report->state, report->url,
+                              report->description, report->ttl_ms);
+        call->answer = json_pack("{s:o, s:o, s:s}", "digest", json_of_digest(&report->digest),
+                                 "context", json_of_text(report->context), "state",
+                                 status_state_name(report->state));
+        verdict_show_scope(&scope, call->answer);
+    }
+    buffer_release(&memory);
+    return error;
+}
+
 static enum error status_post(struct api_call *call)
 {
     struct report report = {0};
+    struct bytes repository;
     enum error error = read_report(call->body, &report, call->why);
 
+    if (error == OK) {
+        error = read_repository(call, &repository);
+    }
     if (error != OK) {
         return error;
     }
@@ -96,44 +157,27 @@ static enum error status_post(struct api_call *call)
                     "no repository that you may pull from or push to has this digest");
     }
     error = image_digest_check(call->exchange, call->txn, BYTES_NONE, &report.digest, call->why);
-    if (error != OK) {
-        return error;
-    }
-    command_status_put(call->command, call->id, call->actor, &report.digest, report.context,
-                       report.state, report.url, report.description, report.ttl_ms);
-    call->answer = json_pack("{s:o, s:o, s:s}", "digest", json_of_digest(&report.digest), "context",
-                             json_of_text(report.context), "state",
-                             status_state_name(report.state));
-    return OK;
-}
-
-static json_t *status_json(struct catalog_txn *txn, const struct status_record *status)
-{
-    return json_pack("{s:o, s:o, s:s, s:o, s:o, s:o, s:o}", "context",
-                     json_of_text(status->context), "reporter", json_of_text(status->reporter),
-                     "state", status_state_name(status->state), "url", json_of_text(status->url),
-                     "description", json_of_text(status->description), "time",
-                     stamp_json(txn, status->time_ms), "until",
-                     json_of_time(stamp_deadline(txn, status->time_ms, status->until_ms)));
+    return error != OK ? error : propose_report(call, &report, repository);
 }
 
 static enum error statuses_list(struct api_call *call)
 {
-    struct status_record status;
+    struct bytes repository;
     struct digest digest;
-    json_t *list;
+    enum error error = read_repository(call, &repository);
 
+    if (error != OK) {
+        return error;
+    }
     if (digest_parse(api_query(call, "digest"), &digest) != OK) {
         return fail(call->why, ERROR_INVALID,
                     "specify the digest: ?digest=sha256:... with 64 hex digits");
     }
-    list = json_array();
-    if (digest_is_readable(call->exchange, call->txn, &digest)) {
-        STATUS_FOR_EACH (status, call->txn, &digest) {
-            json_array_append_new(list, status_json(call->txn, &status));
-        }
-    }
-    call->answer = json_pack("{s:o, s:o}", "digest", json_of_digest(&digest), "statuses", list);
+    call->answer =
+        json_pack("{s:o, s:o}", "digest", json_of_digest(&digest), "statuses",
+                  digest_is_readable(call->exchange, call->txn, &digest)
+                      ? verdict_checks_json(call->exchange, call->txn, &digest, repository)
+                      : json_array());
     return OK;
 }
 

@@ -261,7 +261,8 @@ function knowledge({evidence, platform_evidence: images = [], is_platform_eviden
         ...(isCut ? [h('li', {}, mark('wait', 'more'),
             h('div', {}, 'Evidence for the other platforms is not shown. Open a platform to see its evidence.'))] : []),
         ...statuses.map((one) => h('li', {}, mark(CHECKS[one.state], one.state),
-            h('div', {}, h('b', {}, outside(one.url, one.context)), ` by ${one.reporter} `, ago(one.time), ' ago'))),
+            h('div', {}, h('b', {}, outside(one.url, one.context)), ` by ${one.reporter} `, ago(one.time), ' ago',
+                one.pipelines && ` in ${one.pipelines.join(', ') || 'no pipeline'}`))),
         ...origins.map((one) => h('li', {}, mark('good', 'pushed'),
             h('div', {}, 'by a job of ', h('b', {}, one.repository ?? one.issuer ?? one.rule),
                 one.ref && ` at ${one.ref}`, one.person && `, started by ${one.person}`)))];

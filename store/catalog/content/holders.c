@@ -14,6 +14,7 @@
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/copy_rule.h"
 #include "store/catalog/content/deleted.h"
+#include "store/catalog/content/detached.h"
 #include "store/catalog/content/grace.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/object_names.h"
@@ -434,6 +435,7 @@ void blob_drop(struct catalog_txn *txn, const struct digest *digest, uint64_t ti
     facts_forget(txn, digest);
     commit_forget(txn, digest);
     deleted_forget(txn, digest);
+    subject_records_forget(txn, digest);
     grace_end(txn, BYTES_NONE, digest);
     drop_note(txn, digest, time_ms);
 }

@@ -14,6 +14,7 @@
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/copy_rule.h"
 #include "store/catalog/content/deleted.h"
+#include "store/catalog/content/detached.h"
 #include "store/catalog/content/grace.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/image_depth.h"
@@ -329,6 +330,7 @@ void apply_manifest_put(const struct command_context *context, struct unpacker *
         struct bytes tag = unpack_string(&put.tags, TAG_MAX_SIZE);
         const struct tag_date date = {stamp_at(context->txn, put.date.ms), put.date.is_loose};
 
+        detached_note_tag(context->txn, put.repository, tag, &put.digest);
         tag_set_dated(context, put.repository, tag, &put.digest, date);
         if (put.date.ms == 0) { /* Copying an image again does not make it new. */
             tag_push_note(context, put.repository, tag);
@@ -394,6 +396,7 @@ void apply_manifest_delete(const struct command_context *context, struct unpacke
                            BYTES_ARG(repository));
         return;
     }
+    detached_note_manifest(context->txn, repository, &digest);
     deleted_note(context, repository, &digest);
     is_last = tags_clear_of(context, repository, &digest, MANIFEST_DELETE_TAGS);
     if (is_last) {
@@ -491,6 +494,7 @@ void apply_tag_delete(const struct command_context *context, struct unpacker *bo
          !tag_is_as_expected(context->txn, repository, tag, &expected, outcome))) {
         return;
     }
+    detached_note_tag(context->txn, repository, tag, NULL);
     error = tag_clear(context, repository, tag);
     if (error != OK) {
         (void)outcome_fail(outcome, error, "repository " BYTES_FMT " has no tag " BYTES_FMT,

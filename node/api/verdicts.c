@@ -1,0 +1,71 @@
+#include "node/api/verdicts.h"
+
+#include "base/bytes.h"
+#include "base/json.h"
+#include "base/pack.h"
+#include "node/http/exchange.h"
+#include "promotion/record/statuses.h"
+#include "store/catalog/access/rights.h"
+#include "store/catalog/content/verdict_scope.h"
+#include "store/catalog/content/wanted_copies.h"
+#include "store/catalog/name.h"
+#include "store/catalog/stamps.h"
+
+bool verdict_is_visible(const struct exchange *exchange, struct catalog_txn *txn,
+                        const struct verdict_scope *scope, const struct digest *digest)
+{
+    const unsigned actions = ACTION_PULL | ACTIONS_UPLOAD;
+    struct bytes repository;
+
+    if (scope->repository.size == 0 ||
+        exchange_may_in(exchange, txn, actions, verdict_repository(txn, scope))) {
+        return true;
+    }
+    CONTENT_USER_FOR_EACH (repository, txn, digest) {
+        if (exchange_may_in(exchange, txn, actions, repository) &&
+            verdict_counts_in(txn, scope, repository)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void verdict_show_scope(const struct verdict_scope *scope, json_t *object)
+{
+    json_t *pipelines = scope->repository.size > 0 ? json_array() : json_null();
+    struct unpacker in;
+
+    unpack_start(&in, scope->pipelines);
+    for (size_t n = unpack_array(&in); n > 0; n--) {
+        json_array_append_new(pipelines, json_of_text(unpack_string(&in, NAME_MAX_SIZE)));
+    }
+    json_object_set_new(object, "pipelines", pipelines);
+}
+
+static json_t *status_json(struct catalog_txn *txn, const struct status_record *status)
+{
+    json_t *object =
+        json_pack("{s:o, s:o, s:s, s:o, s:o, s:o, s:o}", "context", json_of_text(status->context),
+                  "reporter", json_of_text(status->reporter), "state",
+                  status_state_name(status->state), "url", json_of_text(status->url), "description",
+                  json_of_text(status->description), "time", stamp_json(txn, status->time_ms),
+                  "until", json_of_time(stamp_deadline(txn, status->time_ms, status->until_ms)));
+
+    verdict_show_scope(&status->scope, object);
+    return object;
+}
+
+json_t *verdict_checks_json(const struct exchange *exchange, struct catalog_txn *txn,
+                            const struct digest *digest, struct bytes repository)
+{
+    struct status_record status;
+    json_t *list = json_array();
+
+    STATUS_FOR_EACH (status, txn, digest) {
+        if ((repository.size == 0 || verdict_counts_in(txn, &status.scope, repository)) &&
+            verdict_is_visible(exchange, txn, &status.scope, digest)) {
+            json_array_append_new(list, status_json(txn, &status));
+        }
+    }
+    return list;
+}

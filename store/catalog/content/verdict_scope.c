@@ -1,0 +1,182 @@
+#include "store/catalog/content/verdict_scope.h"
+
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "base/pack.h"
+#include "store/catalog/keys.h"
+#include "store/catalog/level.h"
+#include "store/catalog/name.h"
+#include "store/catalog/stage_rules.h"
+#include "store/catalog/table.h"
+
+/* Verdicts are stored by digest, so a rename could not find them. It leaves a forwarding record
+ * instead. A name can be used again, so a repository is identified by its name and the number of
+ * earlier renames from that name.
+ *
+ * TABLE_EVIDENCE: "n", name -> the number of renames from that name.
+ *                 "r", name, number -> [new name, its number]. */
+
+static uint64_t count_renames(struct catalog_txn *txn, struct bytes name)
+{
+    struct table_key key = key_of_names(BYTES_LITERAL("n"), name);
+
+    return number_get(txn, TABLE_EVIDENCE, table_key_view(&key));
+}
+
+static struct table_key rename_key(struct bytes name, uint64_t number)
+{
+    struct table_key key = key_of_names(BYTES_LITERAL("r"), name);
+
+    table_key_add_uint(&key, number);
+    return key;
+}
+
+void verdict_scopes_rename(struct catalog_txn *txn, struct bytes from, struct bytes to)
+{
+    uint64_t number = count_renames(txn, from);
+    struct table_key key = rename_key(from, number);
+    struct buffer value;
+
+    if (catalog_level(txn) < LEVEL_RELEASES) {
+        return;
+    }
+    buffer_init(&value, NAME_MAX_SIZE + 32);
+    pack_array(&value, 2);
+    pack_string(&value, to);
+    pack_uint(&value, count_renames(txn, to));
+    table_put(txn, TABLE_EVIDENCE, table_key_view(&key), buffer_view(&value));
+    buffer_release(&value);
+    key = key_of_names(BYTES_LITERAL("n"), from);
+    number_put(txn, TABLE_EVIDENCE, table_key_view(&key), number + 1);
+}
+
+struct bytes verdict_repository(struct catalog_txn *txn, const struct verdict_scope *scope)
+{
+    struct bytes name = scope->repository, value;
+    struct table_key key = rename_key(name, scope->renames);
+
+    /* Each record leads to one that was written later, so this loop ends. */
+    while (table_get(txn, TABLE_EVIDENCE, table_key_view(&key), &value) == OK) {
+        struct unpacker in;
+
+        unpack_start(&in, value);
+        unpack_array_of(&in, 2);
+        name = unpack_string(&in, NAME_MAX_SIZE);
+        key = rename_key(name, unpack_uint(&in));
+        record_check(&in, TABLE_EVIDENCE);
+    }
+    return name;
+}
+
+/* --- pipelines -------------------------------------------------------------------------------- */
+
+static bool is_in_stage(const struct stage_rule *rule, struct bytes repository)
+{
+    return rule->stage.size > 0 && repository_glob_match(rule->pattern, repository);
+}
+
+static bool was_given_in(const struct verdict_scope *scope, struct bytes pipeline)
+{
+    struct unpacker in;
+
+    unpack_start(&in, scope->pipelines);
+    for (size_t n = unpack_array(&in); n > 0; n--) {
+        if (bytes_equal(unpack_string(&in, NAME_MAX_SIZE), pipeline)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+enum verdict_reach verdict_reach(struct catalog_txn *txn, const struct verdict_scope *scope,
+                                 struct bytes pipeline)
+{
+    struct stage_rule rule;
+    struct bytes repository;
+
+    if (scope->repository.size == 0 || was_given_in(scope, pipeline)) {
+        return VERDICT_OWN;
+    }
+    repository = verdict_repository(txn, scope);
+    STAGE_RULE_FOR_EACH_OF (rule, txn, pipeline) {
+        if (is_in_stage(&rule, repository)) {
+            return VERDICT_INHERITED;
+        }
+    }
+    return VERDICT_FOREIGN;
+}
+
+bool verdict_counts_in(struct catalog_txn *txn, const struct verdict_scope *scope,
+                       struct bytes repository)
+{
+    struct stage_rule rule;
+
+    if (scope->repository.size == 0 || bytes_equal(verdict_repository(txn, scope), repository)) {
+        return true;
+    }
+    STAGE_RULE_FOR_EACH_NEAR (rule, txn, repository) {
+        if (is_in_stage(&rule, repository) &&
+            verdict_reach(txn, scope, rule.pipeline) != VERDICT_FOREIGN) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* --- scopes ----------------------------------------------------------------------------------- */
+
+struct verdict_scope verdict_scope_of(struct catalog_txn *txn, struct bytes repository,
+                                      struct buffer *memory)
+{
+    struct stage_rule rule;
+    struct buffer names;
+    size_t n = 0;
+
+    buffer_init(&names, SIZE_MAX / 8);
+    STAGE_RULE_FOR_EACH_NEAR (rule, txn, repository) {
+        if (is_in_stage(&rule, repository)) {
+            pack_string(&names, rule.pipeline);
+            n++;
+        }
+    }
+    buffer_init(memory, SIZE_MAX / 8);
+    pack_array(memory, n);
+    buffer_append(memory, buffer_view(&names));
+    buffer_release(&names);
+    return (struct verdict_scope){repository, count_renames(txn, repository), buffer_view(memory)};
+}
+
+bool verdict_scope_has_pipeline(const struct verdict_scope *scope)
+{
+    struct unpacker in;
+
+    unpack_start(&in, scope->pipelines);
+    return unpack_array(&in) > 0;
+}
+
+struct digest verdict_scope_id(const struct verdict_scope *scope)
+{
+    struct table_key key = rename_key(scope->repository, scope->renames);
+    struct digest id;
+
+    digest_of(DIGEST_SHA256,
+              verdict_scope_has_pipeline(scope) ? scope->pipelines : table_key_view(&key), &id);
+    return id;
+}
+
+void verdict_scope_pack(struct buffer *out, const struct verdict_scope *scope)
+{
+    pack_array(out, 3);
+    pack_string(out, scope->repository);
+    pack_uint(out, scope->renames);
+    buffer_append(out, scope->pipelines);
+}
+
+void verdict_scope_unpack(struct unpacker *in, struct verdict_scope *out)
+{
+    unpack_array_of(in, 3);
+    out->repository = unpack_string(in, NAME_MAX_SIZE);
+    out->renames = unpack_uint(in);
+    out->pipelines = unpack_raw(in);
+}
