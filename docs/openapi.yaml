@@ -68,6 +68,7 @@ paths:
                   issued_at: {type: string}
                   refresh_token: {type: string}
         '401': {$ref: '#/components/responses/Errors'}
+        default: {$ref: '#/components/responses/Errors'}
     post:
       summary: Exchange a login for a registry token, with an OAuth 2 form
       description: >-
@@ -95,6 +96,7 @@ paths:
           description: The web UI, or "ready"
           content: {text/html: {schema: {type: string}}, text/plain: {schema: {type: string}}}
         '503': {$ref: '#/components/responses/Text'}
+        default: {$ref: '#/components/responses/Errors'}
   /healthz:
     get:
       summary: Check that the process is alive
@@ -104,6 +106,7 @@ paths:
       security: []
       responses:
         '200': {$ref: '#/components/responses/Text'}
+        default: {$ref: '#/components/responses/Errors'}
   /readyz:
     get:
       summary: Check that this node has a quorum and a working disk, has caught up, and is reachable by the other nodes
@@ -117,6 +120,7 @@ paths:
         '200': {$ref: '#/components/responses/Text'}
         '400': {$ref: '#/components/responses/Text'}
         '503': {$ref: '#/components/responses/Text'}
+        default: {$ref: '#/components/responses/Errors'}
   /cli/{file}:
     get:
       summary: Download the static command line, or its checksum
@@ -153,6 +157,7 @@ paths:
           description: The token and the thumbprint of the account's key
           content: {application/octet-stream: {schema: {type: string}}}
         '404': {$ref: '#/components/responses/Errors'}
+        default: {$ref: '#/components/responses/Errors'}
   /metrics:
     get:
       summary: Get this node's metrics in Prometheus text format
@@ -164,6 +169,7 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/Text'}
         '401': {$ref: '#/components/responses/Errors'}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/openapi.json:
     get:
       summary: Get this document
@@ -175,6 +181,7 @@ paths:
         '200':
           description: OpenAPI 3.0
           content: {application/json: {schema: {type: object, required: [openapi, paths]}}}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/cluster:
     get:
       summary: Get the nodes, their roles and indexes, and whether the cluster can lose a node
@@ -188,6 +195,7 @@ paths:
           description: The cluster as seen by this node
           content: {application/json: {schema: {$ref: '#/components/schemas/Cluster'}}}
         '401': {$ref: '#/components/responses/Errors'}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/cluster/jobs:
     get:
       summary: List the background jobs of each node, with their last success and last error
@@ -238,6 +246,7 @@ paths:
         content: {application/json: {schema: {type: object, properties: {member: {type: string}}}}}
       responses:
         '200': {$ref: '#/components/responses/Object'}
+        '202': {$ref: '#/components/responses/Object'}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/cluster/proof:
     get:
@@ -6869,9 +6878,9 @@ components:
         wait: {oneOf: [{type: integer, maximum: 60}, {type: string}], description: 'Seconds, or a duration such as 30s'}
     Promotion:
       type: object
-      required: [id, pipeline, from, to, kind, state, requester, plan_hash, items, approvals]
+      required: [pipeline, from, to, kind, state, requester, plan_hash, items, approvals]
       properties:
-        id: {type: string}
+        id: {type: string, description: Absent only in a dry run}
         kind: {type: string, enum: [promote, rollback, sync, automatic, import]}
         plan_number: {type: integer, description: 'While it is open: 1 for its first plan, and one more for each new plan'}
         state:

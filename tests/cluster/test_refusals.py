@@ -13,7 +13,7 @@ from accounts import grant, new_key, new_user
 from api import API, change
 from openapi import GOOD, PLACES, operations
 from pipelines import PROMOTIONS, new_name, put_pipeline, two_stages
-from signer import Attacher, Signer
+from signer import DSSE, Attacher, Signer
 from terminal import Terminal
 
 OPERATIONS = operations(answer_check.document())
@@ -43,12 +43,13 @@ class Team:
             {"id": "e2e", "type": "status", "contexts": [{"name": "e2e", "reporters": [ci[0], tester[0]]}]},
             {"id": "tests", "type": "test-result"}]) | {"keys": {"ci": {"pem": self.signer.pem}}}
         put_pipeline(cluster, self.document)
+        self.passed = {one: self.result(one, "PASSED") for one in IMAGES}
         for one in IMAGES:
             self.report(one, "success", ci)
-            self.attest(one, "PASSED")
+            self.attach(one, self.passed[one])
         caisson.wait_until(lambda: all(map(self.passes, IMAGES)), 20, "the images pass without the refusals")
         self.report("checked", "failure", tester)
-        self.failure = self.attest("tested", "FAILED")
+        self.failure = self.attach("tested", self.result("tested", "FAILED"))
         self.hold = self.send("POST", "quarantines", {"digest": self.digests["held"], "reason": "test"}).json()["id"]
 
     def send(self, method, path, body=None, **more):
@@ -60,12 +61,14 @@ class Team:
         return role + self.name, made.json()["key"]
 
     def report(self, image, state, login):
-        self.send("POST", "statuses", {"digest": self.digests[image], "repository": self.repositories[image],
-                                       "context": "e2e", "state": state}, auth=login)
+        self.send("POST", f"statuses?repository={self.repositories[image]}",
+                  {"digest": self.digests[image], "context": "e2e", "state": state}, auth=login)
 
-    def attest(self, image, result):
-        return Attacher(self.cluster).attest(1, self.repositories[image], self.digests[image], self.signer, TEST_RESULT,
-                                             {"result": result, "configuration": []})
+    def result(self, image, result):
+        return self.signer.attestation(self.digests[image], TEST_RESULT, {"result": result, "configuration": []})
+
+    def attach(self, image, envelope):
+        return Attacher(self.cluster).attach(1, self.repositories[image], self.digests[image], DSSE, envelope)
 
     def passes(self, image):
         answer = self.cluster.call(1, PROMOTIONS, "POST", {
@@ -108,9 +111,11 @@ class Team:
         put_pipeline(self.cluster, self.document)
 
     def push_again(self):
-        self.send("DELETE", f"repositories/{self.repositories['checked']}/content")
-        self.cluster.push_image(1, self.repositories["checked"], "1", self.name + "checked")
-        self.attest("checked", "PASSED")
+        """Deletes the repositories, and pushes their images again with the earlier passes."""
+        for one in ("checked", "tested"):
+            self.send("DELETE", f"repositories/{self.repositories[one]}/content")
+            self.cluster.push_image(1, self.repositories[one], "1", self.name + one)
+            self.attach(one, self.passed[one])
 
     def recreate_pipeline(self):
         self.send("DELETE", f"pipelines/{self.name}")
@@ -144,7 +149,7 @@ OTHERS = set("""
     deleteGcSettings deleteIssuer deleteJoinToken deleteLease deleteLeaseHolder deleteMirror deleteQuotas deleteReadOnly
     deleteRemote deleteRetention deleteScanner deleteSettings deleteSigningKey deleteSite deleteTagEnd deleteTrust
     deleteVirtual deleteWebhook endBackup endSession forgetFormerCas forgetLostBlob forgetUnfencedNode pruneBucket
-    removeMember replaceCa thawRemote unlinkUser
+    removeMember replaceCa thawRemote unlinkUser forgetFormerSigningKeys rotateSigningKey
 """.split())
 
 
@@ -177,6 +182,15 @@ def test_other_operations_lift_nothing(node, tmp_path):
         answer = node.call(1, f"{path.format_map(places)}?repositories=dev/{team.name}/*", method, GOOD.get(operation))
         assert answer.status < 500, (operation, answer)
     assert team.allowed() == set()
+
+
+def test_a_rename_keeps_the_freeze_of_a_later_stage(node):
+    name = put_pipeline(node, two_stages(new_name()))
+    node.push_image(1, f"dev/{name}/web", "1", name)
+    change(node, "POST", f"{API}/holds", {"repositories": f"test/{name}/web*", "reason": "test"})
+    refused = node.call(1, f"{API}/renames", "POST", {"from": f"dev/{name}/web", "to": f"dev/{name}/site"})
+    assert refused.status >= 400 and f"test/{name}/web is frozen" in refused.error()[1], refused
+    change(node, "POST", f"{API}/renames", {"from": f"dev/{name}/web", "to": f"dev/{name}/web2"})
 
 
 def test_commands_say_when_they_lift_a_deny_rule(node):

@@ -18,6 +18,7 @@ MARK = "onlyforshop"
 OPERATIONS = {name: one for name, one in operations(answer_check.document()).items() if one[1].startswith(API)}
 # These describe the nodes, which every push changes, or they do not end.
 OF_THE_CLUSTER = {"getCluster", "getOpenapi", "listSites", "getSite", "followChanges"}
+VOLATILE = {"last", "payload", "request", "sig"}
 FREE_TEXTS = {"reason", "comment", "description", "text", "holder", "name", "source"}
 GATES = [{"id": "e2e", "type": "status", "contexts": [{"name": "e2e", "reporter": "ci"}]},
          {"id": "people", "type": "approvals", "rules": [{"min": 1}]}]
@@ -40,8 +41,8 @@ class Team:
             "cve": "CVE-2026-1111", "repositories": f"test/{name}/*", "items": self.items, "context": "e2e"}
 
     def report(self, login, state, text):
-        change(self.cluster, "POST", f"{API}/statuses", {"repository": self.repository, "digest": self.digest,
-               "context": "e2e", "state": state, "description": text}, auth=login)
+        change(self.cluster, "POST", f"{API}/statuses?repository={self.repository}",
+               {"digest": self.digest, "context": "e2e", "state": state, "description": text}, auth=login)
 
     def targets(self, name):
         """Returns the operation's path with the required parameters, and also with all that the team has values for."""
@@ -73,7 +74,7 @@ def essence(answer):
     """The answer without what changes with the time or the position of the log: numbers, times and signatures."""
     def strip(value):
         if isinstance(value, dict):
-            return {key: strip(inner) for key, inner in value.items() if key not in ("last", "payload", "sig")}
+            return {key: strip(inner) for key, inner in value.items() if key not in VOLATILE}
         if isinstance(value, list):
             return list(map(strip, value))
         return re.sub(r"(\d+(ms|[dhms])?)+", "0", value) if isinstance(value, str) else type(value) is not int and value
@@ -107,7 +108,7 @@ def test_what_is_set_for_one_team_is_hidden_from_the_other(teams):
             ("POST", "holds", {"pipeline": "shop", "stage": "test", "reason": MARK}),
             ("PUT", "quotas", {"repositories": f"*/shop/{MARK}", "max_tags": 9}),
             ("PUT", "read-only", {"repositories": f"*/shop/{MARK}", "text": MARK}),
-            ("PUT", "settings", {"repositories": f"*/shop/{MARK}", "copies": 1}),
+            ("PUT", "settings", {"repositories": f"*/shop/{MARK}", "copies": 3}),
             ("PUT", "exceptions/one", GOOD["putException"] | {"repositories": "*/shop/*", "reason": MARK})):
         change(cluster, method, f"{API}/{path}", body)
     check_unchanged(pay, before, "the administrator")
@@ -121,4 +122,4 @@ def test_nothing_that_a_team_does_reaches_the_other(teams):
     for name in shop.do_everything():
         check_unchanged(pay, before, name)
         done.add(name)
-    assert {"createFreeze", "createQuarantine", "createStatus", "putLease", "deleteRepository"} <= done, done
+    assert {"createFreeze", "createQuarantine", "createStatus", "putLease", "cancelPromotion"} - done == set()

@@ -144,7 +144,7 @@ def differences(cluster, node, answers):
             continue  # The quick way, for most.
         now = dict(_leaves(now))
         for place, value in _leaves(before):
-            if now.get(place) != value and not (_is_of_the_moment(question, place) or
+            if _without_repository(now.get(place)) != value and not (_is_of_the_moment(question, place) or
                                                 _is_kept_longer(question, place, value, now.get(place))):
                 yield f"{question} {place}: {now.get(place, 'gone')}, was {value}"
 
@@ -160,6 +160,11 @@ def _leaves(value, place=""):
         yield place, SPAN.sub("a while", value)
     else:
         yield place, value
+
+
+def _without_repository(value):
+    """Before level 9, a gate advised reporting a check for the digest alone, which lifts other teams' failures."""
+    return re.sub(r"(status-check|check create) \S+@", r"\1 ", value) if isinstance(value, str) else value
 
 
 def _is_kept_longer(question, place, before, now):

@@ -11,6 +11,8 @@
 #include "node/core/log_time.h"
 #include "node/http/dry_run.h"
 #include "promotion/holds/holds.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/policy/policy.h"
 #include "store/catalog/access/deny_rules.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/history_move.h"
@@ -78,8 +80,8 @@ static enum error read_rename(const json_t *body, const char **from, const char 
     return error;
 }
 
-/* Renaming must not free an image from a freeze. */
-static enum error check_freezes(struct api_call *call, struct bytes from, struct bytes to)
+/* Renaming must not free an image from a freeze or a quarantine. */
+static enum error check_holds(struct api_call *call, struct bytes from, struct bytes to)
 {
     uint64_t now_ms = agreed_time_ms(call->worker);
     struct hold hold;
@@ -88,12 +90,53 @@ static enum error check_freezes(struct api_call *call, struct bytes from, struct
         if (hold.repositories.size > 0 && repository_glob_match(hold.repositories, from) &&
             !repository_glob_match(hold.repositories, to)) {
             return fail(call->why, ERROR_BUSY,
-                        BYTES_FMT " is frozen, and " BYTES_FMT
-                                  " would not be: lift the freeze of " BYTES_FMT ", or wait",
-                        BYTES_ARG(from), BYTES_ARG(to), BYTES_ARG(hold.repositories));
+                        BYTES_FMT " is %s, and " BYTES_FMT
+                                  " would not be: lift the %s of " BYTES_FMT ", or wait",
+                        BYTES_ARG(from), hold.digest.algorithm != 0 ? "under quarantine" : "frozen",
+                        BYTES_ARG(to), hold.digest.algorithm != 0 ? "quarantine" : "freeze",
+                        BYTES_ARG(hold.repositories));
         }
     }
     return OK;
+}
+
+/* The rename also changes the name that promotions give the images in the target stage. */
+static enum error check_holds_in(struct api_call *call, const struct stage *source,
+                                 const struct stage *target, struct bytes from, struct bytes to)
+{
+    struct buffer before, after;
+    enum error error = OK;
+
+    buffer_init(&before, 2 * NAME_MAX_SIZE);
+    buffer_init(&after, 2 * NAME_MAX_SIZE);
+    if (repository_pattern_map(&source->repos, &target->repos, from, &before, NULL) == OK &&
+        repository_pattern_map(&source->repos, &target->repos, to, &after, NULL) == OK) {
+        error = check_holds(call, buffer_view(&before), buffer_view(&after));
+    }
+    buffer_release(&before);
+    buffer_release(&after);
+    return error;
+}
+
+static enum error check_holds_of_stages(struct api_call *call, struct bytes from, struct bytes to)
+{
+    struct policy_record policy;
+    enum error error = OK;
+
+    POLICY_FOR_EACH (policy, call->txn) {
+        struct pipeline *pipeline;
+
+        if (error != OK || policy_load(call->txn, policy.name, &pipeline, NULL) != OK) {
+            continue;
+        }
+        for (size_t i = 0; i < pipeline->n_stages; i++) {
+            for (size_t k = 0; k < pipeline->n_stages && error == OK; k++) {
+                error = check_holds_in(call, &pipeline->stages[i], &pipeline->stages[k], from, to);
+            }
+        }
+        pipeline_release(pipeline);
+    }
+    return error;
 }
 
 static enum error rename_begin(struct api_call *call)
@@ -108,7 +151,8 @@ static enum error rename_begin(struct api_call *call)
     error = read_rename(call->body, &renaming->from, &renaming->to, &alias_ms, call->why);
     from = bytes_of_string(renaming->from);
     to = bytes_of_string(renaming->to);
-    error = error != OK ? error : check_freezes(call, from, to);
+    error = error != OK ? error : check_holds(call, from, to);
+    error = error != OK ? error : check_holds_of_stages(call, from, to);
     if (error == OK && catalog_level(call->txn) < LEVEL_RELEASES) { /* Later, apply checks it. */
         error = deny_rules_check_rename(call->txn, from, to, call->why);
     }
