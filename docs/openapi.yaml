@@ -4151,8 +4151,8 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/PromotionRequest'}}}
       responses:
         '200':
-          description: Committed, in all requested stages
-          content: {application/json: {schema: {$ref: '#/components/schemas/Promotion'}}}
+          description: Committed in all requested stages, or the result of a dry run
+          content: {application/json: {schema: {anyOf: [{$ref: '#/components/schemas/Promotion'}, {$ref: '#/components/schemas/PromotionDryRun'}]}}}
         '202':
           description: Open, waiting for time, people or copies
           content: {application/json: {schema: {$ref: '#/components/schemas/Promotion'}}}
@@ -6876,11 +6876,17 @@ components:
           additionalProperties: {type: string}
         dry_run: {type: boolean}
         wait: {oneOf: [{type: integer, maximum: 60}, {type: string}], description: 'Seconds, or a duration such as 30s'}
+    PromotionDryRun:
+      type: object
+      description: It has the members of a Promotion, except for the id, because nothing was stored
+      required: [dry_run, pipeline, from, to, kind, state, requester, plan_hash, items, approvals]
+      properties:
+        dry_run: {type: boolean, enum: [true]}
     Promotion:
       type: object
-      required: [pipeline, from, to, kind, state, requester, plan_hash, items, approvals]
+      required: [id, pipeline, from, to, kind, state, requester, plan_hash, items, approvals]
       properties:
-        id: {type: string, description: Absent only in a dry run}
+        id: {type: string}
         kind: {type: string, enum: [promote, rollback, sync, automatic, import]}
         plan_number: {type: integer, description: 'While it is open: 1 for its first plan, and one more for each new plan'}
         state:

@@ -119,7 +119,7 @@ def test_trusted_proxies_name_the_client(fresh_cluster):
 def test_a_misspelt_question_is_refused(cluster):
     said = run(cluster, "audit", "--action", "tag.remove", code=1)
     assert "did you mean tag.removed?" in said
-    assert ", user, virtual" in run(cluster, "audit", "--action", "everything", code=1)
+    assert " vulnerability webhook (" in run(cluster, "audit", "--action", "everything", code=1)
     assert "192.0.2.7" in run(cluster, "audit", "--from", "node-1", code=1)
     for query in ("action=user.add", "kind=promotion", "from=10.0.0"):
         assert cluster.call(1, f"/api/v1/audit/entries?{query}").status == 400, query

@@ -39,7 +39,7 @@ NO_CREDENTIALS = {
     # These return a public key, the key of an object in the bucket, or only the name of a secret.
     "getSigningKey", "listSigningKeys", "getScanner", "getScanners", "getProof", "listProofs", "getBucket", "putBucket",
     "getBucketRun", "pruneBucket", "takeBucketOver", "verifyBucket", "getBlob", "getDigest", "getLost", "getWebhook",
-    "listWebhooks", "putWebhook", "resendWebhook",
+    "listWebhooks", "putWebhook", "resendWebhook", "prepareSigningKey", "rotateSigningKey",
 }
 KINDS = {}  # By the operation that issues them: functions that obtain credentials at a cluster.
 

@@ -95,7 +95,9 @@ def _route(document, path, method):
         return item
 
     def schema(message):
-        return resolved(message.get("content", {}).get("application/json", {}).get("schema", {}))
+        """Of several alternatives, the first is the usual one."""
+        found = message.get("content", {}).get("application/json", {}).get("schema", {})
+        return resolved(found.get("anyOf", [found])[0])
 
     def always(fields, depth=3):
         """The names of required fields, and below them a.b and a.b.c."""

@@ -144,8 +144,8 @@ def differences(cluster, node, answers):
             continue  # The quick way, for most.
         now = dict(_leaves(now))
         for place, value in _leaves(before):
-            if _without_repository(now.get(place)) != value and not (_is_of_the_moment(question, place) or
-                                                _is_kept_longer(question, place, value, now.get(place))):
+            if _without_repository(now.get(place)) != value and not (
+                    _is_of_the_moment(question, place) or _is_kept_longer(question, place, value, now.get(place))):
                 yield f"{question} {place}: {now.get(place, 'gone')}, was {value}"
 
 

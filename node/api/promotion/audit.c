@@ -272,22 +272,24 @@ static bool is_about(const char *kind, const char *action)
     return strncmp(kind, action, size) == 0 && kind[size] == '.';
 }
 
-/* List possible actions: those on the same kind of object, or else all kinds. */
+/* List possible actions: those on the same kind of object, or else all kinds. With commas,
+ * these would not fit in a message. */
 static void list_near(const char *action, struct buffer *out)
 {
     bool is_object = false;
-    const char *last = "";
+    const char *last = "", *separator;
     size_t i;
 
     for (i = 0; audit_kinds[i] != NULL; i++) {
         is_object = is_object || is_about(audit_kinds[i], action);
     }
+    separator = is_object ? ", " : " ";
     for (i = 0; audit_kinds[i] != NULL; i++) {
         const char *kind = audit_kinds[i];
         size_t object = strcspn(kind, ".") + 1, size = is_object ? strlen(kind) : object - 1;
 
         if (is_object ? is_about(kind, action) : strncmp(kind, last, object) != 0) {
-            buffer_print(out, "%s%.*s", out->size > 0 ? ", " : "", (int)size, kind);
+            buffer_print(out, "%s%.*s", out->size > 0 ? separator : "", (int)size, kind);
         }
         last = kind;
     }

@@ -11,6 +11,7 @@
 #include "node/core/log_time.h"
 #include "node/http/dry_run.h"
 #include "promotion/holds/holds.h"
+#include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
 #include "store/catalog/access/deny_rules.h"
