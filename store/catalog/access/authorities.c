@@ -320,8 +320,10 @@ static uint64_t last_replacement(struct catalog_txn *txn)
 {
     struct table_cursor cursor = former_ca_cursor_back(txn);
     struct former_ca newest;
+    bool is_there = former_ca_next(&cursor, &newest);
 
-    CHECK(former_ca_next(&cursor, &newest));
+    CHECK(is_there);
+    table_cursor_close(&cursor);
     return newest.replaced_ms;
 }
 

@@ -48,6 +48,7 @@ static bool find_former(struct catalog_txn *txn, uint64_t before_ms, struct seal
         return false;
     }
     *out = (struct seal_secret){cursor.value, key_number(cursor.key, prefix_size)};
+    table_cursor_close(&cursor);
     return true;
 }
 
