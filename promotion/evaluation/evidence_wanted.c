@@ -63,13 +63,15 @@ static void visit_manifest(void *data, const struct image_manifest *manifest)
     }
     findings_load(search->txn, search->repository, manifest->digest, manifest->index, search->trust,
                   search->now_ms, &findings);
+    findings_await_others(search->txn, manifest->digest, search->trust, search->now_ms, &findings);
     for (i = 0; i < findings.n_unverified && out->n < search->max; i++) {
         struct evidence_task *task = &out->tasks[out->n];
 
         if (is_listed(out, manifest->digest, &findings.unverified[i])) {
             continue;
         }
-        snprintf(task->repository, sizeof task->repository, "%.*s", BYTES_ARG(search->repository));
+        snprintf(task->repository, sizeof task->repository, "%.*s",
+                 BYTES_ARG(findings_repository_of(&findings, i)));
         snprintf(task->subject_media_type, sizeof task->subject_media_type, "%.*s",
                  BYTES_ARG(bytes_slice(manifest->record->media_type, 0, EVIDENCE_MEDIA_TYPE_MAX)));
         task->subject = *manifest->digest;

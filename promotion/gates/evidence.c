@@ -207,6 +207,8 @@ static void visit_manifest(void *data, const struct image_manifest *manifest)
     name_case(&one, walk->item->source, manifest->platform);
     findings_load(walk->input->txn, walk->item->source, manifest->digest, manifest->index,
                   &walk->input->stage->trust, walk->input->now_ms, &one.findings);
+    findings_await_others(walk->input->txn, manifest->digest, &walk->input->stage->trust,
+                          walk->input->now_ms, &one.findings);
     scan_evidence_begin(&one);
     if (!evidence_is_unknown(&one, &one.findings)) {
         walk->check(&one);

@@ -14,9 +14,12 @@
 #include "store/catalog/content/detached.h"
 #include "store/catalog/content/index_parts.h"
 #include "store/catalog/content/manifests.h"
+#include "store/catalog/content/rules.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/verdict_scope.h"
+#include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/level.h"
+#include "store/catalog/remotes/remotes.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -77,6 +80,21 @@ static void add_tagged(struct catalog_txn *txn, struct bytes repository,
             }
         }
     }
+}
+
+static void add_referrers_and_tagged(struct catalog_txn *txn, struct bytes repository,
+                                     const struct digest *subject, struct findings *out)
+{
+    struct manifest_record manifest;
+    struct digest referrer;
+
+    REFERRER_FOR_EACH (referrer, manifest, txn, repository, subject) {
+        /* Those of this index are added below; those of other builds do not move with it. */
+        if (!manifest_is_build_attestation(txn, &manifest) && !add_attached(out, &referrer)) {
+            break;
+        }
+    }
+    add_tagged(txn, repository, subject, out);
 }
 
 /* An index may list attestations beside the images that they are about. Annotations of the
@@ -240,21 +258,13 @@ void findings_load(struct catalog_txn *txn, struct bytes repository, const struc
                    const struct manifest_record *index, const struct digest *trust, uint64_t now_ms,
                    struct findings *out)
 {
-    struct manifest_record manifest;
-    struct digest referrer;
     struct finding finding;
     size_t i;
 
     *out = (struct findings){.repository = repository,
                              .attached = memory_alloc(FINDINGS_MAX * sizeof *out->attached),
                              .unverified = memory_alloc(FINDINGS_MAX * sizeof *out->unverified)};
-    REFERRER_FOR_EACH (referrer, manifest, txn, repository, subject) {
-        /* Those of this index are added below; those of other builds do not move with it. */
-        if (!manifest_is_build_attestation(txn, &manifest) && !add_attached(out, &referrer)) {
-            break;
-        }
-    }
-    add_tagged(txn, repository, subject, out);
+    add_referrers_and_tagged(txn, repository, subject, out);
     if (index != NULL && catalog_level(txn) >= IMAGE_PARTS_LEVEL) {
         add_parts(index, subject, out);
     }
@@ -271,12 +281,83 @@ void findings_load(struct catalog_txn *txn, struct bytes repository, const struc
                             now_ms, out);
 }
 
+/* Only pushes bring new results. A remote may also lack the layers of its attachments. */
+static bool takes_results_for(struct catalog_txn *txn, struct bytes other, struct bytes repository)
+{
+    struct verdict_scope scope;
+    struct write_rule rule;
+    struct buffer memory;
+    bool counts;
+
+    catalog_write_rule(txn, other, &rule);
+    if (rule.mode != WRITE_OPEN || remote_of_repository(txn, other, NULL)) {
+        return false;
+    }
+    scope = verdict_scope_of(txn, other, &memory);
+    counts = verdict_counts_in(txn, &scope, repository);
+    buffer_release(&memory);
+    return counts;
+}
+
+static bool is_awaited(const struct findings *findings, const struct digest *evidence)
+{
+    for (size_t i = 0; i < findings->n_unverified; i++) {
+        if (digest_equal(&findings->unverified[i], evidence)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void findings_await_others(struct catalog_txn *txn, const struct digest *subject,
+                           const struct digest *trust, uint64_t now_ms, struct findings *findings)
+{
+    struct findings there = {.attached = NULL};
+    struct finding finding;
+    struct bytes other;
+
+    if (catalog_level(txn) < LEVEL_RELEASES) {
+        return;
+    }
+    there.attached = memory_alloc(FINDINGS_MAX * sizeof *there.attached);
+    CONTENT_USER_FOR_EACH (other, txn, subject) {
+        there.n_attached = 0;
+        if (!bytes_equal(other, findings->repository)) {
+            add_referrers_and_tagged(txn, other, subject, &there);
+        }
+        for (size_t i = 0; i < there.n_attached && findings->n_unverified < FINDINGS_MAX; i++) {
+            const struct finding_place place = {*subject, *trust, there.attached[i]};
+
+            if (finding_find(txn, &place, now_ms, &finding) == OK ||
+                is_awaited(findings, &place.evidence)) {
+                continue;
+            }
+            if (!takes_results_for(txn, other, findings->repository)) {
+                break;
+            }
+            findings->others = memory_resize(findings->others,
+                                             (findings->n_others + 1) * sizeof *findings->others);
+            findings->others[findings->n_others++] = other;
+            findings->unverified[findings->n_unverified++] = place.evidence;
+        }
+    }
+    free(there.attached);
+}
+
+struct bytes findings_repository_of(const struct findings *findings, size_t i)
+{
+    size_t first = findings->n_unverified - findings->n_others;
+
+    return i < first ? findings->repository : findings->others[i - first];
+}
+
 void findings_release(struct findings *findings)
 {
     free(findings->facts);
     free(findings->refusals);
     free(findings->attached);
     free(findings->unverified);
+    free(findings->others);
     free(findings->withdrawn);
     *findings = (struct findings){0};
 }

@@ -47,6 +47,8 @@ struct findings {
      * (store/catalog/content/detached.h). */
     struct digest *unverified;
     size_t n_unverified;
+    struct bytes *others; /* The repositories of the last n_others of those. */
+    size_t n_others;
     /* The attached evidence exceeds the limits, in number or in one piece: the lists are
      * incomplete. */
     bool is_too_much;
@@ -65,6 +67,12 @@ struct findings {
 void findings_load(struct catalog_txn *txn, struct bytes repository, const struct digest *subject,
                    const struct manifest_record *index, const struct digest *trust, uint64_t now_ms,
                    struct findings *out);
+/* For gates, after findings_load(): also count as unverified what is attached to the subject in the
+ * other repositories of the pipeline, because it may be a failure. */
+void findings_await_others(struct catalog_txn *txn, const struct digest *subject,
+                           const struct digest *trust, uint64_t now_ms, struct findings *findings);
+/* The repository from which to read findings->unverified[i]. */
+struct bytes findings_repository_of(const struct findings *findings, size_t i);
 void findings_release(struct findings *findings);
 /* True if this piece of evidence is attached. */
 bool findings_are_of(const struct findings *findings, const struct digest *evidence);

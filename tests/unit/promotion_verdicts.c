@@ -457,6 +457,23 @@ static void test_results__a_removed_key_does_not_revive_a_lifted_failure(void **
     world_close(world);
 }
 
+static void test_results__an_unread_failure_in_another_repository_blocks(void **state)
+{
+    struct world *world = world_open(SHOP_LEVEL_OWN);
+    struct team *team = &world->teams[0];
+
+    (void)state;
+    pass_all(world, team);
+    pass_all(world, &world->teams[1]);
+    team->repository = 1;
+    (void)fixture_image(&world->fixture, REPOSITORY_OF(team), "web", "1.0");
+    (void)sign(world, team, CI, false, false);
+    team->repository = 0;
+    assert_true(ask(world, &world->teams[1]).test);
+    assert_false(ask(world, team).test);
+    world_close(world);
+}
+
 static void test_detached__is_collected_after_its_image(void **state)
 {
     struct world *world = world_open(SHOP_LEVEL_OWN);
@@ -506,6 +523,7 @@ int main(void)
         cmocka_unit_test(test_checks__of_a_digest_alone_count_everywhere),
         cmocka_unit_test(test_checks__follow_their_repository_but_lift_no_failure_there),
         cmocka_unit_test(test_results__a_removed_key_does_not_revive_a_lifted_failure),
+        cmocka_unit_test(test_results__an_unread_failure_in_another_repository_blocks),
         cmocka_unit_test(test_detached__is_collected_after_its_image),
         cmocka_unit_test(test_verdicts__keep_their_meaning_below_the_level),
     };
