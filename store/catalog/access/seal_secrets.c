@@ -43,13 +43,13 @@ static bool find_former(struct catalog_txn *txn, uint64_t before_ms, struct seal
     size_t prefix_size = key.size - KEY_NUMBER_SIZE;
     struct table_cursor cursor =
         table_cursor_back(txn, TABLE_META, table_key_view(&key), prefix_size);
+    bool is_found = table_cursor_next(&cursor);
 
-    if (!table_cursor_next(&cursor)) {
-        return false;
+    if (is_found) {
+        *out = (struct seal_secret){cursor.value, key_number(cursor.key, prefix_size)};
     }
-    *out = (struct seal_secret){cursor.value, key_number(cursor.key, prefix_size)};
     table_cursor_close(&cursor);
-    return true;
+    return is_found;
 }
 
 bool seal_secret_next(struct catalog_txn *txn, struct seal_secret *secret)
