@@ -43,7 +43,7 @@ const struct cli_word cli_nouns[] = {
     {"Registries", "remote", "another registry, whose images are cached here"},
     {"Registries", "mirror", "copies images from a remote on a schedule"},
     {"Registries", "virtual", "serves several sources of images under one name"},
-    {"Registries", "signing-key", "a key that proves which cluster signed a receipt or an export"},
+    {"Registries", "signing-key", "a key that proves who signed a receipt or an export"},
     {"Access", "user", "the account of a person"},
     {"Access", "group", "a set of users who share permissions"},
     {"Access", "robot", "the account of a program"},
