@@ -387,8 +387,10 @@ static bool token_spend(const struct command_context *context, struct bytes sha2
     }
     (void)outcome_fail(
         outcome, ERROR_DENIED,
-        "the join token is unknown, used up or expired, or its creator is no longer an "
-        "administrator: create a new one with '%s'",
+        "the join token is unknown, used up or expired%s: create a new one with '%s'",
+        catalog_level(context->txn) >= LEVEL_RELEASES
+            ? ", or its creator is no longer an administrator"
+            : "",
         catalog_level(context->txn) >= LEVEL_GUARANTEES ? "caisson join-token create"
                                                         : "caisson cluster token create");
     return false;
