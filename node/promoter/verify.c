@@ -17,6 +17,7 @@
 #include "node/scans/blob_load.h"
 #include "promotion/evaluation/evidence_record.h"
 #include "promotion/evaluation/evidence_wanted.h"
+#include "promotion/evaluation/keys_at_push.h"
 #include "promotion/evidence/evidence.h"
 #include "promotion/evidence/facts.h"
 #include "promotion/evidence/refusal.h"
@@ -30,8 +31,8 @@
 #include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
-#include "store/catalog/content/detached.h"
 #include "store/catalog/content/holders.h"
+#include "store/catalog/content/kept_evidence.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/level.h"
 #include "store/catalog/scans/scan_commands.h"
@@ -52,6 +53,8 @@
  * Keys that cannot be opened or have changed, and verify_cancel(), skip all further tasks. The
  * caller's struct verify owns wanted and the keys until the callback, and the blobs until their
  * task is over.
+ *
+ * Before the proposal, each refused layer is loaded and verified again with the keys of its push.
  *
  * A task for an excerpt loads the findings of a scan, answers the gate's question in the pool, and
  * proposes scan.record. A task for a chart loads it like evidence, and describes its subcharts. */
@@ -104,6 +107,10 @@ static void task_over(struct verify *verify)
 {
     verify->next++;
     release_blobs(verify);
+    evidence_facts_release(&verify->found);
+    evidence_facts_release(&verify->former);
+    pipeline_release(verify->former_keys);
+    verify->former_keys = NULL;
     next_task(verify);
 }
 
@@ -184,14 +191,14 @@ static void propose(struct verify *verify)
                                     .subject = task->subject,
                                     .evidence = task->evidence,
                                     .found = &verify->found,
-                                    .level = level_of(verify->worker->catalog)};
+                                    .level = level_of(verify->worker->catalog),
+                                    .former = &verify->former};
     struct buffer command;
     struct command_id id;
 
     command_id_make(&id);
     buffer_init(&command, COMMAND_SIZE_MAX);
     command_evidence_record(&command, &id, BYTES_LITERAL("caisson"), &record);
-    evidence_facts_release(&verify->found);
     propose_result(verify, &command);
 }
 
@@ -211,7 +218,7 @@ static void propose_subcharts(struct verify *verify)
 
 /* --- verifying -------------------------------------------------------------------------------- */
 
-/* Runs in libuv's pool, like everything below up to verified_cb(). */
+/* Runs in libuv's pool, like everything below up to verify_former_work(). */
 static enum error fetch(void *data, const struct digest *digest, size_t max, struct buffer *out,
                         struct reason *why)
 {
@@ -242,11 +249,11 @@ static enum error fetch(void *data, const struct digest *digest, size_t max, str
     return ERROR_TOO_LARGE;
 }
 
-static void verify_work(struct pool_work *work)
+static struct evidence_source source_of(struct verify *verify)
 {
-    struct verify *verify = container_of(work, struct verify, work);
     const struct evidence_task *task = task_of(verify);
-    struct evidence_source source = {
+
+    return (struct evidence_source){
         .data = verify,
         .fetch = fetch,
         .subject = task->subject,
@@ -255,13 +262,18 @@ static void verify_work(struct pool_work *work)
         .evidence = task->evidence,
         .manifest = bytes_of(verify->blobs[0].data, verify->blobs[0].size),
         .now_ms = verify->now_ms};
+}
 
-    if (task->is_chart) {
+static void verify_work(struct pool_work *work)
+{
+    struct verify *verify = container_of(work, struct verify, work);
+    struct evidence_source source = source_of(verify);
+
+    if (task_of(verify)->is_chart) {
         buffer_init(&verify->excerpt, SUBCHARTS_TEXT_MAX);
         subcharts_read(&source, &verify->excerpt);
         return;
     }
-    evidence_facts_init(&verify->found);
     verify->is_cut = false;
     verify->status = evidence_verify(&source, verify->trust, &verify->found, &verify->why);
     if (verify->is_cut && verify->found.n_refused > 0) {
@@ -273,26 +285,80 @@ static void verify_work(struct pool_work *work)
     }
 }
 
+/* Only one layer is loaded, so the others are refused. */
+static void verify_former_work(struct pool_work *work)
+{
+    struct verify *verify = container_of(work, struct verify, work);
+    const struct pipeline *keys = verify->former_keys;
+    struct evidence_source source = source_of(verify);
+    struct trust *trust = NULL;
+
+    verify->status =
+        trust_open(keys->trust, finding_trust_number(&keys->trust_revision), &trust, &verify->why);
+    if (verify->status == OK) {
+        verify->status = evidence_verify(&source, trust, &verify->former, &verify->why);
+        trust_free(trust);
+    }
+}
+
+static void load_next(struct verify *verify);
+
+static bool is_refused(const struct verify *verify, const struct verify_blob *layer)
+{
+    for (size_t i = 0; i < verify->found.n_facts; i++) {
+        if (digest_equal(&verify->found.facts[i].blob, &layer->digest)) {
+            return false;
+        }
+    }
+    /* A layer that is no evidence was not read, and so is still loaded. */
+    return verify->found.n_refused > 0 && layer->data == NULL;
+}
+
+/* Start to verify the next refused layer with the keys of its push. Returns false if none is left.
+ */
+static bool verify_next_refused(struct verify *verify)
+{
+    struct catalog_txn txn;
+
+    verify->n_loaded = verify->former_keys == NULL ? FIXED_BLOBS : verify->n_loaded + 1;
+    pipeline_release(verify->former_keys);
+    verify->former_keys = NULL;
+    catalog_read(verify->worker->catalog, &txn);
+    for (; verify->n_loaded < verify->n_blobs; verify->n_loaded++) {
+        struct verify_blob *layer = &verify->blobs[verify->n_loaded];
+
+        if (is_refused(verify, layer)) {
+            verify->former_keys = keys_at_push(&txn, verify->wanted.pipeline->name, task_of(verify),
+                                               &layer->digest, &verify->now_ms);
+        }
+        if (verify->former_keys != NULL) {
+            layer->n_uses = 1;
+            break;
+        }
+    }
+    catalog_read_end(&txn);
+    if (verify->former_keys == NULL) {
+        return false;
+    }
+    load_next(verify);
+    return true;
+}
+
 static void verified_cb(struct pool_work *work)
 {
     struct verify *verify = container_of(work, struct verify, work);
 
+    /* An attachment that is not evidence is recorded, too, without findings. */
     if (task_of(verify)->is_chart) {
         propose_subcharts(verify);
-        return;
-    }
-    /* An attachment that is not evidence is recorded, too, without findings. */
-    if (verify->status == OK || verify->status == ERROR_UNSUPPORTED) {
+    } else if (verify->status != OK && verify->status != ERROR_UNSUPPORTED) {
+        task_failed(verify, verify->why.text);
+    } else if (!verify_next_refused(verify)) {
         propose(verify);
-        return;
     }
-    evidence_facts_release(&verify->found);
-    task_failed(verify, verify->why.text);
 }
 
 /* --- loading ---------------------------------------------------------------------------------- */
-
-static void load_next(struct verify *verify);
 
 static void loaded_cb(struct manifest_load *load, enum error error, struct bytes content)
 {
@@ -308,6 +374,10 @@ static void loaded_cb(struct manifest_load *load, enum error error, struct bytes
     }
     blob->data = memory_copy(content.data, content.size);
     blob->size = content.size;
+    if (verify->former_keys != NULL) {
+        pool_start(&verify->worker->loop, &verify->work, verify_former_work, verified_cb);
+        return;
+    }
     verify->n_loaded++;
     load_next(verify);
 }
@@ -317,8 +387,8 @@ static void load_next(struct verify *verify)
     struct bytes repository = bytes_of_string(task_of(verify)->repository);
 
     verify->load.data = verify;
-    /* Detached evidence may be in no repository any more, but its subject is. */
-    if (verify->is_detached && verify->n_loaded < verify->n_blobs &&
+    /* Deleted evidence is in no repository any more, but its subject is. */
+    if (verify->is_deleted && verify->n_loaded < verify->n_blobs &&
         verify->n_loaded != SUBJECT_BLOB) {
         pullable_load_start(verify->worker, &verify->load,
                             &(struct pullable){.digest = verify->blobs[verify->n_loaded].digest},
@@ -371,18 +441,19 @@ static void add_layers(struct verify *verify, struct catalog_txn *txn,
     }
 }
 
-_Static_assert(DETACHED_LAYERS_MAX <= LAYERS_MAX && DETACHED_BYTES_MAX <= EVIDENCE_BLOB_MAX,
-               "all layers of detached evidence can be loaded");
+_Static_assert(KEPT_EVIDENCE_LAYERS_MAX <= LAYERS_MAX &&
+                   KEPT_EVIDENCE_BYTES_MAX <= EVIDENCE_BLOB_MAX,
+               "all layers of kept evidence can be loaded");
 
-/* Returns false if the evidence is not detached. */
-static bool add_detached_layers(struct verify *verify, struct catalog_txn *txn)
+/* Returns false if the evidence is not kept. */
+static bool add_kept_layers(struct verify *verify, struct catalog_txn *txn)
 {
     const struct evidence_task *task = task_of(verify);
-    struct detached detached;
+    struct kept_evidence kept;
     struct unpacker in;
 
-    DETACHED_FOR_EACH_OF (detached, txn, &task->subject, &task->evidence) {
-        unpack_start(&in, detached.layers);
+    KEPT_EVIDENCE_FOR_EACH_OF (kept, txn, &task->subject, &task->evidence) {
+        unpack_start(&in, kept.layers);
         for (size_t n = unpack_array(&in); n > 0; n--) {
             unpack_digest(&in, &verify->blobs[verify->n_blobs].digest);
             verify->blobs[verify->n_blobs++].n_uses = 1;
@@ -408,12 +479,12 @@ static bool find_blobs(struct verify *verify)
     catalog_read(verify->worker->catalog, &txn);
     is_there =
         catalog_manifest(&txn, bytes_of_string(task->repository), &task->evidence, &manifest) == OK;
-    verify->is_detached = add_detached_layers(verify, &txn);
-    if (is_there && !verify->is_detached) {
+    verify->is_deleted = !is_there && add_kept_layers(verify, &txn);
+    if (is_there) {
         add_layers(verify, &txn, &manifest);
     }
     catalog_read_end(&txn);
-    return is_there || verify->is_detached;
+    return is_there || verify->is_deleted;
 }
 
 /* --- excerpts of scan results ----------------------------------------------------------------- */
@@ -549,6 +620,9 @@ void verify_start(struct worker *worker, struct verify *verify, struct evidence_
     verify->next = verify->n_recorded = verify->n_proposing = 0;
     verify->is_canceled = verify->is_idle = false;
     verify->cb = cb;
+    verify->former_keys = NULL;
+    evidence_facts_init(&verify->found);
+    evidence_facts_init(&verify->former);
     pool_start(&worker->loop, &verify->work, open_work, opened_cb);
 }
 

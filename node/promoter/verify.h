@@ -39,9 +39,12 @@ struct verify {
     struct pool_work work;
     uint64_t now_ms;
     struct evidence_facts found;
+    /* While blobs[n_loaded] is verified again: see promotion/evaluation/keys_at_push.h. */
+    struct pipeline *former_keys;
+    struct evidence_facts former;
     struct buffer excerpt;
-    bool is_detached; /* The evidence was deleted: see store/catalog/content/detached.h. */
-    bool is_cut;      /* Some of the evidence's layers were not loaded. */
+    bool is_deleted; /* The evidence is in no repository, but kept. */
+    bool is_cut;     /* Some of the evidence's layers were not loaded. */
     enum error status;
     struct reason why;
     size_t n_proposing; /* Records that are proposed, but not yet applied. */

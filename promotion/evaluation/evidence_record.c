@@ -17,13 +17,14 @@
 #include "promotion/record/signed_results.h"
 #include "promotion/record/subcharts.h"
 #include "store/catalog/command.h"
-#include "store/catalog/content/detached.h"
 #include "store/catalog/content/holders.h"
+#include "store/catalog/content/kept_evidence.h"
 #include "store/catalog/level.h"
 
 #include <stdlib.h>
 
-/* evidence.record: [pipeline, keys, subject, evidence, verifier, [fact], [[code, text]]].
+/* evidence.record: [pipeline, keys, subject, evidence, verifier, [fact], [[code, text]]]. From
+ * LEVEL_RELEASES on, a list of signed results that only former keys verify may follow.
  *
  *   evidence_wanted_find() --> a node verifies (node/promoter/verify.c) --> evidence.record
  *
@@ -53,17 +54,36 @@ static void summarize(struct bytes details, struct buffer *out)
     json_decref(some);
 }
 
-/* Pack the last facts in full while there is room, since tools add new reports at the end, and the
- * others without their details; a gate that needs those does not pass. */
-static void pack_facts(struct buffer *out, const struct evidence_facts *found, unsigned level)
+/* The facts that are wanted, which still borrow their bytes. Free only the array. */
+static struct evidence_facts select_facts(const struct evidence_facts *found,
+                                          bool (*is_wanted)(const struct evidence_fact *fact))
+{
+    size_t n = found != NULL ? found->n_facts : 0;
+    struct evidence_facts out = {.facts = memory_zero((n + 1) * sizeof *out.facts)};
+
+    for (size_t i = 0; i < n; i++) {
+        if (is_wanted == NULL || is_wanted(&found->facts[i])) {
+            out.facts[out.n_facts++] = found->facts[i];
+        }
+    }
+    return out;
+}
+
+static bool is_no_failure(const struct evidence_fact *fact)
+{
+    return !evidence_fact_is_failure(fact);
+}
+
+/* Pack the last facts in full while there is room for their details, since tools add new reports at
+ * the end, and the others without their details; a gate that needs those does not pass. */
+static void pack_facts(struct buffer *out, const struct evidence_facts *found, unsigned level,
+                       size_t *room)
 {
     size_t max = level >= EVIDENCE_PACKAGES_LEVEL ? EVIDENCE_PACKAGES_MAX : EVIDENCE_DETAILS_MAX;
-    /* Reserve room for every fact without its details. */
-    size_t needed = found->n_facts * FACT_RESERVED, first = found->n_facts, i;
-    size_t room = needed < FINDING_SIZE_MAX ? FINDING_SIZE_MAX - needed : 0;
+    size_t first = found->n_facts, i;
 
-    while (first > 0 && found->facts[first - 1].details.size <= room) {
-        room -= found->facts[--first].details.size;
+    while (first > 0 && found->facts[first - 1].details.size <= *room) {
+        *room -= found->facts[--first].details.size;
     }
     pack_array(out, found->n_facts);
     for (i = 0; i < found->n_facts; i++) {
@@ -86,25 +106,24 @@ void command_evidence_record(struct buffer *out, const struct command_id *id, st
                              const struct finding_record *record)
 {
     const struct evidence_facts *found = record->found;
-    struct evidence_facts kept = {.facts = memory_zero((found->n_facts + 1) * sizeof *kept.facts)};
-    size_t n, i;
-
     /* Earlier versions would take the fact of a failed summary for one that passed. */
-    for (i = 0; i < found->n_facts; i++) {
-        if (record->level >= LEVEL_VERIFIED || !evidence_fact_is_failure(&found->facts[i])) {
-            kept.facts[kept.n_facts++] = found->facts[i];
-        }
-    }
-    n = found->n_refused + (found->n_facts - kept.n_facts);
+    struct evidence_facts kept =
+        select_facts(found, record->level >= LEVEL_VERIFIED ? NULL : is_no_failure);
+    struct evidence_facts former = select_facts(record->former, evidence_fact_is_signed_result);
+    /* Reserve room for every fact without its details. */
+    size_t needed = (kept.n_facts + former.n_facts) * FACT_RESERVED;
+    size_t room = needed < FINDING_SIZE_MAX ? FINDING_SIZE_MAX - needed : 0;
+    size_t n = found->n_refused + (found->n_facts - kept.n_facts), i;
+
     n = n < FINDING_REFUSALS_MAX ? n : FINDING_REFUSALS_MAX;
     command_begin(out, COMMAND_EVIDENCE_RECORD, id, actor);
-    pack_array(out, 7);
+    pack_array(out, former.n_facts > 0 ? 8 : 7);
     pack_string(out, record->pipeline);
     pack_digest(out, &record->trust);
     pack_digest(out, &record->subject);
     pack_digest(out, &record->evidence);
     pack_uint(out, EVIDENCE_VERIFIER_REVISION);
-    pack_facts(out, &kept, record->level);
+    pack_facts(out, &kept, record->level, &room);
     pack_array(out, n);
     for (i = 0; i < n; i++) {
         bool is_failure = i >= found->n_refused;
@@ -113,6 +132,10 @@ void command_evidence_record(struct buffer *out, const struct command_id *id, st
         pack_text(out, is_failure ? EVIDENCE_FAILED_CODE : found->refused[i].refusal.code);
         pack_text(out, is_failure ? EVIDENCE_FAILED_TEXT : found->refused[i].refusal.why.text);
     }
+    if (former.n_facts > 0) {
+        pack_facts(out, &former, record->level, &room);
+    }
+    free(former.facts);
     free(kept.facts);
 }
 
@@ -150,27 +173,28 @@ struct recording {
     struct bytes pipeline;
     struct finding_place place;
     struct finding finding;
-    bool is_coherent; /* All facts match the command's subject, evidence and verifier. */
+    struct bytes former; /* A packed array of facts; empty: none. */
+    bool is_coherent;    /* All facts match the command's subject, evidence and verifier. */
 };
 
-static void read_facts(struct unpacker *body, struct recording *recording)
+/* Returns the packed array. */
+static struct bytes read_facts(struct unpacker *body, struct recording *recording, bool are_former)
 {
     const struct finding_place *place = &recording->place;
     struct unpacker facts = *body;
+    struct bytes packed = unpack_raw(body);
     struct evidence_fact fact;
-    size_t n;
 
-    recording->finding.facts = unpack_raw(body);
-    recording->is_coherent = true;
-    for (n = unpack_array(&facts); n > 0 && unpack_status(&facts) == OK; n--) {
+    for (size_t n = unpack_array(&facts); n > 0 && unpack_status(&facts) == OK; n--) {
         evidence_fact_unpack(&facts, &fact);
-        recording->is_coherent = recording->is_coherent &&
-                                 digest_equal(&fact.subject, &place->subject) &&
-                                 digest_equal(&fact.evidence, &place->evidence) &&
-                                 fact.trust_revision == finding_trust_number(&place->trust) &&
-                                 fact.verifier_revision == recording->finding.verifier_revision;
+        recording->is_coherent =
+            recording->is_coherent && digest_equal(&fact.subject, &place->subject) &&
+            digest_equal(&fact.evidence, &place->evidence) &&
+            (are_former || fact.trust_revision == finding_trust_number(&place->trust)) &&
+            fact.verifier_revision == recording->finding.verifier_revision;
     }
     body->error = body->error == OK ? unpack_status(&facts) : body->error;
+    return packed;
 }
 
 static void read_refusals(struct unpacker *body, struct recording *recording)
@@ -188,16 +212,21 @@ static void read_refusals(struct unpacker *body, struct recording *recording)
     body->error = body->error == OK ? unpack_status(&refusals) : body->error;
 }
 
-static enum error read_recording(struct unpacker *body, struct recording *out)
+static enum error read_recording(struct unpacker *body, unsigned level, struct recording *out)
 {
-    unpack_array_of(body, 7);
+    struct unpacker head = *body;
+    bool has_former = level >= LEVEL_RELEASES && unpack_array(&head) == 8;
+
+    unpack_array_of(body, has_former ? 8 : 7);
     out->pipeline = unpack_string(body, PIPELINE_NAME_MAX);
     unpack_digest(body, &out->place.trust);
     unpack_digest(body, &out->place.subject);
     unpack_digest(body, &out->place.evidence);
     out->finding.verifier_revision = unpack_uint(body);
-    read_facts(body, out);
+    out->is_coherent = true;
+    out->finding.facts = read_facts(body, out, false);
     read_refusals(body, out);
+    out->former = has_former ? read_facts(body, out, true) : BYTES_NONE;
     return unpack_end(body) == OK && out->is_coherent && out->place.trust.algorithm != 0 &&
                    out->place.subject.algorithm != 0 && out->place.evidence.algorithm != 0 &&
                    out->finding.facts.size + out->finding.refusals.size <=
@@ -234,7 +263,7 @@ static enum error check_recording(struct catalog_txn *txn, const struct recordin
     return error;
 }
 
-/* Keep what must outlast the finding. Detached evidence is no longer needed once it is known to be
+/* Keep what must outlast the finding. Kept evidence is no longer needed once it is known to be
  * no signed statement, such as a plain signature. Refused evidence may be one, by another key. */
 static void note_facts(struct catalog_txn *txn, const struct recording *recording)
 {
@@ -251,8 +280,13 @@ static void note_facts(struct catalog_txn *txn, const struct recording *recordin
                          (fact.signer_kind != SIGNER_NONE && fact.predicate_type.size > 0);
         signed_result_note(txn, recording->pipeline, &fact);
     }
+    unpack_start(&in, recording->former);
+    for (size_t n = unpack_array(&in); n > 0; n--) {
+        evidence_fact_unpack(&in, &fact);
+        signed_result_note(txn, recording->pipeline, &fact);
+    }
     if (!may_be_verdict) {
-        detached_release(txn, &recording->place.subject, &recording->place.evidence);
+        kept_evidence_release(txn, &recording->place.subject, &recording->place.evidence);
     }
 }
 
@@ -263,7 +297,7 @@ void apply_evidence_record(const struct command_context *context, struct unpacke
     struct reason why = {""};
     enum error error;
 
-    if (read_recording(body, &recording) != OK) {
+    if (read_recording(body, catalog_level(context->txn), &recording) != OK) {
         (void)outcome_fail(outcome, ERROR_INVALID, "evidence.record: malformed command");
         return;
     }

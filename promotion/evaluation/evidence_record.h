@@ -16,6 +16,9 @@ struct finding_record {
     struct digest trust, subject, evidence;
     const struct evidence_facts *found;
     unsigned level; /* The cluster's feature level; 0: the first. */
+    /* What its refused layers said when they were pushed (promotion/evaluation/keys_at_push.h).
+     * This needs LEVEL_RELEASES, and may be NULL. */
+    const struct evidence_facts *former;
 };
 
 /* ERROR_CONFLICT: the pipeline's keys changed meanwhile, or a newer verifier is in use. */

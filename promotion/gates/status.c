@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/memory.h"
 #include "base/text/document.h"
 #include "promotion/gates/gate.h"
@@ -11,6 +12,7 @@
 #include "promotion/gates/gates.h"
 #include "promotion/gates/scope.h"
 #include "promotion/policy/pipeline.h"
+#include "promotion/policy/policy.h"
 #include "promotion/policy/roster.h"
 #include "promotion/record/kept_checks.h"
 #include "promotion/record/promotion.h"
@@ -25,6 +27,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 /* "status": checks reported about the image's digest, by the reporters that the policy trusts. Of
  * several trusted reports for one context the newest counts: a later failure revokes an earlier
@@ -119,19 +122,73 @@ struct report {
     struct status_record status;
 };
 
-static bool is_trusted(const struct wanted_context *wanted, struct bytes reporter)
+/* reporters: a name, or a list of names. */
+static bool is_among(const json_t *reporters, struct bytes reporter)
 {
+    for (size_t i = 0; i < json_array_size(reporters); i++) {
+        if (is_among(json_array_get(reporters, i), reporter)) {
+            return true;
+        }
+    }
+    return json_is_string(reporters) && bytes_equal(reporter, json_bytes(reporters));
+}
+
+/* True if a gate in this part of a pipeline's document accepts the report. */
+static bool is_accepted_in(json_t *part, const struct status_record *status)
+{
+    const char *key;
+    json_t *member;
     size_t i;
 
-    if (json_is_string(wanted->reporters)) {
-        return bytes_equal_string(reporter, json_string_value(wanted->reporters));
+    if (bytes_equal(json_member_bytes(part, "name"), status->context) &&
+        (is_among(json_object_get(part, "reporter"), status->reporter) ||
+         is_among(json_object_get(part, "reporters"), status->reporter))) {
+        return true;
     }
-    for (i = 0; i < json_array_size(wanted->reporters); i++) {
-        if (bytes_equal_string(reporter, json_string_value(json_array_get(wanted->reporters, i)))) {
+    json_array_foreach(part, i, member)
+    {
+        if (is_accepted_in(member, status)) {
+            return true;
+        }
+    }
+    json_object_foreach(part, key, member)
+    {
+        if (is_accepted_in(member, status)) {
             return true;
         }
     }
     return false;
+}
+
+/* True if the stage accepted the report when it was made. If the stage had another name then, any
+ * stage will do. */
+static bool was_trusted(const struct gate_input *input, const struct status_record *status)
+{
+    struct bytes pipeline = input->promotion->pipeline;
+    json_t *document = NULL, *stages, *stage, *part;
+    struct policy_record then, now;
+    bool is_accepted;
+    size_t i;
+
+    if (policy_find_for_verdict(input->txn, pipeline, &status->scope, status->time_ms, &then) !=
+            OK ||
+        (policy_find(input->txn, pipeline, &now) == OK &&
+         digest_equal(&now.revision, &then.revision)) ||
+        memmem(then.document.data, then.document.size, status->reporter.data,
+               status->reporter.size) == NULL ||
+        json_parse(then.document, then.document.size, &document, NULL) != OK) {
+        return false;
+    }
+    part = stages = json_object_get(document, "stages");
+    json_array_foreach(stages, i, stage)
+    {
+        if (bytes_equal(json_member_bytes(stage, "name"), input->promotion->to)) {
+            part = stage;
+        }
+    }
+    is_accepted = is_accepted_in(part, status);
+    json_decref(document);
+    return is_accepted;
 }
 
 /* Without logins, everyone reports as "anonymous", which has no account. */
@@ -142,16 +199,21 @@ static bool has_reporter(struct catalog_txn *txn, const struct status_record *st
            catalog_account_persists(txn, status->reporter, status->time_ms);
 }
 
-/* The deletion of an account must not uncover an earlier success. */
+/* A report that is no success outlives the trust in its reporter. Otherwise the deletion of an
+ * account, or its removal from the gate, would uncover an earlier success. */
 static bool counts(const struct gate_input *input, const struct wanted_context *wanted,
                    const struct status_record *status)
 {
-    return bytes_equal_string(status->context, wanted->name) &&
-           is_trusted(wanted, status->reporter) &&
-           verdict_reach(input->txn, &status->scope, input->promotion->pipeline) !=
-               VERDICT_FOREIGN &&
-           (has_reporter(input->txn, status) ||
-            (status->state != STATUS_SUCCESS && catalog_level(input->txn) >= LEVEL_RELEASES));
+    bool is_trusted = is_among(wanted->reporters, status->reporter);
+
+    if (!bytes_equal_string(status->context, wanted->name) ||
+        verdict_reach(input->txn, &status->scope, input->promotion->pipeline) == VERDICT_FOREIGN) {
+        return false;
+    }
+    if (status->state != STATUS_SUCCESS && catalog_level(input->txn) >= LEVEL_RELEASES) {
+        return is_trusted || was_trusted(input, status);
+    }
+    return is_trusted && has_reporter(input->txn, status);
 }
 
 /* A report that came into the pipeline with its repository replaces only the reports of its own

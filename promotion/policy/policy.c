@@ -8,6 +8,7 @@
 #include "promotion/policy/pipeline.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/rules.h"
+#include "store/catalog/content/verdict_scope.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/table.h"
 
@@ -66,6 +67,28 @@ enum error policy_find_number(struct catalog_txn *txn, struct bytes name, uint64
     key = key_of_names(BYTES_LITERAL("r"), name);
     table_key_add_uint(&key, number);
     return find(txn, name, &key, out);
+}
+
+enum error policy_find_for_verdict(struct catalog_txn *txn, struct bytes pipeline,
+                                   const struct verdict_scope *scope, uint64_t stamp_ms,
+                                   struct policy_record *out)
+{
+    struct bytes own = scope != NULL ? verdict_scope_pipeline(scope) : BYTES_NONE;
+    struct bytes name = own.size > 0 ? own : pipeline;
+    enum error error = policy_find_number(txn, name, 1, out);
+    struct policy_record later;
+
+    /* The numbers have no gaps, and their stamps grow. */
+    for (uint64_t step = 1; error == OK && step > 0;) {
+        if (policy_find_number(txn, name, out->number + step, &later) == OK &&
+            later.time_ms <= stamp_ms) {
+            *out = later;
+            step *= 2;
+        } else {
+            step /= 2;
+        }
+    }
+    return error;
 }
 
 bool policy_after(struct catalog_txn *txn, struct bytes name, struct policy_record *out)

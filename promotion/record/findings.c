@@ -11,8 +11,8 @@
 #include "promotion/record/attachment.h"
 #include "promotion/record/finding_records.h"
 #include "promotion/record/image_walk.h"
-#include "store/catalog/content/detached.h"
 #include "store/catalog/content/index_parts.h"
+#include "store/catalog/content/kept_evidence.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/rules.h"
 #include "store/catalog/content/tags.h"
@@ -237,19 +237,19 @@ bool finding_counts(struct catalog_txn *txn, const struct findings *findings,
            findings_count_evidence(txn, findings, subject, &finding->evidence);
 }
 
-/* Detached evidence may be a failure, so gates wait for it like for attached evidence. */
-static void add_unverified_detached(struct catalog_txn *txn, struct finding_place place,
-                                    uint64_t now_ms, struct findings *out)
+/* Kept evidence may be a failure, so gates wait for it like for attached evidence. */
+static void add_unverified_kept(struct catalog_txn *txn, struct finding_place place,
+                                uint64_t now_ms, struct findings *out)
 {
-    struct detached detached;
+    struct kept_evidence kept;
     struct finding finding;
 
-    DETACHED_FOR_EACH (detached, txn, &place.subject) {
-        place.evidence = detached.evidence;
-        if (out->n_unverified < FINDINGS_MAX && !findings_are_of(out, &detached.evidence) &&
+    KEPT_EVIDENCE_FOR_EACH (kept, txn, &place.subject) {
+        place.evidence = kept.evidence;
+        if (out->n_unverified < FINDINGS_MAX && !findings_are_of(out, &kept.evidence) &&
             finding_find(txn, &place, now_ms, &finding) != OK &&
-            verdict_counts_in(txn, &detached.scope, out->repository)) {
-            out->unverified[out->n_unverified++] = detached.evidence;
+            verdict_counts_in(txn, &kept.scope, out->repository)) {
+            out->unverified[out->n_unverified++] = kept.evidence;
         }
     }
 }
@@ -277,8 +277,8 @@ void findings_load(struct catalog_txn *txn, struct bytes repository, const struc
             out->unverified[out->n_unverified++] = out->attached[i];
         }
     }
-    add_unverified_detached(txn, (struct finding_place){.subject = *subject, .trust = *trust},
-                            now_ms, out);
+    add_unverified_kept(txn, (struct finding_place){.subject = *subject, .trust = *trust}, now_ms,
+                        out);
 }
 
 /* Only pushes bring new results. A remote may also lack the layers of its attachments. */

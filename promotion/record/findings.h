@@ -43,8 +43,8 @@ struct findings {
     size_t n_refusals;
     struct digest *attached; /* All evidence. */
     size_t n_attached;
-    /* The evidence that was not verified with these keys yet. It includes detached evidence
-     * (store/catalog/content/detached.h). */
+    /* The evidence that was not verified with these keys yet. It includes kept evidence
+     * (store/catalog/content/kept_evidence.h). */
     struct digest *unverified;
     size_t n_unverified;
     struct bytes *others; /* The repositories of the last n_others of those. */
@@ -68,7 +68,8 @@ void findings_load(struct catalog_txn *txn, struct bytes repository, const struc
                    const struct manifest_record *index, const struct digest *trust, uint64_t now_ms,
                    struct findings *out);
 /* For gates, after findings_load(): also count as unverified what is attached to the subject in the
- * other repositories of the pipeline, because it may be a failure. */
+ * other repositories of the pipeline, because it may be a failure. Kept evidence lacks what was
+ * attached there before they joined the pipeline, or below LEVEL_RELEASES. */
 void findings_await_others(struct catalog_txn *txn, const struct digest *subject,
                            const struct digest *trust, uint64_t now_ms, struct findings *findings);
 /* The repository from which to read findings->unverified[i]. */

@@ -7,7 +7,7 @@
 #include "base/pack.h"
 #include "promotion/evidence/evidence.h"
 #include "promotion/evidence/facts.h"
-#include "store/catalog/content/detached.h"
+#include "store/catalog/content/kept_evidence.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/table.h"
@@ -58,23 +58,30 @@ static bool summarize_pass(const struct evidence_fact *fact, struct buffer *out)
     return is_pass;
 }
 
+static const struct digest *statement_of(const struct evidence_fact *fact)
+{
+    return fact->statement.algorithm != 0 ? &fact->statement : &fact->blob;
+}
+
+bool evidence_fact_is_signed_result(const struct evidence_fact *fact)
+{
+    return fact->key.algorithm != 0 && statement_of(fact)->algorithm != 0 &&
+           (bytes_equal_string(fact->predicate_type, PREDICATE_TEST_RESULT) ||
+            bytes_equal_string(fact->predicate_type, PREDICATE_HUMAN_REVIEW));
+}
+
 void signed_result_note(struct catalog_txn *txn, struct bytes pipeline,
                         const struct evidence_fact *fact)
 {
     struct table_key key = subject_records_key(&fact->subject, "t");
-    const struct digest *statement = fact->statement.algorithm != 0 ? &fact->statement
-                                                                    : &fact->blob;
     struct evidence_fact kept = *fact;
     struct buffer summary, value;
     bool is_pass;
 
-    if (catalog_level(txn) < LEVEL_RELEASES || fact->key.algorithm == 0 ||
-        statement->algorithm == 0 ||
-        (!bytes_equal_string(fact->predicate_type, PREDICATE_TEST_RESULT) &&
-         !bytes_equal_string(fact->predicate_type, PREDICATE_HUMAN_REVIEW))) {
+    if (catalog_level(txn) < LEVEL_RELEASES || !evidence_fact_is_signed_result(fact)) {
         return;
     }
-    table_key_add_digest(&key, statement);
+    table_key_add_digest(&key, statement_of(fact));
     table_key_add_digest(&key, &fact->key);
     table_key_add(&key, pipeline);
     buffer_init(&summary, SIZE_MAX / 8);

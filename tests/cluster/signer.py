@@ -114,6 +114,10 @@ class Attacher:
                                   digest)
         return self._put(node, repository, caisson.digest_of(manifest), manifest)
 
+    def tag(self, node, repository, tag, layers):
+        """Pushes a manifest under a tag, as cosign attaches it."""
+        return self._put(node, repository, tag, self._manifest(node, repository, layers))
+
     def store(self, node, repository, layers):
         """Pushes a manifest that is attached to nothing."""
         manifest = self._manifest(node, repository, layers)

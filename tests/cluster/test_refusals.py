@@ -3,6 +3,7 @@ revokes, renames or rotates runs against a team with refusals of every kind, and
 names."""
 import collections
 import re
+import time
 
 import pytest
 
@@ -70,11 +71,14 @@ class Team:
     def attach(self, image, envelope):
         return Attacher(self.cluster).attach(1, self.repositories[image], self.digests[image], DSSE, envelope)
 
-    def passes(self, image):
+    def gates(self, image):
         answer = self.cluster.call(1, PROMOTIONS, "POST", {
             "pipeline": self.name, "to": "test", "dry_run": True,
             "items": [{"repo": self.repositories[image], "digest": self.digests[image], "tags": ["1"]}]})
-        return answer.status < 300 and all(gate["result"] == "pass" for gate in answer.json()["gates"])
+        return answer.json()["gates"] if answer.status < 300 else []
+
+    def passes(self, image):
+        return {gate["result"] for gate in self.gates(image)} == {"pass"}
 
     def allowed(self):
         """Returns the refusals that no longer apply. Gates verify evidence in the background, so it asks twice."""
@@ -182,6 +186,37 @@ def test_other_operations_lift_nothing(node, tmp_path):
         answer = node.call(1, f"{path.format_map(places)}?repositories=dev/{team.name}/*", method, GOOD.get(operation))
         assert answer.status < 500, (operation, answer)
     assert team.allowed() == set()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("end", ["removed", "revoked", "expired"])
+def test_a_failure_that_no_gate_has_read_outlives_its_key(node, tmp_path, end):
+    team, tester, attacher = Team(node, tmp_path), Signer(tmp_path, "qa"), Attacher(node)
+    team.send("DELETE", f"holds/{team.hold}")
+    repository, digest, keys = team.repositories["held"], team.digests["held"], team.document["keys"]
+    keys["qa"], expiry = {"pem": tester.pem}, int(time.time()) + 4
+    if end == "expired":
+        keys["qa"]["notAfter"] = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(expiry))
+    put_pipeline(node, team.document)
+    # Like cosign, add attestations to the manifest under one tag: first the failure, and later an unrelated one.
+    tag = digest.replace(":", "-") + ".att"
+    layers = [(DSSE, tester.attestation(digest, TEST_RESULT, {"result": "FAILED", "configuration": []}), None)]
+    attacher.tag(1, repository, tag, layers)
+    if end == "expired":
+        caisson.let_pass(expiry + 0.5 - time.time())
+    elif end == "revoked":
+        keys["qa"]["revoked"] = True
+    else:
+        del keys["qa"]
+    put_pipeline(node, team.document)
+    layers.append((DSSE, team.signer.attestation(digest, "https://example.org/other", {}), None))
+    attacher.tag(1, repository, tag, layers)
+    caisson.wait_until(lambda: "result is FAILED" in str(team.gates("held")), 20, "the gate names the failure")
+
+    keys["qa"] = {"pem": (tester := Signer(tmp_path, "next")).pem}
+    put_pipeline(node, team.document)
+    team.attach("held", tester.attestation(digest, TEST_RESULT, {"result": "PASSED", "url": "https://ci.example/2"}))
+    caisson.wait_until(lambda: team.passes("held"), 20, "a newer result under the same ID lifts the failure")
 
 
 def test_a_rename_keeps_the_freeze_of_a_later_stage(node):

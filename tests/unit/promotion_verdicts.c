@@ -3,6 +3,8 @@
 #include "base/error.h"
 #include "promotion/changes/policy_delete.h"
 #include "promotion/evaluation/evidence_wanted.h"
+#include "promotion/evaluation/keys_at_push.h"
+#include "promotion/evidence/trust.h"
 #include "promotion/record/findings.h"
 #include "promotion/record/signed_results.h"
 #include "promotion/record/statuses.h"
@@ -24,6 +26,7 @@ struct team {
     const char *name;
     /* These numbers are parts of names, and grow with each rename or change. */
     unsigned pipeline, stage, repository, spare_key, tester_key;
+    bool has_dropped_tester; /* The gate no longer lists bob as a reporter. */
     bool has_failed_check;
     bool has_failed_test[N_AUTHORS], has_failure_of_removed_key;
 };
@@ -86,8 +89,9 @@ static void put_pipeline(struct world *world, const struct team *team)
         "{\"name\":\"prod\",\"repos\":\"prod/%s/*\",\"write\":\"promotion-only\","
         "\"from\":\"dev%u\",\"gates\":[{\"id\":\"test\",\"type\":\"test-result\"},"
         "{\"id\":\"check\",\"type\":\"status\",\"contexts\":"
-        "[{\"name\":\"e2e\",\"reporters\":[\"alice\",\"bob\"]}]}]}]}",
-        team->tester_key, team->spare_key, team->stage, team->name, team->name, team->stage);
+        "[{\"name\":\"e2e\",\"reporters\":[\"alice\"%s]}]}]}]}",
+        team->tester_key, team->spare_key, team->stage, team->name, team->name, team->stage,
+        team->has_dropped_tester ? "" : ",\"bob\"");
     world->fixture.time_ms += 1000;
     assert_int_equal(shop_pipeline(&world->fixture, PIPELINE_OF(team), document), OK);
 }
@@ -192,24 +196,29 @@ static bool is_stored(struct world *world, const struct digest *digest)
 
 /* --- asking the gates ------------------------------------------------------------------------- */
 
-/* Record what a node would find in the evidence with the team's present keys. */
-static void verify(struct world *world, const struct team *team, const struct digest *trust,
-                   const struct digest *evidence)
+/* Record what a node would find in the evidence, with the present keys and those of its push. */
+static void verify(struct world *world, const struct team *team, const struct pipeline *pipeline,
+                   const struct evidence_task *task)
 {
     const struct piece *piece = world->pieces;
-    struct evidence_refused refused = {*evidence, {"SIGNATURE_UNTRUSTED", {"unknown key"}}};
+    struct evidence_refused refused = {task->evidence, {"SIGNATURE_UNTRUSTED", {"unknown key"}}};
     struct evidence_fact fact = {.subject = world->image,
-                                 .evidence = *evidence,
+                                 .evidence = task->evidence,
                                  .format = EVIDENCE_DSSE,
                                  .signer_kind = SIGNER_KEY,
                                  .predicate_type = text_of(PREDICATE_TEST_RESULT),
-                                 .trust_revision = finding_trust_number(trust),
+                                 .trust_revision = finding_trust_number(&pipeline->trust_revision),
                                  .verifier_revision = EVIDENCE_VERIFIER_REVISION};
-    struct evidence_facts facts = {.facts = &fact, .refused = &refused};
-    const struct finding_record record = {
-        text_of(PIPELINE_OF(team)), *trust, world->image, *evidence, &facts, LEVEL_RELEASES};
+    struct evidence_facts facts = {.facts = &fact, .refused = &refused}, former = {.facts = &fact};
+    const struct finding_record record = {text_of(pipeline->name),
+                                          pipeline->trust_revision,
+                                          world->image,
+                                          task->evidence,
+                                          &facts,
+                                          LEVEL_RELEASES,
+                                          &former};
 
-    while (!digest_equal(&piece->digest, evidence)) {
+    while (!digest_equal(&piece->digest, &task->evidence)) {
         piece++;
     }
     assert_ptr_equal(piece->team, team);
@@ -218,9 +227,21 @@ static void verify(struct world *world, const struct team *team, const struct di
     fact.signer = text_of(piece->signer);
     fact.key = digest_of_text(piece->signer);
     fact.details = text_of(piece->is_pass ? "{\"result\":\"PASSED\"}" : "{\"result\":\"FAILED\"}");
-    facts.n_facts = strcmp(piece->signer, "ci") == 0 ||
-                    strcmp(piece->signer, NAME("qa%u", team->tester_key)) == 0;
+    facts.n_facts = trust_has_signer(pipeline->trust, piece->signer);
     facts.n_refused = 1 - facts.n_facts;
+    if (facts.n_refused > 0) {
+        struct pipeline *keys;
+        struct catalog_txn txn;
+        uint64_t pushed_ms;
+
+        catalog_read(world->fixture.catalog, &txn);
+        keys = keys_at_push(&txn, pipeline->name, task, &piece->layer, &pushed_ms);
+        catalog_read_end(&txn);
+        assert_non_null(keys);
+        former.n_facts = trust_has_signer(keys->trust, piece->signer);
+        fact.trust_revision = finding_trust_number(&keys->trust_revision);
+        pipeline_release(keys);
+    }
     APPLY(world, command_evidence_record, "caisson", &record);
 }
 
@@ -256,7 +277,7 @@ static struct answers ask(struct world *world, const struct team *team)
     catalog_read_end(&txn);
     for (n_verified = 0; n_verified < wanted.n; n_verified++) {
         assert_false(answers.test);
-        verify(world, team, &pipeline->trust_revision, &wanted.tasks[n_verified].evidence);
+        verify(world, team, pipeline, &wanted.tasks[n_verified]);
     }
     evidence_wanted_release(&wanted);
     pipeline_release(pipeline);
@@ -278,7 +299,8 @@ static void give_verdict(struct world *world, struct team *team)
     bool is_pass = pick(world, 3) > 0;
 
     if (pick(world, 2) == 0) {
-        report(world, REPOSITORY_OF(team), world->has_tester ? author : CI, is_pass);
+        report(world, REPOSITORY_OF(team),
+               world->has_tester && !team->has_dropped_tester ? author : CI, is_pass);
         team->has_failed_check = !is_pass;
     } else {
         (void)sign(world, team, author, is_pass, pick(world, 3) == 0);
@@ -287,18 +309,43 @@ static void give_verdict(struct world *world, struct team *team)
     }
 }
 
+static void delete_piece_of(struct world *world, const struct team *team, struct piece *piece)
+{
+    if (piece->team == team && !piece->is_deleted) {
+        delete_piece(world, piece);
+    }
+}
+
+/* Copy the image to another repository with only a new pass, and delete the original. */
+static void move_image(struct world *world, struct team *team)
+{
+    const char *from = REPOSITORY_OF(team);
+
+    team->repository++;
+    (void)fixture_image(&world->fixture, REPOSITORY_OF(team), "web", "1.0");
+    assert_int_equal(fixture_delete_manifest(&world->fixture, from, &world->image), OK);
+    for (size_t i = 0; i < world->n_pieces; i++) {
+        world->pieces[i].is_deleted |= world->pieces[i].team == team;
+    }
+    (void)sign(world, team, CI, true, false);
+    team->has_failed_test[CI] = team->has_failure_of_removed_key = false;
+}
+
 static void do_routine_work(struct world *world, struct team *team)
 {
     struct piece *piece = &world->pieces[pick(world, (unsigned)world->n_pieces)];
     const char *repository = REPOSITORY_OF(team);
 
-    switch (pick(world, 9)) {
+    switch (pick(world, 11)) {
     case 0:
         team->repository++;
         rename_repository(world, repository, REPOSITORY_OF(team));
         return;
     case 1:
         APPLY(world, command_pipeline_delete, "admin", text_of(PIPELINE_OF(team)));
+        if (pick(world, 2) == 0) {
+            delete_piece_of(world, team, piece);
+        }
         team->pipeline++;
         break;
     case 2:
@@ -308,15 +355,18 @@ static void do_routine_work(struct world *world, struct team *team)
         team->spare_key++;
         break;
     case 4:
-        (void)ask(world, team); /* Without its key, a result could never be read. */
         team->tester_key++;
         team->has_failure_of_removed_key |= team->has_failed_test[TESTER];
         team->has_failed_test[TESTER] = false;
         break;
+    case 5:
+        team->has_dropped_tester = !team->has_dropped_tester;
+        break;
+    case 6:
+        move_image(world, team);
+        return;
     default:
-        if (piece->team == team && !piece->is_deleted) {
-            delete_piece(world, piece);
-        }
+        delete_piece_of(world, team, piece);
         return;
     }
     put_pipeline(world, team);
@@ -474,7 +524,7 @@ static void test_results__an_unread_failure_in_another_repository_blocks(void **
     world_close(world);
 }
 
-static void test_detached__is_collected_after_its_image(void **state)
+static void test_kept__is_collected_after_its_image(void **state)
 {
     struct world *world = world_open(SHOP_LEVEL_OWN);
     struct team *team = &world->teams[0];
@@ -524,7 +574,7 @@ int main(void)
         cmocka_unit_test(test_checks__follow_their_repository_but_lift_no_failure_there),
         cmocka_unit_test(test_results__a_removed_key_does_not_revive_a_lifted_failure),
         cmocka_unit_test(test_results__an_unread_failure_in_another_repository_blocks),
-        cmocka_unit_test(test_detached__is_collected_after_its_image),
+        cmocka_unit_test(test_kept__is_collected_after_its_image),
         cmocka_unit_test(test_verdicts__keep_their_meaning_below_the_level),
     };
 

@@ -228,7 +228,7 @@ static json_t *why_json(struct why *why)
             break;
         }
     }
-    /* Only scans and detached evidence use content that no repository has. */
+    /* Only scans and kept evidence use content that no repository has. */
     is_used_outside = n == 0 && catalog_uses(why->txn, &why->digest) > 0;
     why->is_kept = why->is_kept || is_used_outside || until_ms > why->now_ms;
     is_complete = n < REPOSITORIES_MAX && why->naming.left > 0 && !why->is_cut;

@@ -30,7 +30,7 @@
 #include "promotion/record/scan_search.h"
 #include "promotion/scans/image_scan.h"
 #include "store/catalog/access/rights.h"
-#include "store/catalog/content/detached.h"
+#include "store/catalog/content/kept_evidence.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/rules.h"
 #include "store/catalog/content/verdict_scope.h"

@@ -105,7 +105,7 @@ static enum error check_scope(struct api_call *call, const struct verdict_scope 
     struct manifest_record manifest;
 
     if (verdict_is_visible(call->exchange, call->txn, scope, digest) &&
-        (verdict_scope_has_pipeline(scope) ||
+        (verdict_scope_pipeline(scope).size > 0 ||
          catalog_manifest(call->txn, scope->repository, digest, &manifest) == OK)) {
         return OK;
     }

@@ -147,12 +147,12 @@ struct verdict_scope verdict_scope_of(struct catalog_txn *txn, struct bytes repo
     return (struct verdict_scope){repository, count_renames(txn, repository), buffer_view(memory)};
 }
 
-bool verdict_scope_has_pipeline(const struct verdict_scope *scope)
+struct bytes verdict_scope_pipeline(const struct verdict_scope *scope)
 {
     struct unpacker in;
 
     unpack_start(&in, scope->pipelines);
-    return unpack_array(&in) > 0;
+    return unpack_array(&in) > 0 ? unpack_string(&in, NAME_MAX_SIZE) : BYTES_NONE;
 }
 
 struct digest verdict_scope_id(const struct verdict_scope *scope)
@@ -161,7 +161,8 @@ struct digest verdict_scope_id(const struct verdict_scope *scope)
     struct digest id;
 
     digest_of(DIGEST_SHA256,
-              verdict_scope_has_pipeline(scope) ? scope->pipelines : table_key_view(&key), &id);
+              verdict_scope_pipeline(scope).size > 0 ? scope->pipelines : table_key_view(&key),
+              &id);
     return id;
 }
 

@@ -36,7 +36,8 @@ struct bytes verdict_repository(struct catalog_txn *txn, const struct verdict_sc
  * memory, which this function initializes and the caller releases. */
 struct verdict_scope verdict_scope_of(struct catalog_txn *txn, struct bytes repository,
                                       struct buffer *memory);
-bool verdict_scope_has_pipeline(const struct verdict_scope *scope);
+/* The pipeline in which the verdict was given, borrowed from the scope. Empty: none. */
+struct bytes verdict_scope_pipeline(const struct verdict_scope *scope);
 /* Equal for scopes with the same pipelines, or without any pipeline and in the same repository. */
 struct digest verdict_scope_id(const struct verdict_scope *scope);
 

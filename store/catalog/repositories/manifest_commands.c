@@ -14,11 +14,11 @@
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/copy_rule.h"
 #include "store/catalog/content/deleted.h"
-#include "store/catalog/content/detached.h"
 #include "store/catalog/content/grace.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/image_depth.h"
 #include "store/catalog/content/index_parts.h"
+#include "store/catalog/content/kept_evidence.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/object_names.h"
@@ -326,11 +326,12 @@ void apply_manifest_put(const struct command_context *context, struct unpacker *
     if (!manifest_admit(context, put.repository, &put.digest, &put.facts, outcome)) {
         return;
     }
+    kept_evidence_note_push(context->txn, put.repository, &put.facts.subject, &put.digest);
     for (i = 0; i < put.n_tags; i++) {
         struct bytes tag = unpack_string(&put.tags, TAG_MAX_SIZE);
         const struct tag_date date = {stamp_at(context->txn, put.date.ms), put.date.is_loose};
 
-        detached_note_tag(context->txn, put.repository, tag, &put.digest);
+        kept_evidence_note_tag(context->txn, put.repository, tag, &put.digest);
         tag_set_dated(context, put.repository, tag, &put.digest, date);
         if (put.date.ms == 0) { /* Copying an image again does not make it new. */
             tag_push_note(context, put.repository, tag);
@@ -396,7 +397,7 @@ void apply_manifest_delete(const struct command_context *context, struct unpacke
                            BYTES_ARG(repository));
         return;
     }
-    detached_note_manifest(context->txn, repository, &digest);
+    kept_evidence_note_deletion(context->txn, repository, &digest);
     deleted_note(context, repository, &digest);
     is_last = tags_clear_of(context, repository, &digest, MANIFEST_DELETE_TAGS);
     if (is_last) {
@@ -494,7 +495,7 @@ void apply_tag_delete(const struct command_context *context, struct unpacker *bo
          !tag_is_as_expected(context->txn, repository, tag, &expected, outcome))) {
         return;
     }
-    detached_note_tag(context->txn, repository, tag, NULL);
+    kept_evidence_note_tag(context->txn, repository, tag, NULL);
     error = tag_clear(context, repository, tag);
     if (error != OK) {
         (void)outcome_fail(outcome, error, "repository " BYTES_FMT " has no tag " BYTES_FMT,

@@ -11,8 +11,8 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/deleted.h"
-#include "store/catalog/content/detached.h"
 #include "store/catalog/content/grace.h"
+#include "store/catalog/content/kept_evidence.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
@@ -89,7 +89,7 @@ static void remove_manifests(struct removal *removal)
         size_t n_tags = catalog_count_tags(context->txn, removal->repository, digest, left);
 
         deleted_note(context, removal->repository, digest);
-        detached_note_manifest(context->txn, removal->repository, digest);
+        kept_evidence_note_deletion(context->txn, removal->repository, digest);
         if (tags_clear_of(context, removal->repository, digest, left)) {
             manifest_remove(context->txn, removal->repository, digest);
             removal->result.manifests++;

@@ -1,4 +1,4 @@
-#include "store/catalog/content/detached.h"
+#include "store/catalog/content/kept_evidence.h"
 
 #include "base/bytes.h"
 #include "base/digest.h"
@@ -8,6 +8,7 @@
 #include "store/catalog/content/attachment_tag.h"
 #include "store/catalog/content/grace.h"
 #include "store/catalog/content/holders.h"
+#include "store/catalog/content/index_parts.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/verdict_scope.h"
@@ -38,7 +39,7 @@ static struct table_key prefix_of(const struct digest *subject, const struct dig
     return key;
 }
 
-static void detached_unpack(struct bytes value, struct detached *out)
+static void kept_evidence_unpack(struct bytes value, struct kept_evidence *out)
 {
     struct unpacker in;
 
@@ -50,20 +51,20 @@ static void detached_unpack(struct bytes value, struct detached *out)
     record_check(&in, TABLE_EVIDENCE);
 }
 
-struct table_cursor detached_cursor(struct catalog_txn *txn, const struct digest *subject,
-                                    const struct digest *evidence)
+struct table_cursor kept_evidence_cursor(struct catalog_txn *txn, const struct digest *subject,
+                                         const struct digest *evidence)
 {
     struct table_key prefix = prefix_of(subject, evidence);
 
     return table_cursor_under(txn, TABLE_EVIDENCE, table_key_view(&prefix));
 }
 
-bool detached_next(struct table_cursor *cursor, struct detached *out)
+bool kept_evidence_next(struct table_cursor *cursor, struct kept_evidence *out)
 {
     if (!table_cursor_next(cursor)) {
         return false;
     }
-    detached_unpack(cursor->value, out);
+    kept_evidence_unpack(cursor->value, out);
     return true;
 }
 
@@ -71,11 +72,11 @@ bool evidence_has_scope(struct catalog_txn *txn, const struct digest *subject,
                         const struct digest *evidence, verdict_scope_filter accepts,
                         const void *data)
 {
-    struct detached detached;
+    struct kept_evidence kept;
     struct bytes repository;
 
-    DETACHED_FOR_EACH_OF (detached, txn, subject, evidence) {
-        if (accepts(txn, &detached.scope, data)) {
+    KEPT_EVIDENCE_FOR_EACH_OF (kept, txn, subject, evidence) {
+        if (accepts(txn, &kept.scope, data)) {
             return true;
         }
     }
@@ -105,23 +106,22 @@ static void release_use(struct catalog_txn *txn, const struct digest *digest)
 static void change_uses(struct catalog_txn *txn, struct bytes value,
                         void (*change)(struct catalog_txn *txn, const struct digest *digest))
 {
-    struct detached detached;
+    struct kept_evidence kept;
     struct unpacker in;
     struct digest layer;
 
-    detached_unpack(value, &detached);
-    change(txn, &detached.evidence);
-    unpack_start(&in, detached.layers);
+    kept_evidence_unpack(value, &kept);
+    change(txn, &kept.evidence);
+    unpack_start(&in, kept.layers);
     for (size_t n = unpack_array(&in); n > 0; n--) {
         unpack_digest(&in, &layer);
         change(txn, &layer);
     }
 }
 
-void detached_release(struct catalog_txn *txn, const struct digest *subject,
-                      const struct digest *evidence)
+static void release_under(struct catalog_txn *txn, struct table_key prefix)
 {
-    struct table_key prefix = prefix_of(subject, evidence), key;
+    struct table_key key;
     struct buffer value;
 
     buffer_init(&value, SIZE_MAX / 8);
@@ -131,18 +131,24 @@ void detached_release(struct catalog_txn *txn, const struct digest *subject,
     buffer_release(&value);
 }
 
+void kept_evidence_release(struct catalog_txn *txn, const struct digest *subject,
+                           const struct digest *evidence)
+{
+    release_under(txn, prefix_of(subject, evidence));
+}
+
 void subject_records_forget(struct catalog_txn *txn, const struct digest *subject)
 {
     struct table_key prefix = subject_records_key(subject, "");
 
-    detached_release(txn, subject, NULL);
+    kept_evidence_release(txn, subject, NULL);
     table_delete_under(txn, TABLE_EVIDENCE, table_key_view(&prefix));
 }
 
-/* --- detaching -------------------------------------------------------------------------------- */
+/* --- keeping ---------------------------------------------------------------------------------- */
 
 struct layers {
-    struct digest digests[DETACHED_LAYERS_MAX];
+    struct digest digests[KEPT_EVIDENCE_LAYERS_MAX];
     size_t n;
 };
 
@@ -160,16 +166,16 @@ static bool list_layers(struct catalog_txn *txn, struct bytes repository,
     out->n = 0;
     if (digest_equal(evidence, subject) ||
         catalog_manifest(txn, repository, evidence, &manifest) != OK ||
-        manifest_is_runnable(&manifest)) {
+        manifest_is_runnable(&manifest) || manifest_is_build_attestation(txn, &manifest)) {
         return false;
     }
     REFERENCE_FOR_EACH (reference, &manifest) {
         if (reference.kind == REFERENCE_CONFIG) {
             continue;
         }
-        if (out->n == DETACHED_LAYERS_MAX || digest_equal(&reference.digest, subject) ||
+        if (out->n == KEPT_EVIDENCE_LAYERS_MAX || digest_equal(&reference.digest, subject) ||
             catalog_linked_blob(txn, repository, &reference.digest, &blob) != OK ||
-            blob.size > DETACHED_BYTES_MAX - bytes) {
+            blob.size > KEPT_EVIDENCE_BYTES_MAX - bytes) {
             return false;
         }
         bytes += blob.size;
@@ -193,16 +199,24 @@ static bool includes(const struct layers *whole, const struct layers *part)
     return true;
 }
 
+static struct table_key key_of(const struct digest *subject, const struct digest *evidence,
+                               const struct verdict_scope *scope)
+{
+    struct table_key key = prefix_of(subject, evidence);
+    struct digest id = verdict_scope_id(scope);
+
+    table_key_add_digest(&key, &id);
+    return key;
+}
+
 static void save(struct catalog_txn *txn, const struct digest *subject,
                  const struct digest *evidence, const struct verdict_scope *scope,
                  const struct layers *layers)
 {
-    struct table_key key = prefix_of(subject, evidence);
-    struct digest id = verdict_scope_id(scope);
+    struct table_key key = key_of(subject, evidence, scope);
     struct buffer value;
     struct bytes before;
 
-    table_key_add_digest(&key, &id);
     if (table_get(txn, TABLE_EVIDENCE, table_key_view(&key), &before) == OK) {
         return;
     }
@@ -219,27 +233,45 @@ static void save(struct catalog_txn *txn, const struct digest *subject,
     buffer_release(&value);
 }
 
-/* next: the manifest that takes its place, or NULL. For each new attestation, cosign writes a
- * manifest that repeats all earlier ones, which detaches nothing. */
-static void detach(struct catalog_txn *txn, struct bytes repository, const struct digest *subject,
-                   const struct digest *evidence, const struct digest *next)
+/* Keep the manifest that a client adds, and the one that it removes. Either may be NULL. For each
+ * new attestation, cosign writes a manifest that repeats all earlier ones. Then only the new one is
+ * needed. */
+static void keep(struct catalog_txn *txn, struct bytes repository, const struct digest *subject,
+                 const struct digest *added, const struct digest *removed)
 {
-    struct layers layers, next_layers;
+    struct layers added_layers, removed_layers;
     struct verdict_scope scope;
     struct blob_record blob;
     struct buffer memory;
 
-    if (catalog_level(txn) < LEVEL_RELEASES || catalog_blob(txn, subject, &blob) != OK ||
-        !list_layers(txn, repository, subject, evidence, &layers) ||
-        (next != NULL && list_layers(txn, repository, subject, next, &next_layers) &&
-         includes(&next_layers, &layers))) {
+    if (catalog_level(txn) < LEVEL_RELEASES || catalog_blob(txn, subject, &blob) != OK) {
         return;
     }
     scope = verdict_scope_of(txn, repository, &memory);
-    if (verdict_scope_has_pipeline(&scope)) {
-        save(txn, subject, evidence, &scope, &layers);
+    if (verdict_scope_pipeline(&scope).size > 0) {
+        bool keeps_added = added != NULL &&
+                           list_layers(txn, repository, subject, added, &added_layers);
+
+        if (removed != NULL && list_layers(txn, repository, subject, removed, &removed_layers)) {
+            if (keeps_added && includes(&added_layers, &removed_layers)) {
+                release_under(txn, key_of(subject, removed, &scope));
+            } else {
+                save(txn, subject, removed, &scope, &removed_layers);
+            }
+        }
+        if (keeps_added) {
+            save(txn, subject, added, &scope, &added_layers);
+        }
     }
     buffer_release(&memory);
+}
+
+void kept_evidence_note_push(struct catalog_txn *txn, struct bytes repository,
+                             const struct digest *subject, const struct digest *digest)
+{
+    if (subject->algorithm != 0) {
+        keep(txn, repository, subject, digest, NULL);
+    }
 }
 
 static bool is_tag_of_attestations(struct bytes tag, struct digest *subject)
@@ -248,14 +280,15 @@ static bool is_tag_of_attestations(struct bytes tag, struct digest *subject)
            bytes_equal_string(bytes_slice(tag, tag.size - 4, tag.size), ".att");
 }
 
-void detached_note_tag(struct catalog_txn *txn, struct bytes repository, struct bytes tag,
-                       const struct digest *next)
+void kept_evidence_note_tag(struct catalog_txn *txn, struct bytes repository, struct bytes tag,
+                            const struct digest *next)
 {
     struct tag_record record;
     struct digest subject;
 
-    if (is_tag_of_attestations(tag, &subject) && catalog_tag(txn, repository, tag, &record) == OK) {
-        detach(txn, repository, &subject, &record.digest, next);
+    if (is_tag_of_attestations(tag, &subject)) {
+        keep(txn, repository, &subject, next,
+             catalog_tag(txn, repository, tag, &record) == OK ? &record.digest : NULL);
     }
 }
 
@@ -272,8 +305,8 @@ static bool find_tagged_subject(struct catalog_txn *txn, struct bytes repository
     return false;
 }
 
-void detached_note_manifest(struct catalog_txn *txn, struct bytes repository,
-                            const struct digest *digest)
+void kept_evidence_note_deletion(struct catalog_txn *txn, struct bytes repository,
+                                 const struct digest *digest)
 {
     struct manifest_record manifest;
     struct digest subject;
@@ -285,6 +318,6 @@ void detached_note_manifest(struct catalog_txn *txn, struct bytes repository,
     /* Images may have very many tags, which are not searched. */
     if (subject.algorithm != 0 || (!manifest_is_runnable(&manifest) &&
                                    find_tagged_subject(txn, repository, digest, &subject))) {
-        detach(txn, repository, &subject, digest, NULL);
+        keep(txn, repository, &subject, NULL, digest);
     }
 }
