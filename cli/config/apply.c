@@ -1,6 +1,7 @@
 #include "cli/config/apply.h"
 
 #include "base/json.h"
+#include "cli/access/grants.h"
 #include "cli/answers.h"
 #include "cli/change.h"
 #include "cli/client.h"
@@ -280,6 +281,31 @@ static void warn_of_secrets(const json_t *plan, json_t *warnings)
     }
 }
 
+/* Returns true if the plan removes a deny rule from a subject that stays. For groups that are
+ * deleted or lose members, the server's dry run has the warning. */
+static bool warn_of_deny_rules(const json_t *plan, json_t *warnings)
+{
+    size_t n_before = json_array_size(warnings), i;
+    json_t *change;
+
+    json_array_foreach(json_object_get(plan, "changes"), i, change)
+    {
+        const json_t *after = json_object_get(change, "after");
+        json_t *lost = json_is_object(after)
+                           ? cli_deny_rules_lost(json_object_get(change, "before"), after)
+                           : NULL;
+
+        for (size_t k = 0; k < json_array_size(lost); k++) {
+            json_array_append_new(
+                warnings,
+                json_sprintf("warning: this removes the deny rule %s of %s, and so may give access",
+                             json_string_value(json_array_get(lost, k)), cli_text(change, "name")));
+        }
+        json_decref(lost);
+    }
+    return json_array_size(warnings) > n_before;
+}
+
 /* Let the server try the changes, and collect what they would do. */
 static int try_plan(struct applying *applying, bool *destroys)
 {
@@ -370,7 +396,7 @@ static int make_changes(struct applying *applying)
     if (code != CLI_OK) {
         return code;
     }
-    asks = destroys && cli_asks(args);
+    asks = (warn_of_deny_rules(applying->plan, applying->warnings) || destroys) && cli_asks(args);
     if (asks || (!cli_wants_data() && !cli_is_quiet())) {
         cli_difference_print(asks ? stderr : stdout, applying->changes);
     }

@@ -261,3 +261,31 @@ def test_commands_say_when_they_lift_a_deny_rule(node):
     assert "may gain access" in run("group", "update", name, "--remove-member", name, "--dry-run")
     assert "may gain access" in run("group", "delete", name)
     assert f"the quota for {repository} does not apply" in run("repository", "rename", repository, repository + "2")
+
+
+@pytest.mark.parametrize("kind", ["user", *(pytest.param(kind, marks=pytest.mark.slow) for kind in ("group", "robot"))])
+def test_apply_says_when_it_lifts_a_deny_rule(node, tmp_path, kind):
+    name, path = new_name(), tmp_path / "settings.yaml"
+    subject = f"group:{name}" if kind == "group" else name
+    rule, other = f"pull:dev/{name}/pay", f"push:dev/{name}/web"
+
+    def apply(*rules):
+        path.write_text(f"kind: {kind}\nname: {name}\ngrants: ['pull,push:dev/**']\n" +
+                        (f"person: {node.admin[0]}\n" if kind == "robot" else "") +
+                        (f"deny: {list(rules)}\n" if rules else ""))
+        return "apply", "-f", path
+
+    def run(*arguments):
+        return command.run(node, *arguments, node=1)
+
+    assert "warning" not in run(*apply(rule)) + run(*apply(rule, other))
+    warning = f"removes the deny rule {rule} of {name}, and so may give access"
+    assert warning in run(*apply(other), "--dry-run")
+    with Terminal(*apply(other), env=command.environment(node, node=1)) as terminal:
+        assert warning in terminal.expect("[y/N]")
+        terminal.answer("n")
+        terminal.wait(1)
+    said = run(*apply(other))
+    assert warning in said and said.count("warning") == 1
+    assert f"removes the deny rule {other}" in run(*apply())
+    assert f"dev/{name}" not in run("access", "list", subject)
