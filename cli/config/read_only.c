@@ -4,6 +4,7 @@
 #include "cli/client.h"
 #include "cli/config/edit.h"
 #include "cli/config/setting.h"
+#include "cli/filtered_list.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/report.h"
@@ -53,7 +54,7 @@ static void print_all(const json_t *answer)
 
 static int run_list(const struct cli_args *args)
 {
-    return cli_get(args->client, PATH, print_all);
+    return cli_filtered_list_get(args->client, PATH, print_all);
 }
 
 /* --- changing --------------------------------------------------------------------------------- */

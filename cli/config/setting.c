@@ -3,6 +3,7 @@
 #include "cli/answers.h"
 #include "cli/client.h"
 #include "cli/config/document.h"
+#include "cli/filtered_list.h"
 #include "cli/output.h"
 #include "cli/report.h"
 
@@ -58,6 +59,7 @@ static int find(const struct cli_args *args, const char *name, bool is_needed, j
         if (code == CLI_OK) {
             *out =
                 json_incref(setting->list != NULL ? pick(setting, reply.body, name) : reply.body);
+            code = *out == NULL && is_needed ? cli_filtered_list_check(reply.body) : CLI_OK;
         }
     }
     *seen = reply.index;

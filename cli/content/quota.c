@@ -5,6 +5,7 @@
 #include "cli/client.h"
 #include "cli/config/edit.h"
 #include "cli/config/setting.h"
+#include "cli/filtered_list.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/quantity.h"
@@ -80,7 +81,7 @@ static void print_quotas(const json_t *body)
 
 static int run_list(const struct cli_args *args)
 {
-    return cli_get(args->client, PATH, print_quotas);
+    return cli_filtered_list_get(args->client, PATH, print_quotas);
 }
 
 static int run_show(const struct cli_args *args)

@@ -7,6 +7,7 @@
 #include "cli/client.h"
 #include "cli/config/edit.h"
 #include "cli/config/setting.h"
+#include "cli/filtered_list.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/report.h"
@@ -62,7 +63,7 @@ static void print_one(const json_t *setting)
 
 static int run_list(const struct cli_args *args)
 {
-    return cli_get(args->client, PATH, print_all);
+    return cli_filtered_list_get(args->client, PATH, print_all);
 }
 
 /* --- changing --------------------------------------------------------------------------------- */
@@ -94,8 +95,9 @@ static int find(const struct cli_client *client, const char *name, json_t **out,
             inherited = json_member_int(one, "copies", 0);
         }
     }
+    code = *out == NULL ? cli_filtered_list_check(reply.body) : CLI_OK;
     cli_reply_release(&reply);
-    return CLI_OK;
+    return code;
 }
 
 static void print_set(const json_t *body)

@@ -5,6 +5,7 @@
 #include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/filtered_list.h"
 #include "cli/id_argument.h"
 #include "cli/image_argument.h"
 #include "cli/options.h"
@@ -40,6 +41,10 @@ static int with_holds(const struct cli_args *args,
     int code = cli_fetch(args->client, &call, &answer);
 
     code = code != CLI_OK ? code : next(args, json_object_get(answer, "holds"));
+    /* The hold that the step did not find may be one that the server left out. */
+    if (code == CLI_FAILED) {
+        (void)!cli_filtered_list_check(answer);
+    }
     json_decref(answer);
     return code;
 }
@@ -112,7 +117,7 @@ static void print_list(const json_t *body)
 
 static int run_list(const struct cli_args *args)
 {
-    return cli_get(args->client, "/api/v1/holds", print_list);
+    return cli_filtered_list_get(args->client, "/api/v1/holds", print_list);
 }
 
 static int show(const struct cli_args *args, const json_t *holds)

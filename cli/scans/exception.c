@@ -10,6 +10,7 @@
 #include "cli/client.h"
 #include "cli/config/edit.h"
 #include "cli/config/setting.h"
+#include "cli/filtered_list.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/report.h"
@@ -99,18 +100,9 @@ static void print_exceptions(const json_t *body)
     json_decref(rows);
 }
 
-static int check_complete(const json_t *body)
-{
-    return json_is_false(json_object_get(body, "is_complete"))
-               ? cli_fail(CLI_FAILED, "the list of exceptions is incomplete, because checking your "
-                                      "permissions would take too long: ask an administrator")
-               : CLI_OK;
-}
-
 static int run_list(const struct cli_args *args)
 {
-    return cli_show(args->client, &(struct cli_call){.method = "GET", .path = PATH},
-                    print_exceptions, check_complete);
+    return cli_filtered_list_get(args->client, PATH, print_exceptions);
 }
 
 /* --- names ------------------------------------------------------------------------------------ */
@@ -205,7 +197,7 @@ static int find_only(const json_t *answer, const char *vulnerability, const char
     }
     code = n > 1    ? cli_fail(CLI_USAGE, "%s has %zu exceptions, so specify one by its name: %s%s",
                                vulnerability, n, buffer_string(&names), n > NAMES_SHOWN ? ", ..." : "")
-           : n == 1 ? check_complete(answer)
+           : n == 1 ? cli_filtered_list_check(answer)
                     : CLI_OK;
     buffer_release(&names);
     return code;

@@ -113,3 +113,15 @@ def test_output_that_cannot_be_written_is_an_error(ask):
     with open("/dev/full", "w", encoding="utf-8") as full:
         done = ask(lambda _: (200, {"images": []}), "lock", "prod", "--pipeline", "shop", stdout=full)
     assert done.returncode == 1 and "could not be written" in done.stderr, done
+
+
+@pytest.mark.parametrize("noun, member, name", [
+    ("hold", "holds", ID), ("quota", "quotas", "dev/**"), ("read-only", "read_only", "dev/**"),
+    ("replication", "repositories", "dev/**"), ("exception", "exceptions", None)])
+def test_a_list_that_the_server_cut_short_says_so(ask, noun, member, name):
+    empty = {member: [], "copies": 3}
+    for older_or_whole in ({}, {"is_complete": True}):
+        assert ask(lambda _: (200, {**empty, **older_or_whole}), noun, "list").returncode == 0
+    for words in (["list"], ["list", "-o", "json"], *([["show", name]] if name else [])):
+        done = ask(lambda _: (200, {**empty, "is_complete": False}), noun, *words)
+        assert done.returncode == 1 and "the list is incomplete" in done.stderr, done
