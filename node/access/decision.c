@@ -370,6 +370,8 @@ bool access_may(struct worker *worker, const struct identity *identity, unsigned
 
 /* --- requests --------------------------------------------------------------------------------- */
 
+#define LIMIT_NOTE ", but this key is limited to fewer permissions"
+
 static enum error refuse(const struct identity *identity, const char *what, struct reason *why)
 {
     if (identity->kind == IDENTITY_ANONYMOUS) {
@@ -390,6 +392,20 @@ static const char *verb_of(unsigned action)
                                       : "push to";
 }
 
+static bool is_refused_by_key(enum decision_step step, const struct identity *identity,
+                              unsigned action, struct bytes repository)
+{
+    return step == STEP_SCOPE && scope_covers(identity->scope, action, repository);
+}
+
+const char *access_limit_note(struct worker *worker, const struct identity *identity,
+                              unsigned action, struct bytes repository)
+{
+    enum decision_step step = decide(worker, identity, action, repository, STEP_GRANTS);
+
+    return is_refused_by_key(step, identity, action, repository) ? LIMIT_NOTE : "";
+}
+
 enum error access_check_action(struct worker *worker, const struct identity *identity,
                                unsigned action, struct bytes repository, struct reason *why)
 {
@@ -400,10 +416,9 @@ enum error access_check_action(struct worker *worker, const struct identity *ide
     if (step == DECISION_STEPS) {
         return OK;
     }
-    if (step == STEP_SCOPE && scope_covers(identity->scope, action, repository)) {
-        return fail(why, ERROR_DENIED,
-                    "%s may %s %.*s, but this key is limited to fewer permissions", identity->name,
-                    verb, BYTES_ARG(repository));
+    if (is_refused_by_key(step, identity, action, repository)) {
+        return fail(why, ERROR_DENIED, "%s may %s %.*s" LIMIT_NOTE, identity->name, verb,
+                    BYTES_ARG(repository));
     }
     if (step == STEP_SCOPE) {
         return fail(why, ERROR_UNAUTHORIZED, "this token may not %s %.*s: get one with that scope",
@@ -435,8 +450,7 @@ static enum error check_on_cluster(struct worker *worker, const struct identity 
     enum decision_step step = decide(worker, identity, action, BYTES_NONE, STEP_GRANTS);
 
     if (step == STEP_SCOPE && identity->scope == NULL) {
-        return fail(why, ERROR_DENIED, "%s may %s, but this key is limited to fewer permissions",
-                    identity->name, what);
+        return fail(why, ERROR_DENIED, "%s may %s" LIMIT_NOTE, identity->name, what);
     }
     return step == DECISION_STEPS ? OK : refuse(identity, what, why);
 }

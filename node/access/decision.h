@@ -93,5 +93,9 @@ enum error access_decide(struct worker *worker, const struct identity *identity,
 enum error access_check_action(struct worker *worker, const struct identity *identity,
                                unsigned action, struct bytes repository,
                                struct reason *why) MUST_USE;
+/* For refusals with a sentence of their own: returns the clause to append if only the limits of the
+ * identity's key prevent these actions, and otherwise "". The text is static. */
+const char *access_limit_note(struct worker *worker, const struct identity *identity,
+                              unsigned action, struct bytes repository);
 
 #endif

@@ -128,3 +128,9 @@ bool exchange_key_allows(const struct exchange *exchange, struct catalog_txn *tx
     }
     return is_allowed;
 }
+
+const char *exchange_limit_note(const struct exchange *exchange, unsigned action,
+                                struct bytes repository)
+{
+    return access_limit_note(exchange->worker, &exchange->identity, action, repository);
+}

@@ -21,5 +21,8 @@ enum error key_limits_check_route(const struct exchange *exchange, const struct 
  * the login has the whole authority of its account. txn may be NULL for the current catalog. */
 bool exchange_key_allows(const struct exchange *exchange, struct catalog_txn *txn, unsigned action,
                          struct bytes repository);
+/* access_limit_note() for the caller. */
+const char *exchange_limit_note(const struct exchange *exchange, unsigned action,
+                                struct bytes repository);
 
 #endif

@@ -112,6 +112,10 @@ def test_decisions_need_the_limit_although_the_account_may(cluster, world):
     for end, body in (("approvals", {"decision": "reject"}), ("cancel", {})):
         refused = cluster.call(3, f"{path}/{end}", "POST", body, auth=reader)
         assert refused.status == 403 and "limited" in refused.error()[1], refused
+    plain = new_user(cluster, "plain" + world.inside, ["pull"], "**")
+    for login, is_limit in ((reader, True), (limited(cluster, plain, "more", "pull:**"), False), (plain, False)):
+        said = run(cluster, "promote", f"dev/{world.inside}/web:1.0", "--to", "test", auth=login, code=2)
+        assert "permission to promote" in said and ("this key is limited" in said) == is_limit, said
     approver = limited(cluster, world.owner, "approver", f"approve:prod/{world.outside}/*")
     assert cluster.call(3, f"{KEYS}/{reader[0]}@approver", "DELETE", auth=reader).status == 403
     tried = cluster.call(3, path.replace("/v1/", "/v1/dry-run/") + "/approvals", "POST", {"decision": "approve"},

@@ -13,6 +13,7 @@
 #include "node/api/read.h"
 #include "node/core/route.h"
 #include "node/http/exchange.h"
+#include "node/http/key_limits.h"
 #include "node/http/remote_name.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/plans/candidate.h"
@@ -237,8 +238,9 @@ static enum error read_item(struct exchange *exchange, struct catalog_txn *txn,
     }
     out->repository = exchange_repository(exchange, out->repository);
     if (!exchange_may(exchange, ACTION_PROMOTE, out->repository)) {
-        return fail(why, ERROR_NOT_ELIGIBLE, "this requires the promote permission on %.*s",
-                    BYTES_ARG(out->repository));
+        return fail(why, ERROR_NOT_ELIGIBLE, "this requires the promote permission on %.*s%s",
+                    BYTES_ARG(out->repository),
+                    exchange_limit_note(exchange, ACTION_PROMOTE, out->repository));
     }
     if (digest.size > 0) {
         return digest_parse(digest, &out->digest) == OK

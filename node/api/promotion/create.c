@@ -14,6 +14,7 @@
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/propose.h"
+#include "node/http/key_limits.h"
 #include "node/http/remote_name.h"
 #include "node/http/response.h"
 #include "node/http/view.h"
@@ -135,19 +136,21 @@ static void dry_run(struct promotion_call *call)
 static bool may_request(struct promotion_call *call)
 {
     const struct promotion_request *request = &call->body.request;
+    bool is_rollback = request->kind == KIND_ROLLBACK;
+    unsigned actions = ACTION_PROMOTE | (is_rollback ? ACTION_APPROVE : 0);
     size_t i;
 
     for (i = 0; i < request->n_items + request->n_leaving; i++) {
         struct bytes source = request->items[i].source;
 
         if (!exchange_may(call->exchange, ACTION_PROMOTE, source) &&
-            !(request->kind == KIND_ROLLBACK &&
-              exchange_may(call->exchange, ACTION_APPROVE, source))) {
-            exchange_fail_as(
-                call->exchange, 403, "NOT_ELIGIBLE", NULL,
-                "%.*s may not request this promotion: it requires permission to promote%s on %.*s",
-                BYTES_ARG(exchange_actor(call->exchange)),
-                request->kind == KIND_ROLLBACK ? " or approve" : "", BYTES_ARG(source));
+            !(is_rollback && exchange_may(call->exchange, ACTION_APPROVE, source))) {
+            exchange_fail_as(call->exchange, 403, "NOT_ELIGIBLE", NULL,
+                             "%.*s may not request this promotion: it requires permission to "
+                             "promote%s on %.*s%s",
+                             BYTES_ARG(exchange_actor(call->exchange)),
+                             is_rollback ? " or approve" : "", BYTES_ARG(source),
+                             exchange_limit_note(call->exchange, actions, source));
             return false;
         }
         if (i >= request->n_items && request->items[i].n_tags > 0 &&
@@ -155,9 +158,10 @@ static bool may_request(struct promotion_call *call)
             exchange_fail_as(call->exchange, 403, "NOT_ELIGIBLE", NULL,
                              BYTES_FMT
                              " may not delete tags of " BYTES_FMT
-                             ": it requires the permission delete there; without --delete-tags, "
+                             ": it requires the permission delete there%s; without --delete-tags, "
                              "the tags stay",
-                             BYTES_ARG(exchange_actor(call->exchange)), BYTES_ARG(source));
+                             BYTES_ARG(exchange_actor(call->exchange)), BYTES_ARG(source),
+                             exchange_limit_note(call->exchange, ACTION_DELETE, source));
             return false;
         }
     }
