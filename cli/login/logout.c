@@ -113,7 +113,9 @@ static int log_out(const char *typed, const char *host, bool *had_key)
 
 static void print_result(const char *host, bool had_key)
 {
-    if (docker_config_has(host)) {
+    if (own_key_is_kept_by_jobs(host)) {
+        cli_note("another CI job is still logged in at %s, and keeps its own login", host);
+    } else if (docker_config_has(host)) {
         cli_note("another program is still logged in at %s; use that program to log out", host);
     }
     if (cli_wants_data()) {

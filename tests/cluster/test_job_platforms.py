@@ -242,6 +242,7 @@ def test_parallel_jobs_keep_their_own_logins(job):
     assert "-job" not in step({"CI_JOB_ID": "3"}, "docker-credential-caisson", "get").stdout
     ended = step(first, caisson.BINARY, "logout")
     assert ended.returncode == 0 and "cannot be revoked" in ended.stderr and "stays valid" in ended.stderr, ended
+    assert "another CI job" in ended.stderr and "another program" not in ended.stderr, ended
     assert "-job" not in step(first, "docker-credential-caisson", "get").stdout
     assert "github-job" in step(second, caisson.BINARY, "whoami").stdout
     assert gitlab.host in json.loads((gitlab.place / "config.json").read_text())["credHelpers"]
