@@ -32,7 +32,9 @@ enum error repository_pattern_map(const struct repository_pattern *source,
 /* True if some name matches both. */
 bool repository_pattern_overlap(const struct repository_pattern *a,
                                 const struct repository_pattern *b);
-/* False only if no name can match both the pattern and the glob (store/catalog/name.h). */
+/* False only if no name can match both the pattern and the glob (store/catalog/name.h). It compares
+ * only the text before the wildcards. `apply` refuses to delete a frozen pipeline by this answer,
+ * so it cannot become exact without a new level. Other callers use store/catalog/glob_pairs.h. */
 bool repository_pattern_may_meet(const struct repository_pattern *pattern, struct bytes glob);
 
 #endif

@@ -1,19 +1,20 @@
 #include "promotion/policy/roster.h"
 
+#include "base/json.h"
 #include "base/text/document.h"
 #include "base/text/letters.h"
 #include "promotion/policy/people.h"
 #include "promotion/policy/repository_map.h"
 #include "store/catalog/access/account_name.h"
 #include "store/catalog/access/groups.h"
+#include "store/catalog/access/mappings.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/robots.h"
 #include "store/catalog/access/users.h"
+#include "store/catalog/glob_pairs.h"
 #include "store/catalog/name.h"
 #include "store/catalog/name_set.h"
 
-#include "base/json.h"
-#include "store/catalog/access/mappings.h"
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -23,14 +24,6 @@ struct right_search {
     const struct repository_pattern *repositories; /* NULL: any. */
     bool is_granted, is_refused;
 };
-
-/* True only if the glob matches all names of the pattern. */
-static bool covers(struct bytes glob, const struct repository_pattern *pattern)
-{
-    return bytes_equal(glob, pattern->text) ||
-           (bytes_ends_with(glob, BYTES_LITERAL("**")) &&
-            bytes_starts_with(pattern->text, bytes_slice(glob, 0, glob.size - 2)));
-}
 
 static void visit_grants(void *data, struct bytes through, struct bytes grants)
 {
@@ -42,10 +35,10 @@ static void visit_grants(void *data, struct bytes through, struct bytes grants)
     GRANT_FOR_EACH (grant, grants) {
         if ((grant.bits & GRANT_DENIES) != 0) {
             search->is_refused |= (grant.bits & ACTION_APPROVE) != 0 && pattern != NULL &&
-                                  covers(grant.glob, pattern);
+                                  repository_glob_covers(grant.glob, pattern->text);
         } else if ((grant.bits & (ACTION_APPROVE | ACTION_ADMIN)) != 0) {
-            search->is_granted |= pattern == NULL ||
-                                  repository_pattern_may_meet(pattern, grant.glob);
+            search->is_granted = search->is_granted || pattern == NULL ||
+                                 repository_globs_overlap(pattern->text, grant.glob);
         }
     }
 }

@@ -138,6 +138,16 @@ def test_removing_people_names_the_gates_that_need_them(node, name):
     assert "pass" not in run(node, "group", "delete", name), "it was lost before"
 
 
+def test_patterns_with_a_star_in_the_middle_count_exactly_for_approvers(node, name):
+    ann = new_approver(node, "ann" + name, f"prod/{name}/**")[0]
+    document = stages(name, [{"id": "eyes", "type": "approvals", "rules": [{"users": [ann]}]}])
+    assert put_json(node, 1, f"/api/v1/pipelines/{name}", document).status == 200
+    for change in (("access", "deny", ann, f"approve:*/{name}/*"),
+                   ("user", "update", ann, "--remove-grant", f"approve:prod/{name}/**",
+                    "--add-grant", "approve:*/other/*")):
+        assert "can no longer pass" in run(node, *change, "--dry-run"), change
+
+
 def test_approvers_count_as_different_people(node, name):
     ann, bob = (new_approver(node, who + name, "prod/**")[0] for who in ("ann", "bob"))
     distinct = {"type": "approvals", "distinct": True, "rules": [{"users": [ann]}, {"users": [ann, bob]}]}
