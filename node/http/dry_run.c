@@ -115,24 +115,10 @@ static bool is_visible(const struct exchange *exchange, struct catalog_txn *txn,
            (repository.size > 0 && exchange_may_in(exchange, txn, ACTION_PULL, repository));
 }
 
-/* The caller owns the list. NULL: there are none. */
-static json_t *warnings_about_accounts(struct catalog_txn *txn, const json_t *difference)
-{
-    json_t *warnings = shortfalls_warn(txn, difference);
-
-    warnings = warnings != NULL ? warnings : json_array();
-    deny_rules_warn(txn, json_object_get(difference, "changes"), warnings);
-    if (json_array_size(warnings) == 0) {
-        json_decref(warnings);
-        return NULL;
-    }
-    return warnings;
-}
-
 void dry_run_answer(struct exchange *exchange, const json_t *difference, bool more,
                     json_t *waits_taken)
 {
-    json_t *changes = json_array(), *change, *warnings, *answer;
+    json_t *changes = json_array(), *warnings = json_array(), *change, *answer;
     struct catalog_txn txn;
     bool sees_all;
     size_t i;
@@ -151,12 +137,15 @@ void dry_run_answer(struct exchange *exchange, const json_t *difference, bool mo
         (void)json_object_del(change, "is_own");
         json_array_append_new(changes, change);
     }
-    warnings = exchange_may_in(exchange, &txn, ACTION_ADMIN, BYTES_NONE)
-                   ? warnings_about_accounts(&txn, difference)
-                   : NULL;
+    if (exchange_may_in(exchange, &txn, ACTION_ADMIN, BYTES_NONE)) {
+        shortfalls_warn(&txn, difference, warnings);
+        deny_rules_warn(&txn, difference, warnings);
+    }
     catalog_read_end(&txn);
-    answer = json_pack("{s:o, s:o*, s:o*, s:o*}", "changes", changes, "warnings", warnings, "more",
+    answer = json_pack("{s:o, s:O*, s:o*, s:o*}", "changes", changes, "warnings",
+                       json_array_size(warnings) > 0 ? warnings : NULL, "more",
                        more ? json_true() : NULL, "waits", waits_taken);
+    json_decref(warnings);
     add_fields(answer, exchange->foreseen);
     exchange_answer_json(exchange, 200, answer);
 }

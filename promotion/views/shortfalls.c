@@ -224,21 +224,22 @@ static json_t *find_places(struct catalog_txn *txn)
     return places;
 }
 
-json_t *shortfalls_warn(struct catalog_txn *before, const json_t *difference)
+void shortfalls_warn(struct catalog_txn *before, const json_t *difference, json_t *warnings)
 {
     const json_t *after = json_object_get(difference, "shortfalls");
-    json_t *known = json_array_size(after) > 0 ? find_places(before) : NULL, *warnings = NULL;
+    json_t *known = json_array_size(after) > 0 ? find_places(before) : NULL;
 
     if (json_is_null(after)) {
-        return json_pack("[s]", "there are too many accounts to check in advance whether all gates "
-                                "can still pass: run caisson doctor afterward");
+        json_array_append_new(
+            warnings,
+            json_string("there are too many accounts to check in advance whether all gates "
+                        "can still pass: run caisson doctor afterward"));
     }
     for (size_t i = 0; i < json_array_size(after); i++) {
         const json_t *shortfall = json_array_get(after, i);
         json_t *place = place_of(shortfall);
 
         if (json_object_get(known, json_string_value(place)) == NULL) {
-            warnings = warnings != NULL ? warnings : json_array();
             json_array_append_new(warnings, json_sprintf("%s can no longer pass: %s",
                                                          json_string_value(place),
                                                          json_member_string(shortfall, "because")));
@@ -246,5 +247,4 @@ json_t *shortfalls_warn(struct catalog_txn *before, const json_t *difference)
         json_decref(place);
     }
     json_decref(known);
-    return warnings;
 }

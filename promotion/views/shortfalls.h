@@ -24,8 +24,7 @@ json_t *shortfalls_find_refusing_old_workers(struct catalog_txn *txn, struct byt
 /* For catalog_try(): if the command changes accounts or rights, keep the shortfalls of the state
  * after it in the difference. Its work is bounded: with too many accounts it only notes that. */
 void shortfalls_note(struct catalog_txn *after, json_t *difference);
-/* A sentence for each of those that the state before does not have; NULL: there is none. The caller
- * owns the list. */
-json_t *shortfalls_warn(struct catalog_txn *before, const json_t *difference);
+/* Appends a sentence to warnings for each of those that the state before does not have. */
+void shortfalls_warn(struct catalog_txn *before, const json_t *difference, json_t *warnings);
 
 #endif

@@ -15,22 +15,10 @@
 #include "store/catalog/name_set.h"
 #include "store/catalog/table.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define KEPT_MAX 128u /* As many deny rules as the API accepts for one user. */
-
-struct subject_text {
-    char text[SUBJECT_MAX + 1];
-};
-
-static struct bytes subject_of_group(struct bytes name, struct subject_text *out)
-{
-    snprintf(out->text, sizeof out->text, "%s" BYTES_FMT,
-             bytes_equal_string(name, SUBJECT_ANONYMOUS) ? "" : SUBJECT_GROUP, BYTES_ARG(name));
-    return bytes_of_string(out->text);
-}
 
 /* --- renaming --------------------------------------------------------------------------------- */
 
@@ -76,14 +64,14 @@ enum error deny_rules_check_rename(struct catalog_txn *txn, struct bytes from, s
     struct user_record user;
 
     TABLE_FOR_EACH (row, txn, TABLE_GROUPS) {
-        struct subject_text text;
-        struct bytes subject = subject_of_group(row.key, &text), glob;
+        bool is_anonymous = bytes_equal_string(row.key, SUBJECT_ANONYMOUS);
+        struct group_subject text;
+        struct bytes subject = is_anonymous ? row.key : subject_of_group(row.key, &text), glob;
         struct group_record group;
 
         group_unpack(row.key, row.value, &group);
         /* A group can have members who have not logged in yet. */
-        glob = rule_left(txn, subject, group.grants,
-                         !bytes_equal_string(subject, SUBJECT_ANONYMOUS), from, to);
+        glob = rule_left(txn, subject, group.grants, !is_anonymous, from, to);
         if (glob.size > 0) {
             return refuse_rename(subject, glob, to, why);
         }
@@ -145,8 +133,9 @@ static bool is_about(const json_t *change, const char *kind)
     return bytes_equal_string(json_member_bytes(change, "kind"), kind);
 }
 
-void deny_rules_warn(struct catalog_txn *before, const json_t *changes, json_t *warnings)
+void deny_rules_warn(struct catalog_txn *before, const json_t *difference, json_t *warnings)
 {
+    const json_t *changes = json_object_get(difference, "changes");
     bool deletes_account = false;
     const json_t *change;
     size_t i;
@@ -160,21 +149,21 @@ void deny_rules_warn(struct catalog_txn *before, const json_t *changes, json_t *
     json_array_foreach(changes, i, change)
     {
         struct rules rules = {.n = 0};
-        struct subject_text text;
+        struct bytes name = json_member_bytes(change, "name");
+        struct group_subject text;
 
         /* A deleted account leaves its groups, but gains nothing by that. */
         if (is_about(change, "group") && loses_members(change) &&
             (!deletes_account || json_is_null(json_object_get(change, "after")))) {
-            subject_walk(before, subject_of_group(json_member_bytes(change, "name"), &text),
-                         add_rules, &rules);
+            subject_walk(before, subject_of_group(name, &text), add_rules, &rules);
         }
         if (rules.n > 0) {
-            json_array_append_new(warnings,
-                                  json_sprintf("the deny rule for " BYTES_FMT
-                                               "%s no longer applies to those who "
-                                               "leave %s, so they may gain access",
-                                               BYTES_ARG(rules.items[0].glob),
-                                               rules.n > 1 ? ", like the others," : "", text.text));
+            json_array_append_new(
+                warnings,
+                json_sprintf("the deny rule for " BYTES_FMT "%s no longer applies to those who "
+                             "leave " SUBJECT_GROUP BYTES_FMT ", so they may gain access",
+                             BYTES_ARG(rules.items[0].glob),
+                             rules.n > 1 ? ", like the others," : "", BYTES_ARG(name)));
         }
     }
 }
@@ -204,7 +193,7 @@ void deny_rules_keep(struct catalog_txn *txn, const struct user_record *user)
     /* The new account gets back the groups that come from its provider, but not these. */
     subject_listing_groups(txn, user->name, &groups);
     for (size_t i = 0; i < groups.n; i++) {
-        struct subject_text text;
+        struct group_subject text;
 
         subject_walk(txn, subject_of_group(names_at(&groups, i), &text), add_rules, &rules);
     }

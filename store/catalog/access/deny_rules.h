@@ -8,7 +8,7 @@
 
 /* A deny rule must not stop applying as the side effect of other work.
  *
- * - A repository cannot be renamed out of a deny rule.
+ * - A rename is refused if a deny rule applies to the old name, but not to the new one.
  * - A deleted user of a directory or an issuer gets a new account at their next login. From
  *   LEVEL_RELEASES on, that account starts with the deny rules of the deleted one.
  * - Whoever deletes a group, or removes a member, is warned about the group's deny rules. */
@@ -22,8 +22,8 @@ enum error deny_rules_check_rename(struct catalog_txn *txn, struct bytes from, s
                                    struct reason *why) MUST_USE;
 
 /* For a dry run: appends a sentence to warnings for each group whose deny rules stop applying to
- * somebody. before: the state without the changes. */
-void deny_rules_warn(struct catalog_txn *before, const json_t *changes, json_t *warnings);
+ * somebody. before: the state without the difference. */
+void deny_rules_warn(struct catalog_txn *before, const json_t *difference, json_t *warnings);
 
 /* --- for the catalog's own files -------------------------------------------------------------- */
 

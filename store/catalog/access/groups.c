@@ -20,8 +20,6 @@
 
 #include <stdlib.h>
 
-#define GROUP_NAME_MAX 128
-
 /* --- records ---------------------------------------------------------------------------------- */
 
 /* TABLE_GROUPS: name -> [grants, members, revision]. */
@@ -66,12 +64,7 @@ void group_store(const struct command_context *context, const struct group_recor
 
 /* --- the groups of a subject ------------------------------------------------------------------ */
 
-/* A group as a member of others. */
-struct group_subject {
-    uint8_t text[sizeof SUBJECT_GROUP - 1 + GROUP_NAME_MAX];
-};
-
-static struct bytes subject_of_group(struct bytes name, struct group_subject *out)
+struct bytes subject_of_group(struct bytes name, struct group_subject *out)
 {
     CHECK(name.size <= GROUP_NAME_MAX);
     memcpy(out->text, SUBJECT_GROUP, sizeof SUBJECT_GROUP - 1);

@@ -16,6 +16,7 @@ struct names;
 #define SUBJECT_ANONYMOUS  "anonymous"
 #define SUBJECT_GROUP      "group:"
 #define SUBJECT_MAX        140
+#define GROUP_NAME_MAX     128
 #define GROUP_MEMBERS_MAX  10000u
 #define GROUP_MEMBERS_SIZE (128u * 1024) /* Of their packed list. */
 #define GROUP_DEPTH_MAX    8u            /* Groups in groups. */
@@ -55,6 +56,11 @@ void command_group_delete(struct buffer *out, const struct command_id *id, struc
 
 /* --- for the catalog's own files -------------------------------------------------------------- */
 
+struct group_subject {
+    uint8_t text[sizeof SUBJECT_GROUP - 1 + GROUP_NAME_MAX];
+};
+/* Returns "group:NAME", which is stored in out. name has at most GROUP_NAME_MAX bytes. */
+struct bytes subject_of_group(struct bytes name, struct group_subject *out);
 /* A group in the form of group.put: [name, grants, members, revision]. */
 void group_fields_pack(struct buffer *out, const struct group_record *group);
 /* Replace the record of a group. Its members' own records (TABLE_MEMBERSHIPS) stay as they are. */
