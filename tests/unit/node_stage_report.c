@@ -21,8 +21,8 @@ static void report(struct catalog_fixture *fixture, const char *reporter,
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
 
-    command_status_put(&command, &id, text_of(reporter), digest, text_of(context), STATUS_SUCCESS,
-                       text_of(url), text_of(""), 0);
+    command_status_put_in(&command, &id, text_of(reporter), BYTES_NONE, digest, text_of(context),
+                          STATUS_SUCCESS, text_of(url), text_of(""), 0);
     assert_int_equal(fixture_apply(fixture, &command), OK);
 }
 

@@ -130,8 +130,8 @@ static void test_awaited__not_while_a_check_or_time_is_missing(void **state)
     struct command_id id = fixture_id(fixture);
 
     assert_silent(fixture);
-    command_status_put(&command, &id, text_of("bob"), &image, text_of("e2e"), STATUS_SUCCESS,
-                       text_of(""), text_of(""), 0);
+    command_status_put_in(&command, &id, text_of("bob"), BYTES_NONE, &image, text_of("e2e"),
+                          STATUS_SUCCESS, text_of(""), text_of(""), 0);
     assert_int_equal(fixture_apply(fixture, &command), OK);
     assert_silent(fixture);
     fixture->time_ms += HOUR_MS;

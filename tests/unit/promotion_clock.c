@@ -131,8 +131,8 @@ static void report_check(struct world *world)
 
     enter_test(world);
     command = begin(world, &id);
-    command_status_put(&command, &id, text_of("alice"), &world->image, text_of("e2e"),
-                       STATUS_SUCCESS, text_of(""), text_of(""), LIFE_MS);
+    command_status_put_in(&command, &id, text_of("alice"), BYTES_NONE, &world->image,
+                          text_of("e2e"), STATUS_SUCCESS, text_of(""), text_of(""), LIFE_MS);
     apply(world, command);
 }
 

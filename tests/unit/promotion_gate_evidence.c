@@ -263,8 +263,8 @@ static void report_check(struct trial *trial, const char *context)
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(&trial->fixture);
 
-    command_status_put(&command, &id, text_of("eve"), &subject, text_of(context), STATUS_SUCCESS,
-                       text_of(""), text_of(""), 0);
+    command_status_put_in(&command, &id, text_of("eve"), BYTES_NONE, &subject, text_of(context),
+                          STATUS_SUCCESS, text_of(""), text_of(""), 0);
     assert_int_equal(fixture_apply(&trial->fixture, &command), OK);
 }
 

@@ -227,8 +227,8 @@ static enum error report(struct catalog_fixture *fixture, const char *reporter,
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
 
-    command_status_put(&command, &id, text_of(reporter), digest, text_of(context), state,
-                       text_of("https://ci.example/1"), text_of(""), ttl_ms);
+    command_status_put_in(&command, &id, text_of(reporter), BYTES_NONE, digest, text_of(context),
+                          state, text_of("https://ci.example/1"), text_of(""), ttl_ms);
     return fixture_apply(fixture, &command);
 }
 

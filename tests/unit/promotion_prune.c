@@ -63,8 +63,9 @@ static void report(struct catalog_fixture *fixture, const struct digest *digest)
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
 
-    command_status_put(&command, &id, text_of("ci"), digest, text_of("e2e"), STATUS_SUCCESS,
-                       text_of("https://ci.example.com/1"), text_of("passed"), 0);
+    command_status_put_in(&command, &id, text_of("ci"), BYTES_NONE, digest, text_of("e2e"),
+                          STATUS_SUCCESS, text_of("https://ci.example.com/1"), text_of("passed"),
+                          0);
     assert_int_equal(fixture_apply(fixture, &command), OK);
 }
 
