@@ -113,6 +113,21 @@ def test_nobody_waits_for_what_cannot_be_had(hurry, fresh_cluster):
                        "one stands in")
 
 
+@pytest.mark.slow
+def test_the_log_tells_each_kind_of_reason_once(hurry, fresh_cluster):
+    cluster = fresh_cluster(extra=SLOW)
+    hurry()
+    push_without(cluster, 3)
+    lacks, no_quorum = "not safe yet: this node still lacks", "not safe yet: no quorum"
+    caisson.wait_until(lambda: lacks in cluster.log(3), 30, "the first reason")
+    for node in (1, 2):
+        cluster.kill(node)
+    caisson.wait_until(lambda: no_quorum in cluster.log(3), 30, "the second reason")
+    cluster.restart(1)
+    wait_says(cluster, 3, "still lacks")
+    assert [cluster.log(3).count(reason) for reason in (lacks, no_quorum)] == [1, 1]
+
+
 @pytest.mark.long
 def test_a_node_that_the_others_cannot_reach_says_so_and_waits_for_a_while(hurry, fresh_cluster):
     cluster = fresh_cluster()

@@ -39,12 +39,33 @@
 #define REACH_PATIENCE_MS 45000u
 #define STAND_IN_MS       10000u
 #define COMPLAIN_MS       30000u
+#define COMPLAIN_AGAIN_MS 300000u
 
 #define READY       "ready"
 #define LOOKING     "checking for content that this node is missing"
 #define STANDING_IN "ready for now, although this node is missing content"
 
 enum stage { STAGE_STARTED, STAGE_READY, STAGE_SAFE };
+
+/* The kinds of reasons why a node waits. Within a kind, the text changes with counts and names. */
+enum wait {
+    WAIT_NONE,
+    WAIT_DISK,
+    WAIT_QUORUM,
+    WAIT_LOG,
+    WAIT_CHECK,
+    WAIT_REACH,
+    WAIT_VOTE,
+    WAIT_LINKS,
+    WAIT_CONTENT,
+    WAIT_KINDS
+};
+
+/* What was logged in the current stage. */
+struct complaints {
+    enum wait last;
+    uint64_t again_ms[WAIT_KINDS]; /* The monotonic time from which a kind may be logged again. */
+};
 
 struct readiness {
     struct worker *worker;
@@ -55,7 +76,8 @@ struct readiness {
     uint64_t alone_since_ms; /* Since when no other member is safe; 0: one is. */
     uint64_t links_since_ms; /* When it first asked the verdict about its links; 0: not yet. */
     bool is_past_links;
-    bool has_complained;
+    enum wait wait; /* The kind of `missing`. */
+    struct complaints complaints;
     uv_mutex_t lock; /* For the fields below; the job reads them without it. */
     enum stage stage;
     struct reason missing; /* For the next stage. "": nothing that can be had now. */
@@ -86,8 +108,10 @@ static const char *missing_of_log(const struct worker *worker, const struct cons
                : NULL;
 }
 
-static void publish(struct readiness *readiness, enum stage stage, const char *missing)
+static void publish(struct readiness *readiness, enum stage stage, enum wait wait,
+                    const char *missing)
 {
+    readiness->wait = wait;
     uv_mutex_lock(&readiness->lock);
     readiness->stage = stage;
     snprintf(readiness->missing.text, sizeof readiness->missing.text, "%s", missing);
@@ -114,15 +138,15 @@ static uint64_t look_at_reach(struct readiness *readiness, const struct consensu
     }
     if (reach_judge(&readiness->call, has_heard_all ? log : NULL, &why) != OK) {
         if (now - readiness->reach_since_ms < patience(REACH_PATIENCE_MS)) {
-            publish(readiness, STAGE_STARTED, why.text);
+            publish(readiness, STAGE_STARTED, WAIT_REACH, why.text);
             return LOOK_REACH_MS;
         }
         LOG_WARN("this node has stopped waiting, but uploads through a load balancer may fail: %s",
                  why.text);
         readiness->is_past_links = true;
     }
-    publish(readiness, STAGE_READY, LOOKING);
-    readiness->has_complained = false;
+    publish(readiness, STAGE_READY, WAIT_CHECK, LOOKING);
+    readiness->complaints = (struct complaints){.last = WAIT_NONE};
     return 0;
 }
 
@@ -140,13 +164,13 @@ static bool waits_for_links(struct readiness *readiness)
     cluster_view_take(readiness->worker, &view);
     problem = verdict_link_problem(&view.verdict, view.log.id);
     if (problem != NULL && now - readiness->links_since_ms < patience(REACH_PATIENCE_MS)) {
-        publish(readiness, STAGE_READY, problem->text);
+        publish(readiness, STAGE_READY, WAIT_LINKS, problem->text);
         return true;
     }
     if (problem != NULL) {
         LOG_WARN("this node has stopped waiting for its connections: %s", problem->text);
     }
-    publish(readiness, STAGE_READY, LOOKING);
+    publish(readiness, STAGE_READY, WAIT_CHECK, LOOKING);
     readiness->is_past_links = true;
     return false;
 }
@@ -211,7 +235,7 @@ static uint64_t look_at_content(struct readiness *readiness, const struct consen
     struct reason why;
 
     if (waits_for_vote(readiness->worker, log)) {
-        publish(readiness, STAGE_READY, "this node is not a voter yet");
+        publish(readiness, STAGE_READY, WAIT_VOTE, "this node is not a voter yet");
         return LOOK_REACH_MS;
     }
     if (waits_for_links(readiness)) {
@@ -221,18 +245,18 @@ static uint64_t look_at_content(struct readiness *readiness, const struct consen
     case ARREARS_UNKNOWN:
         return LOOK_LOG_MS;
     case ARREARS_COMING:
-        publish(readiness, STAGE_READY, must_stand_in(readiness) ? "" : why.text);
+        publish(readiness, STAGE_READY, WAIT_CONTENT, must_stand_in(readiness) ? "" : why.text);
         break;
     case ARREARS_OUT_OF_REACH:
         (void)must_stand_in(readiness); /* No old reply may decide when a holder is back. */
-        publish(readiness, STAGE_READY, "");
+        publish(readiness, STAGE_READY, WAIT_NONE, "");
         break;
     case ARREARS_STUCK:
         LOG_WARN("this node has stopped waiting, and reports that it is safe: %s", why.text);
-        publish(readiness, STAGE_SAFE, "");
+        publish(readiness, STAGE_SAFE, WAIT_NONE, "");
         break;
     case ARREARS_NONE:
-        publish(readiness, STAGE_SAFE, "");
+        publish(readiness, STAGE_SAFE, WAIT_NONE, "");
         break;
     }
     return LOOK_CONTENT_MS;
@@ -240,15 +264,27 @@ static uint64_t look_at_content(struct readiness *readiness, const struct consen
 
 /* --- the job ---------------------------------------------------------------------------------- */
 
-/* Kubernetes shows only the status of a probe, not its body. */
-static void complain(struct readiness *readiness, const char *missing)
+/* The kind of what missing_of_log() found. */
+static enum wait wait_of_log(const struct consensus_status *log)
 {
-    if (!readiness->has_complained && missing[0] != '\0' &&
-        clock_monotonic_ms() - readiness->worker->self->started_ms >= patience(COMPLAIN_MS)) {
-        readiness->has_complained = true;
-        LOG_WARN("this node is not %s yet: %s",
-                 readiness->stage == STAGE_STARTED ? "ready" : "safe", missing);
+    return health_has_bad_disk(log->health) ? WAIT_DISK : !log->has_quorum ? WAIT_QUORUM : WAIT_LOG;
+}
+
+/* Kubernetes shows only the status of a probe, not its body, so the log tells each change of the
+ * reason. Reasons can alternate quickly, so each kind appears at most once in COMPLAIN_AGAIN_MS. */
+static void complain(struct readiness *readiness, enum wait wait, const char *missing)
+{
+    struct complaints *complaints = &readiness->complaints;
+    uint64_t now = clock_monotonic_ms();
+
+    if (missing[0] == '\0' || wait == complaints->last || now < complaints->again_ms[wait] ||
+        now - readiness->worker->self->started_ms < patience(COMPLAIN_MS)) {
+        return;
     }
+    complaints->last = wait;
+    complaints->again_ms[wait] = now + COMPLAIN_AGAIN_MS;
+    LOG_WARN("this node is not %s yet: %s", readiness->stage == STAGE_STARTED ? "ready" : "safe",
+             missing);
 }
 
 static void tick(struct periodic *job)
@@ -264,8 +300,10 @@ static void tick(struct periodic *job)
         next_ms = readiness->stage == STAGE_STARTED ? look_at_reach(readiness, &log)
                                                     : look_at_content(readiness, &log);
     }
-    if (next_ms > 0) {
-        complain(readiness, missing != NULL ? missing : readiness->missing.text);
+    if (missing != NULL) {
+        complain(readiness, wait_of_log(&log), missing);
+    } else if (next_ms > 0) {
+        complain(readiness, readiness->wait, readiness->missing.text);
     }
     if (readiness->stage != STAGE_SAFE) {
         periodic_after(job, next_ms);
@@ -278,7 +316,8 @@ struct readiness *readiness_open(struct worker *first)
 
     readiness->worker = first;
     CHECK(uv_mutex_init(&readiness->lock) == 0);
-    publish(readiness, STAGE_STARTED, "checking whether the other nodes can reach this node");
+    publish(readiness, STAGE_STARTED, WAIT_CHECK,
+            "checking whether the other nodes can reach this node");
     periodic_open(&readiness->job, JOB_READINESS, first, tick, NULL);
     roll_call_init(&readiness->call, first, &readiness->job);
     arrears_init(&readiness->arrears, first);
