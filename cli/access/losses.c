@@ -1,9 +1,9 @@
 #include "cli/access/losses.h"
 
-#include "cli/access/grants.h"
 #include "cli/answers.h"
 #include "cli/client.h"
 #include "cli/config/edit.h"
+#include "cli/grants.h"
 #include "cli/report.h"
 
 /* The texts of before that after lacks; none if after is NULL. */

@@ -1,5 +1,4 @@
 #include "base/memory.h"
-#include "cli/access/grants.h"
 #include "cli/access/losses.h"
 #include "cli/access/password.h"
 #include "cli/account_argument.h"
@@ -8,6 +7,7 @@
 #include "cli/client.h"
 #include "cli/config/edit.h"
 #include "cli/config/setting.h"
+#include "cli/grants.h"
 #include "cli/input.h"
 #include "cli/options.h"
 #include "cli/prompt.h"

@@ -1,7 +1,6 @@
 #include "cli/config/apply.h"
 
 #include "base/json.h"
-#include "cli/access/grants.h"
 #include "cli/answers.h"
 #include "cli/change.h"
 #include "cli/client.h"
@@ -11,6 +10,7 @@
 #include "cli/config/lint.h"
 #include "cli/config/people.h"
 #include "cli/difference.h"
+#include "cli/grants.h"
 #include "cli/output.h"
 #include "cli/pattern_note.h"
 #include "cli/report.h"

@@ -1,7 +1,7 @@
 #include "base/json.h"
-#include "cli/access/grants.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/grants.h"
 #include "cli/output.h"
 #include "cli/own_keys.h"
 #include "cli/quantity.h"

@@ -1,11 +1,11 @@
 #include "cli/scans/scanner_robot.h"
 
 #include "base/bytes.h"
-#include "cli/access/grants.h"
 #include "cli/answers.h"
 #include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/grants.h"
 #include "cli/options.h"
 #include "cli/report.h"
 #include "store/catalog/access/groups.h"

@@ -1,4 +1,4 @@
-#include "cli/access/grants.h"
+#include "cli/grants.h"
 
 #include "base/bytes.h"
 #include "base/json.h"

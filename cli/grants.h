@@ -1,5 +1,5 @@
-#ifndef CLI_ACCESS_GRANTS_H
-#define CLI_ACCESS_GRANTS_H
+#ifndef CLI_GRANTS_H
+#define CLI_GRANTS_H
 
 #include "base/error.h"
 
