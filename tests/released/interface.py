@@ -47,6 +47,14 @@ def _takes(command, options):
     return done.returncode == 64 and "--no-such-option" in done.stderr
 
 
+def _taken(command, options):
+    """Returns those of the options that the command takes. It usually takes all, which one call shows."""
+    if not options or _takes(command, options):
+        return options
+    half = len(options) // 2
+    return _taken(command, options[:half]) + _taken(command, options[half:]) if half else []
+
+
 def _commands(known):
     overview = _say("--help") + _say("help", "--all")
     if _say("--version"):
@@ -60,9 +68,10 @@ def _commands(known):
             continue
         yield f"command {name}"
         options = set(re.findall(r"(?<![\w-])--?[a-z][a-z-]*", text)) - {"--help"}
-        if not _takes(name, options):
-            options = {option for option in options if _takes(name, [option])}
-        yield from (f"command {name} {option}" for option in options | {"--help"})
+        # Apart, because the program refuses the two spellings of one option together.
+        long = {option for option in options if option.startswith("--")}
+        yield from (f"command {name} {option}"
+                    for option in ["--help", *_taken(name, sorted(long)), *_taken(name, sorted(options - long))])
         codes = re.search(r"Exit codes?\b.*?(\n\n|\Z)", text, re.S)
         yield from (f"command {name} exits with {code}"
                     for code in re.findall(r"\b\d+\b", codes.group() if codes else ""))
