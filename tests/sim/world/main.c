@@ -17,6 +17,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <malloc.h>
+#include <openssl/crypto.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -269,6 +270,12 @@ int main(int argc, char **argv)
                 "usage: sim_world --seeds FROM COUNT | --replay SEED | --pinned [--bug NAME] "
                 "[--expect-caught] [--trace | --messages]\n");
         return 64;
+    }
+    /* A seed must run alike on every machine, and its handshakes never leave this process. A
+     * machine's configuration may choose other curves, which can be many times slower. */
+    if (OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, NULL) != 1) {
+        fprintf(stderr, "sim_world: OpenSSL cannot be started\n");
+        return EXIT_FAILURE;
     }
     /* Memory that one seed gave back is there for the next. */
     mallopt(M_MMAP_THRESHOLD, 64 << 20);
