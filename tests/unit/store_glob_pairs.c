@@ -6,6 +6,7 @@
 
 #define N_GLOBS 341u  /* All texts of up to 4 of "ab/" and the star. */
 #define N_NAMES 1093u /* All texts of up to 6 of "ab/". */
+#define N_WORDS ((N_NAMES + 63) / 64)
 
 /* The text with this number, among those that consist of the first n_letters letters. */
 static struct bytes text_at(unsigned number, unsigned n_letters, char out[8])
@@ -20,21 +21,24 @@ static struct bytes text_at(unsigned number, unsigned n_letters, char out[8])
 
 static void test_pairs__agree_with_the_names_that_match(void **state)
 {
-    static bool matches[N_GLOBS][N_NAMES];
+    static uint64_t matches[N_GLOBS][N_WORDS]; /* A bit for each name. */
     char a[8], b[8];
 
     (void)state;
     for (unsigned i = 0; i < N_GLOBS * N_NAMES; i++) {
-        matches[i / N_NAMES][i % N_NAMES] =
-            repository_glob_match(text_at(i / N_NAMES, 4, a), text_at(i % N_NAMES, 3, b));
+        unsigned glob = i / N_NAMES, name = i % N_NAMES;
+
+        if (repository_glob_match(text_at(glob, 4, a), text_at(name, 3, b))) {
+            matches[glob][name / 64] |= UINT64_C(1) << name % 64;
+        }
     }
     for (unsigned i = 0; i < N_GLOBS * N_GLOBS; i++) {
         struct bytes outer = text_at(i / N_GLOBS, 4, a), inner = text_at(i % N_GLOBS, 4, b);
         bool has_common = false, has_uncovered = false;
 
-        for (unsigned k = 0; k < N_NAMES; k++) {
-            has_common |= matches[i % N_GLOBS][k] & matches[i / N_GLOBS][k];
-            has_uncovered |= matches[i % N_GLOBS][k] & !matches[i / N_GLOBS][k];
+        for (unsigned k = 0; k < N_WORDS; k++) {
+            has_common |= (matches[i % N_GLOBS][k] & matches[i / N_GLOBS][k]) != 0;
+            has_uncovered |= (matches[i % N_GLOBS][k] & ~matches[i / N_GLOBS][k]) != 0;
         }
         assert_int_equal(repository_globs_overlap(outer, inner), has_common);
         assert_false(has_uncovered && repository_glob_covers(outer, inner));
