@@ -3,6 +3,7 @@
 #include "cli/drill/check.h"
 #include "cli/drill/history.h"
 #include "cli/drill/search.h"
+#include "tests/lib/seeds.h"
 #include "tests/lib/test.h"
 
 #include <stdbool.h>
@@ -186,7 +187,7 @@ static void test_drill_check__long_histories_are_judged(void **state)
     unsigned caught = 0;
 
     (void)state;
-    for (unsigned seed = 1; seed <= 20; seed++) {
+    for (unsigned seed = 1; seed <= SEEDS_OF(20u); seed++) {
         struct drill_history history;
         struct drill_check check;
 
@@ -205,7 +206,7 @@ static void test_drill_check__long_histories_are_judged(void **state)
         caught += !drill_check_passed(&check);
         drill_history_release(&history);
     }
-    assert_int_equal(caught, 20);
+    assert_int_equal(caught, SEEDS_OF(20u));
 }
 
 static void test_drill_search__too_many_states_are_not_a_pass(void **state)

@@ -14,6 +14,7 @@
 #include "node/cluster/files.h"
 #include "store/catalog/access/authorities.h"
 #include "tests/lib/catalog_fixture.h"
+#include "tests/lib/seeds.h"
 #include "tests/lib/tls_pair.h"
 
 #include <stdio.h>
@@ -21,7 +22,7 @@
 
 #define CLUSTER "0123456789abcdef0123456789abcdef"
 #define MEMBERS 4u
-#define SEEDS   12u
+#define SEEDS   SEEDS_OF(12u)
 #define STEPS   60u
 #define DAY_MS  (24ull * 3600 * 1000)
 

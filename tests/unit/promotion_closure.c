@@ -13,6 +13,7 @@
 #include "store/catalog/repositories/manifest_commands.h"
 #include "store/catalog/table.h"
 #include "tests/lib/promotion_fixture.h"
+#include "tests/lib/seeds.h"
 
 /* What belongs to an image, under friendly and hostile graphs; and that apply is deterministic. */
 
@@ -432,7 +433,7 @@ static void test_apply__is_deterministic(void **state)
     unsigned seed;
 
     (void)state;
-    for (seed = 1; seed <= 8; seed++) {
+    for (seed = 1; seed <= SEEDS_OF(8u); seed++) {
         struct catalog_fixture a, b;
 
         shop_open(&a);

@@ -12,12 +12,13 @@
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/renames.h"
 #include "tests/lib/finding_fixture.h"
+#include "tests/lib/seeds.h"
 
 /* Checks and signed results belong to their pipeline, and routine work lifts no failure. Two teams
  * have the same image, the same reporters and, at first, the same keys. */
 
 #define PIECES_MAX 256
-#define SEEDS      20
+#define SEEDS      SEEDS_OF(20u)
 #define STEPS      60
 
 enum { CI, TESTER, N_AUTHORS };

@@ -17,6 +17,7 @@
 #include "store/catalog/snapshot_stream.h"
 #include "store/catalog/table.h"
 #include "tests/lib/catalog_fuzz.h"
+#include "tests/lib/seeds.h"
 
 #include <fcntl.h>
 #include <sys/wait.h>
@@ -632,7 +633,7 @@ static bool try_flip(struct fuzz *fuzz, struct catalog_fixture *from, struct cat
 static void test_fuzz__a_flipped_bit_in_the_catalog_yields_no_snapshot(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= 5; seed++) {
+    for (uint64_t seed = 1; seed <= SEEDS_OF(5u); seed++) {
         struct catalog_fixture from, into;
         unsigned n_flips = 0;
         struct run run;

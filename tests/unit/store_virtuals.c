@@ -13,6 +13,7 @@
 #include "tests/lib/catalog_fixture.h"
 #include "tests/lib/catalog_fuzz.h"
 #include "tests/lib/remote_fixture.h"
+#include "tests/lib/seeds.h"
 #include "tests/lib/virtual_fixture.h"
 
 #define PLAIN_SETTINGS "{\"upstream\": \"http://127.0.0.1:5000\"}"
@@ -379,7 +380,7 @@ static void test_owners__never_change_by_themselves(void **state)
     char first[65], second[65];
 
     (void)state;
-    for (uint64_t seed = 1; seed <= 12; seed++) {
+    for (uint64_t seed = 1; seed <= SEEDS_OF(12u); seed++) {
         check_owners_stay(seed, orders[seed % 4], first);
         check_owners_stay(seed, orders[seed % 4], second);
         assert_string_equal(first, second);
