@@ -102,14 +102,6 @@ bool status_next(struct table_cursor *cursor, struct status_record *out)
     return true;
 }
 
-void command_status_put(struct buffer *out, const struct command_id *id, struct bytes actor,
-                        const struct digest *digest, struct bytes context, enum status_state state,
-                        struct bytes url, struct bytes description, uint64_t ttl_ms)
-{
-    command_status_put_in(out, id, actor, BYTES_NONE, digest, context, state, url, description,
-                          ttl_ms);
-}
-
 void command_status_put_in(struct buffer *out, const struct command_id *id, struct bytes actor,
                            struct bytes repository, const struct digest *digest,
                            struct bytes context, enum status_state state, struct bytes url,

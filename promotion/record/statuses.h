@@ -48,12 +48,8 @@ bool status_next(struct table_cursor *cursor, struct status_record *out);
 void status_read(struct bytes names, struct bytes value, struct status_record *out);
 
 /* The actor is the reporter. ERROR_MANIFEST_UNKNOWN: no manifest or blob with this digest was
- * pushed. ERROR_TOO_LARGE: too many reports about it. */
-void command_status_put(struct buffer *out, const struct command_id *id, struct bytes actor,
-                        const struct digest *digest, struct bytes context, enum status_state state,
-                        struct bytes url, struct bytes description, uint64_t ttl_ms);
-/* The same for a report that is given in a repository, which needs LEVEL_RELEASES. An empty
- * repository stands for the digest alone. */
+ * pushed. ERROR_TOO_LARGE: too many reports about it. A repository needs LEVEL_RELEASES; an empty
+ * one stands for the digest alone. */
 void command_status_put_in(struct buffer *out, const struct command_id *id, struct bytes actor,
                            struct bytes repository, const struct digest *digest,
                            struct bytes context, enum status_state state, struct bytes url,
