@@ -333,6 +333,14 @@ bool trust_has_signer(const json_t *document, const char *id)
            json_object_get(json_object_get(document, "identities"), id) != NULL;
 }
 
+bool trust_has_revoked(const json_t *document, const char *id)
+{
+    const json_t *signer = json_object_get(json_object_get(document, "keys"), id);
+
+    signer = signer != NULL ? signer : json_object_get(json_object_get(document, "identities"), id);
+    return json_is_true(json_object_get(signer, "revoked"));
+}
+
 bool signer_is_granted(const struct signer *signer, const char *key, const char *text, bool missing)
 {
     const json_t *list = json_object_get(signer->grant, key), *entry;

@@ -67,6 +67,8 @@ bool trust_has_scanner(const json_t *document);
 const char *trust_scanner(const json_t *document, const char *id);
 /* True if the document, which was checked, has a signer with this id. */
 bool trust_has_signer(const json_t *document, const char *id);
+/* True if that signer is marked as revoked. */
+bool trust_has_revoked(const json_t *document, const char *id);
 
 /* Certificates from the signer's to the root's; timestamps; entries. */
 #define MATERIAL_MAX      5

@@ -74,7 +74,7 @@ static bool has_signer(struct bytes document, const char *id)
     /* The search saves parsing most of the documents that lack it. */
     bool has = memmem(document.data, document.size, id, strlen(id)) != NULL &&
                json_parse(document, PIPELINE_SIZE_MAX, &parsed, NULL) == OK &&
-               trust_has_signer(parsed, id);
+               trust_has_signer(parsed, id) && !trust_has_revoked(parsed, id);
 
     json_decref(parsed);
     return has;

@@ -20,7 +20,7 @@ bool former_result_counts(const struct evidence_case *one, const struct signed_r
 bool former_result_is_verified(const struct evidence_case *one, const struct evidence_fact *fact,
                                struct finding *out);
 /* The time of day since which the pipeline has no key or identity with the id of the fact's signer.
- * 0: it still has one. */
+ * A revoked one counts as removed. 0: it still has one. */
 uint64_t former_signer_removed_ms(const struct evidence_case *one,
                                   const struct evidence_fact *fact);
 

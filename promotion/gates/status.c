@@ -3,7 +3,6 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
-#include "base/json.h"
 #include "base/memory.h"
 #include "base/text/document.h"
 #include "promotion/gates/gate.h"
@@ -13,6 +12,7 @@
 #include "promotion/gates/scope.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
+#include "promotion/policy/reporters.h"
 #include "promotion/policy/roster.h"
 #include "promotion/record/kept_checks.h"
 #include "promotion/record/promotion.h"
@@ -27,7 +27,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 /* "status": checks reported about the image's digest, by the reporters that the policy trusts. Of
  * several trusted reports for one context the newest counts: a later failure revokes an earlier
@@ -122,73 +121,18 @@ struct report {
     struct status_record status;
 };
 
-/* reporters: a name, or a list of names. */
-static bool is_among(const json_t *reporters, struct bytes reporter)
-{
-    for (size_t i = 0; i < json_array_size(reporters); i++) {
-        if (is_among(json_array_get(reporters, i), reporter)) {
-            return true;
-        }
-    }
-    return json_is_string(reporters) && bytes_equal(reporter, json_bytes(reporters));
-}
-
-/* True if a gate in this part of a pipeline's document accepts the report. */
-static bool is_accepted_in(json_t *part, const struct status_record *status)
-{
-    const char *key;
-    json_t *member;
-    size_t i;
-
-    if (bytes_equal(json_member_bytes(part, "name"), status->context) &&
-        (is_among(json_object_get(part, "reporter"), status->reporter) ||
-         is_among(json_object_get(part, "reporters"), status->reporter))) {
-        return true;
-    }
-    json_array_foreach(part, i, member)
-    {
-        if (is_accepted_in(member, status)) {
-            return true;
-        }
-    }
-    json_object_foreach(part, key, member)
-    {
-        if (is_accepted_in(member, status)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* True if the stage accepted the report when it was made. If the stage had another name then, any
- * stage will do. */
+/* True if an earlier document of the pipeline accepted the report when it was made. */
 static bool was_trusted(const struct gate_input *input, const struct status_record *status)
 {
     struct bytes pipeline = input->promotion->pipeline;
-    json_t *document = NULL, *stages, *stage, *part;
     struct policy_record then, now;
-    bool is_accepted;
-    size_t i;
 
-    if (policy_find_for_verdict(input->txn, pipeline, &status->scope, status->time_ms, &then) !=
-            OK ||
-        (policy_find(input->txn, pipeline, &now) == OK &&
-         digest_equal(&now.revision, &then.revision)) ||
-        memmem(then.document.data, then.document.size, status->reporter.data,
-               status->reporter.size) == NULL ||
-        json_parse(then.document, then.document.size, &document, NULL) != OK) {
-        return false;
-    }
-    part = stages = json_object_get(document, "stages");
-    json_array_foreach(stages, i, stage)
-    {
-        if (bytes_equal(json_member_bytes(stage, "name"), input->promotion->to)) {
-            part = stage;
-        }
-    }
-    is_accepted = is_accepted_in(part, status);
-    json_decref(document);
-    return is_accepted;
+    return policy_find_for_verdict(input->txn, pipeline, &status->scope, status->time_ms, &then) ==
+               OK &&
+           (policy_find(input->txn, pipeline, &now) != OK ||
+            !digest_equal(&now.revision, &then.revision)) &&
+           reporters_count_gates(&then, input->promotion->to, status->context, status->reporter) >
+               0;
 }
 
 /* Without logins, everyone reports as "anonymous", which has no account. */
@@ -204,7 +148,7 @@ static bool has_reporter(struct catalog_txn *txn, const struct status_record *st
 static bool counts(const struct gate_input *input, const struct wanted_context *wanted,
                    const struct status_record *status)
 {
-    bool is_trusted = is_among(wanted->reporters, status->reporter);
+    bool is_trusted = reporters_include(wanted->reporters, status->reporter);
 
     if (!bytes_equal_string(status->context, wanted->name) ||
         verdict_reach(input->txn, &status->scope, input->promotion->pipeline) == VERDICT_FOREIGN) {

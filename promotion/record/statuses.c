@@ -5,18 +5,14 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/pack.h"
-#include "promotion/record/apply.h"
-#include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
-#include "store/catalog/content/holders.h"
 #include "store/catalog/content/verdict_scope.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/level.h"
-#include "store/catalog/name.h"
 #include "store/catalog/table.h"
 
 /* TABLE_STATUSES: digest, context, reporter(, id of the scope) -> [state, url, description, time,
  * until(, scope)]. Contexts and reporters hold no NUL, so that the key can be taken apart.
+ * A report that was set aside always has the id and the scope, and its key ends with "former".
  * status.put: [digest, context, state, url, description, time to live(, repository)]. */
 
 static const char *const state_names[] = {
@@ -120,118 +116,41 @@ void command_status_put_in(struct buffer *out, const struct command_id *id, stru
     }
 }
 
-static size_t count_reports(struct catalog_txn *txn, const struct digest *digest,
-                            struct bytes reporter, const struct digest *scope_id)
-{
-    struct status_record status;
-    size_t n = 0;
-
-    STATUS_FOR_EACH (status, txn, digest) {
-        struct digest id = verdict_scope_id(&status.scope);
-
-        n += bytes_equal(status.reporter, reporter) && digest_equal(&id, scope_id);
-    }
-    return n;
-}
-
-static void save_status(const struct command_context *context, const struct digest *digest,
-                        const struct status_record *status, struct outcome *outcome)
+static struct table_key key_of_status(const struct digest *digest,
+                                      const struct status_record *status, bool is_set_aside)
 {
     struct digest scope_id = verdict_scope_id(&status->scope);
-    bool has_scope = status->scope.repository.size > 0;
-    struct table_key key;
-    struct bytes before;
-    struct buffer value;
+    struct table_key key = key_of_digest(digest);
 
-    table_key_init(&key);
-    table_key_add_digest(&key, digest);
     table_key_add(&key, status->context);
-    table_key_add(&key, context->actor);
-    if (has_scope) {
+    table_key_add(&key, status->reporter);
+    if (is_set_aside || status->scope.repository.size > 0) {
         table_key_add_digest(&key, &scope_id);
     }
-    if (table_get(context->txn, TABLE_STATUSES, table_key_view(&key), &before) != OK &&
-        count_reports(context->txn, digest, context->actor, &scope_id) >=
-            STATUSES_PER_REPORTER_MAX) {
-        (void)outcome_fail(
-            outcome, ERROR_TOO_LARGE,
-            BYTES_FMT
-            " has already reported %d checks for this digest: reuse one of the existing contexts",
-            BYTES_ARG(context->actor), STATUSES_PER_REPORTER_MAX);
-        return;
+    if (is_set_aside) {
+        table_key_add(&key, BYTES_LITERAL("former"));
     }
+    return key;
+}
+
+void status_save(struct catalog_txn *txn, const struct digest *digest,
+                 const struct status_record *status, bool is_set_aside)
+{
+    struct table_key key = key_of_status(digest, status, is_set_aside);
+    bool has_scope = is_set_aside || status->scope.repository.size > 0;
+    struct buffer value;
+
     buffer_init(&value, SIZE_MAX / 8);
     pack_array(&value, has_scope ? 6 : 5);
     pack_uint(&value, status->state);
     pack_string(&value, status->url);
     pack_string(&value, status->description);
-    pack_uint(&value, context->stamp_ms);
+    pack_uint(&value, status->time_ms);
     pack_uint(&value, status->until_ms);
     if (has_scope) {
         verdict_scope_pack(&value, &status->scope);
     }
     CHECK(buffer_status(&value) == OK);
-    table_put(context->txn, TABLE_STATUSES, table_key_view(&key), buffer_view(&value));
+    table_put(txn, TABLE_STATUSES, table_key_view(&key), buffer_view(&value));
     buffer_release(&value);
-}
-
-static void audit_report(const struct command_context *context, const struct digest *digest,
-                         const struct status_record *status)
-{
-    struct bytes repository = status->scope.repository;
-    char text[DIGEST_TEXT_MAX];
-    json_t *details;
-
-    digest_format(digest, text);
-    details = json_pack("{s:s, s:s%, s:s}", "digest", text, "context", status->context.data,
-                        status->context.size, "state", state_names[status->state]);
-    if (repository.size > 0) {
-        json_object_set_new(details, "repository",
-                            json_stringn((const char *)repository.data, repository.size));
-    }
-    audit_append(context, "status.reported", BYTES_NONE, BYTES_NONE, details);
-}
-
-void apply_status_put(const struct command_context *context, struct unpacker *body,
-                      struct outcome *outcome)
-{
-    size_t n = unpack_array(body);
-    bool has_repository = n == 7 && catalog_level(context->txn) >= LEVEL_RELEASES;
-    struct status_record status = {0};
-    struct buffer memory = {0};
-    struct bytes repository;
-    struct blob_record blob;
-    struct digest digest;
-    uint64_t ttl_ms, state;
-
-    unpack_digest(body, &digest);
-    status.context = unpack_string(body, STATUS_CONTEXT_MAX);
-    state = unpack_uint(body);
-    status.url = unpack_string(body, STATUS_URL_MAX);
-    status.description = unpack_string(body, STATUS_TEXT_MAX);
-    ttl_ms = unpack_uint(body);
-    repository = has_repository ? unpack_string(body, NAME_MAX_SIZE) : BYTES_NONE;
-    if (unpack_end(body) != OK ||
-        (has_repository ? !repository_name_is_valid(repository) : n != 6) ||
-        digest.algorithm == 0 || state < STATUS_PENDING || state > STATUS_ERROR ||
-        !status_context_is_valid(status.context) || ttl_ms > UINT64_MAX / 2) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "status.put: malformed command");
-        return;
-    }
-    if (catalog_blob(context->txn, &digest, &blob) != OK) {
-        (void)outcome_fail(outcome, ERROR_MANIFEST_UNKNOWN,
-                           "no image with this digest was pushed: push the image before you report "
-                           "a check for it");
-        return;
-    }
-    status.state = (enum status_state)state;
-    status.until_ms = ttl_ms > 0 ? context->stamp_ms + ttl_ms : 0;
-    if (has_repository) {
-        status.scope = verdict_scope_of(context->txn, repository, &memory);
-    }
-    save_status(context, &digest, &status, outcome);
-    if (outcome->error == OK) {
-        audit_report(context, &digest, &status);
-    }
-    buffer_release(&memory);
 }

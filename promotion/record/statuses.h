@@ -47,6 +47,11 @@ bool status_next(struct table_cursor *cursor, struct status_record *out);
 /* Decode a record of TABLE_STATUSES; names: its key after the digest. */
 void status_read(struct bytes names, struct bytes value, struct status_record *out);
 
+/* In apply: store the report in place of the last one with its context, reporter and scope. One
+ * report of that kind can be set aside, and then stays beside later ones. */
+void status_save(struct catalog_txn *txn, const struct digest *digest,
+                 const struct status_record *status, bool is_set_aside);
+
 /* The actor is the reporter. ERROR_MANIFEST_UNKNOWN: no manifest or blob with this digest was
  * pushed. ERROR_TOO_LARGE: too many reports about it. A repository needs LEVEL_RELEASES; an empty
  * one stands for the digest alone. */

@@ -213,10 +213,10 @@ def test_a_failure_that_no_gate_has_read_outlives_its_key(node, tmp_path, end):
     attacher.tag(1, repository, tag, layers)
     caisson.wait_until(lambda: "result is FAILED" in str(team.gates("held")), 20, "the gate names the failure")
 
-    keys["qa"] = {"pem": (tester := Signer(tmp_path, "next")).pem}
+    keys["qa" if end == "expired" else "next"] = {"pem": (tester := Signer(tmp_path, "next")).pem}
     put_pipeline(node, team.document)
     team.attach("held", tester.attestation(digest, TEST_RESULT, {"result": "PASSED", "url": "https://ci.example/2"}))
-    caisson.wait_until(lambda: team.passes("held"), 20, "a newer result under the same ID lifts the failure")
+    caisson.wait_until(lambda: team.passes("held"), 20, "a newer result lifts the failure")
 
 
 def test_a_rename_keeps_the_freeze_of_a_later_stage(node):

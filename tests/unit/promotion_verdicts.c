@@ -28,7 +28,7 @@ struct team {
     /* These numbers are parts of names, and grow with each rename or change. */
     unsigned pipeline, stage, repository, spare_key, tester_key;
     bool has_dropped_tester; /* The gate no longer lists bob as a reporter. */
-    bool has_failed_check;
+    bool has_failed_check, has_success_of_dropped;
     bool has_failed_test[N_AUTHORS], has_failure_of_removed_key;
 };
 
@@ -300,9 +300,14 @@ static void give_verdict(struct world *world, struct team *team)
     bool is_pass = pick(world, 3) > 0;
 
     if (pick(world, 2) == 0) {
-        report(world, REPOSITORY_OF(team),
-               world->has_tester && !team->has_dropped_tester ? author : CI, is_pass);
-        team->has_failed_check = !is_pass;
+        author = world->has_tester ? author : CI;
+        report(world, REPOSITORY_OF(team), author, is_pass);
+        if (author == CI || !team->has_dropped_tester) {
+            team->has_failed_check = !is_pass;
+            team->has_success_of_dropped = false;
+        } else {
+            team->has_success_of_dropped |= is_pass;
+        }
     } else {
         (void)sign(world, team, author, is_pass, pick(world, 3) == 0);
         team->has_failed_test[author] = !is_pass;
@@ -362,6 +367,7 @@ static void do_routine_work(struct world *world, struct team *team)
         break;
     case 5:
         team->has_dropped_tester = !team->has_dropped_tester;
+        team->has_failed_check &= !team->has_success_of_dropped; /* It counts from now on. */
         break;
     case 6:
         move_image(world, team);
@@ -494,6 +500,29 @@ static void test_checks__follow_their_repository_but_lift_no_failure_there(void 
     world_close(world);
 }
 
+static void test_checks__of_a_removed_reporter_lift_no_failure(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 2; i++) {
+        struct world *world = world_open(SHOP_LEVEL_OWN);
+        const char *repository = i == 0 ? "dev/shop/web0" : "";
+        struct team *team = &world->teams[0];
+
+        report(world, repository, CI, true);
+        report(world, repository, TESTER, false);
+        team->has_dropped_tester = true;
+        put_pipeline(world, team);
+        for (unsigned k = 0; k < 3; k++) {
+            report(world, repository, TESTER, k == 2);
+            assert_false(ask(world, team).check);
+        }
+        report(world, repository, CI, true);
+        report(world, repository, TESTER, false);
+        assert_true(ask(world, team).check);
+        world_close(world);
+    }
+}
+
 static void test_results__a_removed_key_does_not_revive_a_lifted_failure(void **state)
 {
     struct world *world = world_open(SHOP_LEVEL_OWN);
@@ -573,6 +602,7 @@ int main(void)
         cmocka_unit_test(test_verdicts__only_a_newer_verdict_in_the_pipeline_lifts_a_failure),
         cmocka_unit_test(test_checks__of_a_digest_alone_count_everywhere),
         cmocka_unit_test(test_checks__follow_their_repository_but_lift_no_failure_there),
+        cmocka_unit_test(test_checks__of_a_removed_reporter_lift_no_failure),
         cmocka_unit_test(test_results__a_removed_key_does_not_revive_a_lifted_failure),
         cmocka_unit_test(test_results__an_unread_failure_in_another_repository_blocks),
         cmocka_unit_test(test_kept__is_collected_after_its_image),

@@ -171,7 +171,11 @@ void verdict_scope_pack(struct buffer *out, const struct verdict_scope *scope)
     pack_array(out, 3);
     pack_string(out, scope->repository);
     pack_uint(out, scope->renames);
-    buffer_append(out, scope->pipelines);
+    if (scope->pipelines.size > 0) {
+        buffer_append(out, scope->pipelines);
+    } else {
+        pack_array(out, 0);
+    }
 }
 
 void verdict_scope_unpack(struct unpacker *in, struct verdict_scope *out)
