@@ -5719,6 +5719,7 @@ paths:
                 properties:
                   is_complete: {type: boolean, description: False if checking your permissions for some patterns would take too long}
                   holds: {type: array, items: {$ref: '#/components/schemas/Hold'}}
+                  cluster: {type: string, description: 'With hidden=true: the ID of the cluster. If it has changed, a quarantine that is no longer listed may have been lost instead of lifted'}
                   hidden:
                     type: array
                     items:
@@ -5868,6 +5869,7 @@ paths:
                 properties:
                   entries: {type: array, items: {$ref: '#/components/schemas/AuditEntry'}}
                   last: {type: integer, description: Number of the last record that was examined}
+                  cluster: {type: string, description: 'The ID of the cluster. It changes with a take-over, a recovery or a restore, and the same numbers may then belong to other records'}
                   cut:
                     type: object
                     description: The last record that was removed from the history, if the request reaches back that far

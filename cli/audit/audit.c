@@ -10,6 +10,7 @@
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/follow.h"
 #include "cli/limit_option.h"
 #include "cli/options.h"
 #include "cli/output.h"
@@ -17,6 +18,7 @@
 #include "cli/table.h"
 #include "cli/terminal.h"
 #include "store/catalog/access/account_name.h"
+#include "store/catalog/members.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -25,7 +27,6 @@
 #include <unistd.h>
 
 #define PATH_MAX_SIZE 4096
-#define POLL_US       (500 * 1000)
 #define COLUMNS       6
 #define ENTRIES       "/api/v1/audit/entries"
 #define SUMMARY_MAX   160 /* Bytes of a change in a table. */
@@ -43,9 +44,11 @@ static struct {
 
 struct request {
     struct cli_client client;
-    struct buffer path; /* With the filters. */
-    int64_t after;      /* Number of the last entry read. */
-    size_t most;        /* Entries to print; 0: all. */
+    struct buffer path;                  /* With the filters. */
+    char after[24];                      /* Number of the last entry read. */
+    char cluster[CLUSTER_ID_DIGITS + 1]; /* The one whose numbers these are; "": not known yet. */
+    struct cli_follow follow;
+    size_t most; /* Entries to print; 0: all. */
     const struct cli_column *columns;
     json_t *all; /* Gathers the entries for one document; NULL: each is printed when it comes. */
     bool has_headings;
@@ -310,12 +313,24 @@ static void print_page(struct request *request, json_t *entries)
 
 /* --- reading ---------------------------------------------------------------------------------- */
 
+static void set_position(struct request *request, int64_t after)
+{
+    snprintf(request->after, sizeof request->after, "%" PRId64, after);
+}
+
 static bool page_cb(void *data, const json_t *page)
 {
     struct request *request = data;
     json_t *entries = json_object_get(page, "entries");
     const json_t *cut = json_object_get(page, "cut");
+    const char *cluster = cli_text(page, "cluster");
 
+    if (request->cluster[0] == '\0') {
+        snprintf(request->cluster, sizeof request->cluster, "%s", cluster);
+    } else if (cluster[0] != '\0' && strcmp(cluster, request->cluster) != 0) {
+        request->follow.is_over = true;
+        return false;
+    }
     if (cut != NULL) {
         request->is_cut = true;
         cli_note("the entries up to %s were removed from the audit trail (see caisson gc show)",
@@ -324,28 +339,10 @@ static bool page_cb(void *data, const json_t *page)
     if (json_array_size(entries) > 0) {
         print_page(request, entries);
     }
-    request->after = json_member_int(page, "last", request->after);
+    if (json_is_integer(json_object_get(page, "last"))) {
+        set_position(request, json_member_int(page, "last", 0));
+    }
     return ferror(stdout) == 0;
-}
-
-/* Print the entries after the last one read, page by page. */
-static int print_new(struct request *request, bool is_repeated)
-{
-    char after[24];
-    const struct cli_call call = {.method = "GET",
-                                  .path = buffer_string(&request->path),
-                                  .is_repeated = is_repeated,
-                                  .after = after,
-                                  .most = given.follows ? 0 : request->most,
-                                  .page_cb = page_cb,
-                                  .data = request};
-    json_t *last;
-    int code;
-
-    snprintf(after, sizeof after, "%" PRId64, request->after);
-    code = cli_fetch(&request->client, &call, &last);
-    json_decref(last);
-    return ferror(stdout) == 0 ? code : CLI_FAILED;
 }
 
 /* The search backward for the first entry that --limit shows. */
@@ -387,18 +384,29 @@ static int skip_older(struct request *request)
             return code;
         }
     } while (search.left > 0 && search.before > 0);
-    request->after = search.left == 0 ? search.oldest - 1 : 0;
+    set_position(request, search.left == 0 ? search.oldest - 1 : 0);
     return CLI_OK;
 }
 
-/* A node may be down for a while; the next answer continues after the last entry read. */
+/* Print the entries after the request's position. */
 static int print_all(struct request *request)
 {
-    int code = print_new(request, false);
+    int code;
 
-    while (given.follows && (code == CLI_OK || code == CLI_NO_QUORUM)) {
-        usleep(POLL_US);
-        code = print_new(request, code != CLI_OK);
+    request->follow = (struct cli_follow){.client = &request->client,
+                                          .call = {.method = "GET",
+                                                   .path = buffer_string(&request->path),
+                                                   .after = request->after,
+                                                   .most = given.follows ? 0 : request->most,
+                                                   .page_cb = page_cb,
+                                                   .data = request},
+                                          .is_endless = given.follows};
+    code = cli_follow(&request->follow);
+    if (request->follow.is_over) {
+        return cli_fail(CLI_FAILED,
+                        "the cluster was taken over, recovered or restored, so its audit trail may "
+                        "differ from the entries above: run the command again, with --since set to "
+                        "a time before that");
     }
     return code == CLI_OK && request->is_cut && given.since != NULL ? CLI_FAILED : code;
 }
@@ -418,8 +426,8 @@ static const struct cli_option options[] = {
 static int run_list(const struct cli_args *args)
 {
     bool is_new = args->spelling == CLI_NEW;
-    struct request request = {.client = *args->client,
-                              .columns = is_new ? list_columns : released_columns};
+    struct request request = {
+        .client = *args->client, .after = "0", .columns = is_new ? list_columns : released_columns};
     int code = check_actor(given.filters[ACTOR]);
 
     if (given.follows && cli_wants_yaml()) {

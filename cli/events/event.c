@@ -8,6 +8,7 @@
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/follow.h"
 #include "cli/output.h"
 #include "cli/report.h"
 #include "cli/table.h"
@@ -16,12 +17,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
-#define PATH_SIZE  6000
-#define POLL_US    (500 * 1000)
-#define TIMEOUT_MS 15000 /* With --follow: a frozen node holds it up no longer. */
-#define COLUMNS    4
+#define PATH_SIZE 6000
+#define COLUMNS   4
 
 static struct {
     const char *after;
@@ -31,11 +29,10 @@ static struct {
 
 struct listing {
     const struct cli_client *client;
-    struct buffer path;  /* With the filters. */
-    struct buffer after; /* The cursor up to which everything is printed, encoded. */
-    json_t *all;         /* Gathers the events for one document; NULL: each is printed at once. */
-    bool has_headings, has_answer;
-    bool is_waiting; /* The last request failed, and that was reported. */
+    struct buffer path;                /* With the filters. */
+    char after[3 * EVENT_CURSOR_SIZE]; /* The cursor up to which everything is printed, encoded. */
+    json_t *all; /* Gathers the events for one document; NULL: each is printed at once. */
+    bool has_headings;
     int64_t dropped;
 };
 
@@ -95,6 +92,20 @@ static void print_events(struct listing *listing, json_t *events)
 
 /* --- reading ---------------------------------------------------------------------------------- */
 
+/* Returns false if it is too long. */
+static bool set_cursor(struct listing *listing, struct bytes cursor)
+{
+    struct buffer encoded;
+    bool fits;
+
+    buffer_init(&encoded, sizeof listing->after - 1);
+    escape_append(&encoded, cursor);
+    fits = buffer_status(&encoded) == OK;
+    snprintf(listing->after, sizeof listing->after, BYTES_FMT, BYTES_ARG(buffer_view(&encoded)));
+    buffer_release(&encoded);
+    return fits;
+}
+
 static bool page_cb(void *data, const json_t *page)
 {
     struct listing *listing = data;
@@ -109,58 +120,22 @@ static bool page_cb(void *data, const json_t *page)
         }
     }
     if (json_member_bytes(page, "last").size > 0) {
-        buffer_clear(&listing->after);
-        escape_append(&listing->after, json_member_bytes(page, "last"));
+        (void)set_cursor(listing, json_member_bytes(page, "last"));
     }
-    listing->has_answer = true;
     return ferror(stdout) == 0;
-}
-
-/* Will it pass when the node, or the cluster, is back? Before a first answer, a broken connection
- * rather means a wrong address or certificate. 502 and 504 are a load balancer's. */
-static bool may_pass(const struct listing *listing, int code, const struct cli_reply *reply)
-{
-    return code == CLI_OK ? reply->status == 429 || (reply->status >= 502 && reply->status <= 504)
-                          : code == CLI_NO_QUORUM || (code == CLI_FAILED && listing->has_answer);
-}
-
-/* Print all pages after the cursor. With --follow, a failure that may pass is CLI_OK. */
-static int print_new(struct listing *listing)
-{
-    const struct cli_call call = {.method = "GET",
-                                  .path = buffer_string(&listing->path),
-                                  .is_quiet = true,
-                                  .timeout_ms = given.follows ? TIMEOUT_MS : 0,
-                                  .after = buffer_string(&listing->after),
-                                  .page_cb = page_cb,
-                                  .data = listing};
-    struct cli_reply reply;
-    int code = cli_request(listing->client, &call, &reply);
-    bool waits = given.follows && may_pass(listing, code, &reply);
-
-    if (!waits || !listing->is_waiting) {
-        if (code == CLI_OK) {
-            code = cli_reply_check(&reply);
-        } else if (reply.why.text[0] != '\0') {
-            cli_note("%s", reply.why.text);
-        }
-    }
-    if (waits && !listing->is_waiting) {
-        cli_note("retrying until the server responds; no event will be skipped");
-    }
-    listing->is_waiting = waits;
-    cli_reply_release(&reply);
-    return ferror(stdout) != 0 ? CLI_FAILED : waits ? CLI_OK : code;
 }
 
 static int print_all(struct listing *listing)
 {
-    int code = print_new(listing);
+    struct cli_follow follow = {.client = listing->client,
+                                .call = {.method = "GET",
+                                         .path = buffer_string(&listing->path),
+                                         .after = listing->after,
+                                         .page_cb = page_cb,
+                                         .data = listing},
+                                .is_endless = given.follows};
+    int code = cli_follow(&follow);
 
-    while (given.follows && code == CLI_OK) {
-        usleep(POLL_US);
-        code = print_new(listing);
-    }
     if (code == CLI_OK && listing->all != NULL) {
         json_t *document = json_pack("{s:O}", "events", listing->all);
 
@@ -196,15 +171,13 @@ static int run_list(const struct cli_args *args)
     }
     listing.all = cli_wants_yaml() ? json_array() : NULL;
     buffer_init(&listing.path, PATH_SIZE);
-    buffer_init(&listing.after, (size_t)3 * EVENT_CURSOR_SIZE);
     buffer_append_string(&listing.path, "/api/v1/event-log");
     add_patterns(&listing.path, "events", &given.events);
     add_patterns(&listing.path, "repositories", &given.repositories);
-    escape_append(&listing.after, bytes_of_string(given.after != NULL ? given.after : ""));
-    code = buffer_status(&listing.path) == OK && buffer_status(&listing.after) == OK
+    code = buffer_status(&listing.path) == OK &&
+                   set_cursor(&listing, bytes_of_string(given.after != NULL ? given.after : ""))
                ? print_all(&listing)
                : cli_fail(CLI_USAGE, "the filter values are too long");
-    buffer_release(&listing.after);
     buffer_release(&listing.path);
     json_decref(listing.all);
     return code;

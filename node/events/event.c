@@ -37,7 +37,7 @@ void event_release(struct event *event)
 
 /* --- cursors ---------------------------------------------------------------------------------- */
 
-static struct bytes cluster_id(struct catalog_txn *txn)
+struct bytes event_history(struct catalog_txn *txn)
 {
     struct cluster_record cluster;
 
@@ -46,7 +46,7 @@ static struct bytes cluster_id(struct catalog_txn *txn)
 
 void event_cursor_format(struct catalog_txn *txn, uint64_t number, char out[EVENT_CURSOR_SIZE])
 {
-    struct bytes id = bytes_slice(cluster_id(txn), 0, CLUSTER_ID_DIGITS);
+    struct bytes id = bytes_slice(event_history(txn), 0, CLUSTER_ID_DIGITS);
 
     snprintf(out, EVENT_CURSOR_SIZE, BYTES_FMT "-%" PRIu64, BYTES_ARG(id), number);
 }
@@ -65,7 +65,7 @@ enum error event_cursor_parse(struct catalog_txn *txn, struct bytes text, uint64
         return fail(why, ERROR_INVALID,
                     "a cursor must be the id of an event: the cluster's id, a hyphen and a number");
     }
-    if (!bytes_equal(bytes_slice(text, 0, CLUSTER_ID_DIGITS), cluster_id(txn))) {
+    if (!bytes_equal(bytes_slice(text, 0, CLUSTER_ID_DIGITS), event_history(txn))) {
         return fail(why, ERROR_CONFLICT,
                     "this cursor is from another cluster, or from before a restore or a recovery: "
                     "start again without it");

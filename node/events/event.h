@@ -107,6 +107,9 @@ struct event_walk {
  * left is used up, or if after has reached event_log_last(). */
 bool event_walk_next(struct catalog_txn *txn, struct event_walk *walk, struct event *out);
 
+/* The cluster's id, borrowed from the transaction. A take-over, a recovery and a restore change it,
+ * which tells followers that what they have read may no longer be part of the history. */
+struct bytes event_history(struct catalog_txn *txn);
 /* Writes the cursor "<cluster id>-<number>". */
 void event_cursor_format(struct catalog_txn *txn, uint64_t number, char out[EVENT_CURSOR_SIZE]);
 /* Extracts the number from a cursor of any cluster. Returns false if text is not a valid cursor. */

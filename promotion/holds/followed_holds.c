@@ -6,6 +6,7 @@
 #include "store/catalog/cached/cached.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/manifests.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
@@ -19,6 +20,12 @@
 #define RELAYED      " (relayed)"
 #define HOPS_MAX     2u
 #define HOLDS_SPARE  100u /* Of HOLDS_MAX: for this site's own. */
+
+/* The id of a followed hold has two parts. Its first characters follow from the hold's meaning. The
+ * others are letters that stand for the id of the followed cluster, or digits if that is unknown.
+ */
+#define HISTORY_SIZE 8u
+#define MEANING_SIZE (PROMOTION_ID_SIZE - HISTORY_SIZE)
 
 static unsigned hops_of(struct bytes actor)
 {
@@ -74,15 +81,20 @@ struct comparison {
     const struct hold_follower *follower;
     json_t *hidden; /* Fingerprint -> the hidden entries with it, until their digest is found. */
     json_t *here;   /* Id of a hold of this mirror -> true: lift it. */
-    size_t room;    /* For more holds. */
+    /* The meaning of each of those holds -> null; or, if the other site still has it, whether a
+     * hold with the present history stands for it. */
+    json_t *meanings;
+    char history[HISTORY_SIZE + 1]; /* "": unknown. */
+    size_t room;                    /* For more holds. */
     bool is_cut;
     struct buffer *changes;
 };
 
 /* The id follows from the meaning, so that all members choose the same, and no other list is
  * needed to tell which hold is a copy of which. */
-static void id_make(const struct hold_follower *follower, struct hold_change *change)
+static void id_make(const struct comparison *comparison, struct hold_change *change)
 {
+    const struct hold_follower *follower = comparison->follower;
     char digest[DIGEST_TEXT_MAX], text[2 * NAME_MAX_SIZE + DIGEST_TEXT_MAX];
     struct digest hash;
 
@@ -94,6 +106,27 @@ static void id_make(const struct hold_follower *follower, struct hold_change *ch
         change->id[i] = (char)('0' + hash.raw[i] % 8);
     }
     change->id[PROMOTION_ID_SIZE] = '\0';
+    memcpy(change->id + MEANING_SIZE, comparison->history, strlen(comparison->history));
+}
+
+/* A take-over, a recovery and a restore give a cluster another id. Older members here would lift
+ * the holds whose ids they cannot compute. */
+static void note_history(struct comparison *comparison, struct bytes cluster)
+{
+    struct digest hash;
+
+    if (cluster.size == 0 || catalog_level(comparison->txn) < LEVEL_RELEASES) {
+        return;
+    }
+    digest_of(DIGEST_SHA256, cluster, &hash);
+    for (size_t i = 0; i < HISTORY_SIZE; i++) {
+        comparison->history[i] = "ABCDEFGHJKMNPQRS"[hash.raw[i] % 16];
+    }
+}
+
+static bool has_meaning(const struct comparison *comparison, const char *id)
+{
+    return json_object_getn(comparison->meanings, id, MEANING_SIZE) != NULL;
 }
 
 /* entry: the quarantine there, after their_hops. */
@@ -117,14 +150,19 @@ static void want(struct comparison *comparison, const json_t *entry, const struc
         change.is_everywhere = false;
         change.hops = HOPS_MAX;
     }
-    id_make(follower, &change);
+    id_make(comparison, &change);
     /* Once everywhere, it stays so, even if the remote's copy is evicted. */
-    if (json_object_get(comparison->here, change.id) == NULL &&
+    if (!has_meaning(comparison, change.id) &&
         !catalog_remote_has(comparison->txn, remote_of(follower), digest)) {
         change.is_everywhere = false;
-        id_make(follower, &change);
+        id_make(comparison, &change);
     }
     if (json_object_get(comparison->here, change.id) == NULL) {
+        if (has_meaning(comparison, change.id) &&
+            (comparison->room == 0 || comparison->history[0] == '\0')) {
+            json_object_setn_new(comparison->meanings, change.id, MEANING_SIZE, json_false());
+            return;
+        }
         if (comparison->room == 0) {
             comparison->is_cut = true;
             return;
@@ -135,6 +173,7 @@ static void want(struct comparison *comparison, const json_t *entry, const struc
         buffer_append(comparison->changes, bytes_of(&change, sizeof change));
     }
     json_object_set_new(comparison->here, change.id, json_false());
+    json_object_setn_new(comparison->meanings, change.id, MEANING_SIZE, json_true());
 }
 
 /* A site that never got the index cannot know its platforms, but may have them under another. */
@@ -183,6 +222,8 @@ static void note_holds(struct comparison *comparison)
         if (hold_is_of_mirror(&hold, bytes_of_string(follower->mirror))) {
             json_object_setn_new(comparison->here, (const char *)hold.id.data, hold.id.size,
                                  json_boolean(hold.time_ms < follower->asked_ms));
+            json_object_setn_new(comparison->meanings, (const char *)hold.id.data, MEANING_SIZE,
+                                 json_null());
         }
     }
 }
@@ -255,20 +296,33 @@ static bool is_valid(const json_t *holds, const json_t *hidden)
     return is_valid;
 }
 
-static void lift_the_rest(const struct comparison *comparison)
+/* Lift the holds that others have replaced, and those that have ended at the followed site. A hold
+ * from another history of that site may only have been lost there, so it stays. Returns the id of
+ * such a hold, borrowed from the comparison, or NULL. */
+static const char *lift_the_rest(const struct comparison *comparison, bool is_complete)
 {
-    const char *id;
+    const char *id, *lost = NULL;
     json_t *is_lifted;
 
     json_object_foreach(comparison->here, id, is_lifted)
     {
+        const json_t *is_replaced = json_object_getn(comparison->meanings, id, MEANING_SIZE);
+        const char *history = id + MEANING_SIZE;
         struct hold_change change = {.is_lifted = true};
 
-        if (json_is_true(is_lifted)) {
-            snprintf(change.id, sizeof change.id, "%s", id);
-            buffer_append(comparison->changes, bytes_of(&change, sizeof change));
+        if (!json_is_true(is_lifted) || json_is_false(is_replaced) ||
+            (json_is_null(is_replaced) && !is_complete)) {
+            continue;
         }
+        if (json_is_null(is_replaced) && history[0] > '9' &&
+            strcmp(history, comparison->history) != 0) {
+            lost = id;
+            continue;
+        }
+        snprintf(change.id, sizeof change.id, "%s", id);
+        buffer_append(comparison->changes, bytes_of(&change, sizeof change));
     }
+    return lost;
 }
 
 enum error followed_holds_compare(struct catalog_txn *txn, const struct hold_follower *follower,
@@ -278,7 +332,9 @@ enum error followed_holds_compare(struct catalog_txn *txn, const struct hold_fol
     const json_t *hidden = json_object_get(answer, "hidden");
     struct comparison comparison = {
         .txn = txn, .follower = follower, .room = HOLDS_MAX - HOLDS_SPARE, .changes = changes};
+    enum error error = OK;
     struct digest digest;
+    const char *lost;
     size_t i;
 
     if (!is_valid(holds, hidden)) {
@@ -286,6 +342,8 @@ enum error followed_holds_compare(struct catalog_txn *txn, const struct hold_fol
     }
     comparison.hidden = json_object();
     comparison.here = json_object();
+    comparison.meanings = json_object();
+    note_history(&comparison, json_member_bytes(answer, "cluster"));
     note_holds(&comparison);
     json_array_foreach(holds, i, entry)
     {
@@ -296,15 +354,23 @@ enum error followed_holds_compare(struct catalog_txn *txn, const struct hold_fol
         }
     }
     want_hidden(&comparison, hidden);
-    lift_the_rest(&comparison);
+    lost = lift_the_rest(&comparison, !json_is_false(json_object_get(answer, "is_complete")));
+    if (comparison.is_cut) {
+        error = fail(why, ERROR_TOO_LARGE,
+                     "not all holds were copied, because the limit of %u active freezes and "
+                     "quarantines is reached: lift some here or at the followed site",
+                     HOLDS_MAX - HOLDS_SPARE);
+    } else if (lost != NULL) {
+        error =
+            fail(why, ERROR_CONFLICT,
+                 "the followed site was taken over, recovered or restored, and now lacks a "
+                 "quarantine: set it there again, or lift it here with `caisson hold delete %s`",
+                 lost);
+    }
     json_decref(comparison.hidden);
     json_decref(comparison.here);
-    return comparison.is_cut
-               ? fail(why, ERROR_TOO_LARGE,
-                      "not all holds were copied, because the limit of %u active freezes and "
-                      "quarantines is reached: lift some here or at the followed site",
-                      HOLDS_MAX - HOLDS_SPARE)
-               : OK;
+    json_decref(comparison.meanings);
+    return error;
 }
 
 void command_hold_change(struct buffer *out, const struct command_id *id,

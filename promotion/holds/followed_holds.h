@@ -15,6 +15,8 @@
  * content, it holds everywhere, as the image may have been promoted. Otherwise it holds only in the
  * remote: the other site has no say about content that it never gave us.
  *
+ * A quarantine that the site has lost in a take-over, a recovery or a restore stays here.
+ *
  * A team's quarantine holds only in the remote's copies of that team's repositories, and is not
  * passed on. Any other quarantine is passed on through two sites at most, so that sites which
  * follow each other do not keep it alive. */
@@ -44,7 +46,7 @@ struct hold_change {
 /* Compare the other site's answer to GET /api/v1/holds?hidden=true with the holds here, and append
  * at most HOLD_CHANGES_MAX struct hold_change, those that lift last. ERROR_INVALID: the answer is
  * malformed, and nothing was appended. ERROR_TOO_LARGE: some were left out, to leave room for this
- * site's own holds. */
+ * site's own holds. ERROR_CONFLICT: the other site has lost a quarantine, which stays here. */
 enum error followed_holds_compare(struct catalog_txn *txn, const struct hold_follower *follower,
                                   const json_t *answer, struct buffer *changes,
                                   struct reason *why) MUST_USE;

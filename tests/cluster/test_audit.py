@@ -158,3 +158,25 @@ def test_follow(cluster, name):
             follower.kill()
     assert [first["action"], second["action"]] == ["user.added", "user.removed"]
     assert second["before"]["grants"] == [f"pull:{name}/**"] and second["after"] is None
+
+
+@pytest.mark.slow
+def test_a_follower_waits_through_an_outage_but_ends_if_the_history_has_changed(binary, name):
+    cluster = caisson.Cluster(nodes=2)
+    command = [caisson.BINARY, "audit", "list", "--follow", "-o", "json", "--action", "user.added",
+               "--object", name, "--server", cluster.url(1)]
+    with subprocess.Popen(command, env=environment(cluster), stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                          text=True) as follower:
+        try:
+            new_user(cluster, name, ["pull"], "**")
+            assert json.loads(follower.stdout.readline())["object"] == name
+            cluster.kill(1)
+            cluster.kill(2)
+            subprocess.run([caisson.BINARY, "cluster", "recover", "--data-dir", cluster.data_dir(1)], check=True,
+                           capture_output=True, timeout=120)
+            cluster.restart(1)
+            printed, errors = follower.communicate(timeout=60 * caisson.BUSY)
+            assert follower.returncode == 1 and not printed and "recovered or restored" in errors, errors
+        finally:
+            follower.kill()
+            cluster.close()

@@ -13,6 +13,8 @@
 #include "tests/lib/catalog_fixture.h"
 #include "tests/lib/remote_fixture.h"
 
+#include <limits.h>
+
 #define WEB "hub/library/web"
 
 static void site_init(struct catalog_fixture *site)
@@ -278,6 +280,54 @@ static void test_follow__room_is_left_for_own_holds(void **state)
     fixture_end(&site);
 }
 
+/* The followed site sets and lifts quarantines, and sometimes becomes another cluster that has lost
+ * some of them. Its answers may also be incomplete, or come from a node that names no cluster. */
+static void test_follow__only_a_lift_in_the_same_history_ends_a_quarantine(void **state)
+{
+    static const char *const images[] = {"a", "b", "c", "d"};
+
+    (void)state;
+    for (unsigned seed = 1; seed <= 20; seed++) {
+        unsigned random = seed, cluster = 1, is_there = 0, copied_from[4] = {0};
+        struct catalog_fixture site;
+
+        site_init(&site);
+        fixture_set_level(&site, LEVEL_RELEASES);
+        for (unsigned step = 0; step < 40; step++) {
+            unsigned kind = step == 0 ? 9 : (unsigned)rand_r(&random) % 10;
+            bool is_complete = kind != 1, names_cluster = kind != 2, has_lost = false;
+            json_t *holds = json_array();
+            enum error error;
+
+            cluster += kind == 0;
+            is_there ^= 1u << ((unsigned)rand_r(&random) % 4);
+            for (unsigned i = 0; i < 4; i++) {
+                const struct hold hold = quarantine_of(images[i]);
+
+                /* UINT_MAX: it was copied without a cluster, and is lifted as in version 0.8. */
+                if (is_there & 1u << i) {
+                    json_array_append_new(holds, view_hold(NULL, &hold));
+                    copied_from[i] = names_cluster         ? cluster
+                                     : copied_from[i] == 0 ? UINT_MAX
+                                                           : copied_from[i];
+                } else if (is_complete && (copied_from[i] == UINT_MAX ||
+                                           (names_cluster && copied_from[i] == cluster))) {
+                    copied_from[i] = 0;
+                }
+                has_lost |= is_complete && copied_from[i] != 0 && !(is_there & 1u << i);
+            }
+            error = follow(&site, json_pack("{s:o, s:b, s:o*}", "holds", holds, "is_complete",
+                                            is_complete, "cluster",
+                                            names_cluster ? json_sprintf("%032u", cluster) : NULL));
+            assert_int_equal(error, has_lost ? ERROR_CONFLICT : OK);
+            for (unsigned i = 0; i < 4; i++) {
+                assert_int_equal(is_blocked(&site, WEB, images[i]), copied_from[i] != 0);
+            }
+        }
+        fixture_end(&site);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -288,6 +338,7 @@ int main(void)
         cmocka_unit_test(test_follow__old_and_malformed_lists_lift_nothing),
         cmocka_unit_test(test_follow__hidden_quarantines_count_for_known_digests),
         cmocka_unit_test(test_follow__sites_that_follow_each_other_let_it_end),
+        cmocka_unit_test(test_follow__only_a_lift_in_the_same_history_ends_a_quarantine),
         cmocka_unit_test(test_follow__room_is_left_for_own_holds),
     };
 

@@ -469,8 +469,9 @@ static enum error list_trail(struct api_call *call, struct listing *listing)
     } else {
         list_oldest(listing, after);
     }
-    call->answer = json_pack("{s:o, s:I, s:o*, s:o*}", "entries", listing->list, "last",
-                             (json_int_t)listing->last, "cut", cut, "actions",
+    call->answer = json_pack("{s:o, s:I, s:o, s:o*, s:o*}", "entries", listing->list, "last",
+                             (json_int_t)listing->last, "cluster",
+                             json_of_text(event_history(call->txn)), "cut", cut, "actions",
                              query_is(call->exchange, "actions", "true") ? actions_json() : NULL);
     return OK;
 }

@@ -15,6 +15,7 @@
 #include "node/api/readable.h"
 #include "node/core/log_time.h"
 #include "node/core/route.h"
+#include "node/events/event.h"
 #include "node/http/exchange.h"
 #include "promotion/holds/followed_holds.h"
 #include "promotion/lifecycle/commands.h"
@@ -315,8 +316,9 @@ static enum error holds_list(struct api_call *call)
             json_array_append_new(hidden, view_hidden_hold(&hold));
         }
     }
-    call->answer = json_pack("{s:o, s:o*, s:b}", "holds", list, "hidden", hidden, "is_complete",
-                             !viewer.is_cut);
+    call->answer = json_pack("{s:o, s:o*, s:b, s:o*}", "holds", list, "hidden", hidden,
+                             "is_complete", !viewer.is_cut, "cluster",
+                             hidden != NULL ? json_of_text(event_history(call->txn)) : NULL);
     return OK;
 }
 

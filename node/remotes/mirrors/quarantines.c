@@ -35,6 +35,7 @@ static void proposed_cb(struct control_propose *request, enum error error,
     if (result->error != OK && result->error != ERROR_EXISTS && result->error != ERROR_NOT_FOUND) {
         fetch->error = result->error;
         fetch->why = result->why;
+        fetch->has_failed = true;
     }
     change_next(fetch);
 }
@@ -50,6 +51,11 @@ static void change_next(struct quarantines_fetch *fetch)
     }
     memcpy(&change, fetch->changes.data + fetch->next, sizeof change);
     fetch->next += sizeof change;
+    /* The hold may have been meant to give way to one that could not be set. */
+    if (change.is_lifted && fetch->has_failed) {
+        fetch_over(fetch);
+        return;
+    }
     command_id_make(&id);
     buffer_init(&fetch->propose.bytes, COMMAND_SIZE_MAX);
     command_hold_change(&fetch->propose.bytes, &id, &fetch->follower, &change);

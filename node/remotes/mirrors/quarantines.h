@@ -31,6 +31,7 @@ struct quarantines_fetch {
     struct upstream_request request;
     struct control_propose propose;
     bool is_asking, is_canceled;
+    bool has_failed; /* The log has refused a change. */
 };
 
 /* remote: needed only during the call; the follower's texts until the callback, which never runs
