@@ -62,7 +62,7 @@ static const char *const join_usage =
     "  --witness              join as a witness: a small node that votes, and stores\n"
     "                         content only while another node is down\n"
     "  --site SITE            a site of `caisson site list` (default: the only site,\n"
-    "                         or else 'main')\n"
+    "                         or else 'main' while that is the active site)\n"
     "  --zone ZONE            the rack or availability zone of the machine; copies go\n"
     "                         to different zones (default: a zone of its own)\n"
     "  --weight N             its disk size relative to the other nodes, from 1 to\n"

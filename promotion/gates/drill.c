@@ -8,6 +8,7 @@
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gates.h"
 #include "promotion/record/drill_result.h"
+#include "promotion/record/promotion.h"
 #include "store/catalog/level.h"
 #include "store/catalog/members.h"
 #include "store/catalog/sites.h"
@@ -189,7 +190,11 @@ static void decide_kind(const struct gate_input *input, const char *kind, struct
 {
     const struct drill_settings *settings = input->gate->settings;
     struct newest newest = find_newest(input->txn, kind, false);
-    bool is_foreign = newest.is_found && catalog_level(input->txn) >= LEVEL_VERIFIED &&
+    /* The drills of the former cluster count for a rollback, which cannot wait for a new one. */
+    bool takes_any = promotion_is(input->promotion, KIND_ROLLBACK) &&
+                     catalog_level(input->txn) >= LEVEL_RELEASES;
+    bool is_foreign = newest.is_found && !takes_any &&
+                      catalog_level(input->txn) >= LEVEL_VERIFIED &&
                       !ran_here(input->txn, &newest.record, kind);
     char age[DURATION_TEXT_MAX], limit[DURATION_TEXT_MAX];
     uint64_t age_ms;

@@ -19,6 +19,7 @@
 #include "store/catalog/stamps.h"
 
 #include <stdio.h>
+#include <string.h>
 
 /* "replicated": all promoted content is on enough current members. Every promotion needs two copies
  * anyway; this gate is for stages that need more, such as a copy on every node before prod. With
@@ -277,7 +278,7 @@ static void decide_for_sites(const struct gate_input *input, struct gate_outcome
 
 /* --- the decision ----------------------------------------------------------------------------- */
 
-static void decide(const struct gate_input *input, struct gate_outcome *out)
+static void decide_as_set(const struct gate_input *input, struct gate_outcome *out)
 {
     const struct replicated_settings *settings = input->gate->settings;
     char digest[DIGEST_TEXT_MAX];
@@ -311,6 +312,46 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
                    "both` with `caisson replication`"
                  : "they are copied by themselves while that many nodes are up; see "
                    "`caisson cluster status`");
+}
+
+/* Leave out the sites that have no nodes, and ask for no more copies than the active site has
+ * nodes. */
+static void fit_to_cluster(struct catalog_txn *txn, struct replicated_settings *settings)
+{
+    struct placement placement;
+    struct site_record site;
+    size_t n_sites = 0, n_nodes;
+
+    catalog_placement(txn, &placement);
+    for (size_t i = 0; i < settings->n_sites; i++) {
+        if (catalog_site(txn, bytes_of_string(settings->sites[i]), &site) == OK &&
+            (!site.is_standby || placement.n_far > 0)) {
+            memmove(settings->sites[n_sites++], settings->sites[i], sizeof settings->sites[0]);
+        }
+    }
+    settings->n_sites = n_sites;
+    n_nodes = placement.n - placement.n_witnesses;
+    if (n_nodes > 0 && n_nodes < settings->nodes) {
+        settings->nodes = n_nodes;
+    }
+}
+
+/* A take-over or a recovery leaves fewer nodes, and must not block the way back from a bad release.
+ */
+static void decide(const struct gate_input *input, struct gate_outcome *out)
+{
+    struct replicated_settings settings =
+        *(const struct replicated_settings *)input->gate->settings;
+    struct gate gate = *input->gate;
+    struct gate_input fitted = *input;
+
+    if (promotion_is(input->promotion, KIND_ROLLBACK) &&
+        catalog_level(input->txn) >= LEVEL_RELEASES) {
+        fit_to_cluster(input->txn, &settings);
+    }
+    gate.settings = &settings;
+    fitted.gate = &gate;
+    decide_as_set(&fitted, out);
 }
 
 static const char *const members[] = {"nodes", "sites", "verify", "verifiedWithin", NULL};

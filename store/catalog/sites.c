@@ -116,6 +116,14 @@ bool site_admit(struct catalog_txn *txn, struct bytes name, struct member_labels
     bool has_standby = catalog_standby_site(txn, &site);
 
     catalog_active_site(txn, &active);
+    if (name.size == 0 && has_standby && !bytes_equal_string(active.name, SITE_DEFAULT) &&
+        catalog_level(txn) >= LEVEL_RELEASES) {
+        (void)outcome_fail(outcome, ERROR_INVALID,
+                           "say where this machine is, with --site or join.site: the cluster has "
+                           "the active site " BYTES_FMT " and the standby site " BYTES_FMT,
+                           BYTES_ARG(active.name), BYTES_ARG(site.name));
+        return false;
+    }
     if (name.size == 0) {
         name = has_standby ? BYTES_LITERAL(SITE_DEFAULT) : active.name;
     }

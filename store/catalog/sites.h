@@ -67,7 +67,8 @@ void command_site_switch_over(struct buffer *out, const struct command_id *id, s
 
 void site_record_unpack(struct bytes name, struct bytes value, struct site_record *out);
 /* Sets the site and is_standby in the labels of a member that joins. An empty name means the only
- * site, or else SITE_DEFAULT. Fails the outcome if there is no such site. */
+ * site, or else SITE_DEFAULT while that is the active one. Fails the outcome if there is no such
+ * site. */
 bool site_admit(struct catalog_txn *txn, struct bytes name, struct member_labels *labels,
                 struct outcome *outcome) MUST_USE;
 /* Returns true if the cluster has only one member, no standby site and no settings of a site. */

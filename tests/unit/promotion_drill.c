@@ -303,6 +303,67 @@ static void test_gate_drill__ignores_other_clusters_from_its_level_on(void **sta
     assert_string_equal(attempt(fixture, "3"), "");
 }
 
+static const char *attempt_rollback(struct catalog_fixture *fixture, const char *name)
+{
+    static struct shop_result result;
+    struct promotion_request_item item = {.source = text_of("prod/shop/web"),
+                                          .tag = text_of("0.9")};
+    const struct promotion_request request = {.kind = KIND_ROLLBACK,
+                                              .pipeline = text_of("shop"),
+                                              .to = text_of("prod"),
+                                              .items = &item,
+                                              .n_items = 1};
+    struct digest hash = digest_of_text(name);
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(fixture);
+    char memory[PROMOTION_ID_SIZE + 1];
+
+    command_promotion_create(&command, &id, text_of("admin"), shop_id(name, memory), &request,
+                             text_of("an incident"), &hash);
+    assert_int_equal(shop_result_of(fixture, &command).status, OK);
+    result = shop_commit(fixture, name);
+    return result.code;
+}
+
+static void test_gates__that_a_take_over_closes_still_allow_a_rollback(void **state)
+{
+    /* The cluster has two nodes, an empty standby site, and only a drill of another cluster. */
+    static const struct {
+        const char *gate, *promotion, *rollback;
+    } rows[] = {
+        {"\"type\":\"drill\",\"kinds\":[\"pause\"],\"maxAge\":\"2h\"", "DRILL_MISSING", ""},
+        {"\"type\":\"drill\",\"kinds\":[\"handover\"],\"maxAge\":\"2h\"", "DRILL_MISSING",
+         "DRILL_MISSING"},
+        {"\"type\":\"replicated\",\"sites\":[\"main\",\"dr\"]", "SITE_BEHIND", ""},
+        {"\"type\":\"replicated\",\"sites\":[\"gone\"]", "SITE_BEHIND", ""},
+        {"\"type\":\"replicated\",\"nodes\":3", "REPLICAS_MISSING", ""},
+        {"\"type\":\"replicated\",\"nodes\":3,\"verify\":\"rehash\"", "REPLICAS_MISSING",
+         "REPLICAS_UNPROVEN"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct catalog_fixture fixture;
+        uint8_t key[SIGNATURE_KEY_SIZE];
+
+        shop_open(&fixture);
+        assert_int_equal(shop_gate(&fixture, "\"type\":\"replicated\",\"nodes\":1"), OK);
+        (void)fixture_image(&fixture, "dev/shop/web", "old", "0.9");
+        assert_int_equal(shop_create(&fixture, "0", "prod", "dev/shop/web", "0.9").status, OK);
+        assert_string_equal(shop_commit(&fixture, "0").code, "");
+        push(&fixture, "bad");
+        assert_string_equal(attempt(&fixture, "1"), "");
+        make_key(&fixture, key);
+        assert_int_equal(record(&fixture, "a", key, ELSEWHERE(true)), OK);
+        assert_int_equal(site_create(&fixture, "dr", 0), OK);
+        assert_int_equal(shop_gate(&fixture, rows[i].gate), OK);
+        push(&fixture, "next");
+        assert_string_equal(attempt(&fixture, "2"), rows[i].promotion);
+        assert_string_equal(attempt_rollback(&fixture, "3"), rows[i].rollback);
+        fixture_end(&fixture);
+    }
+}
+
 #define REHEARSAL_OF(site)                                                                         \
     "{" HERE "\"proven\":true,\"lost\":0,\"not_linearizable\":0,\"passed\":true,\"stale\":0,"      \
     "\"steps\":[{\"kind\":\"standby\",\"site\":\"" site                                            \
@@ -339,6 +400,7 @@ int main(void)
         SHOP_TEST(test_drill__what_says_too_little_is_refused),
         SHOP_TEST(test_drill__the_newest_hundred_are_kept),
         SHOP_TEST(test_gate_drill__wants_one_that_is_fresh_passed_and_quick),
+        cmocka_unit_test(test_gates__that_a_take_over_closes_still_allow_a_rollback),
         SHOP_TEST(test_gate_drill__wants_a_rehearsal_of_the_current_standby_site),
         cmocka_unit_test_setup_teardown(
             test_gate_drill__wants_proof_and_knows_hangs_from_its_level_on, setup_before_proofs,

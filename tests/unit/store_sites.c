@@ -178,6 +178,25 @@ static void test_sites__a_switch_over_exchanges_the_roles(void **state)
     assert_int_equal(site_switch_to(fixture, "mars"), ERROR_NOT_FOUND);
 }
 
+static void test_sites__a_join_names_its_site_once_main_is_the_standby(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+
+    for (uint64_t member = 1; member <= 6; member++) {
+        struct buffer command = fixture_command();
+        struct command_id id = fixture_id(fixture);
+
+        command_member_announce(&command, &id, text_of("node/x"), member, LEVEL_RELEASES,
+                                text_of("1.0"));
+        assert_int_equal(fixture_apply(fixture, &command), OK);
+    }
+    site_join(fixture, 7, IN(""));
+    assert_int_equal(site_switch_to(fixture, "dr"), OK);
+    assert_int_equal(site_join_only(fixture, 8, IN("")), ERROR_INVALID);
+    site_join(fixture, 8, IN("dr"));
+    site_join(fixture, 102, IN("")); /* It replaces a member, whose site is known. */
+}
+
 static void test_sites__members_decide_what_may_happen_to_them(void **state)
 {
     struct catalog_fixture *fixture = *state;
@@ -302,6 +321,7 @@ int main(void)
         TEST(test_sites__the_oldest_missing_blob_is_the_lag),
         TEST(test_sites__the_active_one_repairs_from_the_standby_but_never_relies_on_it),
         TEST(test_sites__a_switch_over_exchanges_the_roles),
+        TEST(test_sites__a_join_names_its_site_once_main_is_the_standby),
         TEST(test_sites__members_decide_what_may_happen_to_them),
         TEST(test_sites__only_the_standby_site_is_added_or_removed_in_the_trail),
         cmocka_unit_test(test_sites__the_active_one_keeps_its_record_from_level_9_on),
