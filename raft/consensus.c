@@ -40,6 +40,7 @@
 #include "raft/read_index.h"
 #include "raft/shrink.h"
 #include "raft/slow_disk.h"
+#include "raft/snapshot_watch.h"
 #include "raft/status.h"
 
 #include <inttypes.h>
@@ -331,6 +332,7 @@ static void tick(struct consensus *consensus)
     election_check_pre_vote(consensus);
     slow_disk_tick(consensus);
     shrink_tick(consensus);
+    snapshot_watch_tick(consensus);
     status_publish_with(consensus, &consensus->gossip.told);
 }
 
@@ -374,6 +376,7 @@ static enum error open_disk_and_network(struct consensus *consensus,
         .segment_size = options->segment_size,
         .low_space = low_space,
         .vote_stored = vote_stored,
+        .check_content = options->machine.snapshot_check,
         .data = consensus,
     };
     struct transport_options network = {

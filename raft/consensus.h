@@ -77,6 +77,13 @@ struct machine {
                           enum error (*source)(void *source_data, void *out, size_t size,
                                                size_t *n),
                           void *source_data, struct reason *why);
+    /* Reads a snapshot like restore(), but changes nothing, and runs on any thread. Returns
+     * ERROR_CORRUPT if restore() would find it damaged. If this is NULL, only the checksums of
+     * snapshot files are verified. */
+    enum error (*snapshot_check)(uint64_t index,
+                                 enum error (*source)(void *source_data, void *out, size_t size,
+                                                      size_t *n),
+                                 void *source_data, struct reason *why);
 };
 
 /* --- life ------------------------------------------------------------------------------------ */
@@ -372,8 +379,9 @@ struct consensus_status {
     uint64_t fsync_classes[FSYNC_CLASSES_N]; /* The counts for each class (raft/disk/numbers.h). */
     int64_t clock_offset_ms; /* The time that an entry would get now, minus the monotonic clock. */
     uint64_t elections, guard_held, guard_clamped_acks, guard_clamped_commits;
-    uint64_t unsaved_bytes; /* The size of the applied entries that are not in a snapshot yet. */
-    unsigned states_differ; /* Members with a different state at the same index. */
+    uint64_t unsaved_bytes;    /* The size of the applied entries that are not in a snapshot yet. */
+    unsigned states_differ;    /* Members with a different state at the same index. */
+    bool has_damaged_snapshot; /* Its newest one is damaged or missing, and not yet replaced. */
     bool has_quorum; /* This node has recently heard a majority, as leader or through its leader. */
     struct member_status members[CONSENSUS_MEMBERS_MAX];
     size_t n_members;

@@ -19,6 +19,7 @@
 #include "raft/replay.h"
 #include "raft/shrink.h"
 #include "raft/slow_disk.h"
+#include "raft/snapshot_watch.h"
 
 #include <raft.h>
 
@@ -84,6 +85,7 @@ struct consensus {
     struct pace pace;
     struct busy busy;
     struct shrink shrink;
+    struct snapshot_watch snapshot_watch;
     struct catch_up catch_up;
     char *directory;
     uint64_t low_space_ms; /* When is_low_space changed. */

@@ -141,6 +141,11 @@ static void send_cb(struct snapshot_send *send, enum error error)
         transfer->io->refused_by = transfer->to;
         transfer->io->refused_ms = uv_now(transfer->io->loop);
     }
+    /* A refusal does not tell its reason. */
+    if (error == ERROR_PEER || error == ERROR_NOT_FOUND || error == ERROR_CORRUPT ||
+        error == ERROR_IO) {
+        transfer->io->suspect_index = transfer->index;
+    }
     list_remove(&transfer->link);
     transfer->cb(transfer->request, status_of(error));
     free(transfer);

@@ -217,6 +217,7 @@ static int restore(struct raft_fsm *fsm, struct raft_buffer *buf)
         }
         FAILPOINT("restore.before");
         if (machine->restore(machine->data, index, snapshot_reader_read, file, &why) != OK) {
+            storage_snapshot_reject(consensus->io.storage, index, term);
             fail_stop("snapshot %llu cannot be restored: %s", (unsigned long long)index, why.text);
         }
         FAILPOINT("restore.after");

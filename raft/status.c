@@ -6,6 +6,7 @@
 #include "raft/consensus.h"
 #include "raft/core.h"
 #include "raft/disk/storage.h"
+#include "raft/disk/storage_snapshot.h"
 #include "raft/divergence.h"
 #include "raft/gossip.h"
 #include "raft/guard.h"
@@ -231,6 +232,7 @@ void status_publish_with(struct consensus *consensus, const struct gossip_links 
         .unsaved_bytes = consensus->unsaved_bytes,
         .last_term = last_term(&raft->log),
         .has_quorum = has_quorum(consensus),
+        .has_damaged_snapshot = storage_snapshot_is_damaged(consensus->io.storage),
         .states_differ = divergence_count(consensus),
     };
 

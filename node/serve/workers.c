@@ -23,6 +23,7 @@
 #include "node/content/content.h"
 #include "node/content/filer.h"
 #include "node/content/repair.h"
+#include "node/content/upkeep/catalog_check.h"
 #include "node/content/upkeep/collector.h"
 #include "node/content/upkeep/copy_trimmer.h"
 #include "node/content/upkeep/file_deleter.h"
@@ -133,7 +134,9 @@ static void open_tasks(struct node *node)
 
     node->repair = repair_open(&options);
     node->filer = filer_open(&node->workers[0]);
+    node->upkeep.catalog_check = catalog_check_open(&node->workers[0]);
     scrub.repair = node->repair;
+    scrub.catalog_check = node->upkeep.catalog_check;
     scrub_open(&scrub, &node->upkeep.scrub);
     open_collection(node);
     open_remotes(node);
@@ -320,6 +323,7 @@ static void forget_repair(struct content *first, void (*closed_cb)(void *data), 
     X(collector_close, upkeep.collector)                                                           \
     X(clock_job_close, upkeep.clock)                                                               \
     X(scrub_close, upkeep.scrub)                                                                   \
+    X(catalog_check_close, upkeep.catalog_check)                                                   \
     X(filer_close, filer)                                                                          \
     X(repair_close, repair)                                                                        \
     X(forget_repair, contents)                                                                     \

@@ -36,12 +36,10 @@ struct snapshot_reader {
     struct snapshot_about about;
 };
 
-#define TAKE_ANOTHER "it must be fetched again from another node"
-
 static enum error damaged(const struct snapshot_reader *reader, uint64_t offset, struct reason *why)
 {
-    return fail(why, ERROR_CORRUPT, "%s is damaged or truncated at offset %llu; " TAKE_ANOTHER,
-                reader->path, (unsigned long long)offset);
+    return fail(why, ERROR_CORRUPT, "%s is damaged or truncated at offset %llu", reader->path,
+                (unsigned long long)offset);
 }
 
 static enum error read_exactly(struct snapshot_reader *reader, void *out, size_t size,

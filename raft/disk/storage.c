@@ -208,6 +208,7 @@ enum error storage_open(const struct storage_options *options, struct storage **
     storage->entry_max = options->entry_max == 0 ? STORAGE_ENTRY_MAX : options->entry_max;
     storage->low_space = options->low_space;
     storage->vote_stored = options->vote_stored;
+    storage->check_content = options->check_content;
     storage->data = options->data;
     storage->lock_fd = storage->vote.fd = storage->loaded.fd = storage->incoming.fd = -1;
     error = open_files(

@@ -30,6 +30,12 @@
 struct storage;
 struct storage_snapshot;
 
+/* See snapshot_check in struct machine (raft/consensus.h). */
+typedef enum error (*snapshot_content_check)(uint64_t index,
+                                             enum error (*source)(void *source_data, void *out,
+                                                                  size_t size, size_t *n),
+                                             void *source_data, struct reason *why);
+
 struct storage_options {
     uv_loop_t *loop;
     const char *directory;
@@ -44,6 +50,7 @@ struct storage_options {
     /* storage_vote_is_durable() has become true again. On the loop, and not after storage_close();
      * may be NULL. */
     void (*vote_stored)(void *data);
+    snapshot_content_check check_content; /* May be NULL. */
     void *data;
 };
 
@@ -128,6 +135,8 @@ struct storage_snapshot {
     struct snapshot_about about;
     struct snapshot_content content;
     uint64_t keep_from;
+    uint64_t damaged_index, damaged_term; /* Of the snapshot that this one replaces; 0: none. */
+    bool checks_content;
     enum error status;
     struct reason why;
 };

@@ -36,6 +36,7 @@ struct storage {
     size_t entry_max;
     void (*low_space)(void *data, bool is_low);
     void (*vote_stored)(void *data);
+    snapshot_content_check check_content;
     void *data;
     struct vote_file vote;    /* The log thread's from storage_load() on. */
     uint64_t term, voted_for; /* As last set. */
@@ -45,6 +46,7 @@ struct storage {
     struct log_thread log;    /* From storage_load() on. */
     uint64_t next_index;
     struct snapshot_about newest; /* index 0: there is none. */
+    uint64_t damaged_index;       /* Of the snapshot that last failed its check; 0: none. */
     struct incoming incoming;
     struct storage_snapshot *awaits_vote; /* An installation that has not begun; counts as a job. */
     /* The percentiles after so many syncs: sorting at each tick would keep an idle node busy. */

@@ -18,6 +18,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 /* Snapshots: at open, from our own machine, from a peer. The states of a peer's snapshot:
@@ -175,6 +176,46 @@ enum error storage_snapshot_open(struct storage *storage, uint64_t index, uint64
     return snapshot_reader_open(path, storage->cluster, out, why);
 }
 
+/* Checks that the machine could restore the snapshot. One that needs a newer version is not
+ * damaged; its restore tells the operator to upgrade. */
+static enum error check_content(const struct storage *storage, const char *path, uint64_t index,
+                                struct reason *why)
+{
+    struct snapshot_reader *file;
+    enum error error;
+
+    if (storage->check_content == NULL) {
+        return OK;
+    }
+    error = snapshot_reader_open(path, storage->cluster, &file, why);
+    if (error == OK) {
+        error = storage->check_content(index, snapshot_reader_read, file, why);
+        snapshot_reader_close(file);
+    }
+    return error == ERROR_UNSUPPORTED ? OK : error;
+}
+
+void storage_snapshot_reject(struct storage *storage, uint64_t index, uint64_t term)
+{
+    char path[PATH_MAX];
+    struct reason why;
+    int fd;
+
+    snapshot_path(storage->snapshot_directory, "snapshot", index, term, path);
+    if (check_content(storage, path, index, &why) != ERROR_CORRUPT) {
+        return;
+    }
+    /* A byte after the trailer makes every reader refuse the file, and destroys nothing in it. If a
+     * power cut loses the byte, the restore fails again and repeats this. */
+    fd = open(path, O_WRONLY | O_APPEND | O_NOFOLLOW | O_CLOEXEC);
+    if (fd < 0 || write(fd, "", 1) != 1) {
+        LOG_ERROR("cannot mark %s as damaged: %s", path, strerror(errno));
+    }
+    if (fd >= 0) {
+        close(fd);
+    }
+}
+
 /* --- our own --------------------------------------------------------------------------------- */
 
 static void about_move(struct snapshot_about *to, struct snapshot_about *from)
@@ -190,6 +231,8 @@ static void start_job(struct storage *storage, struct storage_snapshot *request,
     request->storage = storage;
     request->cb = cb;
     request->why.text[0] = '\0';
+    request->damaged_index = storage_snapshot_is_damaged(storage) ? storage->newest.index : 0;
+    request->damaged_term = storage->newest.term;
     storage->jobs++;
     CHECK(uv_queue_work(storage->loop, &request->work, work, after) == 0);
 }
@@ -220,6 +263,12 @@ static void publish(struct storage_snapshot *request, const char *from)
     FAILPOINT("snapshot.after_rename");
     error = durable_sync_directory(directory, &why);
     FAILPOINT("snapshot.before_prune");
+    if (error == OK && request->damaged_index != 0 &&
+        request->damaged_index < request->about.index) {
+        /* It must not take the place of the intact one before it. */
+        snapshot_path(directory, "snapshot", request->damaged_index, request->damaged_term, to);
+        (void)unlink(to);
+    }
     error = error != OK ? error : snapshot_list_prune(directory, SNAPSHOTS_KEPT, &previous, &why);
     if (error != OK) {
         fail_stop("%s", why.text);
@@ -301,6 +350,74 @@ void storage_snapshot_put(struct storage *storage, struct storage_snapshot *requ
     start_job(storage, request, cb, put_work, put_after);
 }
 
+/* --- verifying the newest -------------------------------------------------------------------- */
+
+/* A clean-up may have removed the directory too, and the next snapshot needs it. If its parent is
+ * gone as well, the attempt to write one would stop a node that can still serve its state. */
+static enum error judge_missing(const char *directory, struct reason *why)
+{
+    char parent[PATH_MAX];
+
+    if (mkdir(directory, 0700) != 0) {
+        return errno == EEXIST ? ERROR_CORRUPT : ERROR_NOT_FOUND;
+    }
+    snprintf(parent, sizeof parent, "%s/..", directory);
+    return durable_sync_directory(parent, why) == OK ? ERROR_CORRUPT : ERROR_NOT_FOUND;
+}
+
+static void verify_work(uv_work_t *work)
+{
+    struct storage_snapshot *request = container_of(work, struct storage_snapshot, work);
+    const struct storage *storage = request->storage;
+    struct snapshot_reader *file;
+    char path[PATH_MAX];
+    enum error error;
+
+    snapshot_path(storage->snapshot_directory, "snapshot", request->about.index,
+                  request->about.term, path);
+    error = snapshot_reader_open(path, storage->cluster, &file, &request->why);
+    if (error == OK) {
+        error = snapshot_reader_verify(file, &request->why) == OK ? OK : ERROR_CORRUPT;
+        snapshot_reader_close(file);
+    }
+    if (error == OK && request->checks_content) {
+        error = check_content(storage, path, request->about.index, &request->why);
+    }
+    if (error == ERROR_NOT_FOUND) {
+        error = judge_missing(storage->snapshot_directory, &request->why);
+    }
+    request->status = error == ERROR_FOREIGN ? ERROR_CORRUPT : error;
+}
+
+static void verify_after(uv_work_t *work, int status)
+{
+    struct storage_snapshot *request = container_of(work, struct storage_snapshot, work);
+    struct storage *storage = request->storage;
+
+    CHECK(status == 0);
+    if (request->about.index != storage->newest.index) {
+        request->status = ERROR_CANCELED; /* It was replaced meanwhile. */
+    } else if (request->status == ERROR_CORRUPT || request->status == ERROR_NOT_FOUND) {
+        storage->damaged_index = request->about.index;
+    }
+    end_job(request);
+}
+
+void storage_snapshot_verify(struct storage *storage, struct storage_snapshot *request,
+                             bool checks_content, storage_snapshot_cb cb)
+{
+    PRE(!storage->is_closing && storage->newest.index > 0);
+    request->about =
+        (struct snapshot_about){.index = storage->newest.index, .term = storage->newest.term};
+    request->checks_content = checks_content;
+    start_job(storage, request, cb, verify_work, verify_after);
+}
+
+bool storage_snapshot_is_damaged(const struct storage *storage)
+{
+    return storage->damaged_index != 0 && storage->damaged_index == storage->newest.index;
+}
+
 /* --- from a peer ----------------------------------------------------------------------------- */
 
 static void incoming_path(const struct storage *storage, char path[PATH_MAX])
@@ -378,9 +495,12 @@ enum error storage_incoming_write(struct storage *storage, struct bytes piece, s
 static enum error check_incoming(struct storage_snapshot *request, const char *path)
 {
     struct snapshot_name name = {.index = request->about.index, .term = request->about.term};
+    enum error error;
 
     snapshot_about_release(&request->about);
-    return snapshot_check(path, request->storage->cluster, &name, &request->about, &request->why);
+    error = snapshot_check(path, request->storage->cluster, &name, &request->about, &request->why);
+    /* An installation drops the log, so a snapshot that cannot be restored must not get so far. */
+    return error == OK ? check_content(request->storage, path, name.index, &request->why) : error;
 }
 
 static void finish_work(uv_work_t *work)

@@ -17,8 +17,9 @@ void storage_snapshot_put(struct storage *storage, struct storage_snapshot *requ
 
 /* A snapshot from a peer. begin: an empty incoming file (another unfinished one is dropped). write:
  * the raw bytes of the peer's file (snapshot_reader_raw()) in order. finish: check on a pool thread
- * that every byte is right and that it is the snapshot of (index, term); otherwise ERROR_CORRUPT.
- * It is not installed yet: the next begin, or close, drops it. ERROR_FULL if the disk is full. */
+ * that every byte is right, that it is the snapshot of (index, term), and that the machine could
+ * restore it; otherwise ERROR_CORRUPT. It is not installed yet: the next begin, or close, drops it.
+ * ERROR_FULL if the disk is full. */
 enum error storage_incoming_begin(struct storage *storage, uint64_t index, uint64_t term,
                                   struct reason *why) MUST_USE;
 enum error storage_incoming_write(struct storage *storage, struct bytes piece,
@@ -42,6 +43,17 @@ struct raft_snapshot *storage_snapshot_get(struct storage *storage);
  * one stays readable. */
 enum error storage_snapshot_open(struct storage *storage, uint64_t index, uint64_t term,
                                  struct snapshot_reader **out, struct reason *why) MUST_USE;
+
+/* Verifies the checksums of the newest snapshot on a pool thread, and with checks_content also that
+ * the machine could restore it. There must be a snapshot. ERROR_CORRUPT: it is damaged, unreadable
+ * or missing, and a new one should be written. After any other error, a new one would fail too. */
+void storage_snapshot_verify(struct storage *storage, struct storage_snapshot *request,
+                             bool checks_content, storage_snapshot_cb cb);
+/* True if that has found the newest snapshot to be damaged or missing. */
+bool storage_snapshot_is_damaged(const struct storage *storage);
+/* For a snapshot that the machine has refused to restore. If a second reading confirms the damage,
+ * the next storage_open() treats the file like one with a wrong checksum. This blocks. */
+void storage_snapshot_reject(struct storage *storage, uint64_t index, uint64_t term);
 
 /* Remove the incoming file and forget it. */
 void storage_incoming_forget(struct storage *storage);

@@ -60,6 +60,7 @@ struct catalog {
     /* Readers take and drop references to current under the lock; the control thread changes it. */
     pthread_mutex_t lock;
     struct table_file *current;
+    uint64_t n_verified; /* Atomic; see table_walks_passed(). */
     /* Below: the control thread only. */
     uint64_t n_files;       /* Created so far; numbers the files. */
     uint64_t applied_index; /* Atomic: any thread may ask. */

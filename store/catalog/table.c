@@ -559,15 +559,3 @@ uint64_t number_read(enum table table, struct bytes value)
     record_check(&in, table);
     return number;
 }
-
-/* --- recounting the hash ---------------------------------------------------------------------- */
-
-void table_hash_all(struct catalog_txn *txn, uint64_t hash[4])
-{
-    memset(hash, 0, 4 * sizeof *hash);
-    for (unsigned table = 0; table < TABLE_N; table++) {
-        TABLE_FOR_EACH (row, txn, (enum table)table) {
-            state_hash_add(hash, (enum table)table, row.key, row.value);
-        }
-    }
-}

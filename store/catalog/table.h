@@ -13,7 +13,7 @@
  * of SHA-256(table, key, value) over all records, modulo 2^256, in four 64-bit words. It
  * excludes the message in a command's result. It depends only on the content and not on the
  * history, so nodes at the same index must have the same hash, and recomputing it verifies the
- * catalog. */
+ * catalog (store/catalog/table_walk.h). */
 
 struct catalog;
 struct digest;
@@ -298,9 +298,6 @@ void state_hash_add(uint64_t hash[4], enum table table, struct bytes key, struct
 /* Like state_hash_add(), for a table that only a newer version knows, given by its name. */
 void state_hash_add_unknown(uint64_t hash[4], const char *name, struct bytes key,
                             struct bytes value);
-/* Compute the state hash again from all records; if it is not the transaction's, the catalog is
- * damaged. */
-void table_hash_all(struct catalog_txn *txn, uint64_t hash[4]);
 void state_hash_format(const uint64_t hash[4], char text[65]);
 
 #endif

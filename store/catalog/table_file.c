@@ -17,6 +17,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
@@ -238,6 +239,23 @@ enum error table_file_sync(struct table_file *file, struct reason *why)
                     file->name, mdb_strerror(code));
     }
     return OK;
+}
+
+size_t table_file_page_size(struct table_file *file)
+{
+    MDB_stat stat;
+
+    CHECK(mdb_env_stat(file->mdb, &stat) == 0);
+    return stat.ms_psize;
+}
+
+bool table_file_is_deleted(struct table_file *file)
+{
+    struct stat info;
+    int fd;
+
+    CHECK(mdb_env_get_fd(file->mdb, &fd) == 0);
+    return fstat(fd, &info) == 0 && info.st_nlink == 0;
 }
 
 /* --- transactions ---------------------------------------------------------------------------- */

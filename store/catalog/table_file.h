@@ -56,6 +56,10 @@ enum error table_file_sync(struct table_file *file, struct reason *why) MUST_USE
 /* CRC-32C of its file, which must not be written meanwhile. ERROR_IO, ERROR_NOT_FOUND. */
 enum error table_file_sum(const char *directory, const char *name, uint32_t *sum,
                           struct reason *why) MUST_USE;
+/* The size of LMDB's pages in bytes, which is a power of two. */
+size_t table_file_page_size(struct table_file *file);
+/* True if the open file has lost its name. It can still be used. This may wait for the disk. */
+bool table_file_is_deleted(struct table_file *file);
 
 /* Transactions; an LMDB error in them stops the node. The hash is loaded from the local record. */
 void table_file_begin(struct table_file *file, bool is_write, struct catalog_txn *txn);

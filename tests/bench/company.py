@@ -26,6 +26,8 @@ from company_site import LOGGING, Site, filled_in, keep_filled
 LOOP_MS, CONTROL_MS, PULL_RATIO, TAG_RATIO, MEMORY_MIB = 20, 100, 3, 1.3, 128  # The aims.
 LOGGED_MS = 5  # Shorter turns are not logged.
 TURN = re.compile(r"long turn: loop=(\S+) ms=([\d.]+) cpu_ms=([\d.]+) cause=(.*)")
+CHECK_PERCENT = 1  # The aim for the background checks, in percent of a core.
+CHECK = re.compile(r"background check: what=(\w+) ms=([\d.]+) interval_ms=(\d+)")
 PACE = 0.01  # Seconds between the starts of repetitions, so that the client does not take a whole core.
 IDLE_EVERY, ENOUGH_PULLS = 12, 100  # Stories between idle windows; the fewest pulls that have a p99.
 SHOWN, REPEATED, MOST_ROUNDS = 12, 2, 5  # Of each kind of offender: how many are printed, and measured in rounds.
@@ -279,6 +281,27 @@ def tag_writes(site, options):
     return {where: (ours[1:], theirs[1:]) for where, (ours, theirs) in found.items()}  # The first round warms up.
 
 
+# --- the background checks ------------------------------------------------------------------------
+
+def check_percents(cluster):
+    """Waits until each idle node has logged a pass of each check. Returns for each node the time of its passes
+    divided by their intervals, in percent. A pass over a snapshot logs its whole duration, which is more than its CPU
+    time."""
+    def percent(node):
+        last = {what: float(ms) / int(interval) for what, ms, interval in CHECK.findall(cluster.log(node))}
+        wanted = {"metadata", "snapshot"} if any(cluster.data_dir(node).glob("snapshots/snapshot-*")) else {"metadata"}
+        return wanted <= set(last) and [100 * sum(last.values())]
+
+    return [caisson.wait_until(lambda: percent(node), 600, f"the background checks of node {node}")[0]
+            for node in range(1, cluster.nodes + 1)]
+
+
+def check_rows(answer, percents):
+    if percents:
+        answer.alone("CPU of a node's checks of its metadata and snapshot", f"{max(percents):.2f} % of a core",
+                     report.verdict(f"under {CHECK_PERCENT} %", max(percents) < CHECK_PERCENT))
+
+
 # --- the result -----------------------------------------------------------------------------------
 
 KINDS = {"longest turn of an event loop": lambda one: one.loop.ms,
@@ -403,8 +426,10 @@ def ask_company(options, answer, enter):
     stories = list(filter(is_chosen, company_calls.stories(site.operations)))
     last = list(filter(is_chosen, [company_calls.handover()]))
     has_tags = re.search(options.only or "", "tag write")
-    assert stories or last or has_tags, f"no call matches {options.only}"
+    has_checks = re.search(options.only or "", "background checks")
+    assert stories or last or has_tags or has_checks, f"no call matches {options.only}"
     first_term, first_mib = term(site), [own_mib(pid) for pid in site.pids]
+    checks = check_percents(site.cluster) if has_checks else []
     tags = tag_writes(site, options) if has_tags else {}
     swept, first = sweep(site, stories or [company_calls.Story(company_calls.Step("getHealth"))], options.seconds / 4,
                          len(site.pulled_paths()) * PERIOD)
@@ -434,6 +459,7 @@ def ask_company(options, answer, enter):
     turn_rows(answer, seen, repeated, has_turns)
     pull_rows(answer, measured, repeated)
     tag_rows(answer, tags)
+    check_rows(answer, checks)
     memory_rows(answer, first_mib, max(seen, key=lambda one: one.mib))
     failed = sum(watch.failed_pulls for watch in watches)
     answer.alone("failed pulls", f"{failed:,} of {sum(len(watch.pulls.samples) for watch in watches):,}",

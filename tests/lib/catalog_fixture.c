@@ -1,5 +1,6 @@
 #include "tests/lib/catalog_fixture.h"
 
+#include "store/catalog/table_walk.h"
 #include <sys/mman.h>
 
 void fixture_add_rows(struct catalog_fixture *fixture, const struct command_row *rows, size_t n)
@@ -204,12 +205,10 @@ void fixture_set_level(struct catalog_fixture *fixture, unsigned level)
 void fixture_hash(struct catalog_fixture *fixture, char text[65])
 {
     struct catalog_txn txn;
-    uint64_t counted[4];
 
     catalog_read(fixture->catalog, &txn);
     catalog_txn_hash(&txn, text);
-    table_hash_all(&txn, counted);
-    assert_memory_equal(txn.hash, counted, sizeof counted);
+    assert_int_equal(table_walk_all(&txn, NULL), OK);
     catalog_read_end(&txn);
 }
 

@@ -186,6 +186,8 @@ static void test_verdict__troubles_of_other_nodes_count(void **state)
     check(VERDICT_NO, 1, "n2 cannot store copies");
     told(2)->troubles = TROUBLE_STATES_DIFFER;
     check(VERDICT_NO, 1, "different metadata");
+    told(2)->troubles = TROUBLE_BAD_SNAPSHOT;
+    check(VERDICT_NO, 1, "the newest snapshot of n2 is damaged");
     told(2)->troubles = TROUBLE_NO_INODES;
     check(VERDICT_NO, 1, "no space on n2");
     begin(4);

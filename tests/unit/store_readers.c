@@ -10,6 +10,7 @@
 #include "store/catalog/table_file.h"
 #include "tests/lib/catalog_fuzz.h"
 
+#include "store/catalog/table_walk.h"
 #include <pthread.h>
 #include <stdatomic.h>
 
@@ -26,17 +27,16 @@ static void *read_views(void *data)
 
     while (!atomic_load(&shared->is_over)) {
         struct catalog_txn txn;
-        uint64_t index, counted[4];
+        uint64_t index;
         struct bytes tag;
 
         catalog_read(shared->catalog, &txn);
         index = catalog_txn_index(&txn);
-        table_hash_all(&txn, counted);
+        atomic_fetch_add(&shared->torn, table_walk_all(&txn, NULL) != OK);
         TAG_FOR_EACH (tag, &txn, text_of("dev/a"), BYTES_NONE) {
             /* Only the reading matters. */
         }
         catalog_read_end(&txn);
-        atomic_fetch_add(&shared->torn, memcmp(txn.hash, counted, sizeof counted) != 0);
         atomic_fetch_add(&shared->backwards, index < last);
         last = index;
         atomic_fetch_add(&shared->views, 1);

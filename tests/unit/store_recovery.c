@@ -4,6 +4,7 @@
 #include "store/catalog/recovery/recovery.h"
 
 #include "base/bytes.h"
+#include "base/durable.h"
 #include "base/error.h"
 #include "base/pack.h"
 #include "store/catalog/access/authorities.h"
@@ -14,6 +15,7 @@
 #include "store/catalog/members.h"
 #include "store/catalog/recovery/catalog_copy.h"
 #include "store/catalog/recovery/fence.h"
+#include "store/catalog/table_file.h"
 #include "tests/lib/catalog_fixture.h"
 
 static const uint8_t old_token[32] = {3}, new_token[32] = {4};
@@ -302,6 +304,18 @@ static void test_copy__has_the_state_of_a_clean_stop_or_none(void **state)
     fixture_end(&fixture);
 }
 
+/* Writes the marker as earlier versions did, which did not verify the records. */
+static void mark_clean(const struct catalog_fixture *fixture, const char *hash)
+{
+    char text[256];
+    uint32_t sum;
+
+    assert_int_equal(table_file_sum(fixture->directory, "catalog-0.mdb", &sum, NULL), OK);
+    snprintf(text, sizeof text, "caisson catalog 2 catalog-0.mdb %llu %s %08x\n",
+             (unsigned long long)fixture->index, hash, sum);
+    assert_int_equal(durable_write(fixture->directory, "clean", 0600, text_of(text), NULL), OK);
+}
+
 static void test_copy__leaves_out_a_catalog_that_was_damaged_before_its_clean_stop(void **state)
 {
     struct catalog_fixture fixture;
@@ -314,10 +328,14 @@ static void test_copy__leaves_out_a_catalog_that_was_damaged_before_its_clean_st
     TABLE_FOR_EACH (row, &txn, TABLE_MEMBERS) {
         fixture_flip_bit(row.value.data + row.value.size - 1, 0);
     }
+    catalog_txn_hash(&txn, hash);
     catalog_read_end(&txn);
     catalog_close(fixture.catalog);
+    mark_clean(&fixture, hash);
     assert_int_equal(copy_and_open(&fixture, hash), 0);
     fixture_open(&fixture);
+    assert_int_equal(catalog_applied_index(fixture.catalog),
+                     fixture.index); /* The marker is valid. */
     fixture_release(&fixture);
 }
 

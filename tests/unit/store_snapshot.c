@@ -67,10 +67,13 @@ static uint64_t take_snapshot(struct catalog *catalog, struct stream *stream)
 static enum error restore(struct catalog *catalog, uint64_t index, struct stream *stream)
 {
     struct reason why = {""};
-    enum error error;
+    enum error error, checked;
 
     stream->at = 0;
+    checked = catalog_restore_check(index, stream_source, stream, NULL);
+    stream->at = 0;
     error = catalog_restore(catalog, index, stream_source, stream, &why);
+    assert_int_equal(checked, error); /* A receiver knows the result before it drops its log. */
     if (error != OK) {
         assert_true(strlen(why.text) > 0);
     }

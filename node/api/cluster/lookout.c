@@ -185,6 +185,7 @@ static uint64_t own_troubles(struct worker *worker, const struct consensus_statu
     troubles |= space.total_bytes > 0 && space.free_files < DURABLE_FILES_KEPT ? TROUBLE_NO_INODES
                                                                                : 0;
     troubles |= jobs_have_trouble(log) ? TROUBLE_JOB_FAILS : 0;
+    troubles |= log->has_damaged_snapshot ? TROUBLE_BAD_SNAPSHOT : 0;
     troubles |= log->states_differ > 0 ? TROUBLE_STATES_DIFFER : 0;
     troubles |= readiness_has_content(worker->upkeep->readiness) ? 0 : TROUBLE_IN_ARREARS;
     for (size_t i = 0; i < log->n_members; i++) {

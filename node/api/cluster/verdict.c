@@ -59,6 +59,11 @@ const struct problem_words problem_words[PROBLEM_KINDS_N] = {
          true},
     [PROBLEM_STATES_DIFFER] = {"states_differ",
                                "Keep the logs of all nodes, and report this as a bug.", true},
+    [PROBLEM_DAMAGED_SNAPSHOT] =
+        {"damaged_snapshot",
+         "The node writes a new snapshot automatically, so keep it running. If this persists, "
+         "check its free space and its log: journalctl -u caisson.",
+         true},
     [PROBLEM_CANNOT_WRITE] =
         {"cannot_write", "Check its disk and its data directory. The node retries automatically.",
          true},
@@ -353,6 +358,11 @@ static void judge_members(struct judge *judge)
         const struct node_facts *node = &judge->nodes[i];
 
         judge_clone(judge, node);
+        /* This comes early, because it may be the reason why another member is behind. */
+        if ((node->troubles & TROUBLE_BAD_SNAPSHOT) != 0) {
+            add(judge, PROBLEM_DAMAGED_SNAPSHOT, node, NULL,
+                "the newest snapshot of %s is damaged or missing", node->member->name);
+        }
         if (health_has_bad_disk(node->told->health)) {
             add(judge, PROBLEM_SICK, node, NULL, "%s is not ready: %s", node->member->name,
                 health_text(node->told->health));

@@ -30,6 +30,7 @@ enum problem_kind {
     PROBLEM_VOTE_CHANGE, /* A member's vote is not yet as its label asks. */
     PROBLEM_CLONE,
     PROBLEM_STATES_DIFFER,
+    PROBLEM_DAMAGED_SNAPSHOT,
     PROBLEM_CANNOT_WRITE,
     PROBLEM_LOG_LINK,
     PROBLEM_CONTENT_LINK,

@@ -22,6 +22,7 @@
 #include "base/memory.h"
 #include "node/content/content.h"
 #include "node/content/repair.h"
+#include "node/content/upkeep/catalog_check.h"
 #include "node/content/upkeep/scrub_state.h"
 #include "node/content/wanted_copies.h"
 #include "node/core/control/control.h"
@@ -40,7 +41,7 @@
 #include <stdlib.h>
 
 #define SCRUB_IDLE_MS  500 /* Between checks whether a pass is due. */
-#define SCRUB_REST_MS  50  /* Pause while the repair is behind. */
+#define SCRUB_REST_MS  50  /* Pause while it waits for another job. */
 #define SCRUB_STEP     (4u * 1024 * 1024)
 #define SCRUB_STEP_MIN (256u * 1024)
 #define SCRUB_BLOB     4096 /* Cost of a blob in addition to its bytes. */
@@ -56,6 +57,7 @@ struct open_finding {
 struct scrub {
     struct worker *worker;
     struct repair *repair;
+    struct catalog_check *catalog_check;
     const char *directory;
     uint64_t interval_ms, default_rate, due_ms, save_ms;
     uint64_t unpaid; /* Thousandths of bytes read, not yet counted in due_ms. */
@@ -190,6 +192,9 @@ static void pass_begin(struct scrub *scrub)
     scrub->state.cursor = (struct digest){0};
     scrub->state.is_running = true;
     LOG_INFO("scrub: starting a pass");
+    if (scrub->catalog_check != NULL) {
+        catalog_check_request(scrub->catalog_check);
+    }
 }
 
 static void pass_end(struct scrub *scrub)
@@ -397,6 +402,8 @@ static void scrub_next(struct scrub *scrub)
         step_start(scrub);
     } else if (scrub->repair != NULL && repair_is_behind(scrub->repair)) {
         scrub_wait(scrub, SCRUB_REST_MS); /* A pass over missing files outruns the repair. */
+    } else if (scrub->catalog_check != NULL && catalog_check_is_awaited(scrub->catalog_check)) {
+        scrub_wait(scrub, SCRUB_REST_MS); /* The list of blobs comes from the catalog. */
     } else {
         pass_go_on(scrub, now);
     }
@@ -427,6 +434,7 @@ void scrub_open(const struct scrub_options *options, struct scrub **out)
     PRE(options->worker->number == 0);
     scrub->worker = options->worker;
     scrub->repair = options->repair;
+    scrub->catalog_check = options->catalog_check;
     scrub->directory = options->directory;
     scrub->interval_ms = options->interval_ms;
     scrub->default_rate = options->bytes_per_second;

@@ -12,6 +12,7 @@
  * worker 0, reading in libuv's pool. Its position is saved in <data_dir>/scrub, so that a restart
  * continues there (up to SCRUB_SAVE_MS back). */
 
+struct catalog_check;
 struct repair;
 struct scrub;
 struct worker;
@@ -21,7 +22,9 @@ struct worker;
 
 struct scrub_options {
     struct worker *worker;
-    struct repair *repair;     /* NULL: report only. */
+    struct repair *repair; /* NULL: report only. */
+    /* A pass first waits for it to verify the catalog. It is borrowed, and may be NULL. */
+    struct catalog_check *catalog_check;
     const char *directory;     /* Borrowed. */
     uint64_t bytes_per_second; /* 0: passes run only on request. */
     uint64_t interval_ms;      /* From the start of one pass to the start of the next. */

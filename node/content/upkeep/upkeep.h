@@ -5,6 +5,7 @@
  * worker->upkeep (node/core/worker.h); node/serve/workers.c opens and closes its members. */
 
 struct buffer;
+struct catalog_check;
 struct clock_job;
 struct collector;
 struct history_pruner;
@@ -23,8 +24,10 @@ struct file_deleter;
 struct worker;
 
 struct upkeep {
-    struct clock_job *clock;      /* The agreed time: node/core/control/clock_job.h. */
-    struct scrub *scrub;          /* Verifies all content: node/content/upkeep/scrub.h. */
+    struct clock_job *clock; /* The agreed time: node/core/control/clock_job.h. */
+    struct scrub *scrub;     /* Verifies all content: node/content/upkeep/scrub.h. */
+    /* Verifies the catalog: node/content/upkeep/catalog_check.h. */
+    struct catalog_check *catalog_check;
     struct collector *collector;  /* Garbage collection: node/content/upkeep/collector.h. */
     struct file_deleter *deleter; /* Removes collected files: node/content/upkeep/file_deleter.h. */
     struct retention_job *retention; /* Retention rules: node/content/upkeep/retention_job.h. */

@@ -89,5 +89,6 @@ struct machine catalog_machine(struct catalog *catalog)
                             .snapshot_open = snapshot_open,
                             .snapshot_write = snapshot_write,
                             .snapshot_close = snapshot_close,
-                            .restore = restore};
+                            .restore = restore,
+                            .snapshot_check = catalog_restore_check};
 }

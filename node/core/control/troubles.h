@@ -15,6 +15,7 @@ enum trouble {
     TROUBLE_IN_ARREARS = 1 << 5,    /* It may still lack content from before its start. */
     TROUBLE_SEES_CLONE = 1 << 6,    /* TROUBLE_ABOUT() says of which member. */
     TROUBLE_JOB_FAILS = 1 << 7,     /* A background job is failing or stuck. */
+    TROUBLE_BAD_SNAPSHOT = 1 << 8,  /* Its newest snapshot is damaged or missing. */
 };
 
 /* The upper half of the bits names a member by the lower half of its id. */

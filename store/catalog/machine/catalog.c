@@ -10,7 +10,8 @@
  * the last sync, and removed, with a sync of the directory, before the first write. Without the
  * marker the directory is emptied, the catalog starts at index 0, and the log restores the newest
  * snapshot and replays. The marker also has the state hash, the applied index and a checksum of the
- * whole file, so that a damaged file is not used.
+ * whole file, so that a damaged file is not used. That checksum cannot show damage from before the
+ * stop, so the marker is only written after the records have been verified.
  *
  * A failed write or commit stops the node (fail_stop), because the other members have applied the
  * entry. */
@@ -45,6 +46,7 @@
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 #include "store/catalog/table_file.h"
+#include "store/catalog/table_walk.h"
 #include "store/catalog/undo.h"
 
 #include <dirent.h>
@@ -238,16 +240,19 @@ static enum error mark_clean(struct catalog *catalog, struct reason *why)
     enum error error;
 
     FAILPOINT("catalog.before_mark");
-    error = table_file_sync(catalog->current, why);
+    catalog_read(catalog, &txn);
+    catalog_txn_hash(&txn, hash);
+    error = table_walk_all(&txn, why);
+    catalog_read_end(&txn);
+    if (error == OK) {
+        error = table_file_sync(catalog->current, why);
+    }
     if (error == OK) {
         error = table_file_sum(catalog->directory, catalog->current->name, &sum, why);
     }
     if (error != OK) {
         return error;
     }
-    catalog_read(catalog, &txn);
-    catalog_txn_hash(&txn, hash);
-    catalog_read_end(&txn);
     buffer_init(&text, MARKER_LIMIT);
     buffer_print(&text, "caisson catalog 2 %s %llu %s %08x\n", catalog->current->name,
                  (unsigned long long)catalog->applied_index, hash, sum);

@@ -21,7 +21,7 @@ struct json_t;
  * program does not know the cluster's level (store/catalog/level.h). */
 enum error catalog_open(const char *directory, const struct command_row *const *rows, size_t n_rows,
                         struct catalog **out, struct reason *why) MUST_USE;
-/* Clean stop: sync, mark, close. */
+/* Clean stop: verify, sync, mark, close. A damaged catalog is logged, and gets no marker. */
 void catalog_close(struct catalog *catalog);
 
 /* --- the log's state machine ------------------------------------------------------------------ */

@@ -55,7 +55,7 @@ struct stream {
     enum error error;
     struct buffer rest;          /* The start of a frame that did not fit in the last block. */
     uint64_t hash[4], n;         /* Of all records so far. */
-    uint64_t index;              /* From the head. */
+    uint64_t index;              /* The head may name no later one. */
     enum table table;            /* TABLE_N: before the first, or in an unknown one. */
     char unknown[NAME_SIZE + 1]; /* The name of the last unknown table; "": there was none. */
     bool is_headed, is_ended, is_read;
@@ -75,8 +75,8 @@ static enum error take_head(struct stream *stream, struct unpacker *in)
 {
     struct bytes magic = unpack_string(in, 64);
     uint64_t format = unpack_uint(in);
+    uint64_t index = unpack_uint(in);
 
-    stream->index = unpack_uint(in);
     if (unpack_end(in) != OK || stream->is_headed || !bytes_equal_string(magic, SNAPSHOT_MAGIC)) {
         return damaged(stream, "its head");
     }
@@ -85,6 +85,9 @@ static enum error take_head(struct stream *stream, struct unpacker *in)
                     "the metadata snapshot has format %llu, but this version supports format %d: "
                     "upgrade this node",
                     (unsigned long long)format, SNAPSHOT_FORMAT);
+    }
+    if (index > stream->index) {
+        return damaged(stream, "it is newer than its file name indicates");
     }
     stream->is_headed = true;
     return OK;
@@ -257,6 +260,20 @@ static enum error check_end(const struct stream *stream)
     return stream->is_ended ? OK : damaged(stream, "it ends too early");
 }
 
+/* Fills the block with the next records. Returns true if it is the last one. */
+static bool block_fill(struct stream *stream, struct block *block)
+{
+    block_begin(stream, block);
+    stream->error = block_read(stream, block);
+    if (stream->error == OK) {
+        stream->error = block_take_frames(stream, block);
+    }
+    if (stream->error == OK && stream->is_read) {
+        stream->error = check_end(stream);
+    }
+    return stream->error != OK || stream->is_read;
+}
+
 static void read_main(void *data)
 {
     struct stream *stream = data;
@@ -266,15 +283,7 @@ static void read_main(void *data)
         struct block *block = &stream->blocks[i % BLOCKS];
 
         uv_sem_wait(&stream->empty);
-        block_begin(stream, block);
-        stream->error = block_read(stream, block);
-        if (stream->error == OK) {
-            stream->error = block_take_frames(stream, block);
-        }
-        if (stream->error == OK && stream->is_read) {
-            stream->error = check_end(stream);
-        }
-        is_last = stream->error != OK || stream->is_read || atomic_load(&stream->is_given_up);
+        is_last = block_fill(stream, block) || atomic_load(&stream->is_given_up);
         block->is_last = is_last;
         uv_sem_post(&stream->full);
     }
@@ -346,7 +355,7 @@ static enum error put_all(struct stream *stream, struct catalog_txn *txn)
 }
 
 /* Fill the transaction's file, with several commits. */
-static enum error fill(struct stream *stream, struct catalog_txn *txn, uint64_t index)
+static enum error fill(struct stream *stream, struct catalog_txn *txn)
 {
     uv_thread_t reader;
     enum error error;
@@ -360,9 +369,6 @@ static enum error fill(struct stream *stream, struct catalog_txn *txn, uint64_t 
     if (error != OK) {
         return damaged(stream, "a record");
     }
-    if (stream->index > index) {
-        return damaged(stream, "it is newer than its file name indicates");
-    }
     memcpy(txn->hash, stream->hash, sizeof txn->hash);
     return OK;
 }
@@ -372,7 +378,8 @@ enum error catalog_restore(struct catalog *catalog, uint64_t index,
                                                 size_t *n),
                            void *source_data, struct reason *why)
 {
-    struct stream stream = {.source = source, .source_data = source_data, .why = why};
+    struct stream stream = {
+        .source = source, .source_data = source_data, .why = why, .index = index};
     struct catalog_txn txn = {.catalog = catalog};
     struct table_file *file;
     enum error error = catalog_new_file(catalog, &file, why);
@@ -382,7 +389,7 @@ enum error catalog_restore(struct catalog *catalog, uint64_t index,
     }
     table_file_begin(file, true, &txn);
     stream_open(&stream);
-    error = fill(&stream, &txn, index);
+    error = fill(&stream, &txn);
     stream_close(&stream);
     if (error != OK) {
         table_file_abort(&txn);
@@ -397,4 +404,38 @@ enum error catalog_restore(struct catalog *catalog, uint64_t index,
     catalog_load_state(catalog);
     changes_forget(catalog);
     return level_check(catalog, why);
+}
+
+/* --- checking without restoring -------------------------------------------------------------- */
+
+enum error catalog_restore_check(uint64_t index,
+                                 enum error (*source)(void *source_data, void *out, size_t size,
+                                                      size_t *n),
+                                 void *source_data, struct reason *why)
+{
+    struct stream stream = {
+        .source = source, .source_data = source_data, .why = why, .index = index};
+    struct table_key last = {0};
+    struct block *block = &stream.blocks[0];
+    enum table table = TABLE_N;
+    bool is_last = false;
+
+    stream_open(&stream);
+    while (!is_last && stream.error == OK) {
+        is_last = block_fill(&stream, block);
+        /* The hash does not cover the order, which LMDB checks during a restore. */
+        for (size_t i = 0; i < block->n && stream.error == OK; i++) {
+            const struct stored_record *record = &block->records[i];
+
+            if (bytes_compare(record->table == table ? table_key_view(&last) : BYTES_NONE,
+                              record->key) >= 0) {
+                stream.error = damaged(&stream, "the order of its records");
+            }
+            table = record->table;
+            table_key_init(&last);
+            table_key_add(&last, record->key);
+        }
+    }
+    stream_close(&stream);
+    return stream.error;
 }

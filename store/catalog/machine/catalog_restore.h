@@ -18,4 +18,12 @@ enum error catalog_restore(struct catalog *catalog, uint64_t index,
                                                 size_t *n),
                            void *source_data, struct reason *why) MUST_USE;
 
+/* Reads a snapshot like catalog_restore(), but stores nothing. Any thread may call it. Returns
+ * ERROR_CORRUPT if it is damaged, ERROR_UNSUPPORTED if it needs a newer version, or the error of
+ * source(). */
+enum error catalog_restore_check(uint64_t index,
+                                 enum error (*source)(void *source_data, void *out, size_t size,
+                                                      size_t *n),
+                                 void *source_data, struct reason *why) MUST_USE;
+
 #endif

@@ -13,6 +13,7 @@
 #include "store/catalog/snapshot_stream.h"
 #include "store/catalog/table.h"
 #include "store/catalog/table_file.h"
+#include "store/catalog/table_walk.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -37,6 +38,11 @@ struct catalog_txn *catalog_view_txn(struct catalog_view *view)
     return &view->txn;
 }
 
+bool catalog_view_is_deleted(struct catalog_view *view)
+{
+    return table_file_is_deleted(view->txn.file);
+}
+
 void catalog_view_close(struct catalog_view *view)
 {
     catalog_read_end(&view->txn);
@@ -50,7 +56,6 @@ struct snapshot_writer {
     void *sink_data;
     struct buffer frame; /* Its size first. */
     enum error error;
-    uint64_t n, hash[4]; /* Of the records written so far. */
 };
 
 static void frame_begin(struct snapshot_writer *writer, size_t n, enum frame_kind kind)
@@ -83,45 +88,30 @@ static void write_head(struct snapshot_writer *writer, uint64_t index)
     frame_end(writer);
 }
 
-/* Skips empty tables, so that an older member that does not know a table yet can restore the
+/* Empty tables are left out, so that an older member that does not know a table yet can restore the
  * snapshot. */
-static void write_table(struct snapshot_writer *writer, struct catalog_txn *txn, enum table table)
+static void write_record(struct snapshot_writer *writer, const struct table_walk *walk)
 {
-    if (table_count(txn, table) == 0) {
-        return;
-    }
-    frame_begin(writer, 2, FRAME_TABLE);
-    pack_text(&writer->frame, table_name(table));
-    frame_end(writer);
-    TABLE_FOR_EACH (row, txn, table) {
-        if (writer->error != OK) {
-            return;
-        }
-        frame_begin(writer, 3, FRAME_RECORD);
-        pack_bin(&writer->frame, row.key);
-        pack_bin(&writer->frame, row.value);
+    if (walk->n_in_table == 1) {
+        frame_begin(writer, 2, FRAME_TABLE);
+        pack_text(&writer->frame, table_name(walk->table));
         frame_end(writer);
-        writer->n++;
-        state_hash_add(writer->hash, table, row.key, row.value);
+    }
+    if (writer->error == OK) {
+        frame_begin(writer, 3, FRAME_RECORD);
+        pack_bin(&writer->frame, walk->row.key);
+        pack_bin(&writer->frame, walk->row.value);
+        frame_end(writer);
     }
 }
 
-static void write_end(struct snapshot_writer *writer, const struct catalog_txn *txn)
+static void write_end(struct snapshot_writer *writer, const struct catalog_txn *txn, uint64_t n)
 {
     char hash[65];
 
-    /* LMDB has no checksums. A snapshot of damaged records could not be restored, but it would
-     * replace the good snapshots and the log, here and on each member that receives it. */
-    if (memcmp(writer->hash, txn->hash, sizeof writer->hash) != 0) {
-        fail_stop("the metadata database in %s is damaged: its records do not match its state "
-                  "hash, so no snapshot or backup was made of it. The next start rebuilds it from "
-                  "the last snapshot and the log. If this happens again, test the machine's disk "
-                  "and memory",
-                  txn->file->directory);
-    }
     state_hash_format(txn->hash, hash);
     frame_begin(writer, 3, FRAME_END);
-    pack_uint(&writer->frame, writer->n);
+    pack_uint(&writer->frame, n);
     pack_text(&writer->frame, hash);
     frame_end(writer);
 }
@@ -131,16 +121,20 @@ enum error catalog_view_write(struct catalog_view *view,
                               void *sink_data, struct reason *why)
 {
     struct snapshot_writer writer = {.sink = sink, .sink_data = sink_data};
-    unsigned table;
+    struct table_walk walk = table_walk(&view->txn);
 
     buffer_init(&writer.frame, SNAPSHOT_FRAME_MAX);
     write_head(&writer, catalog_txn_index(&view->txn));
-    for (table = 0; table < TABLE_N && writer.error == OK; table++) {
-        write_table(&writer, &view->txn, (enum table)table);
+    while (writer.error == OK && table_walk_next(&walk)) {
+        write_record(&writer, &walk);
     }
     if (writer.error == OK) {
-        write_end(&writer, &view->txn);
+        /* A snapshot of damaged records could not be restored, but it would replace the good
+         * snapshots and the log. */
+        table_walk_require_intact(&walk);
+        write_end(&writer, &view->txn, walk.n);
     }
+    table_walk_close(&walk);
     buffer_release(&writer.frame);
     return writer.error == OK ? OK
                               : fail(why, writer.error, "cannot write the metadata snapshot: %s",

@@ -11,13 +11,16 @@ struct catalog;
 /* Freeze a view of the current state; *index is the last entry in it. The view may be written on
  * another thread while commands are applied. */
 struct catalog_view *catalog_view_open(struct catalog *catalog, uint64_t *index);
-/* Passes the snapshot to sink in pieces, and returns the first error of sink. If the records do not
- * match the catalog's state hash, it stops the process with fail_stop() before the last piece. */
+/* Passes the snapshot to sink in pieces, and returns the first error of sink. If the catalog is
+ * damaged (store/catalog/table_walk.h), it stops the process with fail_stop() before the last
+ * piece. */
 enum error catalog_view_write(struct catalog_view *view,
                               enum error (*sink)(void *sink_data, struct bytes piece),
                               void *sink_data, struct reason *why) MUST_USE;
 /* The view's transaction, for reading the same state. It belongs to the view. */
 struct catalog_txn *catalog_view_txn(struct catalog_view *view);
+/* True if the file of the view was deleted while it was in use. This may wait for the disk. */
+bool catalog_view_is_deleted(struct catalog_view *view);
 void catalog_view_close(struct catalog_view *view);
 
 /* The index of the last entry in a snapshot. beginning: its first SNAPSHOT_HEAD_MAX bytes, or all.

@@ -7,7 +7,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/catalog_state.h"
 #include "store/catalog/machine/catalog.h"
-#include "store/catalog/table.h"
+#include "store/catalog/table_walk.h"
 
 #include <limits.h>
 #include <stdio.h>
@@ -38,14 +38,12 @@ static enum error copy_if_clean(const char *from, const char *to, struct reason 
 static bool is_intact(struct catalog *catalog)
 {
     struct catalog_txn txn;
-    uint64_t hash[4];
-    bool is_equal;
+    enum error error;
 
     catalog_read(catalog, &txn);
-    table_hash_all(&txn, hash);
-    is_equal = memcmp(hash, txn.hash, sizeof hash) == 0;
+    error = table_walk_all(&txn, NULL);
     catalog_read_end(&txn);
-    return is_equal;
+    return error == OK;
 }
 
 enum error catalog_open_copy(const char *from, const char *to,
@@ -55,7 +53,7 @@ enum error catalog_open_copy(const char *from, const char *to,
     enum error error = copy_if_clean(from, to, why);
 
     error = error == OK ? catalog_open(to, rows, n_rows, out, why) : error;
-    /* The marker's checksum does not show damage from the time when the node was running. */
+    /* Earlier versions wrote the marker without verifying the records. */
     if (error != OK || is_intact(*out)) {
         return error;
     }
@@ -63,7 +61,6 @@ enum error catalog_open_copy(const char *from, const char *to,
              from);
     catalog_close(*out);
     *out = NULL;
-    /* Without a valid marker, the catalog starts empty. */
-    error = durable_write(to, CATALOG_MARKER, 0600, BYTES_NONE, why);
-    return error == OK ? catalog_open(to, rows, n_rows, out, why) : error;
+    /* It gets no marker, so it starts empty now. */
+    return catalog_open(to, rows, n_rows, out, why);
 }

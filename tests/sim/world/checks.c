@@ -15,6 +15,7 @@
 #include "tests/sim/world/stages.h"
 #include "tests/sim/world/world.h"
 
+#include "store/catalog/table_walk.h"
 #include <raft.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -234,7 +235,6 @@ void check_end(void)
 {
     struct world *world = world_current();
     struct catalog_txn txn;
-    uint64_t counted[4];
     char text[400];
 
     catalog_read(world->hosts[0].catalog, &txn);
@@ -244,8 +244,7 @@ void check_end(void)
     }
     check_cases(&txn);
     retention_check(&txn);
-    table_hash_all(&txn, counted);
-    if (memcmp(txn.hash, counted, sizeof counted) != 0) {
+    if (table_walk_all(&txn, NULL) != OK) {
         violation("the state hash that is kept is not that of the tables");
     }
     catalog_read_end(&txn);

@@ -1,0 +1,212 @@
+/* A snapshot that is damaged, missing or wrong from the start is replaced, and is never installed.
+ */
+
+#include "raft/snapshot_watch.h"
+
+#include "raft/disk/snapshot_list.h"
+#include "raft/disk/storage_private.h"
+#include "raft/disk/storage_snapshot.h"
+#include "tests/lib/raft_ask.h"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <stdatomic.h>
+
+/* The snapshot of this index has the right checksums, but its content is refused. */
+static _Atomic uint64_t wrong_index;
+
+static enum error check(uint64_t index, enum error (*source)(void *, void *, size_t, size_t *),
+                        void *source_data, struct reason *why)
+{
+    (void)source;
+    (void)source_data;
+    return index == wrong_index ? (fail)(why, ERROR_CORRUPT, "its hash is wrong") : OK;
+}
+
+static enum error restore(void *data, uint64_t index,
+                          enum error (*source)(void *, void *, size_t, size_t *), void *source_data,
+                          struct reason *why)
+{
+    CHECK(index != wrong_index);
+    return counter_restore(data, index, source, source_data, why);
+}
+
+static void adapt(struct machine *machine)
+{
+    machine->snapshot_check = check;
+    machine->restore = restore;
+}
+
+static const struct snapshot_about *newest(const struct node *node)
+{
+    return &node->consensus->io.storage->newest;
+}
+
+static const char *newest_path(const struct node *node)
+{
+    static char path[PATH_MAX];
+
+    snapshot_path(node->consensus->io.storage->snapshot_directory, "snapshot", newest(node)->index,
+                  newest(node)->term, path);
+    return path;
+}
+
+static void flip_a_bit(struct node *node)
+{
+    int fd = open(newest_path(node), O_RDWR);
+    uint8_t byte;
+
+    assert_int_equal(pread(fd, &byte, 1, 5000), 1);
+    byte ^= 1;
+    assert_int_equal(pwrite(fd, &byte, 1, 5000), 1);
+    close(fd);
+}
+
+static void truncate_it(struct node *node)
+{
+    assert_int_equal(truncate(newest_path(node), 10), 0);
+}
+
+static void delete_the_directory(struct node *node)
+{
+    assert_int_equal(
+        nftw(node->consensus->io.storage->snapshot_directory, remove_file, 8, FTW_DEPTH), 0);
+}
+
+static void spoil_the_content(struct node *node)
+{
+    wrong_index = newest(node)->index;
+}
+
+static bool has_no_snapshot_under_way(void *data)
+{
+    const struct consensus *consensus = ((struct node *)data)->consensus;
+
+    return !consensus->wants_snapshot && consensus->view == NULL && consensus->io.put == NULL;
+}
+
+static void take_snapshot(struct cluster *cluster, struct node *node)
+{
+    assert_int_equal(consensus_snapshot(node->consensus), OK);
+    assert_true(cluster_wait(cluster, has_no_snapshot_under_way, node, WAIT_MS));
+}
+
+static void test_watch__a_member_that_is_behind_gets_a_new_snapshot(void **state)
+{
+    static void (*const damages[])(struct node *) = {flip_a_bit, truncate_it, delete_the_directory,
+                                                     spoil_the_content};
+    struct cluster cluster;
+
+    (void)state;
+    cluster_open(&cluster);
+    cluster.snapshot_trailing = 2;
+    cluster.adapt = adapt;
+    cluster_form(&cluster, 3);
+    for (size_t i = 0; i < sizeof damages / sizeof damages[0]; i++) {
+        struct node *behind = follower_of(&cluster), *leader;
+        uint64_t damaged;
+
+        member_stop(behind);
+        leader = leader_of(&cluster);
+        for (uint64_t k = 1; k <= 10; k++) {
+            struct ask ask;
+
+            assert_int_equal(propose(leader, &ask, 10 * i + k, WAIT_MS), OK);
+        }
+        take_snapshot(&cluster, leader);
+        damaged = newest(leader)->index;
+        damages[i](leader);
+        member_start(behind, false, true);
+        assert_agreement(&cluster, 10 * i + 10);
+        assert_true(newest(leader)->index > damaged);
+    }
+    wrong_index = 0;
+    cluster_close(&cluster);
+}
+
+static bool is_damaged(void *data)
+{
+    struct consensus_status status;
+
+    consensus_status(((struct node *)data)->consensus, &status);
+    return status.has_damaged_snapshot;
+}
+
+static bool is_healed(void *data)
+{
+    return !is_damaged(data);
+}
+
+static void test_watch__an_idle_member_replaces_it_and_keeps_the_one_before(void **state)
+{
+    struct snapshot_names names;
+    struct cluster cluster;
+    struct node *node, *others[2];
+    uint64_t intact;
+    size_t n = 0;
+
+    (void)state;
+    cluster_open(&cluster);
+    cluster_form(&cluster, 3);
+    node = leader_of(&cluster);
+    take_snapshot(&cluster, node);
+    intact = newest(node)->index;
+    take_snapshot(&cluster, node);
+    /* Without a quorum it cannot take a snapshot, so the report stays. */
+    for (size_t i = 0; i < 3; i++) {
+        if (&cluster.nodes[i] != node) {
+            others[n] = &cluster.nodes[i];
+            member_stop(others[n++]);
+        }
+    }
+    flip_a_bit(node);
+    node->consensus->snapshot_watch.due_ms = 1;
+    assert_true(cluster_wait(&cluster, is_damaged, node, WAIT_MS));
+    for (size_t i = 0; i < n; i++) {
+        member_start(others[i], false, true);
+    }
+    assert_true(cluster_wait(&cluster, is_healed, node, WAIT_MS));
+    assert_int_equal(
+        snapshot_names_read(node->consensus->io.storage->snapshot_directory, &names, NULL), OK);
+    assert_int_equal(names.n, 2);
+    assert_int_equal(names.items[1].index, intact);
+    snapshot_names_release(&names);
+    cluster_close(&cluster);
+}
+
+static void test_reject__the_next_start_uses_the_snapshot_before(void **state)
+{
+    struct cluster cluster;
+    struct node *node;
+    uint64_t intact;
+
+    (void)state;
+    cluster_open(&cluster);
+    cluster.adapt = adapt;
+    cluster_form(&cluster, 1);
+    node = leader_of(&cluster);
+    take_snapshot(&cluster, node);
+    intact = newest(node)->index;
+    /* A second reading finds nothing wrong with this one. */
+    storage_snapshot_reject(node->consensus->io.storage, intact, newest(node)->term);
+    take_snapshot(&cluster, node);
+    spoil_the_content(node);
+    storage_snapshot_reject(node->consensus->io.storage, wrong_index, newest(node)->term);
+    member_stop(node);
+    member_start(node, false, false);
+    assert_int_equal(newest(node)->index, intact);
+    wrong_index = 0;
+    cluster_close(&cluster);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_watch__a_member_that_is_behind_gets_a_new_snapshot),
+        cmocka_unit_test(test_watch__an_idle_member_replaces_it_and_keeps_the_one_before),
+        cmocka_unit_test(test_reject__the_next_start_uses_the_snapshot_before),
+    };
+
+    signal(SIGPIPE, SIG_IGN);
+    return cmocka_run_group_tests_name("raft/snapshot_watch", tests, NULL, NULL);
+}
