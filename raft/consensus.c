@@ -21,6 +21,7 @@
 #include "raft/catch_up.h"
 #include "raft/contradiction.h"
 #include "raft/core.h"
+#include "raft/disk/rejoin_advice.h"
 #include "raft/disk/storage.h"
 #include "raft/gossip.h"
 #include "raft/guard_io.h"
@@ -528,8 +529,7 @@ static enum error check_machine(const struct consensus *consensus, struct reason
     }
     return fail(why, ERROR_CORRUPT,
                 "the log ends at index %" PRIu64 ", but %" PRIu64
-                " entries were applied here: the log was lost or replaced. Wipe this node's data "
-                "directory and let it join again",
+                " entries were applied here: the log was lost or replaced. " REJOIN_ADVICE,
                 disk.last_index, applied);
 }
 

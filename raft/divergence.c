@@ -158,8 +158,8 @@ static void differ(struct consensus *consensus, struct gossip_state *member,
         fail_stop("the state of this node differs from the cluster's: at entry %" PRIu64
                   " its hash is %.16s..., %zu of %zu voters have %.16s.... Its responses could be "
                   "wrong. Its next start rebuilds the metadata from the snapshot and log; if it "
-                  "stops again, keep a copy of the data directory to find out why, empty it, and "
-                  "let the node join again",
+                  "stops again, check the other nodes with `caisson status`, move the data "
+                  "directory aside to find out why, and let the node join again",
                   ours->index, ours->hash, against, core_voters(consensus), theirs->hash);
     }
     if (theirs->index > member->told.differs_at && theirs->index > member->told.agrees_at) {

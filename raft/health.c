@@ -9,10 +9,11 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define STALL_TIMEOUTS 4u /* Election time-outs. */
-#define BEHIND_STALLS  2u
-#define HANG_STALLS    3u
-#define FASTER_TIMES   4u
+#define STALL_TIMEOUTS    4u /* Election time-outs. */
+#define BEHIND_STALLS     2u
+#define HANG_STALLS       3u
+#define FASTER_TIMES      4u
+#define SNAPSHOT_AGAIN_MS 5000u /* After a snapshot that did not replace the lost files. */
 
 _Static_assert(HEALTH_STALL_MS > DISK_WATCH_MS + GOSSIP_MS, "see HEALTH_STALL_MS");
 
@@ -188,7 +189,9 @@ void health_watch_progress(const struct consensus *consensus, const struct gossi
 static void log_change(const struct health *health, enum member_health before,
                        const struct disk_state *disk)
 {
-    if (health->own == HEALTH_DISK_FAILS) {
+    if (health->own == HEALTH_DISK_FAILS && disk->failure == 0) {
+        LOG_ERROR("this node is not ready, because it cannot replace lost files of its log");
+    } else if (health->own == HEALTH_DISK_FAILS) {
         LOG_ERROR("this node is not ready, because a test of its disk fails: %s: %s",
                   disk->directory, strerror(disk->failure));
     } else if (health->own == HEALTH_DISK_HANGS) {
@@ -205,6 +208,28 @@ static void log_change(const struct health *health, enum member_health before,
     }
 }
 
+static enum storage_files look_at_files(struct consensus *consensus)
+{
+    enum storage_files files = storage_files(consensus->io.storage);
+    struct health *health = &consensus->health;
+    uint64_t now = core_now(consensus);
+
+    if (now >= health->check_ms || files == STORAGE_FILES_NEED_CHECK) {
+        health->check_ms = now + DISK_WATCH_MS;
+        storage_check_files(consensus->io.storage);
+    }
+    if (files == STORAGE_FILES_NEED_SNAPSHOT && now >= health->snapshot_ms &&
+        consensus_snapshot(consensus) == OK) {
+        health->snapshot_ms = now + SNAPSHOT_AGAIN_MS;
+    }
+    if (health->has_lost_files && files == STORAGE_FILES_WHOLE) {
+        health->snapshot_ms = 0;
+        LOG_INFO("the files of this node's log are complete again");
+    }
+    health->has_lost_files = files != STORAGE_FILES_WHOLE;
+    return files;
+}
+
 void health_tick(struct consensus *consensus)
 {
     struct health_evidence evidence = {.stall_ms = health_stall_ms(consensus),
@@ -216,9 +241,10 @@ void health_tick(struct consensus *consensus)
 
     if (consensus->disk_watch != NULL) {
         disk = disk_watch_look(consensus->disk_watch);
+        evidence.is_failing = look_at_files(consensus) == STORAGE_FILES_BLOCKED ||
+                              disk.failure != 0;
     }
     evidence.disk_wait_ms = disk.wait_ms > log_wait_ms ? disk.wait_ms : log_wait_ms;
-    evidence.is_failing = disk.failure != 0;
     evidence.behind_ms = time_behind(consensus, look_at_others(consensus, &evidence));
     health_decide(&evidence, health);
     consensus->guard.is_log_stalled = log_wait_ms >= evidence.stall_ms;

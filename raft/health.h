@@ -9,7 +9,10 @@
  *
  * A slow disk makes a member sick only in comparison: if the others are as slow, moving leadership
  * or clients to them would only add an outage. The limits grow with the election time-out, which
- * operators of slow machines raise. */
+ * operators of slow machines raise.
+ *
+ * A member also looks whether the files of its log are still there, and takes a snapshot to replace
+ * lost ones. It stays healthy meanwhile, since it has their content, and stores new entries. */
 
 struct consensus;
 struct gossip_state;
@@ -22,8 +25,10 @@ struct health {
     enum member_health own;
     uint64_t disk_wait_ms;
     bool is_dispensable; /* A majority without this member has much faster disks. */
+    bool has_lost_files; /* The log or its snapshot is incomplete on the disk. */
     /* Private. */
-    uint64_t due_index, due_ms; /* A committed entry that is not applied yet, and since when. */
+    uint64_t check_ms, snapshot_ms; /* When to look for lost files, and to replace them, again. */
+    uint64_t due_index, due_ms;     /* A committed entry that is not applied yet, and since when. */
 };
 
 /* What the decision depends on. Times are in milliseconds. */

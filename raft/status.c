@@ -233,6 +233,7 @@ void status_publish_with(struct consensus *consensus, const struct gossip_links 
         .last_term = last_term(&raft->log),
         .has_quorum = has_quorum(consensus),
         .has_damaged_snapshot = storage_snapshot_is_damaged(consensus->io.storage),
+        .has_lost_files = consensus->health.has_lost_files,
         .states_differ = divergence_count(consensus),
     };
 

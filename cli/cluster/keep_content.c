@@ -104,8 +104,8 @@ enum error keep_content_prepare(struct cluster_files *files, struct join_options
         strcmp(cluster, cli_text(fork.report, "cluster")) != 0) {
         error = fail(why, ERROR_FOREIGN,
                      "the token is for cluster %s, but %s has taken over from this node's cluster: "
-                     "create a token there. If that cluster was taken over as well, join with an "
-                     "empty data directory",
+                     "create a token there. If that cluster was taken over as well, move the "
+                     "data directory aside, and join with an empty one",
                      cluster, cli_text(fork.report, "cluster"));
     }
     if (error == OK) {

@@ -128,12 +128,13 @@ static const char *subject_of(const json_t *cluster, const json_t *problem)
     static const struct {
         const char *kind, *subject;
     } subjects[] = {
-        {"no_quorum", NULL},         {"no_room", NULL},
-        {"few_copies", NULL},        {"slow_disk", "disk"},
-        {"log_link", "network"},     {"content_link", "network"},
-        {"cannot_write", "content"}, {"no_room_for_copies", "content"},
-        {"lost_content", "content"}, {"standby_node", "standby"},
-        {"site_behind", "standby"},
+        {"no_quorum", NULL},          {"no_room", NULL},
+        {"few_copies", NULL},         {"slow_disk", "disk"},
+        {"log_link", "network"},      {"content_link", "network"},
+        {"cannot_write", "content"},  {"no_room_for_copies", "content"},
+        {"lost_content", "content"},  {"standby_node", "standby"},
+        {"site_behind", "standby"},   {"lost_files", "disk"},
+        {"missing_blobs", "content"},
     };
 
     if (is_of_kind(problem, "unreachable") &&

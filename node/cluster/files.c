@@ -17,6 +17,7 @@
 #include "node/cluster/file_modes.h"
 #include "node/cluster/recovery_files.h"
 #include "node/cluster/tls_identity.h"
+#include "raft/disk/rejoin_advice.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -133,6 +134,13 @@ enum error cluster_files_state(const char *directory, enum cluster_files_state *
                     "directory",
                     directory);
     }
+    if (error != OK && data_path_exists(directory, "log/vote") &&
+        !damaged_member_is_marked(directory)) {
+        return fail(why, ERROR_FOREIGN,
+                    "%s contains the log of a node but no " IDENTITY_FILE
+                    "; restore that file from a copy if you have one. " REJOIN_ADVICE,
+                    directory);
+    }
     return *state == CLUSTER_FILES_EMPTY && damaged_member_is_marked(directory) ? OK : error;
 }
 
@@ -216,8 +224,8 @@ enum error cluster_files_identity(const char *directory, struct node_identity *o
         error = json_parse(buffer_view(&text), FILE_MAX, &object, why);
         if (error != OK || !read_identity_object(object, out)) {
             error = fail(why, ERROR_CORRUPT,
-                         "%s/" IDENTITY_FILE " is damaged; restore it, or wipe this node and join "
-                         "it again",
+                         "%s/" IDENTITY_FILE
+                         " is damaged; restore it from a copy if you have one. " REJOIN_ADVICE,
                          directory);
         } else {
             read_optional(object, out);
@@ -276,7 +284,7 @@ static enum error check_certificate(const struct cluster_files *files, struct re
     if (error != OK) {
         return fail(why, ERROR_CORRUPT,
                     "%s/tls: %s: node.crt, node.key or ca.crt is damaged; restore the file from a "
-                    "copy, or wipe this node and join it again",
+                    "copy if you have one. " REJOIN_ADVICE,
                     files->directory, inner.text);
     }
     return OK;

@@ -22,11 +22,11 @@
 #include "node/cluster/init.h"
 #include "node/cluster/recovery_files.h"
 #include "node/cluster/uncommitted.h"
+#include "node/content/missing_files.h"
 #include "node/core/control/catalog_machine.h"
 #include "node/core/control/command_tables.h"
 #include "node/http/handler/lost.h"
 #include "raft/surviving_state.h"
-#include "store/blobs/path.h"
 #include "store/catalog/bucket/bucket.h"
 #include "store/catalog/bucket/objects.h"
 #include "store/catalog/catalog_read.h"
@@ -271,61 +271,27 @@ static enum error change_cluster(struct recover *recover, struct reason *why)
 
 /* --- content ---------------------------------------------------------------------------------- */
 
-static bool is_on_disk(const struct recover *recover, const struct digest *digest, uint64_t size)
-{
-    char path[PATH_MAX], name[BLOB_PATH_MAX];
-    struct stat info;
-
-    blob_path(digest, name);
-    return snprintf(path, sizeof path, "%s/blobs/%s/%s", recover->directory,
-                    digest_algorithm_name((enum digest_algorithm)digest->algorithm),
-                    name) < (int)sizeof path &&
-           stat(path, &info) == 0 && (uint64_t)info.st_size == size;
-}
-
-/* The next blobs after *after that this member should hold, and its disk lacks; returns their
- * number. */
-static size_t find_missing(const struct recover *recover, struct digest *after,
-                           struct digest out[MISSING_BATCH])
-{
-    struct blob_record blob;
-    struct catalog_txn txn;
-    struct digest digest;
-    size_t n = 0;
-
-    catalog_read(recover->catalog, &txn);
-    BLOB_FOR_EACH (digest, blob, &txn, after) {
-        *after = digest;
-        if (members_contain(blob.holders, blob.n_holders, recover->old.member) &&
-            !is_on_disk(recover, &digest, blob.size)) {
-            out[n++] = digest;
-        }
-        if (n == MISSING_BATCH) {
-            break;
-        }
-    }
-    catalog_read_end(&txn);
-    return n;
-}
-
 /* Remove this member as a holder of blobs that its disk has lost. */
 static enum error disown_missing(struct recover *recover, struct reason *why)
 {
-    struct digest *missing = memory_alloc(MISSING_BATCH * sizeof *missing), after = {0};
+    struct missing_files *search = memory_zero(sizeof *search);
     enum error error = OK;
-    size_t n;
 
+    search->catalog = recover->catalog;
+    search->member = recover->old.member;
+    search->directory = recover->directory;
     do {
-        n = find_missing(recover, &after, missing);
-        if (n > 0) {
+        missing_files_find(search);
+        for (size_t i = 0; i < search->n && error == OK; i += MISSING_BATCH) {
+            size_t n = search->n - i < MISSING_BATCH ? search->n - i : MISSING_BATCH;
             struct command_id id;
             struct buffer command = new_command(&id);
 
-            command_blob_holders(&command, &id, recover->old.member, missing, n, false, 0);
+            command_blob_holders(&command, &id, search->member, search->digests + i, n, false, 0);
             error = apply(recover, &command, why);
         }
-    } while (error == OK && n == MISSING_BATCH);
-    free(missing);
+    } while (error == OK && search->cursor.algorithm != 0);
+    free(search);
     return error;
 }
 

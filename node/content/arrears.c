@@ -99,8 +99,19 @@ enum arrears_state arrears_look(struct arrears *arrears, const struct consensus_
             away[n_away++] = log->members[i].member.id;
         }
     }
-    n = count(arrears, away, n_away);
+    /* In this order, because a missing file leaves the findings after it has entered the count. */
     repair_status(arrears->worker->content->repair, &repair);
+    if (repair.files.is_unchecked) {
+        (void)fail(why, ERROR_BUSY, "this node is checking that its files are there");
+        return ARREARS_LOOKING;
+    }
+    if (repair.files.n_missing > 0) {
+        (void)fail(why, ERROR_BUSY,
+                   "this node lacks the files of %" PRIu64 " blob%s; see `caisson status`",
+                   repair.files.n_missing, repair.files.n_missing == 1 ? "" : "s");
+        return ARREARS_COMING;
+    }
+    n = count(arrears, away, n_away);
     is_stuck = is_failing(arrears, n, &repair) || repair.is_full;
     if (n == 0) {
         return n_away > 0 && count(arrears, NULL, 0) > 0 ? ARREARS_OUT_OF_REACH : ARREARS_NONE;

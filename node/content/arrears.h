@@ -8,13 +8,14 @@
 /* The content from before this node's start that it should hold, and that lacks copies until the
  * repair (node/content/repair.h) has fetched it. Later pushes do not count, so it only shrinks.
  * Neither does content that is lost, has an object in the bucket, or can be fetched from a remote.
- */
+ * Files that the log lists for this node count until it has found them on its disk. */
 
 struct consensus_status;
 struct worker;
 
 enum arrears_state {
     ARREARS_UNKNOWN,      /* The catalog is still behind. */
+    ARREARS_LOOKING,      /* The node has not looked at all of its files yet. */
     ARREARS_COMING,       /* The repair is fetching it. */
     ARREARS_OUT_OF_REACH, /* All that is left is on members that are away. */
     ARREARS_STUCK,        /* The disk is full, or for minutes there were only failures. */
@@ -30,8 +31,8 @@ struct arrears {
 };
 
 void arrears_init(struct arrears *arrears, struct worker *worker);
-/* Call it about once a second, while the node has a quorum. why: what is missing, if it is COMING
- * or STUCK. */
+/* Call it about once a second, while the node has a quorum. why: what is missing, if it is
+ * LOOKING, COMING or STUCK. */
 enum arrears_state arrears_look(struct arrears *arrears, const struct consensus_status *log,
                                 struct reason *why);
 

@@ -29,6 +29,7 @@
 #include "node/content/far_fetch.h"
 #include "node/content/fetch_call.h"
 #include "node/content/holder_updates.h"
+#include "node/content/last_copy.h"
 #include "node/content/repair_fetch.h"
 #include "node/content/transfer_rate.h"
 #include "node/content/uploads.h"
@@ -101,7 +102,7 @@ struct repair {
     struct fetch_slot slots[REPAIR_FETCHES_MAX];
     unsigned n_busy;
     struct periodic_proposal propose;
-    atomic_bool is_quiet;
+    atomic_bool is_quiet, expects_disk;
     struct holder_updates notes;
     struct damage_report damage;
     struct transfer_rate rate;
@@ -156,6 +157,18 @@ void repair_request(struct repair *repair, const struct digest *digest)
 void repair_request_pushed(struct repair *repair, const struct digest *digest)
 {
     request_at(repair, digest, clock_monotonic_ms() + REPAIR_AFTER_PUSH_MS);
+}
+
+void repair_expect_disk(struct repair *repair, bool is_expected)
+{
+    atomic_store(&repair->expects_disk, is_expected);
+}
+
+void repair_note_findings(struct repair *repair, struct file_findings findings)
+{
+    uv_mutex_lock(&repair->lock);
+    repair->status.files = findings;
+    uv_mutex_unlock(&repair->lock);
 }
 
 bool repair_is_behind(struct repair *repair)
@@ -609,6 +622,13 @@ static void repair_fill(struct repair *repair)
     }
 }
 
+/* A damaged file that was found since the start shows that the disk is there. */
+static bool may_lack_disk(struct repair *repair)
+{
+    return atomic_load(&repair->expects_disk) &&
+           blob_store_quarantined(repair->worker->content->blobs) == 0;
+}
+
 /* The log lists this node as a holder, but the copy is gone (lost, or in quarantine/): correct the
  * log, so that other members do not rely on it. This must precede the fetch, whose own fact must
  * come later in the log. */
@@ -616,7 +636,8 @@ static void repair_disown(struct repair *repair, const struct digest *digest)
 {
     struct worker *worker = repair->worker;
 
-    if (is_held_here(worker, digest) && !blob_exists(worker->content->blobs, digest)) {
+    if (is_held_here(worker, digest) && !blob_exists(worker->content->blobs, digest) &&
+        !(may_lack_disk(repair) && may_be_last_copy(worker, digest))) {
         holder_updates_add(&repair->notes, peers_self(worker->peers), digest, false, 0);
     }
 }

@@ -52,6 +52,19 @@ void repair_request(struct repair *repair, const struct digest *digest);
  * may push more, so this copy waits for REPAIR_AFTER_PUSH_MS, or the next walk. */
 void repair_request_pushed(struct repair *repair, const struct digest *digest);
 
+/* From any thread: says whether missing files may be on a disk that is not mounted yet. While they
+ * may, the repair fetches them, but does not remove what may be the last copy from the log. */
+void repair_expect_disk(struct repair *repair, bool is_expected);
+
+/* What the search for missing files has found: node/content/upkeep/file_watch.h. */
+struct file_findings {
+    bool is_unchecked;  /* The first search since the start has not ended. */
+    uint64_t n_missing; /* Files that the log lists for this node, and that it lacks. */
+};
+
+/* From any thread: sets the findings in the status. */
+void repair_note_findings(struct repair *repair, struct file_findings findings);
+
 /* From any thread: is the queue so long that further requests may be dropped? A search for missing
  * content should then pause. */
 bool repair_is_behind(struct repair *repair);
@@ -63,7 +76,8 @@ struct repair_status {
     uint64_t lost;                 /* Blobs without any copy. */
     uint64_t bytes_per_second;     /* Over the last seconds. */
     uint64_t fetched, failed, fetched_bytes;
-    bool is_full;                /* Fetches wait for disk space. */
+    bool is_full; /* Fetches wait for disk space. */
+    struct file_findings files;
     struct reason write_failure; /* Why a copy cannot be stored here; empty: none is known. */
 };
 

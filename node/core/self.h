@@ -23,6 +23,8 @@ struct self {
     atomic_bool is_draining; /* The ports are closed; running requests end. */
     /* The files of the certificate for clients have changed, and cannot be used. */
     atomic_bool refuses_certificate;
+    /* node.json or a file in tls/ is lost, and cannot be written again. */
+    atomic_bool lacks_identity_files;
 };
 
 /* self may be NULL in tests of single modules. */

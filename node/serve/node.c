@@ -18,6 +18,7 @@
 #include "node/core/worker.h"
 #include "node/serve/bootstrap.h"
 #include "node/serve/greeting.h"
+#include "node/serve/identity_keeper.h"
 #include "node/serve/private.h"
 #include "node/serve/reload.h"
 #include "node/serve/renewal.h"
@@ -160,6 +161,7 @@ static void stop_finish(struct node *node)
     uv_close((uv_handle_t *)&node->hangup, NULL);
     uv_close((uv_handle_t *)&node->watchdog, NULL);
     renewal_close(&node->renewal);
+    identity_keeper_close(&node->identity_keeper);
     reload_stop(&node->reload);
     uv_close((uv_handle_t *)&node->notice, NULL);
     mailbox_close(&node->mailbox, NULL);
@@ -325,11 +327,13 @@ int node_run(const struct config *config, const struct config_reader *reader)
     log_writer_start();
     reload_open(node);
     renewal_start(&node->renewal, node);
+    identity_keeper_start(&node->identity_keeper, node);
     bootstrap_start(node->bootstrap, serve, node);
     turn_run_loop(&node->loop, "control");
     greeting_end();
     CHECK(uv_loop_close(&node->loop) == 0);
     stop_guard_close(node->stop_guard);
+    identity_keeper_release(&node->identity_keeper);
     node_state_close(node);
     reload_close(&node->reload);
     traffic_close(node->traffic);

@@ -9,6 +9,7 @@
 #include "node/core/log_time.h"
 #include "node/core/self.h"
 #include "node/serve/cli_files.h"
+#include "node/serve/identity_keeper.h"
 #include "node/serve/reload.h"
 #include "node/serve/renewal.h"
 
@@ -94,6 +95,7 @@ struct node {
     uv_timer_t watchdog, notice;
     struct reload reload;
     struct renewal renewal;
+    struct identity_keeper identity_keeper;
     struct stop_guard *stop_guard;
     int stop_step;
     unsigned stop_waiting;

@@ -411,7 +411,8 @@ static void timer_cb(uv_timer_t *timer)
     if (log.has_quorum) {
         tls_clock_set((uint64_t)((int64_t)now_ms + log.clock_offset_ms));
     }
-    if (renewal->work == NULL && now_ms >= renewal->work_after_ms) {
+    if (renewal->work == NULL && !node->identity_keeper.is_working &&
+        now_ms >= renewal->work_after_ms) {
         renew(renewal, log.has_quorum);
     }
     /* Not while a new TLS identity is being made: it would have to be reported, too. */

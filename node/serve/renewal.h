@@ -22,10 +22,10 @@ struct node;
 struct renewal_work;
 
 struct renewal {
+    struct renewal_work *work; /* Running in libuv's pool; NULL: none. */
     /* Private. */
     struct node *node;
     uv_timer_t timer;
-    struct renewal_work *work; /* Running in libuv's pool; NULL: none. */
     struct proposal proposal;
     bool is_proposing;
     uint64_t work_after_ms, propose_after_ms, warn_after_ms; /* Monotonic. */

@@ -27,6 +27,7 @@
 #include "node/content/upkeep/collector.h"
 #include "node/content/upkeep/copy_trimmer.h"
 #include "node/content/upkeep/file_deleter.h"
+#include "node/content/upkeep/file_watch.h"
 #include "node/content/upkeep/history_pruner.h"
 #include "node/content/upkeep/prover.h"
 #include "node/content/upkeep/recheck.h"
@@ -133,6 +134,7 @@ static void open_tasks(struct node *node)
     unsigned i;
 
     node->repair = repair_open(&options);
+    node->upkeep.file_watch = file_watch_open(&node->workers[0], node->repair);
     node->filer = filer_open(&node->workers[0]);
     node->upkeep.catalog_check = catalog_check_open(&node->workers[0]);
     scrub.repair = node->repair;
@@ -324,6 +326,7 @@ static void forget_repair(struct content *first, void (*closed_cb)(void *data), 
     X(clock_job_close, upkeep.clock)                                                               \
     X(scrub_close, upkeep.scrub)                                                                   \
     X(catalog_check_close, upkeep.catalog_check)                                                   \
+    X(file_watch_close, upkeep.file_watch)                                                         \
     X(filer_close, filer)                                                                          \
     X(repair_close, repair)                                                                        \
     X(forget_repair, contents)                                                                     \

@@ -14,6 +14,7 @@ struct segment_entry {
     uint64_t number;
     uint64_t end_index; /* Its live entries are below this; 0: none is live. */
     uint64_t size;
+    bool is_lost; /* Its file was deleted or truncated after it was loaded or created. */
 };
 
 struct segment_list {

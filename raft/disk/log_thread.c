@@ -18,17 +18,22 @@
 #include "base/mailbox.h"
 #include "base/random.h"
 #include "raft/disk/log_load.h"
+#include "raft/disk/lost_files.h"
 #include "raft/disk/segment.h"
 #include "raft/disk/segment_prepare.h"
 #include "raft/disk/segment_preparer.h"
+#include "raft/disk/snapshot_list.h"
 #include "raft/disk/sync_times.h"
 
 #include <errno.h>
+#include <limits.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 /* The space for the seal at the end of each segment. */
 #define SEAL_SIZE (BATCH_HEADER_SIZE + RECORD_HEADER_SIZE)
+#define RETRY_NS  1000000000u
 
 /* --- the loop's side ------------------------------------------------------------------------- */
 
@@ -97,6 +102,25 @@ void log_thread_queue(struct log_thread *log, struct log_request *request)
     list_append(request->kind == LOG_VOTE ? &log->votes : &log->queue, &request->link);
     uv_mutex_unlock(&log->lock);
     uv_cond_signal(&log->wake); /* After the unlock, or the thread would wake up only to wait. */
+}
+
+void log_thread_check(struct log_thread *log, const struct log_base *base)
+{
+    uv_mutex_lock(&log->lock);
+    log->base = *base;
+    log->wants_check = true;
+    uv_mutex_unlock(&log->lock);
+    uv_cond_signal(&log->wake);
+}
+
+struct log_losses log_thread_losses(struct log_thread *log)
+{
+    struct log_losses losses;
+
+    uv_mutex_lock(&log->lock);
+    losses = log->losses;
+    uv_mutex_unlock(&log->lock);
+    return losses;
 }
 
 void log_thread_times(struct log_thread *log, struct sync_times *out)
@@ -296,40 +320,104 @@ static void trim_early(struct log_thread *log)
     }
 }
 
+static void unblock(struct log_thread *log)
+{
+    uv_mutex_lock(&log->lock);
+    log->losses.is_blocked = false;
+    uv_mutex_unlock(&log->lock);
+}
+
+/* Waits before another attempt to replace lost files. False: the log is stopping. */
+static bool block(struct log_thread *log, const struct reason *why)
+{
+    uint64_t until_ns = clock_monotonic_ns() + RETRY_NS, now_ns;
+    bool was_blocked, is_stopping;
+
+    uv_mutex_lock(&log->lock);
+    was_blocked = log->losses.is_blocked;
+    log->losses.is_blocked = true;
+    uv_mutex_unlock(&log->lock);
+    if (!was_blocked) {
+        LOG_ERROR("this node stores no changes, because it cannot replace lost files of its log: "
+                  "%s. It keeps trying. Do not stop it before you have checked the other nodes "
+                  "with `caisson status`: it may have the last copy of the metadata",
+                  why->text);
+    }
+    uv_mutex_lock(&log->lock);
+    while (!log->is_stopping && (now_ns = clock_monotonic_ns()) < until_ns) {
+        (void)uv_cond_timedwait(&log->wake, &log->lock, until_ns - now_ns);
+    }
+    is_stopping = log->is_stopping;
+    uv_mutex_unlock(&log->lock);
+    return !is_stopping;
+}
+
+/* Gives the prepared file its name as a segment. If somebody has deleted it, another one is
+ * prepared here, because the preparer is already busy with the next. False: the log is stopping. */
+static bool activate(struct log_thread *log, const struct segment_header *next, int *fd)
+{
+    struct reason why;
+    enum error error;
+
+    while ((error = segment_activate(log->directory, *fd, next, &why)) == ERROR_NOT_FOUND) {
+        close(*fd);
+        while (lost_directory_restore(log->directory, log->device, &why) != OK ||
+               segment_prepare(log->directory, next->number, next->file_size, fd, &why) != OK) {
+            if (!block(log, &why)) {
+                return false;
+            }
+        }
+        unblock(log);
+    }
+    if (error != OK) {
+        fail_stop("the log's next segment: %s", why.text);
+    }
+    return true;
+}
+
 /* Continue in the next segment. Its header is durable under its final name before this one is
  * sealed, and it gets no batch before the seal is durable. The header contains the chain value
- * after the seal. */
-static void roll(struct log_thread *log)
+ * after the seal. False: the log began to stop while it waited for that segment. */
+static bool try_roll(struct log_thread *log)
 {
     struct segment_header next = log->segment;
     struct log_position after = log->position;
-    struct reason why;
     enum error error;
     int fd;
 
     next.number++;
     next.nonce = random_u64();
     while ((error = segment_preparer_take(&log->preparer, next.number, &fd)) == ERROR_BUSY) {
+        /* The preparer waits for a deleted directory as it does for space. */
+        (void)!lost_directory_restore(log->directory, log->device, NULL);
         trim_early(log);
         store_votes(log);
     }
     if (error != OK) {
-        fail_stop("the log is full and there is no space for its next segment of %llu bytes in %s",
-                  (unsigned long long)next.file_size, log->directory);
+        return false;
     }
     batch_start(&log->batch, &log->segment, &log->position, SEAL_SIZE);
     CHECK(batch_add(&log->batch, RECORD_SEAL, log->position.next_index, 0, BYTES_NONE));
     batch_close(&log->batch, &after);
     next.start = after;
     next.start.offset = segment_body_offset(&next);
-    if (segment_activate(log->directory, fd, &next, &why) != OK) {
-        fail_stop("the log's next segment: %s", why.text);
+    if (!activate(log, &next, &fd)) {
+        return false;
     }
     FAILPOINT("log.before_seal");
     commit_batch(log);
     FAILPOINT("log.after_seal");
     CHECK(log->position.chain == next.start.chain);
     switch_segment(log, fd, &next);
+    return true;
+}
+
+static void roll(struct log_thread *log)
+{
+    if (!try_roll(log)) {
+        fail_stop("the log is full and there is no space for its next segment of %llu bytes in %s",
+                  (unsigned long long)log->segment.file_size, log->directory);
+    }
 }
 
 static void begin_or_roll(struct log_thread *log)
@@ -420,9 +508,78 @@ static void process_all(struct log_thread *log)
     give_back(log); /* Trims alone leave nothing to sync. */
 }
 
+/* Marks the segments whose files are lost. Returns their number, counting all before them, since
+ * the log cannot be loaded with a hole. */
+static size_t find_lost_segments(struct log_thread *log)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < log->segments.n; i++) {
+        struct segment_entry *segment = &log->segments.items[i];
+        char path[PATH_MAX], name[SEGMENT_NAME_MAX];
+
+        segment_name("segment", segment->number, name);
+        CHECK(snprintf(path, sizeof path, "%s/%s", log->directory, name) < (int)sizeof path);
+        if (!segment->is_lost &&
+            lost_file(path, segment->size, i + 1 == log->segments.n ? log->fd : -1)) {
+            LOG_ERROR("%s was deleted or truncated while this node was running, and is being "
+                      "replaced by a snapshot. Make sure that no clean-up job touches the data "
+                      "directory",
+                      path);
+            segment->is_lost = true;
+        }
+        n = segment->is_lost ? i + 1 : n;
+    }
+    return n;
+}
+
+static bool is_base_lost(struct log_thread *log, const struct log_base *base)
+{
+    char path[PATH_MAX];
+
+    snapshot_path(log->snapshot_directory, "snapshot", base->index, base->term, path);
+    if (base->index == 0 || !lost_file(path, base->size, -1)) {
+        return false;
+    }
+    if (log->lost_base != base->index) {
+        log->lost_base = base->index;
+        LOG_ERROR("%s was deleted or truncated while this node was running, and is being replaced "
+                  "by a new snapshot",
+                  path);
+    }
+    return true;
+}
+
+static void check_files(struct log_thread *log, const struct log_base *base)
+{
+    struct reason why;
+    bool needs_snapshot;
+    size_t n_lost;
+
+    while (lost_directory_restore(log->directory, log->device, &why) != OK ||
+           lost_directory_restore(log->snapshot_directory, log->snapshot_device, &why) != OK ||
+           vote_file_restore(log->vote, log->directory, &why) != OK) {
+        if (!block(log, &why)) {
+            return;
+        }
+    }
+    n_lost = find_lost_segments(log);
+    if (n_lost == log->segments.n && !try_roll(log)) {
+        return;
+    }
+    needs_snapshot = is_base_lost(log, base) ||
+                     (n_lost > 0 && log->segments.items[n_lost - 1].end_index > base->index + 1);
+    if (n_lost > 0 && !needs_snapshot) {
+        trim(log, base->index + 1);
+    }
+    uv_mutex_lock(&log->lock);
+    log->losses = (struct log_losses){.needs_snapshot = needs_snapshot, .base_index = base->index};
+    uv_mutex_unlock(&log->lock);
+}
+
 static bool is_idle(const struct log_thread *log)
 {
-    return list_is_empty(&log->queue) && list_is_empty(&log->votes);
+    return list_is_empty(&log->queue) && list_is_empty(&log->votes) && !log->wants_check;
 }
 
 static void log_main(void *data)
@@ -438,6 +595,15 @@ static void log_main(void *data)
         if (is_idle(log)) {
             break;
         }
+        if (log->wants_check) {
+            const struct log_base base = log->base;
+
+            log->wants_check = false;
+            log->busy_ms = clock_monotonic_ms();
+            uv_mutex_unlock(&log->lock);
+            check_files(log, &base);
+            uv_mutex_lock(&log->lock);
+        }
         list_move(&log->queue, &log->taken);
         uv_mutex_unlock(&log->lock);
         process_all(log);
@@ -449,11 +615,15 @@ static void log_main(void *data)
 /* --- life ------------------------------------------------------------------------------------ */
 
 void log_thread_start(struct log_thread *log, uv_loop_t *loop, const char *directory,
-                      struct vote_file *vote, struct log_loaded *loaded,
-                      void (*low_space)(void *data, bool is_low), void *data)
+                      const char *snapshot_directory, struct vote_file *vote,
+                      struct log_loaded *loaded, void (*low_space)(void *data, bool is_low),
+                      void *data)
 {
     PRE(loaded->fd >= 0 && loaded->segments.n > 0);
     *log = (struct log_thread){.directory = directory,
+                               .snapshot_directory = snapshot_directory,
+                               .device = lost_directory_device(directory),
+                               .snapshot_device = lost_directory_device(snapshot_directory),
                                .vote = vote,
                                .segment = loaded->open,
                                .position = loaded->position,

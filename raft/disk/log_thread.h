@@ -10,6 +10,7 @@
 #include "raft/disk/vote_file.h"
 
 #include <raft.h>
+#include <sys/types.h>
 #include <uv.h>
 
 /* The thread that writes and syncs the log. The loop queues requests in the order that they must
@@ -18,7 +19,11 @@
  * earlier requests, so that a member whose disk is full can still vote.
  *
  * A failed write or sync stops the process, because the state of the disk is unknown then, and a
- * second sync could falsely succeed. */
+ * second sync could falsely succeed.
+ *
+ * Files that vanish do not stop it, because the process then has the last copy of their content.
+ * The thread writes the vote again, and leaves a lost segment for a new one. It drops the lost
+ * segments as soon as a snapshot covers them. If it cannot do that, it waits and stores nothing. */
 
 enum log_request_kind {
     LOG_APPEND,
@@ -40,6 +45,18 @@ struct log_request {
     void (*cb)(struct log_request *request);
 };
 
+/* The newest snapshot, on which the log depends. */
+struct log_base {
+    uint64_t index, term, size; /* index 0: there is no snapshot. */
+};
+
+/* The result of the last log_thread_check(). */
+struct log_losses {
+    bool needs_snapshot; /* The next start would fail, or lose entries, without a new snapshot. */
+    uint64_t base_index; /* The snapshot for which that was found. */
+    bool is_blocked;     /* Lost files cannot be replaced, so nothing is stored. */
+};
+
 struct log_thread {
     /* Private. */
     uv_thread_t thread;
@@ -52,11 +69,16 @@ struct log_thread {
     struct list votes;           /* Under the lock. */
     uint64_t
         busy_ms; /* Under the lock: when the work under way began or last progressed; 0: idle. */
-    struct sync_times times; /* Under the lock. */
-    uint64_t log_bytes;      /* Under the lock. */
-    bool is_stopping;        /* Under the lock. */
+    struct sync_times times;  /* Under the lock. */
+    uint64_t log_bytes;       /* Under the lock. */
+    bool is_stopping;         /* Under the lock. */
+    bool wants_check;         /* Under the lock. */
+    struct log_base base;     /* Under the lock. */
+    struct log_losses losses; /* Under the lock. */
     /* Only for the log thread while it runs. */
-    const char *directory;
+    dev_t device, snapshot_device; /* Of the two directories at the start. */
+    const char *directory, *snapshot_directory;
+    uint64_t lost_base; /* The index of the last snapshot whose loss was logged. */
     struct vote_file *vote;
     struct segment_header segment;
     struct log_position position;
@@ -74,11 +96,12 @@ struct log_thread {
     void *data;
 };
 
-/* Takes file, segments and position from loaded. directory and vote outlive the thread, which alone
- * uses vote from now on. low_space: as struct storage_options. */
+/* Takes file, segments and position from loaded. The directories and vote outlive the thread,
+ * which alone uses vote from now on. low_space: as struct storage_options. */
 void log_thread_start(struct log_thread *log, uv_loop_t *loop, const char *directory,
-                      struct vote_file *vote, struct log_loaded *loaded,
-                      void (*low_space)(void *data, bool is_low), void *data);
+                      const char *snapshot_directory, struct vote_file *vote,
+                      struct log_loaded *loaded, void (*low_space)(void *data, bool is_low),
+                      void *data);
 /* The log owns the request until its callback. */
 void log_thread_queue(struct log_thread *log, struct log_request *request);
 /* Finish the queued requests (their callbacks still run) and stop both threads. log ends with
@@ -86,6 +109,9 @@ void log_thread_queue(struct log_thread *log, struct log_request *request);
 void log_thread_stop(struct log_thread *log, void (*closed_cb)(void *data), void *data);
 
 /* From the loop. */
+/* Asks the thread to look whether the vote, the segments and the snapshot are still there. */
+void log_thread_check(struct log_thread *log, const struct log_base *base);
+struct log_losses log_thread_losses(struct log_thread *log);
 void log_thread_times(struct log_thread *log, struct sync_times *out);
 uint64_t log_thread_bytes(struct log_thread *log);
 bool log_thread_is_low(struct log_thread *log);

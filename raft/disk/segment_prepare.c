@@ -74,7 +74,9 @@ enum error segment_prepare(const char *directory, uint64_t number, uint64_t file
     unlink(path);
     *fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (*fd < 0) {
-        enum error kind = is_full(errno) ? ERROR_FULL : ERROR_IO;
+        enum error kind = is_full(errno)    ? ERROR_FULL
+                          : errno == ENOENT ? ERROR_NOT_FOUND
+                                            : ERROR_IO;
 
         return fail(why, kind, "create %s: error %d", path, errno);
     }

@@ -38,12 +38,14 @@ static void remove_file(const char *directory, const char *prefix, uint64_t numb
 static void remove_segments(const char *directory, uint64_t first, uint64_t end)
 {
     struct reason why;
+    enum error error;
 
     for (uint64_t number = first; number < end; number++) {
         FAILPOINT("segment.before_remove");
         remove_file(directory, "segment", number);
         FAILPOINT("segment.after_remove");
-        if (durable_sync_directory(directory, &why) != OK) {
+        error = durable_sync_directory(directory, &why);
+        if (error != OK && error != ERROR_NOT_FOUND) {
             fail_stop("%s", why.text);
         }
     }
@@ -74,7 +76,8 @@ static void prepare(struct segment_preparer *preparer, uint64_t number)
     int fd;
     enum error error = segment_prepare(preparer->directory, number, preparer->file_size, &fd, &why);
 
-    if (error == ERROR_FULL) {
+    /* The log thread restores a directory that was deleted. */
+    if (error == ERROR_FULL || error == ERROR_NOT_FOUND) {
         set_low(preparer, true, why.text);
         uv_mutex_lock(&preparer->lock);
         if (!preparer->is_stopping && preparer->remove_from == preparer->remove_end) {
@@ -98,7 +101,8 @@ static void preparer_main(void *data)
     struct segment_preparer *preparer = data;
 
     uv_mutex_lock(&preparer->lock);
-    while (!preparer->is_stopping) {
+    /* Removals are finished before a stop, because a damaged segment would prevent the start. */
+    while (!preparer->is_stopping || preparer->remove_from < preparer->remove_end) {
         uint64_t first = preparer->remove_from, end = preparer->remove_end, want = preparer->want;
 
         if (first < end) {

@@ -15,6 +15,7 @@
 #include "raft/disk/log_create.h"
 #include "raft/disk/log_load.h"
 #include "raft/disk/log_thread.h"
+#include "raft/disk/rejoin_advice.h"
 #include "raft/disk/segment.h"
 #include "raft/disk/segment_image.h"
 #include "raft/disk/snapshot_file.h"
@@ -180,10 +181,10 @@ static void advise_replacement(struct reason *why)
     if (why != NULL) {
         const struct reason damage = *why;
 
-        (void)fail(why, ERROR_CORRUPT,
-                   "%s; this node may have lost what it acknowledged and must not vote: wipe its "
-                   "data directory and let it join again",
-                   damage.text);
+        (void)fail(
+            why, ERROR_CORRUPT,
+            "%s; this node may have lost what it acknowledged and must not vote. " REJOIN_ADVICE,
+            damage.text);
     }
 }
 
@@ -321,8 +322,9 @@ void storage_load(struct storage *storage, raft_term *term, raft_id *voted_for,
     *n_entries = loaded->n;
     POST(*start_index <= storage->newest.index + 1);
     loaded->entries = NULL;
-    log_thread_start(&storage->log, storage->loop, storage->log_directory, &storage->vote, loaded,
-                     storage->low_space, storage->data);
+    log_thread_start(&storage->log, storage->loop, storage->log_directory,
+                     storage->snapshot_directory, &storage->vote, loaded, storage->low_space,
+                     storage->data);
     storage->is_loaded = true;
     if (storage->needs_restart) {
         queue_simple(storage, LOG_RESTART, storage->next_index);
@@ -545,6 +547,29 @@ uint64_t storage_wait_ms(struct storage *storage)
 {
     PRE(storage->is_loaded);
     return log_thread_wait_ms(&storage->log);
+}
+
+void storage_check_files(struct storage *storage)
+{
+    const struct log_base base = {storage->newest.index, storage->newest.term,
+                                  storage->newest.file_size};
+
+    PRE(storage->is_loaded && !storage->is_closing);
+    log_thread_check(&storage->log, &base);
+}
+
+enum storage_files storage_files(struct storage *storage)
+{
+    struct log_losses losses = log_thread_losses(&storage->log);
+
+    if (losses.is_blocked) {
+        return STORAGE_FILES_BLOCKED;
+    }
+    if (!losses.needs_snapshot) {
+        return STORAGE_FILES_WHOLE;
+    }
+    return losses.base_index == storage->newest.index ? STORAGE_FILES_NEED_SNAPSHOT
+                                                      : STORAGE_FILES_NEED_CHECK;
 }
 
 void storage_status(struct storage *storage, struct storage_status *out)

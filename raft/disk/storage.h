@@ -159,6 +159,20 @@ void storage_status(struct storage *storage, struct storage_status *out);
 /* How long the log's write under way has waited for the disk, in milliseconds. After load. */
 uint64_t storage_wait_ms(struct storage *storage);
 
+/* Asks the log thread to look for files that were deleted or truncated since the start, and to
+ * replace what it can (raft/disk/log_thread.h). It does not wait for the result. After load. */
+void storage_check_files(struct storage *storage);
+
+enum storage_files {
+    STORAGE_FILES_WHOLE,
+    STORAGE_FILES_NEED_SNAPSHOT, /* Only a new snapshot can replace the lost files. */
+    STORAGE_FILES_NEED_CHECK,    /* There is a new snapshot, but no check has seen it yet. */
+    STORAGE_FILES_BLOCKED,       /* Lost files cannot be replaced, so nothing is stored. */
+};
+
+/* The result of the last check. After load. */
+enum storage_files storage_files(struct storage *storage);
+
 /* Work on the pool has ended; continue closing if that waited for it. */
 void storage_job_done(struct storage *storage);
 

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "raft/disk/format_version.h"
 #include "raft/disk/little_endian.h"
+#include "raft/disk/lost_files.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -109,17 +110,24 @@ static enum error write_slots(const struct vote_file *file, struct reason *why)
     return OK;
 }
 
+static enum error write_whole(const struct vote_file *file, const char *directory,
+                              struct reason *why)
+{
+    uint8_t content[FILE_SIZE] = {0};
+
+    slot_encode(file, content);
+    slot_encode(file, content + SLOT_B);
+    return durable_write(directory, "vote", 0600, bytes_of(content, sizeof content), why);
+}
+
 enum error vote_file_create(const char *directory, const char *cluster, uint64_t member,
                             struct reason *why)
 {
-    uint8_t content[FILE_SIZE] = {0};
     struct vote_file file = {.fd = -1, .member = member};
 
     PRE(strlen(cluster) == CLUSTER_ID_SIZE);
     memcpy(file.cluster, cluster, CLUSTER_ID_SIZE);
-    slot_encode(&file, content);
-    slot_encode(&file, content + SLOT_B);
-    return durable_write(directory, "vote", 0600, bytes_of(content, sizeof content), why);
+    return write_whole(&file, directory, why);
 }
 
 static enum error take_slot(struct vote_file *file, const uint8_t *content, size_t n,
@@ -206,6 +214,31 @@ void vote_file_set(struct vote_file *file, uint64_t term, uint64_t vote)
         fail_stop("term %llu and vote %016llx are not durable: %s", (unsigned long long)term,
                   (unsigned long long)vote, why.text);
     }
+}
+
+enum error vote_file_restore(struct vote_file *file, const char *directory, struct reason *why)
+{
+    char path[PATH_MAX];
+    enum error error;
+    int fd;
+
+    CHECK(snprintf(path, sizeof path, "%s/vote", directory) < (int)sizeof path);
+    if (!lost_file(path, FILE_SIZE, file->fd)) {
+        return OK;
+    }
+    error = write_whole(file, directory, why);
+    if (error != OK) {
+        return error;
+    }
+    fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
+    if (fd < 0) {
+        return fail_errno(why, errno, "open %s", path);
+    }
+    close(file->fd);
+    file->fd = fd;
+    LOG_ERROR("%s was deleted or truncated while this node was running, and was written again",
+              path);
+    return OK;
 }
 
 void vote_file_close(struct vote_file *file)

@@ -30,6 +30,10 @@ enum error vote_file_open(const char *directory, const char *cluster, uint64_t m
                           struct vote_file *out, struct reason *why) MUST_USE;
 /* Both copies are synced on return; a failure stops the process. */
 void vote_file_set(struct vote_file *file, uint64_t term, uint64_t vote);
+/* If directory/vote is no longer the open file, or was truncated, writes it again from memory and
+ * continues with the new file. After an error, the old file stays open. */
+enum error vote_file_restore(struct vote_file *file, const char *directory,
+                             struct reason *why) MUST_USE;
 void vote_file_close(struct vote_file *file);
 
 #endif

@@ -58,6 +58,19 @@ static enum error shards_make(int fd, struct reason *why)
     return fsync(fd) == 0 ? OK : fail_errno(why, errno, "sync blob directory");
 }
 
+static bool lacks_shards(int fd)
+{
+    for (unsigned i = 0; i < 256; i++) {
+        char name[3];
+
+        snprintf(name, sizeof name, "%02x", i);
+        if (faccessat(fd, name, F_OK, 0) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool is_any(const char *name)
 {
     (void)name;
@@ -123,6 +136,58 @@ enum error blob_store_open(const char *directory, struct blob_store **out, struc
     }
     *out = store;
     return OK;
+}
+
+/* The descriptor keeps its number, because other threads are using it. */
+static enum error directory_restore(struct blob_store *store, const char *name, int fd,
+                                    struct reason *why)
+{
+    struct stat info;
+    enum error error = OK;
+    int fresh;
+
+    if (fstat(fd, &info) != 0 || info.st_nlink > 0) {
+        return OK;
+    }
+    if (strncmp(name, "blobs/", 6) == 0) {
+        (void)mkdirat(store->root, "blobs", 0700); /* A failure shows in the next step. */
+    }
+    if (mkdirat(store->root, name, 0700) != 0 && errno != EEXIST) {
+        return fail_errno(why, errno, "create the directory %s", name);
+    }
+    fresh = openat(store->root, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fresh < 0) {
+        return fail_errno(why, errno, "open the directory %s", name);
+    }
+    /* One call makes the names in all parent directories durable. */
+    if (syncfs(fresh) != 0 || dup3(fresh, fd, O_CLOEXEC) < 0) {
+        error = fail_errno(why, errno, "restore the directory %s", name);
+    }
+    close(fresh);
+    return error;
+}
+
+enum error blob_store_restore(struct blob_store *store, struct reason *why)
+{
+    const struct {
+        const char *name;
+        int fd;
+    } directories[] = {{"blobs/sha256", store->blobs[DIGEST_SHA256]},
+                       {"blobs/sha512", store->blobs[DIGEST_SHA512]},
+                       {"uploads", store->uploads},
+                       {"quarantine", store->quarantine},
+                       {"trash", store->trash}};
+    enum error error = OK;
+
+    for (size_t i = 0; i < sizeof directories / sizeof directories[0] && error == OK; i++) {
+        error = directory_restore(store, directories[i].name, directories[i].fd, why);
+    }
+    for (unsigned i = DIGEST_SHA256; i <= DIGEST_SHA512 && error == OK; i++) {
+        if (lacks_shards(store->blobs[i])) {
+            error = shards_make(store->blobs[i], why);
+        }
+    }
+    return error;
 }
 
 void blob_store_close(struct blob_store *store)

@@ -29,6 +29,9 @@ struct blob_store;
 enum error blob_store_open(const char *directory, struct blob_store **out,
                            struct reason *why) MUST_USE;
 void blob_store_close(struct blob_store *store);
+/* Creates the directories again that were deleted since the store was opened. Any thread may call
+ * it, but it blocks. */
+enum error blob_store_restore(struct blob_store *store, struct reason *why) MUST_USE;
 
 struct blob_store_space {
     uint64_t free_bytes, total_bytes;

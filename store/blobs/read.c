@@ -19,6 +19,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -83,6 +84,33 @@ bool blob_exists(struct blob_store *store, const struct digest *digest)
 
     blob_path(digest, path);
     return faccessat(blob_directory(store, digest), path, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
+}
+
+static bool has_size_at(int directory, const char *path, uint64_t size)
+{
+    struct stat info;
+
+    return fstatat(directory, path, &info, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(info.st_mode) &&
+           (uint64_t)info.st_size == size;
+}
+
+bool blob_has_size(struct blob_store *store, const struct digest *digest, uint64_t size)
+{
+    char path[BLOB_PATH_MAX];
+
+    blob_path(digest, path);
+    return has_size_at(blob_directory(store, digest), path, size);
+}
+
+bool blob_has_size_in(const char *directory, const struct digest *digest, uint64_t size)
+{
+    char path[PATH_MAX], name[BLOB_PATH_MAX];
+
+    blob_path(digest, name);
+    return snprintf(path, sizeof path, "%s/blobs/%s/%s", directory,
+                    digest_algorithm_name((enum digest_algorithm)digest->algorithm),
+                    name) < (int)sizeof path &&
+           has_size_at(AT_FDCWD, path, size);
 }
 
 enum error blob_hash_file(int fd, enum digest_algorithm algorithm, struct digest *out,

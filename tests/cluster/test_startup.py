@@ -114,7 +114,7 @@ def test_check_says_what_would_keep_the_node_from_starting(tmp_path, binary):
             assert code != 0 and f":{lone.base + offset + 1}: the address is already in use" in said, said
     (other.directory / "node.json").unlink()
     code, said = check(other)
-    assert code != 0 and "not a node's data directory" in said, said
+    assert code != 0 and "contains the log of a node but no node.json" in said, said
 
 
 def test_files_beside_the_configuration(tmp_path, binary):

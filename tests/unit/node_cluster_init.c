@@ -188,7 +188,7 @@ static void test_open__a_damaged_certificate_is_refused(void **state)
     assert_int_equal(durable_write(path, "node.crt", 0644, buffer_view(&text), NULL), OK);
     buffer_release(&text);
     assert_int_equal(cluster_files_open(fixture->directory, &files, &fixture->why), ERROR_CORRUPT);
-    assert_non_null(strstr(fixture->why.text, "wipe this node"));
+    assert_non_null(strstr(fixture->why.text, "move the directory aside"));
     cluster_files_release(&files);
 }
 

@@ -217,6 +217,23 @@ static void test_verdict__only_new_content_may_lack_a_copy(void **state)
     check(VERDICT_NO, 2, "1 blob has no intact copy");
 }
 
+static void test_verdict__a_node_counts_only_with_its_files(void **state)
+{
+    (void)state;
+    begin(3);
+    told(2)->troubles = TROUBLE_BLOBS_UNCHECKED;
+    check(VERDICT_UNKNOWN, 1, "is still checking that its files are there");
+    told(2)->troubles = TROUBLE_BLOBS_UNCHECKED | TROUBLE_BLOBS_MISSING;
+    check(VERDICT_NO, 1, "blob files are missing");
+    told(2)->troubles = TROUBLE_LOST_FILES;
+    check(VERDICT_NO, 1, "has lost files of its Raft log");
+    told(2)->troubles = 0;
+    view.repair.files.is_unchecked = true;
+    check(VERDICT_UNKNOWN, 1, "is still checking that its files are there");
+    view.repair.files = (struct file_findings){.n_missing = 1};
+    check(VERDICT_NO, 1, "blob files are missing");
+}
+
 static void test_verdict__problems_beyond_the_list_count(void **state)
 {
     (void)state;
@@ -564,6 +581,7 @@ int main(void)
         cmocka_unit_test(test_verdict__earlier_versions_are_judged_from_outside),
         cmocka_unit_test(test_verdict__troubles_of_other_nodes_count),
         cmocka_unit_test(test_verdict__only_new_content_may_lack_a_copy),
+        cmocka_unit_test(test_verdict__a_node_counts_only_with_its_files),
         cmocka_unit_test(test_verdict__problems_beyond_the_list_count),
         cmocka_unit_test(test_verdict__storage_nodes_count_for_copies_but_not_for_the_quorum),
         cmocka_unit_test(test_verdict__a_storage_node_is_judged_like_any_other),

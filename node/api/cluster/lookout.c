@@ -19,6 +19,7 @@
 #include "node/core/peers/peers.h"
 #include "node/core/peers/probe.h"
 #include "node/core/peers/request.h"
+#include "node/core/self.h"
 #include "node/core/worker.h"
 #include "raft/consensus.h"
 #include "store/blobs/blob_store.h"
@@ -184,6 +185,9 @@ static uint64_t own_troubles(struct worker *worker, const struct consensus_statu
     troubles |= repair.is_full ? TROUBLE_REPAIR_FULL : 0;
     troubles |= space.total_bytes > 0 && space.free_files < DURABLE_FILES_KEPT ? TROUBLE_NO_INODES
                                                                                : 0;
+    troubles |= repair.files.is_unchecked ? TROUBLE_BLOBS_UNCHECKED : 0;
+    troubles |= repair.files.n_missing > 0 ? TROUBLE_BLOBS_MISSING : 0;
+    troubles |= log->has_lost_files || worker->self->lacks_identity_files ? TROUBLE_LOST_FILES : 0;
     troubles |= jobs_have_trouble(log) ? TROUBLE_JOB_FAILS : 0;
     troubles |= log->has_damaged_snapshot ? TROUBLE_BAD_SNAPSHOT : 0;
     troubles |= log->states_differ > 0 ? TROUBLE_STATES_DIFFER : 0;

@@ -244,6 +244,9 @@ static uint64_t look_at_content(struct readiness *readiness, const struct consen
     switch (arrears_look(&readiness->arrears, log, &why)) {
     case ARREARS_UNKNOWN:
         return LOOK_LOG_MS;
+    case ARREARS_LOOKING:
+        publish(readiness, STAGE_READY, WAIT_CHECK, must_stand_in(readiness) ? "" : why.text);
+        return LOOK_REACH_MS;
     case ARREARS_COMING:
         publish(readiness, STAGE_READY, WAIT_CONTENT, must_stand_in(readiness) ? "" : why.text);
         break;

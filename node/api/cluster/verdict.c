@@ -55,7 +55,8 @@ const struct problem_words problem_words[PROBLEM_KINDS_N] = {
     [PROBLEM_CLONE] =
         {"clone",
          "A copy of the node's disk was started, which can cause lost writes. Stop both processes "
-         "immediately, and let the node join again with an empty data directory.",
+         "immediately. When the other nodes have a leader, move both data directories aside, and "
+         "let the node join again.",
          true},
     [PROBLEM_STATES_DIFFER] = {"states_differ",
                                "Keep the logs of all nodes, and report this as a bug.", true},
@@ -66,6 +67,17 @@ const struct problem_words problem_words[PROBLEM_KINDS_N] = {
          true},
     [PROBLEM_CANNOT_WRITE] =
         {"cannot_write", "Check its disk and its data directory. The node retries automatically.",
+         true},
+    [PROBLEM_LOST_FILES] =
+        {"lost_files",
+         "Do not stop the node, which is trying to write the files again from its memory. If this "
+         "persists, run caisson backup create now, and read the node's log.",
+         true},
+    [PROBLEM_MISSING_BLOBS] =
+        {"missing_blobs",
+         "The node fetches what the other nodes have. If a disk is not mounted, mount it and "
+         "restart "
+         "the node. If the files are gone for good, run caisson scrub run on that node.",
          true},
     [PROBLEM_LOG_LINK] = {"log_link", "Open this port between all nodes, in both directions.",
                           true},
@@ -276,6 +288,27 @@ static void judge_troubles(struct judge *judge, const struct node_facts *node)
     }
 }
 
+static void judge_files(struct judge *judge, const struct node_facts *node)
+{
+    const struct file_findings *own = &judge->view->repair.files;
+    bool is_self = node->member->id == judge->view->log.id;
+    const char *name = node->member->name;
+
+    if ((node->troubles & TROUBLE_LOST_FILES) != 0) {
+        add(judge, PROBLEM_LOST_FILES, node, NULL,
+            "%s has lost files of its Raft log or its identity, and could not start again", name);
+    }
+    if (is_self ? own->n_missing > 0 : (node->troubles & TROUBLE_BLOBS_MISSING) != 0) {
+        add(judge, PROBLEM_MISSING_BLOBS, node, NULL, "blob files are missing from the disk of %s",
+            name);
+    } else if ((is_self ? own->is_unchecked : (node->troubles & TROUBLE_BLOBS_UNCHECKED) != 0) &&
+               judge->view->log.has_quorum && !node->is_joining) {
+        /* Without a quorum, or before the end of its join, a node cannot look yet. */
+        add(judge, PROBLEM_UNKNOWN, node, NULL, "%s is still checking that its files are there",
+            name);
+    }
+}
+
 struct votes {
     size_t n, n_bad; /* All of them, and those of nodes with a bad disk. */
     size_t n_storing;
@@ -380,6 +413,7 @@ static void judge_members(struct judge *judge)
         if (judge->nodes[i].is_heard) {
             judge_health(judge, &judge->nodes[i]);
             judge_troubles(judge, &judge->nodes[i]);
+            judge_files(judge, &judge->nodes[i]);
         }
         judge_vote(judge, &judge->nodes[i]);
     }

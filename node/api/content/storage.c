@@ -7,6 +7,8 @@
 #include "base/text/document.h"
 #include "node/api/cluster/cluster.h"
 #include "node/api/operation.h"
+#include "node/content/content.h"
+#include "node/content/repair.h"
 #include "node/content/upkeep/scrub.h"
 #include "node/content/upkeep/upkeep.h"
 #include "node/content/wanted_copies.h"
@@ -88,6 +90,15 @@ static json_t *scrub_json(struct worker *worker)
                      findings_json(&status));
 }
 
+/* An administrator who asks for a scrub accepts what it finds, even if the last copy is missing. */
+static void start_scrub(struct worker *worker, uint64_t bytes_per_second)
+{
+    if (worker->content->repair != NULL) {
+        repair_expect_disk(worker->content->repair, false);
+    }
+    scrub_start(worker->upkeep->scrub, bytes_per_second);
+}
+
 static void get_scrub(struct exchange *exchange)
 {
     exchange_answer_json(exchange, 200, scrub_json(exchange_worker(exchange)));
@@ -105,7 +116,7 @@ static enum error scrub_post(struct api_call *call)
         error = document_size(call->body, place, "bytes_per_second", 0, &rate, call->why);
     }
     if (error == OK && !exchange_is_dry_run(call->exchange)) {
-        scrub_start(call->worker->upkeep->scrub, (uint64_t)rate);
+        start_scrub(call->worker, (uint64_t)rate);
         call->answer = scrub_json(call->worker);
     }
     return error;
@@ -123,7 +134,7 @@ static void scrub_here(struct exchange *exchange)
         exchange_fail(exchange, ERROR_INVALID,
                       &(struct reason){"bytes_per_second must be a whole number"});
     } else {
-        scrub_start(exchange_worker(exchange)->upkeep->scrub, rate);
+        start_scrub(exchange_worker(exchange), rate);
         exchange_answer_json(exchange, 202, scrub_json(exchange_worker(exchange)));
     }
 }

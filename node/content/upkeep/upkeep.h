@@ -21,6 +21,7 @@ struct scan_queue;
 struct scrub;
 struct stage_survey;
 struct file_deleter;
+struct file_watch;
 struct worker;
 
 struct upkeep {
@@ -30,6 +31,7 @@ struct upkeep {
     struct catalog_check *catalog_check;
     struct collector *collector;  /* Garbage collection: node/content/upkeep/collector.h. */
     struct file_deleter *deleter; /* Removes collected files: node/content/upkeep/file_deleter.h. */
+    struct file_watch *file_watch;   /* Finds missing files: node/content/upkeep/file_watch.h. */
     struct retention_job *retention; /* Retention rules: node/content/upkeep/retention_job.h. */
     struct history_pruner *pruner;   /* Prunes history: node/content/upkeep/history_pruner.h. */
     struct copy_trimmer *trimmer; /* Gives up surplus copies: node/content/upkeep/copy_trimmer.h. */

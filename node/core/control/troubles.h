@@ -7,15 +7,18 @@
  * (raft/consensus.h). Members of other versions read these bits: only add. */
 
 enum trouble {
-    TROUBLE_PROBE_FAILS = 1 << 0,   /* Without it, a member that it does not reach is untried. */
-    TROUBLE_CANNOT_WRITE = 1 << 1,  /* It fails to write the file of a copy. */
-    TROUBLE_REPAIR_FULL = 1 << 2,   /* Its repair waits for disk space. */
-    TROUBLE_NO_INODES = 1 << 3,     /* Its disk has no room for more files. */
-    TROUBLE_STATES_DIFFER = 1 << 4, /* Another member had another state at the same entry. */
-    TROUBLE_IN_ARREARS = 1 << 5,    /* It may still lack content from before its start. */
-    TROUBLE_SEES_CLONE = 1 << 6,    /* TROUBLE_ABOUT() says of which member. */
-    TROUBLE_JOB_FAILS = 1 << 7,     /* A background job is failing or stuck. */
-    TROUBLE_BAD_SNAPSHOT = 1 << 8,  /* Its newest snapshot is damaged or missing. */
+    TROUBLE_PROBE_FAILS = 1 << 0,     /* Without it, a member that it does not reach is untried. */
+    TROUBLE_CANNOT_WRITE = 1 << 1,    /* It fails to write the file of a copy. */
+    TROUBLE_REPAIR_FULL = 1 << 2,     /* Its repair waits for disk space. */
+    TROUBLE_NO_INODES = 1 << 3,       /* Its disk has no room for more files. */
+    TROUBLE_STATES_DIFFER = 1 << 4,   /* Another member had another state at the same entry. */
+    TROUBLE_IN_ARREARS = 1 << 5,      /* It may still lack content from before its start. */
+    TROUBLE_SEES_CLONE = 1 << 6,      /* TROUBLE_ABOUT() says of which member. */
+    TROUBLE_JOB_FAILS = 1 << 7,       /* A background job is failing or stuck. */
+    TROUBLE_BAD_SNAPSHOT = 1 << 8,    /* Its newest snapshot is damaged or missing. */
+    TROUBLE_BLOBS_UNCHECKED = 1 << 9, /* It has not looked for its blob files since its start. */
+    TROUBLE_BLOBS_MISSING = 1 << 10,  /* It lacks files of blobs that the log lists for it. */
+    TROUBLE_LOST_FILES = 1 << 12,     /* It lacks files of its log or its identity. */
 };
 
 /* The upper half of the bits names a member by the lower half of its id. */
