@@ -27,7 +27,10 @@ struct reading {
     const struct surviving_state_options *options;
     struct surviving_state *out;
     struct commit_mark mark;
-    struct snapshot_name snapshot; /* The newest; index 0: there is none. */
+    struct snapshot_name snapshot; /* The newest usable one; index 0: there is none. */
+    struct snapshot_name end;      /* The last entry that was read, whether applied or given up. */
+    uint64_t seen;                 /* The highest index that is known to have existed. */
+    uint64_t too_new;              /* The index of the oldest snapshot that is given up, or 0. */
     char log_directory[PATH_MAX], snapshot_directory[PATH_MAX];
     struct buffer results[ENVELOPE_COMMANDS_MAX];
 };
@@ -37,6 +40,16 @@ static uint64_t applied(const struct reading *reading)
     const struct machine *machine = &reading->options->machine;
 
     return machine->applied_index(machine->data);
+}
+
+static bool is_given_up(const struct reading *reading, uint64_t index)
+{
+    return reading->options->before != 0 && index >= reading->options->before;
+}
+
+static void note_seen(struct reading *reading, uint64_t index)
+{
+    reading->seen = index > reading->seen ? index : reading->seen;
 }
 
 /* Keep the first damage. */
@@ -69,52 +82,68 @@ static void note_voters(struct reading *reading, struct bytes encoded)
 
 /* --- the snapshot ----------------------------------------------------------------------------- */
 
-static enum error restore(struct reading *reading, const struct snapshot_about *about,
+static enum error restore(struct reading *reading, const char *path, uint64_t index,
                           struct reason *why)
 {
     const struct machine *machine = &reading->options->machine;
     struct snapshot_reader *file;
-    char path[PATH_MAX];
-    enum error error;
+    enum error error = snapshot_reader_open(path, reading->options->cluster, &file, why);
 
-    snapshot_path(reading->snapshot_directory, "snapshot", about->index, about->term, path);
-    error = snapshot_reader_open(path, reading->options->cluster, &file, why);
     if (error == OK) {
-        error = machine->restore(machine->data, about->index, snapshot_reader_read, file, why);
+        error = machine->restore(machine->data, index, snapshot_reader_read, file, why);
         snapshot_reader_close(file);
     }
     return error;
 }
 
-static enum error take_snapshot(struct reading *reading, struct reason *why)
+/* ERROR_CORRUPT: the file is unreadable, or the machine refuses its content and is unchanged. */
+static enum error try_snapshot(struct reading *reading, const struct snapshot_name *name,
+                               struct reason *why)
 {
     struct snapshot_about about = {0};
+    char path[PATH_MAX];
+    enum error error;
+
+    snapshot_path(reading->snapshot_directory, "snapshot", name->index, name->term, path);
+    error = snapshot_check(path, reading->options->cluster, name, &about, why);
+    if (error != OK) {
+        return error == ERROR_IO ? ERROR_CORRUPT : error;
+    }
+    if (name->index > applied(reading)) {
+        error = restore(reading, path, name->index, why);
+    }
+    if (error == OK) {
+        note_voters(reading, buffer_view(&about.configuration));
+        reading->snapshot = *name;
+        reading->out->last_term = name->term;
+    }
+    snapshot_about_release(&about);
+    return error;
+}
+
+static enum error take_snapshot(struct reading *reading, struct reason *why)
+{
+    struct snapshot_names names;
     struct reason damage = {""};
-    size_t n_damaged = 0;
-    bool found = false;
-    enum error error = snapshot_list_newest(reading->snapshot_directory, reading->options->cluster,
-                                            &about, &found, &n_damaged, &damage);
+    enum error error = snapshot_names_read(reading->snapshot_directory, &names, &damage);
 
     if (error == ERROR_NOT_FOUND) {
         return OK; /* No such directory. */
     }
-    if (error != OK) {
-        return fail(why, error, "%s", damage.text);
+    for (size_t i = 0; i < names.n && error == OK && reading->snapshot.index == 0; i++) {
+        note_seen(reading, names.items[i].index);
+        if (is_given_up(reading, names.items[i].index)) {
+            reading->too_new = names.items[i].index;
+            continue;
+        }
+        error = try_snapshot(reading, &names.items[i], &damage);
+        if (error == ERROR_CORRUPT) {
+            note_damage(reading, &damage);
+            error = OK;
+        }
     }
-    if (n_damaged > 0) {
-        note_damage(reading, &damage);
-    }
-    if (!found) {
-        return OK;
-    }
-    note_voters(reading, buffer_view(&about.configuration));
-    reading->snapshot = (struct snapshot_name){about.index, about.term};
-    reading->out->last_term = about.term;
-    if (about.index > applied(reading)) {
-        error = restore(reading, &about, why);
-    }
-    snapshot_about_release(&about);
-    return error;
+    snapshot_names_release(&names);
+    return error == OK ? OK : fail(why, error, "%s", damage.text);
 }
 
 /* --- the log ---------------------------------------------------------------------------------- */
@@ -146,6 +175,7 @@ static bool is_followed(const struct reading *reading, const struct log_loaded *
     struct envelope envelope;
 
     return loaded->start_index + i < reading->out->committed && i + 1 < loaded->n &&
+           !is_given_up(reading, loaded->start_index + i + 1) &&
            loaded->entries[i + 1].type == RAFT_COMMAND &&
            envelope_decode(data_of(&loaded->entries[i + 1]), &envelope) == OK;
 }
@@ -174,6 +204,26 @@ static enum error take_command(struct reading *reading, const struct log_loaded 
     return OK;
 }
 
+static void give_up(struct reading *reading, uint64_t index, const struct raft_entry *stored)
+{
+    struct entry entry = {.index = index, .term = stored->term};
+    struct envelope envelope;
+
+    if (index <= reading->out->given_up_index) {
+        return; /* An earlier pass over the log has read it. */
+    }
+    reading->out->given_up_index = index;
+    if (stored->type != RAFT_COMMAND) {
+        return;
+    }
+    if (envelope_decode(data_of(stored), &envelope) == OK) {
+        entry.time_ms = envelope.time_ms;
+        entry.commands = envelope.commands;
+        entry.n = envelope.n;
+    }
+    reading->options->given_up(reading->options->data, &entry);
+}
+
 /* If the log has the entry that the mark names, all entries before it are committed. */
 static void find_committed(struct reading *reading, const struct log_loaded *loaded)
 {
@@ -195,14 +245,22 @@ static enum error take_entries(struct reading *reading, const struct log_loaded 
     find_committed(reading, loaded);
     for (size_t i = 0; i < loaded->n && error == OK; i++) {
         const struct raft_entry *entry = &loaded->entries[i];
+        uint64_t index = loaded->start_index + i;
 
         if (entry->type == RAFT_CHANGE) {
             note_voters(reading, data_of(entry));
+        }
+        if (is_given_up(reading, index)) {
+            give_up(reading, index, entry);
         } else if (entry->type == RAFT_COMMAND) {
             error = take_command(reading, loaded, i, why);
         }
-        if (error == OK && loaded->start_index + i >= out->last_index) {
-            out->last_index = loaded->start_index + i;
+        if (error != OK || index < reading->end.index) {
+            continue;
+        }
+        reading->end = (struct snapshot_name){index, entry->term};
+        if (!is_given_up(reading, index)) {
+            out->last_index = index;
             out->last_term = entry->term;
         }
     }
@@ -229,6 +287,24 @@ static void note_segments(struct reading *reading, const struct segment_list *se
     }
 }
 
+/* The machine's own state may bridge these gaps, but a member cannot start with them. */
+static void note_gaps(struct reading *reading, const struct log_salvaged *log)
+{
+    uint64_t last = reading->out->last_index, snapshot = reading->snapshot.index;
+    struct reason damage;
+
+    if (log->loaded.n > 0 && log->loaded.start_index > snapshot + 1 && reading->too_new == 0) {
+        (void)fail(&damage, ERROR_CORRUPT,
+                   "the log begins at entry %llu, but the snapshot before that entry is missing",
+                   (unsigned long long)log->loaded.start_index);
+        note_damage(reading, &damage);
+    } else if (last > log->last_seen && last > snapshot) {
+        (void)fail(&damage, ERROR_CORRUPT, "the log ends before entry %llu, which was applied here",
+                   (unsigned long long)last);
+        note_damage(reading, &damage);
+    }
+}
+
 /* Entries after damage may continue those before it: repeat until none are added. */
 static enum error take_log(struct reading *reading, struct reason *why)
 {
@@ -236,7 +312,7 @@ static enum error take_log(struct reading *reading, struct reason *why)
     struct surviving_state *out = reading->out;
     struct snapshot_name last = reading->snapshot; /* Entries have an index and a term, too. */
     /* Include the machine's last entry: only the log has its term and time. */
-    uint64_t from, next = out->last_index > 0 ? out->last_index - 1 : 0, seen = 0;
+    uint64_t from, next = out->last_index > 0 ? out->last_index - 1 : 0;
     enum error error;
 
     do {
@@ -247,14 +323,17 @@ static enum error take_log(struct reading *reading, struct reason *why)
         error = log_salvage(reading->log_directory, options->cluster, options->id, from, &log, why);
         if (error == OK && leads_on(&last, &log.loaded)) {
             error = take_entries(reading, &log.loaded, &damage);
-            seen = log.last_seen;
-            last = (struct snapshot_name){out->last_index, out->last_term};
+            note_seen(reading, log.last_seen);
+            last = reading->end;
         }
-        note_segments(reading, &log.loaded.segments);
-        log_loaded_release(&log.loaded);
         if (log.damage.text[0] != '\0') {
             note_damage(reading, &log.damage);
         }
+        if (error == OK) {
+            note_gaps(reading, &log);
+        }
+        note_segments(reading, &log.loaded.segments);
+        log_loaded_release(&log.loaded);
         if (error == ERROR_CORRUPT && damage.text[0] != '\0') {
             note_damage(reading, &damage);
             error = OK;
@@ -263,11 +342,28 @@ static enum error take_log(struct reading *reading, struct reason *why)
         if (damage.text[0] != '\0') {
             return fail(why, error, "%s", damage.text);
         }
-        next = out->last_index;
-    } while (error == OK && out->last_index > from);
-    seen = reading->mark.index > seen ? reading->mark.index : seen;
-    out->lost_index = seen > out->last_index ? seen : 0;
+        next = reading->end.index;
+    } while (error == OK && next > from);
     return error;
+}
+
+static enum error fail_without_state(const struct reading *reading, struct reason *why)
+{
+    const char *damage = reading->out->damage.text;
+
+    if (reading->too_new != 0) {
+        return fail(why, ERROR_NOT_FOUND,
+                    "this node no longer has the state before entry %llu, because its snapshot of "
+                    "entry %llu has replaced that part of the log. Try another node, or restore a "
+                    "backup",
+                    (unsigned long long)reading->options->before,
+                    (unsigned long long)reading->too_new);
+    }
+    if (damage[0] != '\0') {
+        return fail(why, ERROR_CORRUPT, "%s", damage);
+    }
+    return fail(why, ERROR_NOT_FOUND, "%s holds no entry from which a state can be built",
+                reading->log_directory);
 }
 
 enum error surviving_state_apply(const struct surviving_state_options *options,
@@ -277,6 +373,7 @@ enum error surviving_state_apply(const struct surviving_state_options *options,
     struct reason missing = {""};
     enum error error;
 
+    PRE(!is_given_up(&reading, applied(&reading)));
     *out = (struct surviving_state){0};
     if (strlen(options->directory) > PATH_MAX - 128) {
         return fail(why, ERROR_INVALID, "path %s is too long", options->directory);
@@ -284,6 +381,7 @@ enum error surviving_state_apply(const struct surviving_state_options *options,
     snprintf(reading.log_directory, PATH_MAX, "%s/log", options->directory);
     snprintf(reading.snapshot_directory, PATH_MAX, "%s/snapshots", options->directory);
     commit_mark_read(reading.log_directory, &reading.mark);
+    note_seen(&reading, reading.mark.index);
     error = take_snapshot(&reading, why);
     if (error != OK) {
         return error;
@@ -294,8 +392,9 @@ enum error surviving_state_apply(const struct surviving_state_options *options,
     if (reading.mark.index <= out->last_index && reading.mark.term > out->last_term) {
         out->last_term = reading.mark.term;
     }
+    reading.end = (struct snapshot_name){out->last_index, out->last_term};
     error = take_log(&reading, &missing);
-    if (error == ERROR_NOT_FOUND && out->last_index > 0) {
+    if (error == ERROR_NOT_FOUND && (out->last_index > 0 || reading.too_new != 0)) {
         note_damage(&reading, &missing);
         error = OK;
     }
@@ -303,10 +402,10 @@ enum error surviving_state_apply(const struct surviving_state_options *options,
         return fail(why, error, "%s", missing.text);
     }
     if (out->last_index == 0) {
-        return out->damage.text[0] != '\0'
-                   ? fail(why, ERROR_CORRUPT, "%s", out->damage.text)
-                   : fail(why, ERROR_NOT_FOUND, "%s holds no entry", reading.log_directory);
+        return fail_without_state(&reading, why);
     }
+    out->committed = out->committed < out->last_index ? out->committed : out->last_index;
+    out->lost_index = reading.seen > reading.end.index ? reading.seen : 0;
     return OK;
 }
 

@@ -17,13 +17,20 @@ struct surviving_state_options {
     /* Called after the machine has applied an entry that was not known to be committed: the lost
      * members may never have agreed to it. */
     void (*uncommitted)(void *data, const struct entry *entry, const struct buffer *results);
+    /* The index of the first entry that must not be applied, or 0 to apply all. The machine must
+     * not have that entry yet. */
+    uint64_t before;
+    /* Called in order for each entry with commands from `before` on, if that is not 0. An entry
+     * that cannot be decoded has no commands and no time. */
+    void (*given_up)(void *data, const struct entry *entry);
     void *data;
 };
 
 struct surviving_state {
     uint64_t committed;             /* Entries up to this index are known to be committed. */
-    uint64_t last_index, last_term; /* Of the last readable entry. */
+    uint64_t last_index, last_term; /* Of the last entry in the state. */
     uint64_t last_ms;               /* Its time, by the cluster's clock; 0: unknown. */
+    uint64_t given_up_index; /* The last readable entry from `before` on; 0: there is none. */
     /* The damage, if any, and the last entry that is known to have existed (0: no further one). */
     struct reason damage;
     uint64_t lost_index;
@@ -32,10 +39,13 @@ struct surviving_state {
     uint64_t segment_size; /* Of the log's last segment; 0: unknown. */
 };
 
-/* Apply everything in snapshots and log to the machine, past damage if need be, committed or not.
- * ERROR_NOT_FOUND: there is neither a snapshot nor a log. ERROR_FOREIGN: of another member.
- * ERROR_UNSUPPORTED: a newer version wrote it. ERROR_CORRUPT: not even the beginning is
- * readable. */
+/* Brings the machine to the newest state that the directory has: it restores the newest intact
+ * snapshot unless the machine is further, and then applies the log, past damage if need be,
+ * committed or not. The machine's own state or a snapshot is enough without a log.
+ *
+ * ERROR_NOT_FOUND: there is no state at all, or none from before options->before. ERROR_FOREIGN: of
+ * another member. ERROR_UNSUPPORTED: a newer version wrote it. ERROR_CORRUPT: not even the
+ * beginning is readable. */
 enum error surviving_state_apply(const struct surviving_state_options *options,
                                  struct surviving_state *out, struct reason *why) MUST_USE;
 

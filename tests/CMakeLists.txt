@@ -8,7 +8,7 @@ set(threaded base_background base_mailbox base_resolver node_blob_faults node_bl
     raft_leader_lost raft_lives raft_log raft_names raft_pace raft_power raft_surviving_state raft_replay raft_salvage
     raft_slow_disk raft_snapshot_send raft_storage raft_storage_snapshots raft_vote store_readers store_snapshot store_upload)
 list(APPEND threaded promotion_years raft_catch_up raft_nonvoting raft_snapshot_watch)
-list(APPEND threaded base_log_writer raft_health raft_members node_access_log cli_backup_store node_lockout_guard node_http_record node_page node_peers_renewal
+list(APPEND threaded store_record_size base_log_writer raft_health raft_members node_access_log cli_backup_store node_lockout_guard node_http_record node_page node_peers_renewal
     node_remote_blobs node_remote_names node_restore node_upload_limits node_upload_restart node_virtual_names raft_busy raft_found store_left store_remote_settings)
 
 add_library(no_threads OBJECT lib/no_threads.c)

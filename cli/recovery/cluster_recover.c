@@ -1,6 +1,8 @@
 
 #include "cli/recovery/cluster_recover.h"
 
+#include "base/bytes.h"
+#include "base/crash.h"
 #include "base/error.h"
 #include "base/json.h"
 #include "base/memory.h"
@@ -24,7 +26,7 @@
 /* `caisson cluster recover`: recovery after the permanent loss of a majority of the nodes. */
 
 static struct {
-    const char *directory, *address, *ttl;
+    const char *directory, *address, *ttl, *before;
     bool is_check;
 } given;
 
@@ -33,6 +35,7 @@ static const char *const usage =
     "\n"
     "  --data-dir DIR          the data directory of the stopped node\n"
     "  --address IP            the address of this machine, if it has changed\n"
+    "  --before INDEX          give up this entry of the log and all later ones\n"
     "  --token-ttl DURATION    lifetime of the join token, such as 30m or 7d; 0 never\n"
     "                          expires (default 24h)\n"
     "\n"
@@ -49,9 +52,14 @@ static const char *const usage =
     "The command reports what may be missing, and lists changes that the lost nodes\n"
     "may never have acknowledged. The report is saved as DIR/recovered.json.\n"
     "\n"
+    "If every node crashes at the same log entry, its log names that entry. Use\n"
+    "--before to recover the state before it. The command lists the changes that are\n"
+    "given up, and keeps the old log in DIR/quarantine/member.\n"
+    "\n"
     "Examples:\n"
     "  caisson cluster recover --data-dir /var/lib/caisson --dry-run\n"
-    "  caisson cluster recover --data-dir /var/lib/caisson\n";
+    "  caisson cluster recover --data-dir /var/lib/caisson\n"
+    "  caisson cluster recover --data-dir /var/lib/caisson --before 48213 --dry-run\n";
 
 /* --- reports ---------------------------------------------------------------------------------- */
 
@@ -60,9 +68,11 @@ static void print_missing(const json_t *report)
     const char *damage = json_member_string(report, "damage");
     int64_t last = json_member_int(report, "last_index", 0);
     int64_t lost = json_member_int(report, "lost_index", 0);
+    int64_t readable = json_member_int(report, "given_up_index", last);
 
-    cli_line("The last entry of %s is %" PRId64 " of term %" PRId64 ", from %s.",
-             cli_text_or(report, "node", "?"), last, json_member_int(report, "last_term", 0),
+    cli_line("The last entry of %s%s is %" PRId64 " of term %" PRId64 ", from %s.",
+             cli_text_or(report, "node", "?"), readable > last ? " that is kept" : "", last,
+             json_member_int(report, "last_term", 0),
              cli_text_or(report, "last_time", "an unknown time"));
     cli_line("Any changes that the other nodes acknowledged after that entry are missing.");
     if (damage != NULL) {
@@ -71,14 +81,29 @@ static void print_missing(const json_t *report)
     if (lost > 0) {
         cli_line("Entries %" PRId64 " to %" PRId64
                  " were stored here but cannot be read, so they are also missing.",
-                 last + 1, lost);
+                 readable + 1, lost);
+    }
+}
+
+static void print_changes(const json_t *list)
+{
+    const json_t *change;
+    size_t i;
+
+    json_array_foreach(list, i, change)
+    {
+        const char *object = cli_text(change, "object");
+
+        cli_line("  %" PRId64 "  %s  %s  %s%s%s", json_member_int(change, "index", 0),
+                 cli_text_or(change, "time", "-"), cli_text_or(change, "actor", "-"),
+                 cli_text_or(change, "command", "-"), object[0] == '\0' ? "" : "  ", object);
     }
 }
 
 static void print_uncommitted(const json_t *report)
 {
-    const json_t *list = json_object_get(report, "doubtful"), *change;
-    size_t i, n = json_array_size(list);
+    const json_t *list = json_object_get(report, "doubtful");
+    size_t n = json_array_size(list);
 
     if (n == 0) {
         cli_line("A majority acknowledged all changes on this node.");
@@ -86,14 +111,29 @@ static void print_uncommitted(const json_t *report)
     }
     cli_line("%zu change%s the lost nodes may never have acknowledged. They are kept:", n,
              n == 1 ? " is here that" : "s are here that");
-    json_array_foreach(list, i, change)
-    {
-        const char *object = cli_text(change, "object");
+    print_changes(list);
+}
 
-        cli_line("  %s  %s  %s%s%s", cli_text_or(change, "time", "-"),
-                 cli_text_or(change, "actor", "-"), cli_text_or(change, "command", "-"),
-                 object[0] == '\0' ? "" : "  ", object);
+static void print_given_up(const json_t *report)
+{
+    const json_t *list = json_object_get(report, "given_up");
+    int64_t before = json_member_int(report, "before", 0);
+    int64_t last = json_member_int(report, "given_up_index", 0);
+
+    if (before == 0) {
+        return;
     }
+    if (last == 0) {
+        cli_line("This node cannot read any entry from %" PRId64
+                 " on, so it cannot list the changes that are given up.",
+                 before);
+        return;
+    }
+    cli_line("GIVEN UP: entries %" PRId64 " to %" PRId64 ", with %zu change%s.", before, last,
+             json_array_size(list), json_array_size(list) == 1 ? "" : "s");
+    print_changes(list);
+    cli_line("Repeat the changes that you need, above all those that took away access or stopped "
+             "an image. Do not repeat a change that made the nodes crash.");
 }
 
 static void print_lost(const json_t *report)
@@ -120,6 +160,7 @@ void cli_recovery_print(const json_t *report)
 {
     print_missing(report);
     print_uncommitted(report);
+    print_given_up(report);
     print_lost(report);
 }
 
@@ -189,11 +230,9 @@ static int recover(struct cluster_recovery *recovery)
 }
 
 static const struct cli_option options[] = {
-    CLI_OPTION("--data-dir", given.directory),
-    CLI_OLD_OPTION("--check", given.is_check),
-    CLI_OPTION("--address", given.address),
-    CLI_DURATION_OPTION("--token-ttl", given.ttl),
-    {0},
+    CLI_OPTION("--data-dir", given.directory),     CLI_OLD_OPTION("--check", given.is_check),
+    CLI_OPTION("--address", given.address),        CLI_OPTION("--before", given.before),
+    CLI_DURATION_OPTION("--token-ttl", given.ttl), {0},
 };
 
 static int run_recover(const struct cli_args *args)
@@ -212,6 +251,13 @@ static int run_recover(const struct cli_args *args)
             OK) {
         return cli_fail(CLI_USAGE, "%s", why.text);
     }
+    if (given.before != NULL &&
+        (bytes_to_uint(bytes_of_string(given.before), &recovery.before) != OK ||
+         recovery.before < 2 || recovery.before > INT64_MAX)) {
+        return cli_fail(CLI_USAGE, "--before takes the number of a log entry after the first one, "
+                                   "as the log of the crashed node names it");
+    }
+    crash_handle_signals();
     recovery.host = given.address != NULL ? host : NULL;
     return recover(&recovery);
 }

@@ -67,7 +67,7 @@ struct recover {
     const struct command_row *rows[COMMAND_ROWS_MAX + 1];
     struct catalog *catalog;
     struct surviving_state surviving;
-    json_t *uncommitted;
+    json_t *uncommitted, *given_up;
     uint64_t index; /* Of the last applied entry; new ones continue after the log's end. */
 };
 
@@ -154,12 +154,18 @@ static enum error make_member(struct recover *recover, struct reason *why)
 static enum error open_catalog(struct recover *recover, struct reason *why)
 {
     size_t n = command_tables(recover->rows, COMMAND_ROWS_MAX);
+    uint64_t before = recover->recovery->before;
     char from[PATH_MAX], to[PATH_MAX];
+    enum error error;
 
     recover->rows[n++] = &recovery_command;
     snprintf(from, sizeof from, "%s/meta", recover->directory);
     snprintf(to, sizeof to, "%s/meta", recover->files.directory);
-    return catalog_open_copy(from, to, recover->rows, n, &recover->catalog, why);
+    error = catalog_open_copy(from, to, recover->rows, n, &recover->catalog, why);
+    if (error == OK && before != 0 && catalog_applied_index(recover->catalog) >= before) {
+        error = catalog_empty_copy(to, &recover->catalog, why);
+    }
+    return error;
 }
 
 static void uncommitted_cb(void *data, const struct entry *entry, const struct buffer *results)
@@ -169,10 +175,34 @@ static void uncommitted_cb(void *data, const struct entry *entry, const struct b
     uncommitted_add(recover->uncommitted, entry, results);
 }
 
+static void given_up_cb(void *data, const struct entry *entry)
+{
+    const struct recover *recover = data;
+
+    /* The entry that the operator has named is shown whatever it holds. */
+    uncommitted_add_unapplied(recover->given_up, entry, entry->index == recover->recovery->before);
+}
+
+/* Without a log, only the catalog knows the term and the time of its last entry. */
+static void complete_last_entry(struct recover *recover)
+{
+    struct surviving_state *surviving = &recover->surviving;
+    uint64_t term = catalog_applied_term(recover->catalog);
+    struct catalog_txn txn;
+
+    surviving->last_term = term > surviving->last_term ? term : surviving->last_term;
+    if (surviving->last_ms == 0) {
+        catalog_read(recover->catalog, &txn);
+        surviving->last_ms = catalog_last_stamp(&txn);
+        catalog_read_end(&txn);
+    }
+}
+
 /* If a learner has lost its only voter, it needs a recovery, too. */
 static bool is_alone(const struct surviving_state *surviving)
 {
-    return surviving->voters == 1 && surviving->is_voter && surviving->damage.text[0] == '\0';
+    return surviving->voters == 1 && surviving->is_voter && surviving->damage.text[0] == '\0' &&
+           surviving->given_up_index == 0;
 }
 
 static enum error read_state(struct recover *recover, struct reason *why)
@@ -182,6 +212,8 @@ static enum error read_state(struct recover *recover, struct reason *why)
                                                     .id = recover->old.member,
                                                     .machine = catalog_machine(recover->catalog),
                                                     .uncommitted = uncommitted_cb,
+                                                    .before = recover->recovery->before,
+                                                    .given_up = given_up_cb,
                                                     .data = recover};
     enum error error = surviving_state_apply(&options, &recover->surviving, why);
 
@@ -190,6 +222,9 @@ static enum error read_state(struct recover *recover, struct reason *why)
             why, ERROR_EXISTS,
             "%s is the only node of its cluster that votes, so it needs no recovery: start it",
             recover->old.name);
+    }
+    if (error == OK) {
+        complete_last_entry(recover);
     }
     recover->index = recover->surviving.last_index;
     return error;
@@ -329,6 +364,11 @@ static json_t *make_report(struct recover *recover)
         (json_int_t)lost.blobs, "images", lost.images, "paused_webhooks",
         (json_int_t)paused_webhooks);
     CHECK(report != NULL);
+    if (recover->recovery->before != 0) {
+        json_object_set_new(report, "before", json_integer((json_int_t)recover->recovery->before));
+        json_object_set_new(report, "given_up_index", number_or_null(surviving->given_up_index));
+        json_object_set(report, "given_up", recover->given_up);
+    }
     if (has_bucket) {
         json_object_set_new(report, "bytes_in_bucket",
                             json_integer((json_int_t)objects.needed.bytes));
@@ -417,6 +457,7 @@ static void release(struct recover *recover)
     buffer_release(&recover->notice);
     memory_wipe(&recover->token, sizeof recover->token);
     json_decref(recover->uncommitted);
+    json_decref(recover->given_up);
 }
 
 /* make fills recovery/ with the new member's files. */
@@ -435,6 +476,7 @@ static enum error begin(struct cluster_recovery *recovery,
         return error;
     }
     recover.uncommitted = json_array();
+    recover.given_up = json_array();
     cluster_files_init(&recover.files);
     buffer_init(&recover.ca_key, PEM_MAX);
     buffer_init(&recover.notice, FENCE_NOTICE_MAX);

@@ -19,13 +19,17 @@
  *
  *   {"node", "from", "cluster"   names and cluster ids
  *    "last_term", "last_index", "last_time"
- *                                the end of the log; time null: unknown. Of two members,
+ *                                the last entry kept; time null: unknown. Of two members,
  *                                the one with the higher term has more, then the higher index
  *    "committed_index"           entries up to here were known to be committed
  *    "damage", "lost_index"      unreadable parts of the log, and its last entry;
  *                                null: nothing is damaged
  *    "doubtful": [{"index", "time", "actor", "command", "object"}]
  *                                changes that other members may not have confirmed; they stay
+ *    "before", "given_up_index", "given_up": [like "doubtful"]
+ *                                the first entry that was not to be applied, the last one that
+ *                                was left out (null: none), and their changes; absent without
+ *                                `before`
  *    "paused_webhooks"           how many the recovery has paused
  *    "bytes_in_bucket"           content that is only there; absent without a bucket
  *    "lost_blobs", "images"      content that only others had: see node/http/handler/lost.h} */
@@ -34,6 +38,7 @@ struct cluster_recovery {
     const char *directory;
     const char *host;      /* The new address of this machine for others; NULL: unchanged. */
     uint64_t token_ttl_ms; /* 0: it does not expire. */
+    uint64_t before;       /* Give up this entry of the log and all later ones; 0: none. */
     bool is_check;         /* Only report, and change nothing. */
     /* The plan of a take-over (node/cluster/take_over_plan.h), or NULL. It provides the id and the
      * CA, the members of this one's site stay, and there is no join token. */
@@ -44,7 +49,8 @@ struct cluster_recovery {
     bool is_continued; /* An earlier recovery was interrupted near its end, and is now complete. */
 };
 
-/* ERROR_NOT_FOUND: no member lives there, or it never was in a cluster. ERROR_BUSY: a process uses
+/* ERROR_NOT_FOUND: no member lives there, it never was in a cluster, or it no longer has the state
+ * before recovery->before. ERROR_BUSY: a process uses
  * the directory. ERROR_EXISTS: it needs no recovery, since it is the only member. ERROR_DENIED: the
  * cluster had removed it. ERROR_UNSUPPORTED: a newer version ran here. ERROR_CORRUPT: nothing can
  * be read. ERROR_FULL. After an error the directory is unchanged, or the next call continues from

@@ -13,6 +13,9 @@
  *   recovery_files_finish()  moves log/, snapshots/, meta/ and tls/ to quarantine/member/, the new
  *                            ones into their places, and the new node.json last
  *
+ * A part that is a mount or a symbolic link gets new content instead. The commit first copies its
+ * old content to quarantine/member/.
+ *
  * After a crash before the commit, nothing has changed, and recovery/ can be removed. After a later
  * crash, the directory belongs to no member, but must not be treated as empty, and finish() is
  * called again. Blobs stay in place. Blocking; the caller has locked the directory. */

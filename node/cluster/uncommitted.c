@@ -85,7 +85,17 @@ static json_t *object_of(enum command_kind kind, struct bytes body)
                          : json_sprintf(BYTES_FMT ":" BYTES_FMT, BYTES_ARG(name), BYTES_ARG(tag));
 }
 
-static void add_command(json_t *list, const struct entry *entry, struct bytes command)
+static void add_change(json_t *list, const struct entry *entry, struct bytes actor,
+                       const char *command, json_t *object)
+{
+    json_array_append_new(list,
+                          json_pack("{s:I, s:o, s:o, s:s, s:o?}", "index", (json_int_t)entry->index,
+                                    "time", json_of_time(entry->time_ms), "actor",
+                                    json_of_text(actor), "command", command, "object", object));
+}
+
+static void add_command(json_t *list, const struct entry *entry, struct bytes command,
+                        bool with_content)
 {
     struct bytes actor, body;
     enum command_kind kind;
@@ -99,13 +109,21 @@ static void add_command(json_t *list, const struct entry *entry, struct bytes co
     actor = unpack_string(&in, ACTOR_MAX);
     unpack_skip(&in); /* The request. */
     body = unpack_raw(&in);
-    if (unpack_status(&in) != OK || command_kind_of(command, &kind) != OK || is_content(kind)) {
-        return;
+    if (unpack_status(&in) != OK || command_kind_of(command, &kind) != OK) {
+        add_change(list, entry, BYTES_LITERAL(""), "?", NULL);
+    } else if (with_content || !is_content(kind)) {
+        add_change(list, entry, actor, name_of(kind), object_of(kind, body));
     }
-    json_array_append_new(
-        list, json_pack("{s:I, s:o, s:o, s:s, s:o}", "index", (json_int_t)entry->index, "time",
-                        json_of_time(entry->time_ms), "actor", json_of_text(actor), "command",
-                        name_of(kind), "object", object_of(kind, body)));
+}
+
+void uncommitted_add_unapplied(json_t *list, const struct entry *entry, bool with_content)
+{
+    if (entry->n == 0) {
+        add_change(list, entry, BYTES_LITERAL(""), "?", NULL);
+    }
+    for (size_t i = 0; i < entry->n; i++) {
+        add_command(list, entry, entry->commands[i], with_content);
+    }
 }
 
 void uncommitted_add(json_t *list, const struct entry *entry, const struct buffer *results)
@@ -114,7 +132,7 @@ void uncommitted_add(json_t *list, const struct entry *entry, const struct buffe
         struct command_result result;
 
         if (command_result_read(buffer_view(&results[i]), &result) == OK && result.error == OK) {
-            add_command(list, entry, entry->commands[i]);
+            add_command(list, entry, entry->commands[i], false);
         }
     }
 }

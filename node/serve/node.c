@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/crash.h"
 #include "base/error.h"
 #include "base/log.h"
 #include "base/log_writer.h"
@@ -254,6 +255,7 @@ static void process_setup(void)
 {
     /* Handle lost connections as write errors, not signals. */
     CHECK(signal(SIGPIPE, SIG_IGN) != SIG_ERR);
+    crash_handle_signals();
     process_one_setup();
     umask(077);
     ldap_library_setup();

@@ -176,6 +176,11 @@ static enum error begin_again(struct node *node, struct reason *why)
     const struct reason damage = *why;
     enum error error;
 
+    /* If the node cannot join, its catalog may be the last copy of the state. `cluster recover`
+     * only trusts one that was closed. */
+    catalog_publish(node->catalog);
+    catalog_close(node->catalog);
+    node->catalog = NULL;
     cluster_files_release(node->files);
     error = cluster_start_again(node->config, node->files, &damage, why);
     return error == OK ? process_reexec(why) : error;

@@ -21,7 +21,7 @@
 #include "store/catalog/level.h"
 #include "store/catalog/members.h"
 #include "store/catalog/name.h"
-#include "store/catalog/snapshot_stream.h"
+#include "store/catalog/record_size.h"
 #include "store/catalog/table.h"
 
 #include <inttypes.h>
@@ -35,7 +35,7 @@
 #define ASK_SIZE_MAX     (DIGESTS_SIZE_MAX + 1024)
 #define ASK_FIELDS       10
 
-_Static_assert(ASK_SIZE_MAX + 2 * TABLE_KEY_MAX < SNAPSHOT_FRAME_MAX, "snapshots hold each record");
+_Static_assert(ASK_SIZE_MAX + TABLE_KEY_MAX < RECORD_SIZE_MAX, "a record holds each request");
 
 /* --- records ---------------------------------------------------------------------------------- */
 

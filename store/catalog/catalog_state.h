@@ -76,6 +76,7 @@ struct catalog {
     void (*progress)(void *data);
     void *progress_data;
     unsigned n_operations;
+    bool has_put_large_record; /* If false, record_size_check() need not search. */
     bool is_in_bundle;
     struct bundle_memory *bundle_memory; /* A list: store/catalog/bundle_memory.h. */
 };

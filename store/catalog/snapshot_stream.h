@@ -12,8 +12,10 @@
 
 #define SNAPSHOT_FORMAT    1
 #define SNAPSHOT_MAGIC     "caisson-catalog"
-#define SNAPSHOT_FRAME_MAX (4u * 1024 * 1024)
 #define SNAPSHOT_SIZE_SIZE 4u /* Bytes of the size before each frame. */
+/* Only a record from before the limit of store/catalog/record_size.h needs more than 4 MiB. Version
+ * 0.8 can neither write nor read such a frame. */
+#define SNAPSHOT_FRAME_MAX (1024u * 1024 * 1024)
 
 enum frame_kind { FRAME_HEAD, FRAME_TABLE, FRAME_RECORD, FRAME_END };
 

@@ -8,6 +8,7 @@
 #include "base/sha256.h"
 #include "store/catalog/catalog_state.h"
 #include "store/catalog/changes.h"
+#include "store/catalog/record_size.h"
 #include "store/catalog/stage_rule_index.h"
 #include "store/catalog/table_file.h"
 #include "store/catalog/undo.h"
@@ -251,6 +252,7 @@ void table_put(struct catalog_txn *txn, enum table table, struct bytes key, stru
     count_operation(txn);
     note_change(txn, table, key);
     state_hash_add(txn->hash, table, key, value);
+    txn->catalog->has_put_large_record |= value.size > RECORD_SIZE_MAX;
     /* Copy both, because LMDB must not read from pages that it is about to change. */
     buffer_clear(scratch);
     buffer_append(scratch, key);

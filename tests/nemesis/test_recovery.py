@@ -10,25 +10,9 @@ import pytest
 
 import caisson
 import harness
+from recovering import REPOSITORY, pull, recover, start_alone, start_recover
 
-REPOSITORY = "dev/web"
 IMAGES = range(6)
-
-
-def start_recover(cluster, node, *options, plan=None):
-    variables = dict(os.environ)
-    if plan:
-        variables["CAISSON_FAILPOINTS"] = str(plan)
-    return subprocess.Popen(  # pylint: disable=consider-using-with
-        [str(cluster.binary), "cluster", "recover", "--data-dir", str(cluster.data_dir(node)), *options],
-        stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, env=variables)
-
-
-def recover(cluster, node, *options, plan=None):
-    """(exit code, standard output, standard error)"""
-    process = start_recover(cluster, node, *options, plan=plan)
-    out, errors = process.communicate(timeout=120)
-    return process.returncode, out, errors
 
 
 def identity(cluster, node):
@@ -37,18 +21,6 @@ def identity(cluster, node):
 
 def push_all(cluster):
     return {f"v{i}": cluster.push_image(1 + i % cluster.nodes, REPOSITORY, f"v{i}", i) for i in IMAGES}
-
-
-def pull(cluster, node, tag, query=""):
-    """The digest of a tag whose content is readable there; None: it is not."""
-    answer = cluster.call(node, f"/v2/{REPOSITORY}/manifests/{tag}{query}", headers={"Accept": caisson.MANIFEST})
-    if answer.status != 200:
-        return None
-    for part in (answer.json()["config"], *answer.json()["layers"]):
-        blob = cluster.call(node, f"/v2/{REPOSITORY}/blobs/{part['digest']}")
-        if blob.status != 200 or caisson.digest_of(blob.body) != part["digest"]:
-            return None
-    return caisson.digest_of(answer.body)
 
 
 def wait_for_all_copies(cluster, node):
@@ -66,12 +38,6 @@ def lose(cluster, *lost):
         cluster.kill(node)
     for node in lost:
         cluster.wipe(node)
-
-
-def start_alone(cluster, node):
-    cluster.launch(node)
-    cluster.wait_answering(node)
-    cluster.wait_ready([node])
 
 
 def spoil_middle(cluster, node):

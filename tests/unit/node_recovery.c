@@ -116,6 +116,7 @@ static void test_recovery__a_part_that_is_elsewhere_gets_new_content(void **stat
     assert_int_equal(recovery_files_finish(directory.path, NULL), OK);
     assert_text(elsewhere.path, "file", "new");
     assert_false(is_there(elsewhere.path, "older"));
+    assert_text(directory.path, "quarantine/member/log/older", "old");
     assert_text(directory.path, "meta/file", "new");
     assert_text(directory.path, "node.json", "new");
     assert_false(is_there(directory.path, RECOVERY_DIRECTORY));

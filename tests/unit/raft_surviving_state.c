@@ -247,6 +247,119 @@ static void test_surviving_state__entries_that_a_snapshot_has_overtaken_are_left
     cluster_close(&cluster);
 }
 
+struct stop {
+    uint64_t before, last, n; /* The last entry and the number of commands that were given up. */
+};
+
+static void given_up(void *data, const struct entry *entry)
+{
+    struct stop *stop = data;
+
+    assert_true(entry->index >= stop->before && entry->index > stop->last);
+    stop->last = entry->index;
+    stop->n += entry->n;
+}
+
+static enum error read_before(const struct node *node, struct counter *counter, struct stop *stop,
+                              struct surviving_state *surviving)
+{
+    const struct surviving_state_options options = {.directory = node->directory,
+                                                    .cluster = CLUSTER_ID,
+                                                    .id = node->id,
+                                                    .machine = machine_of(counter),
+                                                    .before = stop->before,
+                                                    .given_up = given_up,
+                                                    .data = stop};
+
+    memset(counter, 0, sizeof *counter);
+    return surviving_state_apply(&options, surviving, NULL);
+}
+
+/* For every entry, with and without snapshots: each command is either applied or listed. */
+static void test_surviving_state__stop_before_any_entry(void **state)
+{
+    struct counter *counter = memory_zero(sizeof *counter);
+    struct surviving_state all, surviving;
+    struct cluster cluster;
+    struct seen seen;
+
+    (void)state;
+    for (unsigned threshold = 0; threshold <= 16; threshold += 16) {
+        struct node *node = form(&cluster, threshold);
+
+        assert_int_equal(read_surviving_state(node, counter, &all, &seen), OK);
+        for (uint64_t before = 2; before <= all.last_index + 2; before++) {
+            struct stop stop = {.before = before};
+            bool is_beyond = before > all.last_index;
+
+            assert_int_equal(read_before(node, counter, &stop, &surviving), OK);
+            assert_int_equal(surviving.last_index, is_beyond ? all.last_index : before - 1);
+            assert_int_equal(surviving.given_up_index, is_beyond ? 0 : all.last_index);
+            assert_true(counter->applied_index < before && surviving.committed < before);
+            assert_int_equal(counter->n + stop.n, ENTRIES);
+            assert_string_equal(surviving.damage.text, "");
+            assert_int_equal(surviving.lost_index, 0);
+        }
+        cluster_close(&cluster);
+    }
+    free(counter);
+}
+
+static void rename_part(const struct node *node, const char *from, const char *to)
+{
+    char source[256], target[256];
+
+    path_of(node, from, source);
+    path_of(node, to, target);
+    assert_int_equal(rename(source, target), 0);
+}
+
+/* Each combination of the machine's own state, the snapshots and the log. */
+static void test_surviving_state__the_newest_source_is_enough(void **state)
+{
+    struct counter *full = memory_zero(sizeof *full), *counter = memory_zero(sizeof *counter);
+    struct surviving_state all, surviving;
+    struct snapshot_names names;
+    struct cluster cluster;
+    struct node *node;
+    struct seen seen;
+    char path[256];
+
+    (void)state;
+    node = form(&cluster, 16);
+    assert_int_equal(read_surviving_state(node, full, &all, &seen), OK);
+    path_of(node, "snapshots", path);
+    assert_int_equal(snapshot_names_read(path, &names, NULL), OK);
+    for (unsigned has = 0; has < 8; has++) {
+        bool has_machine = (has & 1) != 0, has_snapshots = (has & 2) != 0, has_log = (has & 4) != 0;
+        uint64_t newest = has_snapshots ? names.items[0].index : 0;
+
+        newest = has_machine && full->applied_index > newest ? full->applied_index : newest;
+        newest = has_log ? all.last_index : newest;
+        rename_part(node, "snapshots", has_snapshots ? "snapshots" : "no-snapshots");
+        rename_part(node, "log", has_log ? "log" : "no-log");
+        memset(counter, 0, sizeof *counter);
+        if (has_machine) {
+            *counter = *full;
+        }
+        assert_int_equal(read_further(node, counter, &surviving, &seen),
+                         newest == 0 ? ERROR_NOT_FOUND : OK);
+        assert_int_equal(surviving.last_index, newest);
+        assert_true(has_log || newest == 0 || surviving.damage.text[0] != '\0');
+        if (has == 2) { /* The only state has the entry already. */
+            struct stop stop = {.before = names.items[names.n - 1].index};
+
+            assert_int_equal(read_before(node, counter, &stop, &surviving), ERROR_NOT_FOUND);
+        }
+        rename_part(node, has_snapshots ? "snapshots" : "no-snapshots", "snapshots");
+        rename_part(node, has_log ? "log" : "no-log", "log");
+    }
+    snapshot_names_release(&names);
+    free(full);
+    free(counter);
+    cluster_close(&cluster);
+}
+
 static bool leads(void *data)
 {
     const struct node *node = data;
@@ -308,6 +421,8 @@ int main(void)
         cmocka_unit_test(test_surviving_state__begin_with_the_snapshot),
         cmocka_unit_test(test_surviving_state__damage_is_told_and_what_is_before_it_kept),
         cmocka_unit_test(test_surviving_state__entries_that_a_snapshot_has_overtaken_are_left_out),
+        cmocka_unit_test(test_surviving_state__stop_before_any_entry),
+        cmocka_unit_test(test_surviving_state__the_newest_source_is_enough),
         cmocka_unit_test(test_surviving_state__a_new_log_begins_with_them),
     };
 

@@ -1,6 +1,7 @@
 #include "node/core/control/catalog_machine.h"
 
 #include "base/bytes.h"
+#include "base/crash.h"
 #include "base/error.h"
 #include "base/turn_cause.h"
 #include "raft/consensus.h"
@@ -25,7 +26,9 @@ static void apply(void *data, const struct entry *entry, struct buffer *results)
                                        .n = entry->n,
                                        .is_followed = entry->is_followed};
 
+    crash_begin_entry(entry->index);
     catalog_apply(data, &copy, results);
+    crash_end_entry();
 }
 
 static void publish(void *data)

@@ -20,6 +20,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/crash.h"
 #include "base/durable.h"
 #include "base/error.h"
 #include "base/failpoint.h"
@@ -41,6 +42,7 @@
 #include "store/catalog/difference/difference.h"
 #include "store/catalog/level.h"
 #include "store/catalog/origins.h"
+#include "store/catalog/record_size.h"
 #include "store/catalog/repositories/resolution.h"
 #include "store/catalog/scans/scans.h"
 #include "store/catalog/stamps.h"
@@ -417,6 +419,9 @@ static struct command_context try_row(struct catalog_txn *txn, const struct enve
     if (outcome->error == OK) {
         quota_check(&context, evict_for_quota, outcome);
     }
+    if (outcome->error == OK) {
+        record_size_check(txn, outcome);
+    }
     if (outcome->error == OK && buffer_status(&outcome->body) != OK) {
         (void)outcome_fail(outcome, ERROR_TOO_LARGE, "the result of %s is too large", row->name);
     }
@@ -468,6 +473,7 @@ static void apply_command(struct catalog_txn *txn, const struct catalog_entry *e
         (void)log_origin_read(envelope.request, &request);
         log_origin_set(&request);
         (void)turn_set_cause(TURN_CAUSE(NULL, row_of(txn, envelope.kind)->name));
+        crash_note_command(row_of(txn, envelope.kind)->name);
         run_row(txn, &envelope, entry, &outcome);
         log_origin_set(&log_origin_none);
         result_write(&outcome, entry->index, result);

@@ -191,16 +191,13 @@ static size_t frame_size(const uint8_t *at)
     return (size_t)at[0] << 24 | (size_t)at[1] << 16 | (size_t)at[2] << 8 | at[3];
 }
 
-/* Start a block with the bytes that did not fit in the last one, and make it large enough for their
- * frame. */
+/* Start a block with the bytes that did not fit in the last one, and make room for more of their
+ * frame. The room only doubles, so that a damaged size cannot claim memory by itself. */
 static void block_begin(struct stream *stream, struct block *block)
 {
     struct bytes rest = buffer_view(&stream->rest);
-    size_t needed = BLOCK_SIZE;
+    size_t needed = 2 * rest.size > BLOCK_SIZE ? 2 * rest.size : BLOCK_SIZE;
 
-    if (rest.size >= SNAPSHOT_SIZE_SIZE && SNAPSHOT_SIZE_SIZE + frame_size(rest.data) > needed) {
-        needed = SNAPSHOT_SIZE_SIZE + frame_size(rest.data);
-    }
     if (needed > block->capacity) {
         block->bytes = memory_resize(block->bytes, needed);
         block->capacity = needed;

@@ -28,7 +28,10 @@ static enum error copy_if_clean(const char *from, const char *to, struct reason 
 
     /* The marker last, as a clean stop writes it; opening compares its sum with the file. */
     error = is_clean ? durable_copy(path, to, name, why) : OK;
-    if (error == OK && is_clean) {
+    if (error == ERROR_NOT_FOUND) {
+        LOG_WARN("%s is missing; using the snapshot and the log instead", path);
+        error = OK;
+    } else if (error == OK && is_clean) {
         error = durable_write(to, CATALOG_MARKER, 0600, buffer_view(&marker), why);
     }
     buffer_release(&marker);
@@ -59,8 +62,23 @@ enum error catalog_open_copy(const char *from, const char *to,
     }
     LOG_WARN("the metadata database in %s is damaged; using the snapshot and the log instead",
              from);
-    catalog_close(*out);
-    *out = NULL;
-    /* It gets no marker, so it starts empty now. */
-    return catalog_open(to, rows, n_rows, out, why);
+    return catalog_empty_copy(to, out, why);
+}
+
+enum error catalog_empty_copy(const char *directory, struct catalog **copy, struct reason *why)
+{
+    const struct command_row *const *rows = (*copy)->rows;
+    size_t n_rows = (*copy)->n_rows;
+    enum error error;
+
+    catalog_close(*copy);
+    *copy = NULL;
+    /* Without a valid marker, the catalog starts empty. */
+    error = durable_write(directory, CATALOG_MARKER, 0600, BYTES_NONE, why);
+    return error == OK ? catalog_open(directory, rows, n_rows, copy, why) : error;
+}
+
+uint64_t catalog_applied_term(const struct catalog *catalog)
+{
+    return catalog->state.term;
 }

@@ -4,6 +4,7 @@
 #include "base/error.h"
 
 #include <stddef.h>
+#include <stdint.h>
 
 struct catalog;
 struct command_row;
@@ -15,5 +16,10 @@ struct command_row;
 enum error catalog_open_copy(const char *from, const char *to,
                              const struct command_row *const *rows, size_t n_rows,
                              struct catalog **out, struct reason *why) MUST_USE;
+/* Replaces such a copy in its directory with an empty catalog. *copy is NULL after an error. */
+enum error catalog_empty_copy(const char *directory, struct catalog **copy,
+                              struct reason *why) MUST_USE;
+/* The term of the last entry with commands in the catalog, or 0 if it is empty. */
+uint64_t catalog_applied_term(const struct catalog *catalog);
 
 #endif
