@@ -3853,8 +3853,8 @@ paths:
       summary: Make the standby site a new cluster
       description: >-
         Send it to a node of that site. It needs no quorum, and the nodes restart. Repeat it until `state` is `done` and
-        `absent` is empty. It gets 409 if a node hears a leader, or if a node of the site does not respond. Its dry run
-        has the same response.
+        `absent` is empty. It gets 409 if a node hears a leader or has newer changes, or if a node of the site does not
+        respond or could not restart, for example for lack of disk space. Its dry run has the same response.
       operationId: takeOver
       tags: [Cluster]
       x-caisson-right: admin
@@ -3864,7 +3864,7 @@ paths:
             schema:
               type: object
               properties:
-                force: {type: boolean, description: Go on without the nodes that do not respond}
+                force: {type: boolean, description: 'Go on without the nodes that do not respond, and give up newer changes at the other site'}
       responses:
         '200':
           description: The state of the take-over
@@ -3880,6 +3880,9 @@ paths:
                   founder: {type: string, description: 'Until it is done: the node whose log the new cluster continues'}
                   site: {$ref: '#/components/schemas/Site'}
                   voters: {type: integer, description: 'Until it is done: how many nodes of the site will vote'}
+                  unasked: {type: array, items: {type: string}, description: 'Until it is done: the nodes of the other site that did not respond'}
+                  unchecked: {type: array, items: {type: string}, description: 'Until it is done: the nodes whose version does not report their disk space'}
+                  given_up: {type: string, nullable: true, description: 'Before the nodes have pledged themselves: the newer changes that `force` gives up, and how to keep them'}
                   cluster: {type: string, description: 'Once it is done: the id of the new cluster'}
                   unfenced: {type: array, items: {type: object}, description: 'Once it is done: as in /api/v1/cluster'}
                   has_bucket: {type: boolean, description: 'Once it is done: the cluster has a bucket, which needs its own take-over'}

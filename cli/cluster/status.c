@@ -275,6 +275,7 @@ static void print_status(const struct cli_args *args, const json_t *cluster)
     json_t *verdict = json_object_get(cluster, "can_lose_a_node");
     const char *why = json_member_string(verdict, "why");
     bool can_lose = json_is_true(json_object_get(verdict, "yes"));
+    char advice[FINDING_TEXT_MAX];
     json_t *member;
     size_t i;
 
@@ -309,6 +310,9 @@ static void print_status(const struct cli_args *args, const json_t *cluster)
         cli_line("WARNING: %s", json_string_value(member));
     }
     print_problems(cluster, why);
+    if (cluster_advise_without_quorum(cluster, advice)) {
+        cli_line("%s", advice);
+    }
     if (json_object_get(cluster, "can_lose_a_zone") != NULL) {
         print_zone_verdict(json_object_get(cluster, "can_lose_a_zone"));
     }

@@ -71,6 +71,30 @@ static int fetch_preview(const struct cli_args *args, json_t **out)
     return code;
 }
 
+static void print_survey(const json_t *preview, void (*print)(const char *format, ...))
+{
+    const char *given_up = json_member_string(preview, "given_up");
+    char names[NAMES_MAX];
+
+    if (json_object_get(preview, "unasked") == NULL) {
+        print("The version of this node neither looks for newer changes at the other site, nor "
+              "checks the free disk space.");
+        return;
+    }
+    cli_join(json_object_get(preview, "unasked"), ", ", names, sizeof names);
+    if (names[0] != '\0') {
+        print("These nodes of the other site could not be asked, and may have newer changes: %s.",
+              names);
+    }
+    cli_join(json_object_get(preview, "unchecked"), ", ", names, sizeof names);
+    if (names[0] != '\0') {
+        print("The version of these nodes does not report their free disk space: %s.", names);
+    }
+    if (given_up != NULL) {
+        print("WARNING: --force gives up changes that are within reach. %s.", given_up);
+    }
+}
+
 static void print_preview(const json_t *preview, void (*print)(const char *format, ...))
 {
     const json_t *site = json_object_get(preview, "site");
@@ -110,6 +134,10 @@ static void print_preview(const json_t *preview, void (*print)(const char *forma
               "fails.");
     }
     print("While the link is down, the old site can still take writes, which are lost as well.");
+    print(
+        "When the link returns, the old site is shut down for good: its nodes serve nothing until "
+        "they join the new cluster.");
+    print_survey(preview, print);
 }
 
 /* --- waiting ---------------------------------------------------------------------------------- */
@@ -377,15 +405,18 @@ const struct cli_command cli_take_over_commands[] = {
     {"site take-over", CLI_NEW, "make a standby site the cluster after a disaster",
      "Usage: caisson site take-over NAME [OPTIONS]\n"
      "\n"
-     "  --force             go on although nodes of the site do not respond. Make sure\n"
-     "                      that they are off, and never force it at two nodes that\n"
-     "                      cannot reach each other\n"
+     "  --force             go on although nodes of the site do not respond, or a node\n"
+     "                      of the other site has newer changes. Make sure that silent\n"
+     "                      nodes are off, and never force it at two nodes that cannot\n"
+     "                      reach each other\n"
      "  --timeout DURATION  how long to wait for the end (default 5m)\n"
      "\n"
      "Send the command to a node of the standby site, as a local administrator. It\n"
-     "refuses while the active site has a leader. Changes that had not reached the\n"
-     "site are lost. The old nodes are fenced once they can be reached, and can take\n"
-     "writes until then. If the command is interrupted, run it again.\n"
+     "refuses while the active site has a leader, if a node that it can reach has\n"
+     "newer changes, and if a node of the site lacks the disk space. Changes that had\n"
+     "not reached the site are lost. The old nodes are shut down for good once they\n"
+     "can be reached, and can take writes until then. If the command is interrupted,\n"
+     "run it again.\n"
      "\n"
      "The command exits with 1 and lists the tags if their content is missing, with\n"
      "3 if it is not finished within the timeout, and with 4 if it refuses. Content in\n"

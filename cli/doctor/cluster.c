@@ -189,7 +189,40 @@ static bool is_answer_of_standby(const json_t *cluster)
     return false;
 }
 
-/* The active site may be running, so a recovery could start a second history. */
+bool cluster_advise_without_quorum(const json_t *cluster, char out[FINDING_TEXT_MAX])
+{
+    const json_t *standby = json_array_get(json_object_get(cluster, "sites"), 1);
+
+    if (!json_is_false(json_object_get(cluster, "has_quorum")) ||
+        has_majority(json_object_get(cluster, "members"))) {
+        return false;
+    }
+    if (json_member_int(standby, "nodes", 0) == 0) {
+        snprintf(out, FINDING_TEXT_MAX,
+                 "Start the nodes that are down, or repair the network. If they are permanently "
+                 "lost, see caisson cluster recover --help");
+        return true;
+    }
+    /* In a switch-over, the other site still has votes, and whichever site remains takes over. */
+    if (json_member_int(standby, "voters", 0) > 0) {
+        snprintf(
+            out, FINDING_TEXT_MAX,
+            "Start the nodes that are down, or repair the network. Only if one site is "
+            "permanently lost, let the other one take over: see caisson site take-over --help");
+        return true;
+    }
+    /* The take-over comes first because its dry run stops no node, and compares both sites. */
+    snprintf(
+        out, FINDING_TEXT_MAX,
+        "Start the nodes that are down, or repair the network. Run caisson status at both "
+        "sites, because the active one may still be working. Only if most of its nodes are "
+        "permanently lost, run caisson site take-over %.63s --dry-run at a node of the standby "
+        "site. It tells you if another node has newer changes, and how to keep them. If the "
+        "standby site is lost as well, see caisson cluster recover --help",
+        name_of(standby));
+    return true;
+}
+
 static void find_cut_off(const json_t *cluster, struct findings *out)
 {
     const json_t *sites = json_object_get(cluster, "sites");
@@ -202,9 +235,6 @@ static void find_cut_off(const json_t *cluster, struct findings *out)
                  stale_for != NULL ? "serves old tags for at most " : "pulls by tag",
                  stale_for != NULL ? stale_for : "",
                  stale_for != NULL ? " after the last contact" : "");
-    findings_fix(out, "Run caisson status at the active site, which may still be working, and "
-                      "check the link between the sites. Only if that site is permanently lost, "
-                      "see caisson site take-over --help.");
 }
 
 /* Members without a vote are no part of the quorum, so starting one would not help. */
@@ -225,8 +255,6 @@ static void find_no_quorum(const json_t *members, struct findings *out)
                  "no quorum, so pushes are refused: of %zu %s%s, %s cannot be reached", n,
                  n < json_array_size(members) ? "voter" : "node", cli_plural((int64_t)n),
                  list_unreachable(voters, names, sizeof names) > 0 ? names : "too many");
-    findings_fix(out, "Start these nodes, or repair the network between them and this one. If "
-                      "they are permanently lost, see caisson cluster recover --help");
     json_decref(voters);
 }
 
@@ -235,13 +263,16 @@ static void find_members(const json_t *cluster, struct findings *out)
     const json_t *members = json_object_get(cluster, "members");
     bool has_quorum = !json_is_false(json_object_get(cluster, "has_quorum"));
     size_t n_all = json_array_size(members), n_before = findings_count(out), n;
-    char names[160];
+    char names[160], advice[FINDING_TEXT_MAX];
 
     n = list_unreachable(members, names, sizeof names);
-    if (!has_quorum && !has_majority(members) && is_answer_of_standby(cluster)) {
-        find_cut_off(cluster, out);
-    } else if (!has_quorum && !has_majority(members)) {
-        find_no_quorum(members, out);
+    if (cluster_advise_without_quorum(cluster, advice)) {
+        if (is_answer_of_standby(cluster)) {
+            find_cut_off(cluster, out);
+        } else {
+            find_no_quorum(members, out);
+        }
+        findings_fix(out, "%s", advice);
     } else if (n > 0 && !lists_problems(cluster)) {
         findings_add(out, FINDING_BAD, "members", "%s %s not reachable", names,
                      n == 1 ? "is" : "are");

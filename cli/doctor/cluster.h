@@ -1,16 +1,19 @@
 #ifndef CLI_DOCTOR_CLUSTER_H
 #define CLI_DOCTOR_CLUSTER_H
 
+#include "cli/doctor/findings.h"
+
 #include <jansson.h>
 #include <stdbool.h>
 #include <stdint.h>
 
 /* Derives findings from a cluster's answers. Pure. */
 
-struct findings;
-
 /* For the answer to GET /api/v1/cluster. */
 void cluster_find(const json_t *cluster, struct findings *out);
+/* Writes what to do if too few voters can be reached, which is the same at both sites. Returns
+ * false if enough can be reached. */
+bool cluster_advise_without_quorum(const json_t *cluster, char out[FINDING_TEXT_MAX]);
 /* Compares the cluster's time with now_ms, the time of day on this machine. The nodes cannot notice
  * that all their clocks are wrong. */
 void cluster_time_find(const json_t *cluster, uint64_t now_ms, struct findings *out);

@@ -14,6 +14,7 @@
 #include "cli/place.h"
 #include "cli/quantity.h"
 #include "cli/recovery/lost.h"
+#include "cli/recovery/others.h"
 #include "cli/report.h"
 #include "node/cluster/file_modes.h"
 #include "node/cluster/files.h"
@@ -27,7 +28,7 @@
 
 static struct {
     const char *directory, *address, *ttl, *before;
-    bool is_check;
+    bool is_check, is_forced;
 } given;
 
 static const char *const usage =
@@ -36,6 +37,8 @@ static const char *const usage =
     "  --data-dir DIR          the data directory of the stopped node\n"
     "  --address IP            the address of this machine, if it has changed\n"
     "  --before INDEX          give up this entry of the log and all later ones\n"
+    "  --force                 go on although a running node has newer changes, or\n"
+    "                          hears a leader\n"
     "  --token-ttl DURATION    lifetime of the join token, such as 30m or 7d; 0 never\n"
     "                          expires (default 24h)\n"
     "\n"
@@ -44,10 +47,10 @@ static const char *const usage =
     "images, users, permissions and promotions. Other nodes join it as usual, with\n"
     "empty data directories.\n"
     "\n"
-    "First stop all remaining nodes, and do a dry run on each. The node whose last\n"
-    "entry has the highest term, then the highest index, has the most data. Recover\n"
-    "only that node. If the old nodes can still come back, start them instead, so\n"
-    "that nothing is lost.\n"
+    "Stop this node, and leave the other remaining nodes of all sites running. The\n"
+    "command asks them, and exits with 4 if one has newer changes or hears a leader.\n"
+    "The new cluster shuts down those that answered. If the old nodes can still come\n"
+    "back, start them instead, so that nothing is lost.\n"
     "\n"
     "The command reports what may be missing, and lists changes that the lost nodes\n"
     "may never have acknowledged. The report is saved as DIR/recovered.json.\n"
@@ -162,6 +165,7 @@ void cli_recovery_print(const json_t *report)
     print_uncommitted(report);
     print_given_up(report);
     print_lost(report);
+    cli_recovery_print_others(report);
 }
 
 static void print_end(const struct cluster_recovery *recovery)
@@ -226,18 +230,24 @@ static int recover(struct cluster_recovery *recovery)
     print_result(recovery);
     json_decref(recovery->report);
     memory_wipe(recovery->token, sizeof recovery->token);
-    return CLI_OK;
+    return recovery->refusal.text[0] == '\0' ? CLI_OK
+                                             : cli_fail_with(ERROR_CONFLICT, &recovery->refusal);
 }
 
 static const struct cli_option options[] = {
-    CLI_OPTION("--data-dir", given.directory),     CLI_OLD_OPTION("--check", given.is_check),
-    CLI_OPTION("--address", given.address),        CLI_OPTION("--before", given.before),
-    CLI_DURATION_OPTION("--token-ttl", given.ttl), {0},
+    CLI_OPTION("--data-dir", given.directory),
+    CLI_OLD_OPTION("--check", given.is_check),
+    CLI_OPTION("--address", given.address),
+    CLI_OPTION("--before", given.before),
+    CLI_OPTION("--force", given.is_forced),
+    CLI_DURATION_OPTION("--token-ttl", given.ttl),
+    {0},
 };
 
 static int run_recover(const struct cli_args *args)
 {
     struct cluster_recovery recovery = {.directory = given.directory,
+                                        .is_forced = given.is_forced,
                                         .is_check = given.is_check || args->is_dry_run};
     struct reason why = {""};
     char host[HOST_MAX];

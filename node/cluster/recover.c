@@ -20,7 +20,9 @@
 #include "node/cluster/fence_notice.h"
 #include "node/cluster/files.h"
 #include "node/cluster/init.h"
+#include "node/cluster/recover_survey.h"
 #include "node/cluster/recovery_files.h"
+#include "node/cluster/survey_disk.h"
 #include "node/cluster/uncommitted.h"
 #include "node/content/missing_files.h"
 #include "node/core/control/catalog_machine.h"
@@ -63,7 +65,8 @@ struct recover {
     struct cluster_files files; /* Of the new member, in recovery/. */
     struct buffer ca_key;
     struct join_token token;
-    struct buffer notice; /* Empty except in a take-over. */
+    struct buffer notice; /* Empty if the old members are not to be fenced. */
+    struct recover_survey survey;
     const struct command_row *rows[COMMAND_ROWS_MAX + 1];
     struct catalog *catalog;
     struct surviving_state surviving;
@@ -230,6 +233,30 @@ static enum error read_state(struct recover *recover, struct reason *why)
     return error;
 }
 
+/* A check goes on after a refusal, because its report helps to choose the node. */
+static enum error ask_others(struct recover *recover, struct reason *why)
+{
+    const struct surviving_state *own = &recover->surviving;
+    struct cluster_recovery *recovery = recover->recovery;
+    struct catalog_txn txn;
+
+    recover->survey =
+        (struct recover_survey){.directory = recover->directory,
+                                .self = &recover->old,
+                                .state = {own->last_term, own->last_index, own->committed},
+                                .before = recovery->before};
+    catalog_read(recover->catalog, &txn);
+    recover_survey_run(&recover->survey, &txn);
+    catalog_read_end(&txn);
+    /* Drills and scripts rehearse with a check beside the working cluster. Its report warns. */
+    if (recovery->is_forced || recover->survey.refusal.text[0] == '\0' ||
+        (recovery->is_check && recover->survey.has_leader)) {
+        return OK;
+    }
+    recovery->refusal = recover->survey.refusal;
+    return recovery->is_check ? OK : fail(why, ERROR_CONFLICT, "%s", recovery->refusal.text);
+}
+
 /* --- the new state ---------------------------------------------------------------------------- */
 
 /* Apply a command as a separate entry, in the first term of the new cluster; releases it. */
@@ -293,12 +320,15 @@ static enum error change_cluster(struct recover *recover, struct reason *why)
         .token_expires_ms = (now_ms > last_ms ? now_ms : last_ms) +
                             (ttl_ms == 0 ? TOKEN_TTL_MAX_MS : ttl_ms),
         .committed = recover->surviving.committed,
+        .is_take_over = recover->recovery->plan != NULL,
         .notice = buffer_view(&recover->notice),
+        .n_to_fence = recover->survey.n_to_fence,
         .actor = json_member_bytes(recover->recovery->plan, "actor"),
     };
     struct command_id id;
     struct buffer command = new_command(&id);
 
+    memcpy(recovery.to_fence, recover->survey.to_fence, sizeof recovery.to_fence);
     join_token_hash(recover->token.secret, token);
     command_cluster_recover(&command, &id, &recovery);
     return apply(recover, &command, why);
@@ -369,6 +399,9 @@ static json_t *make_report(struct recover *recover)
         json_object_set_new(report, "given_up_index", number_or_null(surviving->given_up_index));
         json_object_set(report, "given_up", recover->given_up);
     }
+    if (recover->survey.report != NULL) {
+        json_object_update(report, recover->survey.report);
+    }
     if (has_bucket) {
         json_object_set_new(report, "bytes_in_bucket",
                             json_integer((json_int_t)objects.needed.bytes));
@@ -428,7 +461,10 @@ static enum error make_all(struct recover *recover, struct reason *why)
     if (error == OK) {
         error = read_state(recover, why);
     }
-    if (error == OK && recover->recovery->plan != NULL) {
+    if (error == OK && recover->recovery->plan == NULL) {
+        error = ask_others(recover, why);
+    }
+    if (error == OK && (recover->recovery->plan != NULL || recover->survey.may_fence)) {
         error = make_notice(recover, why);
     }
     if (error == OK) {
@@ -439,7 +475,10 @@ static enum error make_all(struct recover *recover, struct reason *why)
     }
     if (error == OK) {
         recover->recovery->report = make_report(recover);
-        error = recover->recovery->is_check ? OK : begin_log(recover, why);
+        error = begin_log(recover, why);
+    }
+    if (error == OK) {
+        error = survey_disk_check_made(recover->directory, why);
     }
     if (recover->catalog != NULL) {
         catalog_close(recover->catalog);
@@ -455,6 +494,7 @@ static void release(struct recover *recover)
     }
     buffer_release(&recover->ca_key);
     buffer_release(&recover->notice);
+    json_decref(recover->survey.report);
     memory_wipe(&recover->token, sizeof recover->token);
     json_decref(recover->uncommitted);
     json_decref(recover->given_up);
@@ -518,6 +558,7 @@ enum error cluster_recover(struct cluster_recovery *recovery, struct reason *why
     recovery->report = NULL;
     recovery->token[0] = '\0';
     recovery->is_continued = false;
+    recovery->refusal.text[0] = '\0';
     if (strlen(recovery->directory) > DIRECTORY_MAX) {
         return fail(why, ERROR_INVALID, "the path of the data directory is too long");
     }

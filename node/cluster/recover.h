@@ -32,7 +32,10 @@
  *                                `before`
  *    "paused_webhooks"           how many the recovery has paused
  *    "bytes_in_bucket"           content that is only there; absent without a bucket
- *    "lost_blobs", "images"      content that only others had: see node/http/handler/lost.h} */
+ *    "lost_blobs", "images"      content that only others had: see node/http/handler/lost.h}
+ *
+ * Except in a take-over, it also has the fields of node/cluster/recover_survey.h, and the recovery
+ * fails with ERROR_CONFLICT if that survey refuses it. */
 
 struct cluster_recovery {
     const char *directory;
@@ -40,10 +43,12 @@ struct cluster_recovery {
     uint64_t token_ttl_ms; /* 0: it does not expire. */
     uint64_t before;       /* Give up this entry of the log and all later ones; 0: none. */
     bool is_check;         /* Only report, and change nothing. */
+    bool is_forced;        /* Go on although another member has more, or hears a leader. */
     /* The plan of a take-over (node/cluster/take_over_plan.h), or NULL. It provides the id and the
      * CA, the members of this one's site stay, and there is no join token. */
     const json_t *plan;
     /* Out. */
+    struct reason refusal;      /* After a check: why the recovery would be refused, or "". */
     json_t *report;             /* The caller releases it; NULL after an error. */
     char token[JOIN_TOKEN_MAX]; /* For other nodes; "" after a check, and if is_continued. */
     bool is_continued; /* An earlier recovery was interrupted near its end, and is now complete. */

@@ -1,32 +1,30 @@
 #include "node/cluster/take_over.h"
 
 #include "base/json.h"
+#include "node/cluster/survey.h"
 #include "node/cluster/take_over_plan.h"
 #include "node/core/secret_file.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#define SURVEY_MS 3000
 #define CHANGE_MS 15000 /* The member syncs a file. */
 #define BODY_MAX  (64u * 1024)
 
-static void ask(const struct take_over *take_over, const char *path, const json_t *body,
-                struct member_call *calls, size_t n)
+static void tell(const struct take_over *take_over, const char *path, const json_t *body,
+                 struct member_call *member)
 {
     struct buffer text;
 
     buffer_init(&text, BODY_MAX);
-    if (body != NULL) {
-        json_write(&text, body);
-    }
+    json_write(&text, body);
     member_calls_run(&(struct member_request){.cluster = take_over->cluster,
                                               .cas = take_over->cas,
                                               .directory = take_over->directory,
                                               .path = path,
                                               .body = buffer_view(&text),
-                                              .timeout_ms = body != NULL ? CHANGE_MS : SURVEY_MS},
-                     calls, n);
+                                              .timeout_ms = CHANGE_MS},
+                     member, 1);
     secret_release(&text);
 }
 
@@ -80,21 +78,17 @@ static struct member_call *find_founder(struct take_over *take_over, const json_
 
 static enum error check_no_leader(const struct take_over *take_over, struct reason *why)
 {
-    for (size_t i = 0; i < take_over->n_members; i++) {
-        const struct member_call *member = &take_over->members[i];
+    const struct member_call *led = survey_find_led(take_over->members, take_over->n_members);
 
-        if (json_is_true(json_object_get(member->answer, "hears_leader"))) {
-            return fail(
-                why, ERROR_CONFLICT,
-                "%s has heard a leader within the last seconds, so the active site is not "
-                "lost: %s",
-                member->name,
+    if (led == NULL) {
+        return OK;
+    }
+    return fail(why, ERROR_CONFLICT,
+                "%s has heard a leader within the last seconds, so the active site is not lost: %s",
+                led->name,
                 take_over->has_begun
                     ? "to finish the take-over that has begun anyway, use --force"
                     : "if it has just failed, try again; otherwise use `caisson site switch-over`");
-        }
-    }
-    return OK;
 }
 
 static enum error check_presence(const struct take_over *take_over, struct reason *why)
@@ -118,31 +112,49 @@ static enum error check_presence(const struct take_over *take_over, struct reaso
     return OK;
 }
 
-/* As in an election, the later term wins, and then the higher index. */
-static bool has_longer_log(const json_t *a, const json_t *b)
+static enum error check_nothing_newer(struct take_over *take_over,
+                                      const struct member_call *founder, struct reason *why)
 {
-    int64_t term_a = json_member_int(a, "last_term", -1);
-    int64_t term_b = json_member_int(b, "last_term", -1);
+    struct log_end state = survey_log_end(founder);
+    const struct member_call *newer =
+        survey_find_newer(take_over->members, take_over->n_members, &state, 0);
 
-    return term_a != term_b
-               ? term_a > term_b
-               : json_member_int(a, "last_index", 0) > json_member_int(b, "last_index", 0);
+    if (newer == NULL) {
+        return OK;
+    }
+    survey_describe_newer(newer, founder->name, &state, 0, &take_over->given_up);
+    return take_over->is_forced ? OK : survey_refuse_newer(&take_over->given_up, why);
 }
 
-static enum error make_plan(const struct take_over *take_over, json_t **out, struct reason *why)
+static enum error make_plan(struct take_over *take_over, json_t **out, struct reason *why)
 {
-    const struct member_call *best = &take_over->members[0];
+    const struct member_call *best = survey_find_newest(take_over->members, take_over->n_in_site);
+    enum error error;
 
-    for (size_t i = 1; i < take_over->n_in_site; i++) {
-        if (has_longer_log(take_over->members[i].answer, best->answer)) {
-            best = &take_over->members[i];
+    if (best == NULL) {
+        return fail(why, ERROR_UNAVAILABLE, "no node of the site responds at its data address: %s",
+                    take_over->members[0].why.text);
+    }
+    error = check_nothing_newer(take_over, best, why);
+    return error != OK
+               ? error
+               : take_over_plan_make(take_over->cluster, best->name, take_over->actor, out, why);
+}
+
+/* --force does not skip this, because a member that fails at its restart serves nothing at all. */
+static enum error check_readiness(struct take_over *take_over, const json_t *plan,
+                                  struct reason *why)
+{
+    const struct member_call *founder = find_founder(take_over, plan);
+    enum error error = OK;
+
+    for (size_t i = 0; i < take_over->n_in_site && error == OK; i++) {
+        if (!take_over->is_absent[i]) {
+            take_over->is_unchecked[i] = !survey_tells_readiness(&take_over->members[i]);
+            error = survey_check_ready(&take_over->members[i], founder, why);
         }
     }
-    if (best->answer == NULL) {
-        return fail(why, ERROR_UNAVAILABLE, "no node of the site responds at its data address: %s",
-                    best->why.text);
-    }
-    return take_over_plan_make(take_over->cluster, best->name, take_over->actor, out, why);
+    return error;
 }
 
 /* --- the pledges and the decision ------------------------------------------------------------- */
@@ -167,7 +179,7 @@ static enum error gather_pledges(struct take_over *take_over, json_t **plan, str
         if (take_over->is_absent[i]) {
             continue;
         }
-        ask(take_over, TAKE_OVER_PATH "/pledge", *plan, member, 1);
+        tell(take_over, TAKE_OVER_PATH "/pledge", *plan, member);
         if (!take_over_plan_is_valid(member->answer, take_over->cluster)) {
             return fail_interrupted(member, why);
         }
@@ -189,7 +201,7 @@ static enum error decide(struct take_over *take_over, const json_t *plan, struct
     if (founder == NULL) {
         return OK;
     }
-    ask(take_over, TAKE_OVER_PATH "/decide", plan, founder, 1);
+    tell(take_over, TAKE_OVER_PATH "/decide", plan, founder);
     return founder->answer != NULL ? OK : fail_interrupted(founder, why);
 }
 
@@ -208,12 +220,9 @@ static enum error lead(struct take_over *take_over, json_t **plan, struct reason
     if (error == OK && *plan == NULL) {
         error = make_plan(take_over, plan, why);
     }
-    if (error != OK) {
+    error = error != OK ? error : check_readiness(take_over, *plan, why);
+    if (error != OK || take_over->is_dry_run) {
         return error;
-    }
-    if (take_over->is_dry_run) {
-        (void)find_founder(take_over, *plan);
-        return OK;
     }
     error = gather_pledges(take_over, plan, why);
     return error == OK ? decide(take_over, *plan, why) : error;
@@ -232,8 +241,9 @@ enum error take_over_lead(struct take_over *take_over, struct reason *why)
         json_decref(plan);
         plan = NULL;
     }
-    ask(take_over, TAKE_OVER_PATH, NULL, take_over->members, take_over->n_members);
-    for (size_t i = 0; i < take_over->n_in_site; i++) {
+    survey_ask(take_over->directory, take_over->cluster, take_over->cas, take_over->members,
+               take_over->n_members);
+    for (size_t i = 0; i < take_over->n_members; i++) {
         take_over->is_absent[i] = take_over->members[i].answer == NULL;
     }
     error = lead(take_over, &plan, why);

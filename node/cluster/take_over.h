@@ -9,7 +9,7 @@
 /* The node that is asked for a take-over leads it up to the decision
  * (docs/decisions/0076-take-over.md). It sends these requests to the members, itself included:
  *
- *   GET  TAKE_OVER_PATH           {"hears_leader", "last_term", "last_index", "plan"}
+ *   GET  SURVEY_PATH              see node/cluster/survey.h
  *   POST TAKE_OVER_PATH/pledge    offers a plan, and returns the plan that the member holds
  *   POST TAKE_OVER_PATH/decide    makes the founder restart into the new cluster
  *
@@ -22,14 +22,16 @@ struct take_over {
     struct bytes cas; /* In PEM. */
     const char *actor;
     bool is_forced, is_dry_run;
-    /* The members of the site that takes over in the order of joining, and then those to ask only
-     * whether they hear a leader. The caller releases them. */
+    /* The members of the site that takes over in the order of joining, and then those of the
+     * other site. The caller releases them. */
     struct member_call members[MEMBERS_MAX];
     size_t n_in_site, n_members;
     /* The results. */
     char founder[64];
-    bool has_begun; /* Members have pledged themselves, in this call or before. */
-    bool is_absent[MEMBERS_MAX];
+    bool has_begun;                 /* Members have pledged themselves, in this call or before. */
+    bool is_absent[MEMBERS_MAX];    /* It did not answer the survey. */
+    bool is_unchecked[MEMBERS_MAX]; /* Its version does not report whether it can restart. */
+    struct reason given_up; /* The newer state that is_forced overrides. It is empty if none. */
 };
 
 /* Blocks for some seconds. OK means that the founder has been told to begin, or cannot be asked

@@ -7,6 +7,8 @@
 #include "base/log_writer.h"
 #include "base/memory.h"
 #include "node/cluster/fence_notice.h"
+#include "node/cluster/survey.h"
+#include "node/cluster/survey_disk.h"
 #include "node/cluster/take_over.h"
 #include "node/cluster/take_over_plan.h"
 #include "node/core/config.h"
@@ -16,9 +18,11 @@
 #include "node/http/exchange.h"
 #include "node/http/handler/pool_answer.h"
 #include "node/http/response.h"
+#include "node/serve/node.h"
 #include "node/serve/private.h"
 #include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
+#include "store/catalog/level.h"
 #include "store/catalog/recovery/fence.h"
 #include "store/catalog/table.h"
 
@@ -31,6 +35,7 @@ struct step {
     struct pool_answer job;
     struct node *node;
     const char *directory, *cluster;
+    unsigned cluster_level;
     struct buffer text; /* The body. */
     json_t *body;       /* NULL if it is not JSON. */
 };
@@ -74,6 +79,36 @@ static bool hears_leader(const struct consensus_status *log)
     return log->has_quorum || (self != NULL && self->current_ms_ago < SITE_LINK_CUT_OFF_MS);
 }
 
+/* The restart reads the configuration again, which somebody may have edited since the start. */
+static enum error check_configuration(const struct config_reader *reader, struct reason *why)
+{
+    struct config *config = memory_zero(sizeof *config);
+    enum error error = reader->read(reader->data, config, why);
+
+    free(config);
+    return error;
+}
+
+static void add_readiness(const struct step *step, json_t *answer)
+{
+    char *directory = realpath(step->directory, NULL);
+    struct survey_space space;
+    struct reason obstacle;
+
+    if (survey_disk_estimate(step->directory, &space, &obstacle) != OK ||
+        check_configuration(step->node->reader, &obstacle) != OK) {
+        json_object_set_new(answer, "obstacle", json_of_text(bytes_of_string(obstacle.text)));
+    }
+    json_object_update_new(
+        answer,
+        json_pack("{s:o, s:I, s:I, s:I, s:I}", "directory",
+                  json_of_text(bytes_of_string(directory != NULL ? directory : step->directory)),
+                  "level", (json_int_t)catalog_own_level(step->node->catalog), "cluster_level",
+                  (json_int_t)step->cluster_level, "free_bytes", (json_int_t)space.available,
+                  "needed_bytes", (json_int_t)space.needed));
+    free(directory);
+}
+
 static enum error survey(struct pool_answer *job)
 {
     const struct step *step = step_of(job);
@@ -87,6 +122,7 @@ static enum error survey(struct pool_answer *job)
                                 (int)(plan == NULL && hears_leader(&log)), "last_term",
                                 (json_int_t)log.last_term, "last_index",
                                 (json_int_t)log.progress.last_index, "plan", plan);
+        add_readiness(step, job->answer);
     }
     return error;
 }
@@ -170,7 +206,11 @@ static void body_cb(struct exchange *exchange, struct bytes body)
 static void step_start(struct exchange *exchange, enum error (*run)(struct pool_answer *job))
 {
     struct step *step = memory_zero(sizeof *step);
+    struct catalog_txn txn;
 
+    catalog_read(exchange_worker(exchange)->catalog, &txn);
+    step->cluster_level = catalog_level(&txn);
+    catalog_read_end(&txn);
     step->job.run = run;
     step->node = exchange_worker(exchange)->node;
     step->directory = step->node->config->data_dir;
@@ -243,7 +283,7 @@ static void get_notice(struct exchange *exchange)
 }
 
 const struct route routes_take_over_of_peers[] = {
-    ROUTE(HTTP_GET_, TAKE_OVER_PATH, ACCESS_PEER, get_survey),
+    ROUTE(HTTP_GET_, SURVEY_PATH, ACCESS_PEER, get_survey),
     ROUTE(HTTP_POST_, TAKE_OVER_PATH "/pledge", ACCESS_PEER, post_pledge),
     ROUTE(HTTP_POST_, TAKE_OVER_PATH "/decide", ACCESS_PEER, post_decide),
     ROUTE(HTTP_POST_, FENCE_PATH "/{from}", ACCESS_JOIN, post_notice),

@@ -90,7 +90,8 @@ static enum error serve_fenced(struct node *node, struct bytes notice, struct re
     enum error error = cluster_files_open(config.data_dir, &files, why);
 
     snprintf(text, sizeof text,
-             "this node is fenced, because the site %s has taken over: use the registry at %s. To "
+             "this node is fenced, because a new cluster at the site %s has taken over: use the "
+             "registry at %s. To "
              "bring this node back, stop it and run `caisson cluster join --keep-content`",
              json_member_string(facts, "site"), json_member_string(facts, "address"));
     if (error == OK) {

@@ -240,6 +240,107 @@ def test_a_forced_take_over_names_broken_tags_and_fences_the_node_that_was_off(m
     caisson.wait_until(lambda: sites.status(2)["unfenced"] == [], 30, "no node is left to fence")
 
 
+def leave_a_survivor_ahead(sites):
+    """Of the three active nodes, only node 3 still runs. It has a tag that the standby node 4 lacks."""
+    sites.wait_in_step()
+    sites.kill(4)
+    late, _ = sites.push(3, "shop/web", "late")
+    sites.pull(3, "shop/web", "late")
+    sites.kill(1)
+    sites.kill(2)
+    sites.wait_cut_off(3)
+    return late
+
+
+def recover(sites, node, *options):
+    return sites.run("cluster", "recover", "--data-dir", str(sites.data_dir(node)), *options, timeout=120)
+
+
+@pytest.mark.slow
+def test_both_commands_name_the_survivor_with_more_and_its_recovery_fences_the_standby_node(make):
+    sites = make(1, active=3)
+    late = leave_a_survivor_ahead(sites)
+    command = f"`caisson cluster recover --data-dir {sites.data_dir(3).resolve()}`"
+    refusals = [recover(sites, 4, "--dry-run"), recover(sites, 4)]
+    assert "node-1 could not be asked" in refusals[0].stdout, refusals[0]
+    forced = recover(sites, 4, "--dry-run", "--force")
+    assert forced.returncode == 0 and "WARNING: node-3 has newer changes" in forced.stdout, forced
+    end = json.loads(recover(sites, 4, "--dry-run", "-o", "json").stdout)["report"]["last_index"]
+    assert recover(sites, 4, "--dry-run", "--before", str(end + 1)).returncode == 0
+    assert f"--before {end + 2}` there" in recover(sites, 4, "--before", str(end + 2)).stderr
+
+    sites.restart(4)
+    sites.wait_cut_off(4)
+    for refused in (*refusals, sites.take_over(4, "--dry-run"), sites.take_over(4)):
+        assert refused.returncode == 4 and "node-3 has newer changes" in refused.stderr, refused
+        assert command in refused.stderr, refused
+    forced = sites.take_over(4, "--dry-run", "--force")
+    assert forced.returncode == 0 and command in forced.stdout and "shut down for good" in forced.stdout, forced
+    assert "could not be asked, and may have newer changes: node-1, node-2." in forced.stdout, forced
+    assert not has_plan(sites, 4)
+    advice, = {line for node in (3, 4) for line in sites.cli(node, "status").stdout.splitlines() if "take-over" in line}
+    for node in (3, 4):
+        assert advice in sites.cli(node, "status").stdout
+        assert advice in [one["fix"] for one in json.loads(sites.cli(node, "doctor", "-o", "json").stdout)["findings"]]
+
+    sites.kill(3)
+    done = recover(sites, 3, "-o", "json")
+    assert done.returncode == 0 and json.loads(done.stdout)["report"]["to_fence"] == ["node-4"], done
+    sites.restart(3)
+    sites.wait_ready([3])
+    assert sites.pull(3, "shop/web", "late") == late
+    sites.wait_fenced(4)
+    caisson.wait_until(lambda: sites.status(3)["unfenced"] == [], 30, "the lost nodes are not waited for")
+    sites.kill(4)
+    joined = sites.join_again(4, 3)
+    assert joined.returncode == 0, joined
+    sites.restart(4)
+    sites.wait_in_step(3)
+
+
+@pytest.mark.long
+def test_a_forced_take_over_says_what_it_gives_up(make):
+    sites = make(1, active=3)
+    leave_a_survivor_ahead(sites)
+    sites.restart(4)
+    sites.wait_cut_off(4)
+    done = sites.take_over(4, "--force")
+    assert done.returncode == 0 and "node-3 has newer changes" in done.stderr, done
+    sites.wait_fenced(3)
+
+
+@pytest.mark.long
+def test_a_recovery_beside_a_working_cluster_needs_force_and_fences_nothing(make):
+    sites = make(1)
+    sites.wait_in_step()
+    sites.kill(2)
+    rehearsed, refused = recover(sites, 2, "--dry-run"), recover(sites, 2)
+    assert rehearsed.returncode == 0 and "WARNING: node-1 has heard a leader" in rehearsed.stdout, rehearsed
+    assert refused.returncode == 4 and "node-1 has heard a leader" in refused.stderr, refused
+    assert recover(sites, 2, "--force").returncode == 0
+    sites.restart(2)
+    sites.wait_ready([2])
+    assert "unfenced" not in sites.status(2)
+    sites.push(1, "shop/web", "still")
+
+
+@pytest.mark.long
+def test_no_take_over_begins_while_any_node_of_the_site_could_not_restart(make):
+    sites = make(2)
+    sites.wait_in_step()
+    sites.kill(1)
+    sites.wait_cut_off(2, 3)
+    config = sites.dir / "node-3.yaml"
+    text = config.read_text()
+    config.write_text(text + "no_such_key: 1\n")
+    for options in (["--dry-run"], ["--force"]):
+        refused = sites.take_over(2, *options)
+        assert refused.returncode == 4 and "node-3 could not restart" in refused.stderr, refused
+    assert not has_plan(sites, 2) and not has_plan(sites, 3)
+    config.write_text(text)
+    assert sites.take_over(2).returncode == 0
+
+
 @pytest.mark.long
 def test_a_site_takes_over_if_the_other_is_lost_while_the_votes_move(make):
     sites = make(2, active=2)

@@ -153,6 +153,7 @@ static void test_recovery__a_take_over_keeps_the_site_and_only_its_own_cluster_f
     const struct recovery recovery = {
         .cluster = {text_of("eeeeeeeeeeeeeeeeeeeeeeeeeeeeeeee"), text_of("other"), text_of("new")},
         .first = member_of(2, "node-2", "127.0.0.1:1"),
+        .is_take_over = true,
         .notice = text_of("notice")};
     struct catalog_fixture fixture;
     struct buffer command = fixture_command();

@@ -8,6 +8,7 @@
 #include "node/api/cluster/site_view.h"
 #include "node/api/operation.h"
 #include "node/cluster/fence_sender.h"
+#include "node/cluster/survey.h"
 #include "node/cluster/take_over.h"
 #include "node/cluster/tls_identity.h"
 #include "node/core/config.h"
@@ -124,6 +125,24 @@ static enum error unfenced_delete(struct api_call *call)
 
 /* --- in the old cluster ----------------------------------------------------------------------- */
 
+/* Adds what the survey could not find out, and what the take-over gives up. */
+static void add_findings(const struct take_over *take_over, json_t *answer)
+{
+    json_t *unasked = json_array(), *unchecked = json_array();
+
+    for (size_t i = 0; i < take_over->n_members; i++) {
+        if (i >= take_over->n_in_site && take_over->is_absent[i]) {
+            json_array_append_new(unasked, json_string(take_over->members[i].name));
+        } else if (take_over->is_unchecked[i]) {
+            json_array_append_new(unchecked, json_string(take_over->members[i].name));
+        }
+    }
+    json_object_set_new(answer, "unasked", unasked);
+    json_object_set_new(answer, "unchecked", unchecked);
+    json_object_set_new(answer, "given_up",
+                        json_of_text_or_null(bytes_of_string(take_over->given_up.text)));
+}
+
 static enum error lead(struct pool_answer *job)
 {
     struct request *request = container_of(job, struct request, job);
@@ -144,6 +163,7 @@ static enum error lead(struct pool_answer *job)
         "{s:s, s:s, s:o, s:o, s:o, s:I}", "state", take_over->has_begun ? "begun" : "possible",
         "founder", take_over->founder, "nodes", nodes, "absent", absent, "site",
         site_view_json(&request->site), "voters", (json_int_t)request->n_voters);
+    add_findings(take_over, job->answer);
     return OK;
 }
 
@@ -155,12 +175,7 @@ static size_t add_members(struct take_over *take_over, struct catalog_txn *txn, 
 
     MEMBER_FOR_EACH (member, txn) {
         if (member.labels.is_standby == is_standby) {
-            struct member_call *call = &take_over->members[take_over->n_members++];
-
-            call->id = member.id;
-            snprintf(call->name, sizeof call->name, BYTES_FMT, BYTES_ARG(member.name));
-            snprintf(call->address, sizeof call->address, BYTES_FMT,
-                     BYTES_ARG(member.data_address));
+            survey_address(&take_over->members[take_over->n_members++], &member);
             n_voters += !member.labels.is_nonvoting;
         }
     }

@@ -15,7 +15,7 @@ void recovery_note(const struct command_context *context, const char *old_cluste
                                 (json_int_t)recovery->committed);
 
     CHECK(details != NULL);
-    audit_append(context, recovery->notice.size > 0 ? "site.taken-over" : "cluster.recovered",
+    audit_append(context, recovery->is_take_over ? "site.taken-over" : "cluster.recovered",
                  BYTES_NONE, BYTES_NONE, details);
 }
 

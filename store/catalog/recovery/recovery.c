@@ -21,32 +21,34 @@
 
 /* Holders stay in the records of blobs: former members do not count. */
 
-/* --- cluster.recover: [[id, certificate, key], member, sha256, expires_ms, committed, notice] - */
+/* --- cluster.recover -------------------------------------------------------------------------- */
 
+/* [[id, certificate, key], member, sha256, expires_ms, committed, notice, is_take_over, [id, ...]]
+ */
 void command_cluster_recover(struct buffer *out, const struct command_id *id,
                              const struct recovery *recovery)
 {
     command_begin(out, COMMAND_CLUSTER_RECOVER, id,
                   recovery->actor.size > 0 ? recovery->actor : BYTES_LITERAL("cluster"));
-    pack_array(out, 6);
+    pack_array(out, 8);
     cluster_pack(out, &recovery->cluster);
     member_pack(out, &recovery->first);
     pack_bin(out, recovery->token_sha256);
     pack_uint(out, recovery->token_expires_ms);
     pack_uint(out, recovery->committed);
     pack_bin(out, recovery->notice);
-}
-
-static bool is_take_over(const struct recovery *recovery)
-{
-    return recovery->notice.size > 0;
+    pack_bool(out, recovery->is_take_over);
+    pack_array(out, recovery->n_to_fence);
+    for (size_t i = 0; i < recovery->n_to_fence; i++) {
+        pack_uint(out, recovery->to_fence[i]);
+    }
 }
 
 /* Call it once the first member's site is the active one. */
 static bool stays(const struct recovery *recovery, const struct member_record *member)
 {
     return member->id == recovery->first.id ||
-           (is_take_over(recovery) && !member->labels.is_standby);
+           (recovery->is_take_over && !member->labels.is_standby);
 }
 
 /* The first member keeps its labels, except that it must vote and store content if no other member
@@ -67,6 +69,23 @@ static void settle_first(struct catalog_txn *txn, struct member_record *first)
     }
 }
 
+/* All members become targets of the fence, so those that a recovery has not reached leave first. */
+static void retire_lost(const struct command_context *context, const struct recovery *recovery)
+{
+    struct member_record member;
+
+    MEMBER_FOR_EACH (member, context->txn) {
+        bool is_lost = member.id != recovery->first.id;
+
+        for (size_t i = 0; i < recovery->n_to_fence; i++) {
+            is_lost &= recovery->to_fence[i] != member.id;
+        }
+        if (is_lost) {
+            member_retire(context, member.id);
+        }
+    }
+}
+
 static void recover(const struct command_context *context, struct recovery *recovery,
                     struct outcome *outcome)
 {
@@ -81,9 +100,7 @@ static void recover(const struct command_context *context, struct recovery *reco
     /* The new cluster does not trust the CAs of the old one. */
     certificates_clear(context->txn);
     backups_forget(context->txn);
-    if (is_take_over(recovery)) {
-        fence_begin(context->txn, recovery->cluster.id, recovery->first.id, recovery->notice);
-    } else {
+    if (!recovery->is_take_over) {
         webhooks_pause_recovered(context);
     }
     if (catalog_member_is_standby(context->txn, recovery->first.id)) {
@@ -94,6 +111,12 @@ static void recover(const struct command_context *context, struct recovery *reco
             json_array_append_new(leaving,
                                   json_stringn((const char *)member.name.data, member.name.size));
         }
+    }
+    if (!recovery->is_take_over) {
+        retire_lost(context, recovery);
+    }
+    if (recovery->notice.size > 0) {
+        fence_begin(context->txn, recovery->cluster.id, recovery->first.id, recovery->notice);
     }
     MEMBER_FOR_EACH (member, context->txn) {
         if (!stays(recovery, &member)) {
@@ -118,13 +141,19 @@ static void apply_cluster_recover(const struct command_context *context, struct 
     struct cluster_record present;
     struct recovery recovery;
 
-    unpack_array_of(body, 6);
+    unpack_array_of(body, 8);
     cluster_unpack(body, &recovery.cluster);
     member_unpack(body, &recovery.first);
     recovery.token_sha256 = unpack_bin(body, JOIN_TOKEN_SHA256_SIZE);
     recovery.token_expires_ms = unpack_uint(body);
     recovery.committed = unpack_uint(body);
     recovery.notice = unpack_bin(body, FENCE_NOTICE_MAX);
+    recovery.is_take_over = unpack_bool(body);
+    recovery.n_to_fence = 0;
+    for (size_t n = unpack_array(body);
+         recovery.n_to_fence < n && recovery.n_to_fence < MEMBERS_MAX;) {
+        recovery.to_fence[recovery.n_to_fence++] = unpack_uint(body);
+    }
     if (!body_check(body, outcome) || !member_check(&recovery.first, outcome)) {
         return;
     }

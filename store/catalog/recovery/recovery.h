@@ -22,10 +22,16 @@ struct recovery {
     uint64_t token_expires_ms;
     /* For the audit trail: entries up to this index were known to be committed. */
     uint64_t committed;
-    /* For a take-over, the notice for the old members (store/catalog/recovery/fence.h) and the
-     * administrator who asked; otherwise empty. In a take-over, the other members of the first
-     * one's site stay, so pushes need as many copies as before, and webhooks are not paused. */
-    struct bytes notice, actor;
+    /* In a take-over, the other members of the first one's site stay, so pushes need as many copies
+     * as before, and webhooks are not paused. */
+    bool is_take_over;
+    struct bytes actor; /* The administrator who asked for the take-over, or empty. */
+    /* The notice for the old members (store/catalog/recovery/fence.h), or empty. A take-over sends
+     * it to all of them. A recovery sends it only to those in to_fence, since the others are lost.
+     */
+    struct bytes notice;
+    uint64_t to_fence[MEMBERS_MAX];
+    size_t n_to_fence;
 };
 
 extern const struct command_row recovery_command;

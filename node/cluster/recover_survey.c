@@ -1,0 +1,79 @@
+#include "node/cluster/recover_survey.h"
+
+#include "base/json.h"
+#include "node/cluster/files.h"
+#include "node/cluster/tls_identity.h"
+
+/* Returns false if the state has no CA, by which the members know each other. */
+static bool ask(const struct recover_survey *survey, struct catalog_txn *txn,
+                struct member_call *others, size_t n)
+{
+    struct cluster_cas cas;
+    bool has_ca = cluster_cas_read(txn, &cas) == OK;
+
+    if (has_ca) {
+        survey_ask(survey->directory, survey->self->cluster, buffer_view(&cas.all), others, n);
+    }
+    for (size_t i = 0; i < n && !has_ca; i++) {
+        others[i].why = (struct reason){"the Raft log does not contain the CA of the cluster"};
+    }
+    cluster_cas_release(&cas);
+    return has_ca;
+}
+
+/* objection is the refusal without the advice to use --force. */
+static void judge(struct recover_survey *survey, const struct member_call *others, size_t n,
+                  struct reason *objection)
+{
+    const struct member_call *led = survey_find_led(others, n);
+    const struct member_call *newer = survey_find_newer(others, n, &survey->state, survey->before);
+
+    if (led != NULL) {
+        survey->has_leader = true;
+        survey->may_fence = false;
+        (void)fail(objection, ERROR_CONFLICT,
+                   "%s has heard a leader within the last seconds, so the old cluster still works "
+                   "and keeps its newer changes, and a recovery makes a second cluster beside it",
+                   led->name);
+        (void)fail(
+            &survey->refusal, ERROR_CONFLICT,
+            "%.300s. If it has just failed, try again. Otherwise start this node, or join it "
+            "again. To recover anyway, use --force",
+            objection->text);
+    } else if (newer != NULL) {
+        survey_describe_newer(newer, survey->self->name, &survey->state, survey->before, objection);
+        (void)survey_refuse_newer(objection, &survey->refusal);
+    }
+}
+
+void recover_survey_run(struct recover_survey *survey, struct catalog_txn *txn)
+{
+    struct member_call others[MEMBERS_MAX] = {0};
+    json_t *unasked = json_array(), *to_fence = json_array();
+    struct reason objection = {""};
+    struct member_record member;
+    size_t n = 0;
+
+    MEMBER_FOR_EACH (member, txn) {
+        if (member.id != survey->self->member) {
+            survey_address(&others[n++], &member);
+        }
+    }
+    survey->may_fence = ask(survey, txn, others, n);
+    judge(survey, others, n, &objection);
+    for (size_t i = 0; i < n; i++) {
+        const char *why = others[i].is_foreign ? "another node than this member runs at its address"
+                                               : others[i].why.text;
+
+        if (others[i].answer == NULL) {
+            json_array_append_new(unasked, json_pack("{s:s, s:o}", "node", others[i].name, "why",
+                                                     json_of_text(bytes_of_string(why))));
+        } else if (survey->may_fence) {
+            survey->to_fence[survey->n_to_fence++] = others[i].id;
+            json_array_append_new(to_fence, json_string(others[i].name));
+        }
+    }
+    survey->report = json_pack("{s:o, s:o, s:o}", "unasked", unasked, "to_fence", to_fence,
+                               "objection", json_of_text_or_null(bytes_of_string(objection.text)));
+    member_calls_release(others, n);
+}

@@ -1,0 +1,161 @@
+#include "node/cluster/survey.h"
+
+#include "base/json.h"
+#include "base/text/byte_size.h"
+#include "store/catalog/level.h"
+#include "store/catalog/members.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#define SURVEY_MS 3000
+/* A longer path would not leave room for the rest of the refusal. */
+#define SHOWN_DIRECTORY_MAX 120
+
+void survey_address(struct member_call *call, const struct member_record *member)
+{
+    call->id = member->id;
+    snprintf(call->name, sizeof call->name, BYTES_FMT, BYTES_ARG(member->name));
+    snprintf(call->address, sizeof call->address, BYTES_FMT, BYTES_ARG(member->data_address));
+}
+
+void survey_ask(const char *directory, const char *cluster, struct bytes cas,
+                struct member_call *members, size_t n)
+{
+    member_calls_run(&(struct member_request){.cluster = cluster,
+                                              .cas = cas,
+                                              .directory = directory,
+                                              .path = SURVEY_PATH,
+                                              .timeout_ms = SURVEY_MS},
+                     members, n);
+}
+
+/* --- who has more ----------------------------------------------------------------------------- */
+
+static uint64_t number_of(const struct member_call *member, const char *key)
+{
+    return (uint64_t)json_member_int(member->answer, key, 0);
+}
+
+struct log_end survey_log_end(const struct member_call *member)
+{
+    return (struct log_end){.term = number_of(member, "last_term"),
+                            .index = number_of(member, "last_index")};
+}
+
+bool survey_is_newer(const struct log_end *other, const struct log_end *own, uint64_t before)
+{
+    /* Committed entries are the same everywhere, so their terms, which a member without its log may
+     * not know, do not matter. */
+    if (other->index <= own->committed || (before > 0 && own->index >= before - 1)) {
+        return false;
+    }
+    /* As in an election, the later term wins, and then the higher index. */
+    return other->term != own->term ? other->term > own->term : other->index > own->index;
+}
+
+const struct member_call *survey_find_newer(const struct member_call *members, size_t n,
+                                            const struct log_end *own, uint64_t before)
+{
+    const struct member_call *newest = NULL;
+    struct log_end best = {0};
+
+    for (size_t i = 0; i < n; i++) {
+        struct log_end state = survey_log_end(&members[i]);
+
+        if (members[i].answer != NULL && (own == NULL || survey_is_newer(&state, own, before)) &&
+            (newest == NULL || survey_is_newer(&state, &best, 0))) {
+            newest = &members[i];
+            best = state;
+        }
+    }
+    return newest;
+}
+
+const struct member_call *survey_find_newest(const struct member_call *members, size_t n)
+{
+    return survey_find_newer(members, n, NULL, 0);
+}
+
+const struct member_call *survey_find_led(const struct member_call *members, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (json_is_true(json_object_get(members[i].answer, "hears_leader"))) {
+            return &members[i];
+        }
+    }
+    return NULL;
+}
+
+void survey_describe_newer(const struct member_call *newer, const char *own_name,
+                           const struct log_end *own, uint64_t before, struct reason *out)
+{
+    const char *directory = json_member_string(newer->answer, "directory");
+    struct log_end state = survey_log_end(newer);
+    char option[40] = "";
+
+    if (directory == NULL || strlen(directory) > SHOWN_DIRECTORY_MAX ||
+        strpbrk(directory, " '\"\\$`;&|<>()*?") != NULL) {
+        directory = "DIR";
+    }
+    if (before > 0) {
+        snprintf(option, sizeof option, " --before %" PRIu64, before);
+    }
+    (void)fail(out, ERROR_CONFLICT,
+               "%s has newer changes than %s: its log ends with entry %" PRIu64 " of term %" PRIu64
+               ", instead of entry %" PRIu64 " of term %" PRIu64 ". To keep them, stop that node, "
+               "and run `caisson cluster recover --data-dir %s%s` there",
+               newer->name, own_name, state.index, state.term, own->index, own->term, directory,
+               option);
+}
+
+enum error survey_refuse_newer(const struct reason *description, struct reason *why)
+{
+    return fail(why, ERROR_CONFLICT, "%.470s. To give them up, use --force", description->text);
+}
+
+/* --- who can restart -------------------------------------------------------------------------- */
+
+bool survey_tells_readiness(const struct member_call *member)
+{
+    return json_object_get(member->answer, "level") != NULL;
+}
+
+static enum error check_space(const struct member_call *member, const struct member_call *founder,
+                              struct reason *why)
+{
+    uint64_t own = number_of(member, "needed_bytes"), sent = number_of(founder, "needed_bytes");
+    uint64_t needed = own > sent ? own : sent, available = number_of(member, "free_bytes");
+    char needed_text[BYTE_SIZE_TEXT_MAX], available_text[BYTE_SIZE_TEXT_MAX];
+
+    if (!survey_tells_readiness(member) || available >= needed) {
+        return OK;
+    }
+    byte_size_format(needed, needed_text);
+    byte_size_format(available, available_text);
+    return fail(why, ERROR_CONFLICT,
+                "%s needs %s of free disk space for a second copy of the metadata and a new log, "
+                "but has %s: enlarge its disk, or remove files that are not the registry's",
+                member->name, needed_text, available_text);
+}
+
+enum error survey_check_ready(const struct member_call *member, const struct member_call *founder,
+                              struct reason *why)
+{
+    const char *obstacle = json_member_string(member->answer, "obstacle");
+    /* No version before that of this level answers the survey. */
+    uint64_t level = (uint64_t)json_member_int(member->answer, "level", LEVEL_VERIFIED);
+
+    if (obstacle != NULL) {
+        return fail(why, ERROR_CONFLICT, "%s could not restart in the new cluster: %.400s",
+                    member->name, obstacle);
+    }
+    if (level < number_of(founder, "cluster_level")) {
+        return fail(why, ERROR_CONFLICT,
+                    "the version of %s is too old for the data of %s, which is at feature level "
+                    "%" PRIu64 ": upgrade that node",
+                    member->name, founder->name, number_of(founder, "cluster_level"));
+    }
+    return check_space(member, founder, why);
+}
