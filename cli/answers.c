@@ -164,6 +164,7 @@ static const struct answer_form forms[] = {
     ONE("retention-runs", "done"),
     {"POST", "/api/v1/retention-runs", "run", false, NULL, NULL},
     ONE("retention-why", "stays"),
+    LIST("lost-changes", "reports"),
     LIST("sites", "sites"),
     ONE("sites/*", "name"),
     {"POST", "/api/v1/sites/*/take-over", "state", false, NULL, NULL},

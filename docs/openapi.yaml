@@ -3887,10 +3887,29 @@ paths:
                   unfenced: {type: array, items: {type: object}, description: 'Once it is done: as in /api/v1/cluster'}
                   has_bucket: {type: boolean, description: 'Once it is done: the cluster has a bucket, which needs its own take-over'}
         default: {$ref: '#/components/responses/Errors'}
+  /api/v1/lost-changes:
+    get:
+      summary: List the changes that only the cluster before a take-over had
+      description: Old nodes that know the same changes share a report. Forgotten nodes are left out.
+      operationId: listLostChanges
+      tags: [Cluster]
+      x-caisson-right: admin
+      responses:
+        '200':
+          description: The reports
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [reports]
+                properties:
+                  reports: {type: array, items: {$ref: '#/components/schemas/LostChanges'}}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/unfenced/{node}:
     parameters: [{name: node, in: path, required: true, description: A name, schema: {type: string}}]
     delete:
-      summary: Stop trying to fence a node of the old cluster
+      summary: Forget a node of the old cluster
+      description: Ends the attempts to fence it, and the warning about its changes, also for nodes that know no others.
       operationId: forgetUnfencedNode
       tags: [Cluster]
       x-caisson-right: admin
@@ -6325,12 +6344,53 @@ components:
         buckets: {type: array, items: {type: object}, description: 'At most one, as PUT /api/v1/bucket; never pruned'}
         signing-keys: {type: array, items: {type: object}, description: 'Of other clusters, as PUT /api/v1/signing-keys/{cluster}'}
         webhooks: {type: array, items: {type: object}, description: 'As PUT /api/v1/webhooks/{webhook}, with name; URLs are hidden'}
+    LostChanges:
+      type: object
+      required: [node, state, warning, nodes]
+      properties:
+        node: {type: string, description: The old node that knows the most}
+        state:
+          type: string
+          enum: [reported, damaged, silent, failed, replaced]
+          description: With damaged, the lists may be incomplete. The last three mean that there is no report, and no list
+        warning: {type: string, description: As in /api/v1/cluster}
+        counts:
+          type: object
+          description: The lengths of the three lists in the whole report. Here they may be shorter
+          properties: {audit: {type: integer}, tags: {type: integer}, images: {type: integer}}
+        audit:
+          type: array
+          description: Audit entries of the old cluster, without the members that chain them
+          items: {type: object}
+        tags: {type: array, items: {$ref: '#/components/schemas/LostImage'}}
+        images: {type: array, description: Images and attachments without a tag, items: {$ref: '#/components/schemas/LostImage'}}
+        nodes:
+          type: array
+          description: That node, and those whose changes it includes
+          items:
+            type: object
+            required: [node]
+            properties:
+              node: {type: string}
+              file: {type: string, description: The path of the whole report on that node}
+              layout: {type: string, description: The path of the OCI image layout with its images}
+              importable: {type: integer, description: The tags and images that the layout lists}
+              missing_files: {type: integer, description: The layers and manifests that the node lacks}
+    LostImage:
+      type: object
+      required: [repository, digest, here]
+      properties:
+        repository: {type: string}
+        tag: {type: string}
+        digest: {type: string}
+        here: {type: string, nullable: true, description: The digest that the tag or image has in this cluster now}
     Site:
       type: object
       required: [name, role, nodes, nodes_up, voters, wanted_voters, missing_blobs, missing_bytes, unsafe_blobs]
       properties:
         name: {type: string}
         role: {type: string, enum: [active, standby]}
+        has_lost_changes: {type: boolean, description: 'Only for one site, and only if /api/v1/lost-changes has reports'}
         copies: {type: integer, description: The most copies of a blob that it keeps as the standby site}
         stale_for: {type: string, description: How long it serves pulls as a standby site that is cut off}
         nodes: {type: integer}
@@ -6601,7 +6661,7 @@ components:
         warnings: {type: array, items: {type: string}, description: Problems that need attention}
         warning_codes:
           type: array
-          description: The code of each entry of warnings, in the same order. It is certificate or fence, and later versions may add codes
+          description: The code of each entry of warnings, in the same order. It is certificate, fence or lost-changes, and later versions may add codes
           items: {type: string}
         unfenced:
           type: array

@@ -1,5 +1,7 @@
 /* `caisson audit ...`: who changed what, from where, and what it was before. */
 
+#include "cli/audit/audit.h"
+
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/error.h"
@@ -285,6 +287,11 @@ static const struct cli_column released_columns[] = {
     {"BEFORE -> AFTER", NULL, change_cell, .at_terminal = "CHANGE", .old_cell = old_change_cell},
     {0},
 };
+
+void cli_audit_print(const json_t *entries)
+{
+    cli_table_list(list_columns, entries);
+}
 
 static void print_page(struct request *request, json_t *entries)
 {

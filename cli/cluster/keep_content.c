@@ -1,69 +1,56 @@
 #include "cli/cluster/keep_content.h"
 
+#include "base/durable.h"
 #include "base/json.h"
 #include "cli/answers.h"
+#include "cli/cluster/lost_changes.h"
 #include "cli/output.h"
 #include "cli/report.h"
 #include "node/cluster/damaged_member.h"
 #include "node/cluster/files.h"
 #include "node/cluster/fork_report.h"
+#include "node/cluster/fork_summary.h"
 #include "node/cluster/join.h"
 
 #include <stdio.h>
 #include <string.h>
 
-typedef void (*print_line)(const char *format, ...);
-
-static void print_records(const json_t *audit, bool is_urgent, const char *heading,
-                          print_line print)
+static void print_report(const json_t *report)
 {
-    bool is_first = true;
-    const json_t *record;
-    size_t i;
-
-    json_array_foreach(audit, i, record)
-    {
-        if (json_is_true(json_object_get(record, "is_urgent")) != is_urgent) {
-            continue;
-        }
-        if (is_first) {
-            print("%s", heading);
-            is_first = false;
-        }
-        print("  %s  %s  %s  %s", cli_text(record, "time"), cli_text(record, "actor"),
-              cli_text(record, "action"), cli_text(record, "object"));
-    }
-}
-
-static void print_report(const struct fork_report *fork)
-{
-    const json_t *audit = json_object_get(fork->report, "audit"), *tag;
-    const json_t *tags = json_object_get(fork->report, "tags");
-    const char *damage = json_member_string(fork->report, "damage");
-    print_line print = cli_wants_data() || cli_is_quiet() ? cli_note : cli_line;
-    size_t i;
+    const char *damage = json_member_string(report, "damage");
+    const char *layout = json_member_string(report, "layout");
+    int64_t n_missing = json_member_int(report, "missing_files", 0);
+    bool is_for_scripts = cli_wants_data() || cli_is_quiet();
+    void (*print)(const char *format, ...) = is_for_scripts ? cli_note : cli_line;
+    size_t n = json_array_size(json_object_get(report, "audit")) +
+               json_array_size(json_object_get(report, "tags")) +
+               json_array_size(json_object_get(report, "images"));
 
     if (damage != NULL) {
         print("The log of this node is damaged, so it may have known more: %s", damage);
     }
-    if (json_array_size(audit) + json_array_size(tags) == 0) {
+    if (n == 0) {
         print("This node has no audit record and no tag from after the take-over.");
+    } else {
+        print("This node has %zu change%s that the new cluster lacks. Once it runs there, `caisson "
+              "status` warns of this until an administrator has dealt with it.",
+              n, cli_plural((int64_t)n));
     }
-    print_records(audit, true,
-                  "These revocations, changes of access and quarantines did not reach the new "
-                  "cluster. Repeat them there:",
-                  print);
-    print_records(audit, false, "These other changes did not reach the new cluster:", print);
-    if (json_array_size(tags) > 0) {
-        print("These tags were set only in the old cluster:");
+    if (n > 0 && !is_for_scripts) {
+        lost_changes_print_lists(report);
+        print("%s", "");
     }
-    json_array_foreach(tags, i, tag)
-    {
-        print("  %s:%s  %s", cli_text(tag, "repository"), cli_text(tag, "tag"),
-              cli_text(tag, "digest"));
+    if (json_member_string(report, "file") != NULL) {
+        print("The full report is saved as %s.", cli_text(report, "file"));
     }
-    if (!fork->is_dry_run) {
-        print("The full report is saved as %s.", fork->path);
+    if (json_member_int(report, "importable", 0) > 0) {
+        print("The images stay until you delete them. To import them, run: caisson image import %s",
+              layout);
+    }
+    if (n_missing > 0) {
+        print("This node lacks %lld of their files, which the new cluster or another old node may "
+              "have.",
+              (long long)n_missing);
     }
 }
 
@@ -96,9 +83,12 @@ enum error keep_content_prepare(struct cluster_files *files, struct join_options
     if (error == OK && strcmp(old.cluster, cluster) == 0) {
         return fail(why, ERROR_EXISTS, "%s is already a node of that cluster: start it", old.name);
     }
-    error = error != OK ? error : fork_report_make(&fork, why);
+    if (error != OK) {
+        return error;
+    }
+    error = fork_report_make(&fork, why);
     if (error == OK) {
-        print_report(&fork);
+        print_report(fork.report);
     }
     if (error == OK && cluster[0] != '\0' &&
         strcmp(cluster, cli_text(fork.report, "cluster")) != 0) {
@@ -108,6 +98,10 @@ enum error keep_content_prepare(struct cluster_files *files, struct join_options
                      "data directory aside, and join with an empty one",
                      cluster, cli_text(fork.report, "cluster"));
     }
+    if (error == OK && !is_dry_run) {
+        error = durable_write(files->directory, FORK_SUMMARY_FILE, 0600, buffer_view(&fork.summary),
+                              why);
+    }
     if (error == OK) {
         snprintf(cluster, 33, "%s", cli_text(fork.report, "cluster"));
         keep_labels(&fork.labels, &files->labels);
@@ -115,6 +109,6 @@ enum error keep_content_prepare(struct cluster_files *files, struct join_options
         join->is_witness |= fork.is_witness;
         files->gives_up = true;
     }
-    json_decref(fork.report);
+    fork_report_release(&fork);
     return error;
 }

@@ -10,6 +10,7 @@
 #include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/cluster/lost_changes.h"
 #include "cli/config/edit.h"
 #include "cli/config/setting.h"
 #include "cli/output.h"
@@ -80,7 +81,28 @@ static void print_one(const json_t *site)
         {0}};
 
     cli_fields_print(columns, site);
+    lost_changes_print(site);
 }
+
+static int find_to_show(const struct cli_client *client, const char *name, json_t **out,
+                        uint64_t *seen)
+{
+    const struct cli_call call = {.method = "GET", .path = CLI_PATH(PATH "/%s", name)};
+    struct cli_reply reply;
+    int code = cli_request(client, &call, &reply);
+
+    if (code == CLI_OK && reply.status != 404) {
+        code = cli_reply_check(&reply);
+        code = code != CLI_OK ? code : lost_changes_fetch(client, reply.body);
+        *out = code == CLI_OK ? json_incref(reply.body) : NULL;
+    }
+    *seen = reply.index;
+    cli_reply_release(&reply);
+    return code;
+}
+
+static const struct cli_setting shown_site = {"site", PATH, .find = find_to_show,
+                                              .print = print_one};
 
 static void print_all(const json_t *answer)
 {
@@ -116,8 +138,7 @@ static int prepare(struct setting_call *call)
     return edit_apply(call, members);
 }
 
-static const struct cli_setting site_setting = {"site", PATH, .prepare = prepare,
-                                                .print = print_one};
+static const struct cli_setting site_setting = {"site", PATH, .prepare = prepare};
 
 /* --- switch-over ------------------------------------------------------------------------------ */
 
@@ -259,9 +280,14 @@ const struct cli_command cli_site_commands[] = {
      "\n"
      "Example:\n  caisson site list\n",
      CLI_ACTION(run_list)},
-    {"site show", CLI_NEW, "show one site",
-     "Usage: caisson site show NAME\n\nExample:\n  caisson site show dr\n",
-     CLI_SETTING_SHOW(site_setting, ONE_SITE)},
+    {"site show", CLI_NEW, "show one site, and the changes that a take-over has lost",
+     "Usage: caisson site show NAME\n"
+     "\n"
+     "After a take-over, an administrator also sees the changes and images that only\n"
+     "the old cluster had, and the commands that deal with them.\n"
+     "\n"
+     "Example:\n  caisson site show dr\n",
+     CLI_SETTING_SHOW(shown_site, ONE_SITE)},
     {"site create", CLI_NEW, "add a standby site",
      "Usage: caisson site create NAME [OPTIONS]\n"
      "\n"
@@ -296,5 +322,18 @@ const struct cli_command cli_site_commands[] = {
      "\n"
      "Example:\n  caisson site switch-over dr\n",
      CLI_ACTION(run_switch_over, ONE_SITE, switch_options, .changes = true)},
+    {"site forget", CLI_NEW, "end the warning about a node of the old cluster",
+     "Usage: caisson site forget NODE\n"
+     "\n"
+     "After a take-over, `caisson status` warns of each old node that is not fenced,\n"
+     "or that may have changes which the cluster lacks. Run this command when the node\n"
+     "is gone for good, or when you have dealt with the changes that `caisson site\n"
+     "show` lists. It also ends the warnings of nodes that know no other changes. The\n"
+     "images that the old nodes keep are not deleted.\n"
+     "\n"
+     "Example:\n  caisson site forget node-1\n",
+     /* The names of nodes have no other characters than those of sites. */
+     CLI_ACTION(lost_changes_forget, {1, 1, "specify the name of one old node", is_site_name},
+                .changes = true)},
     {0},
 };

@@ -378,21 +378,6 @@ static int run_take_over(const struct cli_args *args)
     return code;
 }
 
-static int run_forget(const struct cli_args *args)
-{
-    const char *name = args->items[0];
-
-    return cli_change(
-        args, &(struct cli_change){
-                  .call = {.method = "DELETE", .path = CLI_PATH("/api/v1/unfenced/%s", name)},
-                  .name = name,
-                  .done = CLI_TEXT_OF("The cluster no longer tries to fence %s.", name),
-                  .question = CLI_TEXT_OF("Stop trying to fence %s? If it ever starts again, it "
-                                          "may serve old data.",
-                                          name)});
-}
-
-/* The names of nodes have no other characters than those of sites. */
 static bool is_name(const char *name)
 {
     return site_name_check(bytes_of_string(name), NULL) == OK;
@@ -425,13 +410,5 @@ const struct cli_command cli_take_over_commands[] = {
      "Example:\n  caisson site take-over dr --dry-run\n",
      CLI_ACTION(run_take_over, {1, 1, "specify the name of the standby site", is_name}, options,
                 .changes = true)},
-    {"site forget", CLI_NEW, "stop trying to fence an old node that is gone for good",
-     "Usage: caisson site forget NODE\n"
-     "\n"
-     "After a take-over, the cluster keeps trying to fence each node of the old\n"
-     "cluster, and `caisson status` warns of it. This command ends both.\n"
-     "\n"
-     "Example:\n  caisson site forget node-1\n",
-     CLI_ACTION(run_forget, {1, 1, "specify the name of one old node", is_name}, .changes = true)},
     {0},
 };

@@ -10,6 +10,7 @@
 #include "node/cluster/member_calls.h"
 #include "node/cluster/tls_identity.h"
 #include "raft/surviving_state.h"
+#include "store/catalog/catalog_read.h"
 #include "store/catalog/members.h"
 #include "store/catalog/recovery/fence.h"
 
@@ -41,11 +42,12 @@ static json_t *facts_of(struct catalog_txn *txn, const struct node_identity *fou
                                                  json_of_text(member.name), "address",
                                                  json_of_text(member.data_address)));
     }
-    return json_pack("{s:o, s:s, s:o, s:s, s:I, s:I, s:I, s:o, s:o}", "from", json_of_text(old.id),
-                     "cluster", founder->cluster, "site", json_of_text(site), "address",
-                     founder->client_address, "term", (json_int_t)log->last_term, "index",
-                     (json_int_t)log->last_index, "committed", (json_int_t)log->committed, "ca",
-                     json_of_text(cas), "members", members);
+    return json_pack("{s:o, s:s, s:o, s:s, s:I, s:I, s:I, s:I, s:o, s:o}", "from",
+                     json_of_text(old.id), "cluster", founder->cluster, "site", json_of_text(site),
+                     "address", founder->client_address, "term", (json_int_t)log->last_term,
+                     "index", (json_int_t)log->last_index, "committed", (json_int_t)log->committed,
+                     "stamp", (json_int_t)catalog_last_stamp(txn), "ca", json_of_text(cas),
+                     "members", members);
 }
 
 static enum error sign(const json_t *facts, struct bytes ca_key, struct buffer *out,

@@ -13,11 +13,16 @@
  *   {"from", "cluster"              the ids of the old and the new cluster
  *    "site", "address"              the site that took over, and its founder's address for clients
  *    "term", "index", "committed"   the end of the old log at the founder
+ *    "stamp"                        that of its last command; version 0.8 leaves it out
  *    "ca"                           the old CAs, by which a sender knows the old members
  *    "members": [{"id", "name", "address"}]   all but the founder, with their data addresses}
  *
  *   POST FENCE_PATH/<from>   delivers it; 200 means that the member has left the old cluster
  *   GET  FENCE_PATH/<from>   fetches it from a member of the new cluster
+ *
+ * The answer to the POST is {"state"}, which is "moving" or "fenced". Once a fenced member has
+ * tried to make its report, the answer also has "summary" (node/cluster/fork_summary.h) or
+ * "has_failed".
  *
  * The functions that take a directory or calls block. */
 

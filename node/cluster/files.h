@@ -24,8 +24,10 @@
  *   recovered.json     the report of `caisson cluster recover` (node/cluster/recover.h)
  *   take-over.json     the pledge to a take-over (node/cluster/take_over_plan.h)
  *   fenced.json        the notice that another site has taken over (node/cluster/fence_notice.h)
- *   lock               held by the process that uses the directory
- *   log/ snapshots/ meta/ blobs/ uploads/ quarantine/   the registry itself */
+ *   after-fork-*.json  what the cluster that took over lacks (node/cluster/fork_report.h)
+ *   fork-summary.json  the part of it that the node tells that cluster
+ * (node/cluster/fork_summary.h) lock               held by the process that uses the directory log/
+ * snapshots/ meta/ blobs/ uploads/ quarantine/   the registry itself */
 
 #define IDENTITY_FILE  "node.json"
 #define JOINING_FILE   "joining.json"

@@ -1,27 +1,36 @@
 #include "node/cluster/fork_report.h"
 
+#include "base/assert.h"
 #include "base/durable.h"
 #include "base/json.h"
 #include "base/log.h"
+#include "node/cluster/data_path.h"
 #include "node/cluster/fence_notice.h"
 #include "node/cluster/files.h"
+#include "node/cluster/fork_images.h"
+#include "node/cluster/fork_summary.h"
 #include "node/cluster/recovery_files.h"
 #include "node/core/control/catalog_machine.h"
 #include "node/core/control/command_tables.h"
 #include "node/core/peers/blocking.h"
+#include "node/events/audit_entry.h"
 #include "raft/surviving_state.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/catalog_read.h"
+#include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/machine/catalog.h"
 #include "store/catalog/members.h"
 #include "store/catalog/recovery/catalog_copy.h"
 #include "store/catalog/recovery/fence.h"
-#include "store/catalog/stamps.h"
+#include "store/catalog/recovery/old_nodes.h"
+#include "store/catalog/remotes/remotes.h"
 
-#include <fnmatch.h>
+#include <errno.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #define REPORT_MAX ((size_t)1 << 30)
@@ -73,72 +82,103 @@ static enum error find_notice(const struct fork_report *fork, const char *from, 
 
 /* --- the records ------------------------------------------------------------------------------ */
 
-/* A change can take a right away as well as a removal, so all changes of access count. */
-static bool is_urgent(const char *action)
-{
-    static const char *const patterns[] = {"quarantine.set", "remote-digest.barred",
-                                           "user.*",         "group*",
-                                           "robot-key.*",    "key.*",
-                                           "source.*",       "link.*",
-                                           "trust.*",        "token-key.*",
-                                           "known-key.*"};
+/* The last entry that both clusters have. */
+struct parting {
+    uint64_t index;
+    uint64_t stamp_ms; /* That of its last command, or an earlier one. */
+};
 
-    for (size_t i = 0; i < sizeof patterns / sizeof patterns[0]; i++) {
-        if (fnmatch(patterns[i], action, 0) == 0) {
-            return fnmatch("*.added", action, 0) != 0;
-        }
-    }
-    return false;
+static void note_shared(struct parting *parting, uint64_t stamp_ms)
+{
+    parting->stamp_ms = stamp_ms > parting->stamp_ms ? stamp_ms : parting->stamp_ms;
 }
 
-static json_t *object_or_null(struct bytes text)
+/* A later leader may have replaced the founder's entries that were not known to be committed. */
+static struct parting parting_of(const json_t *facts, const struct surviving_state *log)
 {
-    json_t *value = NULL;
+    bool is_same_term = json_member_int(facts, "term", 0) == (int64_t)log->last_term;
+    int64_t last = json_member_int(facts, "index", 0);
+    int64_t index = is_same_term ? last : json_member_int(facts, "committed", 0);
 
-    return json_parse(text, AUDIT_DETAILS_MAX, &value, NULL) == OK ? value : json_null();
+    return (struct parting){(uint64_t)index,
+                            index == last ? (uint64_t)json_member_int(facts, "stamp", 0) : 0};
 }
 
-static json_t *audit_after(struct catalog_txn *txn, uint64_t index)
+static json_t *audit_after(struct catalog_txn *txn, struct parting *parting)
 {
     json_t *list = json_array();
     struct audit_record record;
     uint64_t shared = 0;
 
     AUDIT_FOR_EACH_BACK (record, txn, 0) {
-        if (record.index <= index) {
+        if (record.index <= parting->index) {
             shared = record.number;
+            note_shared(parting, record.time_ms);
             break;
         }
     }
     AUDIT_FOR_EACH (record, txn, shared) {
-        char action[80];
+        json_t *entry = audit_entry_json(txn, &record, true);
 
-        snprintf(action, sizeof action, BYTES_FMT, BYTES_ARG(record.kind));
-        json_array_append_new(
-            list, json_pack("{s:o, s:o, s:s, s:o, s:o, s:o, s:o, s:b}", "time",
-                            stamp_json(txn, record.time_ms), "actor", json_of_text(record.actor),
-                            "action", action, "object",
-                            json_of_text(record.object.size > 0 ? record.object : record.subject),
-                            "details", object_or_null(record.details), "before",
-                            object_or_null(record.before), "after", object_or_null(record.after),
-                            "is_urgent", (int)is_urgent(action)));
+        json_object_set_new(entry, "sentence", audit_sentence_json(txn, &record));
+        /* Scripts for version 0.8 select by this key, and any lost change can matter. */
+        json_object_set_new(entry, "is_urgent", json_true());
+        json_array_append_new(list, entry);
     }
     return list;
 }
 
-static json_t *tags_after(struct catalog_txn *txn, uint64_t index)
+/* What a pull-through cache has fetched is not lost. A promotion-only stage wins over a remote. */
+static bool is_cached(struct catalog_txn *txn, struct bytes repository)
+{
+    struct remote_record remote;
+
+    return remote_of_repository(txn, repository, &remote) && !remote.is_ending;
+}
+
+static json_t *tags_after(struct catalog_txn *txn, struct parting *parting)
 {
     json_t *list = json_array();
     struct bytes repository, tag;
     struct tag_record record;
 
     REPOSITORY_FOR_EACH (repository, txn, BYTES_NONE) {
+        if (is_cached(txn, repository)) {
+            continue;
+        }
         TAG_RECORD_FOR_EACH (tag, record, txn, repository) {
-            if (record.index > index) {
-                json_array_append_new(list,
-                                      json_pack("{s:o, s:o, s:o}", "repository",
-                                                json_of_text(repository), "tag", json_of_text(tag),
-                                                "digest", json_of_digest(&record.digest)));
+            if (record.index <= parting->index) {
+                note_shared(parting, record.time_ms);
+                continue;
+            }
+            json_array_append_new(
+                list, json_pack("{s:o, s:o, s:o}", "repository", json_of_text(repository), "tag",
+                                json_of_text(tag), "digest", json_of_digest(&record.digest)));
+        }
+    }
+    return list;
+}
+
+/* Manifests have a stamp, but no index. If only an earlier stamp is known, the list may include
+ * some that the new cluster has. The parts of an index come with it. */
+static json_t *images_after(struct catalog_txn *txn, uint64_t stamp_ms)
+{
+    json_t *list = json_array();
+    struct manifest_record manifest;
+    struct bytes repository;
+    struct digest digest;
+
+    REPOSITORY_FOR_EACH (repository, txn, BYTES_NONE) {
+        if (is_cached(txn, repository)) {
+            continue;
+        }
+        MANIFEST_FOR_EACH (digest, manifest, txn, repository) {
+            if (manifest.since_ms > stamp_ms &&
+                catalog_count_tags(txn, repository, &digest, 1) == 0 &&
+                !catalog_is_referred(txn, repository, &digest)) {
+                json_array_append_new(list, json_pack("{s:o, s:o}", "repository",
+                                                      json_of_text(repository), "digest",
+                                                      json_of_digest(&digest)));
             }
         }
     }
@@ -157,26 +197,63 @@ static void take_labels(struct fork_report *fork, const struct member_record *me
     fork->is_witness = member->is_witness;
 }
 
-static void take_state(struct fork_report *fork, struct catalog *catalog, uint64_t self,
-                       const struct surviving_state *log, const json_t *facts)
+/* The names have the old cluster's id, so that a later failback does not replace the files. */
+static enum error save(struct fork_report *fork, struct catalog_txn *txn, struct reason *why)
 {
-    /* A later leader may have replaced the founder's entries that were not known to be committed.
-     */
-    bool is_same_term = json_member_int(facts, "term", 0) == (int64_t)log->last_term;
-    int64_t index = json_member_int(facts, is_same_term ? "index" : "committed", 0);
-    struct member_record member;
-    struct catalog_txn txn;
+    char name[64], directory[PATH_MAX], path[PATH_MAX + sizeof name];
+    struct buffer text;
+    enum error error;
 
-    catalog_read(catalog, &txn);
-    fork->report =
-        json_pack("{s:s, s:s, s:I, s:s?, s:o, s:o}", "from", json_member_string(facts, "from"),
-                  "cluster", json_member_string(facts, "cluster"), "index", (json_int_t)index,
-                  "damage", log->damage.text[0] != '\0' ? log->damage.text : NULL, "audit",
-                  audit_after(&txn, (uint64_t)index), "tags", tags_after(&txn, (uint64_t)index));
-    if (catalog_member(&txn, self, &member) == OK) {
+    if (realpath(fork->directory, directory) == NULL) {
+        return fail_errno(why, errno, "find %s", fork->directory);
+    }
+    snprintf(name, sizeof name, "after-fork-%s.json", json_member_string(fork->report, "from"));
+    snprintf(path, sizeof path, "%s/%s", directory, name);
+    json_object_set_new(fork->report, "file", json_of_text(bytes_of_string(path)));
+    error = fork_images_save(directory, txn, fork->report, why);
+    if (error != OK) {
+        return error;
+    }
+    buffer_init(&text, REPORT_MAX);
+    json_write(&text, fork->report);
+    error =
+        buffer_status(&text) == OK
+            ? durable_write(directory, name, 0600, buffer_view(&text), why)
+            : fail(why, ERROR_TOO_LARGE, "the changes after the take-over are too many to save");
+    buffer_release(&text);
+    return error;
+}
+
+static enum error take_state(struct fork_report *fork, struct catalog_txn *txn,
+                             const struct node_identity *self, const struct surviving_state *log,
+                             const json_t *facts, struct reason *why)
+{
+    struct parting parting = parting_of(facts, log);
+    struct member_record member;
+    enum error error;
+
+    fork->report = json_pack("{s:s, s:s, s:s, s:o, s:I, s:{s:I, s:I, s:I}, s:s?}", "from",
+                             self->cluster, "cluster", json_member_string(facts, "cluster"), "node",
+                             self->name, "member", json_sprintf("%016" PRIx64, self->member),
+                             "index", (json_int_t)parting.index, "log", "term",
+                             (json_int_t)log->last_term, "index", (json_int_t)log->last_index,
+                             "committed", (json_int_t)log->committed, "damage",
+                             log->damage.text[0] != '\0' ? log->damage.text : NULL);
+    CHECK(fork->report != NULL);
+    json_object_set_new(fork->report, "audit", audit_after(txn, &parting));
+    json_object_set_new(fork->report, "tags", tags_after(txn, &parting));
+    json_object_set_new(fork->report, "images",
+                        log->last_index > parting.index ? images_after(txn, parting.stamp_ms)
+                                                        : json_array());
+    if (catalog_member(txn, self->member, &member) == OK) {
         take_labels(fork, &member);
     }
-    catalog_read_end(&txn);
+    error = fork->is_dry_run ? OK : save(fork, txn, why);
+    if (error == OK) {
+        fork_summary_write(fork->report, &fork->summary);
+        fork_summary_seal(txn, parting.stamp_ms, buffer_view(&fork->summary), &fork->sealed);
+    }
+    return error;
 }
 
 static void uncommitted_cb(void *data, const struct entry *entry, const struct buffer *results)
@@ -210,28 +287,13 @@ static enum error read_state(struct fork_report *fork, const struct node_identit
                                                                 .uncommitted = uncommitted_cb},
                               &log, why);
     if (error == OK) {
-        take_state(fork, catalog, identity->member, &log, facts);
+        struct catalog_txn txn;
+
+        catalog_read(catalog, &txn);
+        error = take_state(fork, &txn, identity, &log, facts, why);
+        catalog_read_end(&txn);
     }
     catalog_close(catalog);
-    return error;
-}
-
-/* The name has the old cluster's id, so that a later failback does not replace the file. */
-static enum error save(struct fork_report *fork, const char *from, struct reason *why)
-{
-    struct buffer text;
-    enum error error;
-    char name[64];
-
-    snprintf(name, sizeof name, "after-fork-%s.json", from);
-    snprintf(fork->path, sizeof fork->path, "%s/%s", fork->directory, name);
-    buffer_init(&text, REPORT_MAX);
-    json_write(&text, fork->report);
-    error =
-        buffer_status(&text) == OK
-            ? durable_write(fork->directory, name, 0600, buffer_view(&text), why)
-            : fail(why, ERROR_TOO_LARGE, "the changes after the take-over are too many to save");
-    buffer_release(&text);
     return error;
 }
 
@@ -241,8 +303,10 @@ enum error fork_report_make(struct fork_report *fork, struct reason *why)
     struct reason inner;
     json_t *facts = NULL;
     int lock = -1;
-    enum error error = durable_lock(fork->directory, &lock, why);
+    enum error error = fork->is_locked ? OK : durable_lock(fork->directory, &lock, why);
 
+    buffer_init(&fork->summary, OLD_NODE_SUMMARY_MAX);
+    buffer_init(&fork->sealed, 2 * OLD_NODE_SUMMARY_MAX);
     error = error != OK ? error : cluster_files_identity(fork->directory, &identity, why);
     error = error != OK ? error : find_notice(fork, identity.cluster, &facts, why);
     error = error != OK ? error : recovery_files_begin(fork->directory, why);
@@ -252,12 +316,50 @@ enum error fork_report_make(struct fork_report *fork, struct reason *why)
             LOG_WARN("%s", inner.text);
         }
     }
-    if (error == OK && !fork->is_dry_run) {
-        error = save(fork, identity.cluster, why);
-    }
     json_decref(facts);
     if (lock >= 0) {
         close(lock);
     }
     return error;
+}
+
+void fork_report_release(struct fork_report *fork)
+{
+    json_decref(fork->report);
+    buffer_release(&fork->summary);
+    buffer_release(&fork->sealed);
+}
+
+/* --- at a fenced member ----------------------------------------------------------------------- */
+
+static json_t *failure_answer(const char *reason)
+{
+    LOG_ERROR("this node cannot tell the new cluster which changes it lacks: %s. Restart the node "
+              "to try again",
+              reason);
+    return json_pack("{s:s, s:b}", "state", "fenced", "has_failed", 1);
+}
+
+json_t *fork_report_answer(const char *directory)
+{
+    struct fork_report fork = {.directory = directory, .is_locked = true};
+    struct reason why;
+    json_t *answer;
+
+    /* An entry of the log may have crashed the last attempt. The member must then stay up, because
+     * it passes the notice on and tells clients where to go. */
+    if (data_path_exists(directory, RECOVERY_DIRECTORY)) {
+        return failure_answer(recovery_files_drop(directory, &why) == OK
+                                  ? "the last attempt to read its log was interrupted"
+                                  : why.text);
+    }
+    if (fork_report_make(&fork, &why) == OK) {
+        LOG_INFO("the changes that the new cluster lacks are saved in %s",
+                 json_member_string(fork.report, "file"));
+        answer = json_pack("{s:s, s:s}", "state", "fenced", "summary", buffer_string(&fork.sealed));
+    } else {
+        answer = failure_answer(why.text);
+    }
+    fork_report_release(&fork);
+    return answer;
 }

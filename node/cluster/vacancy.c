@@ -32,6 +32,7 @@
 #define VISITS_MAX   128
 #define HANDSHAKE_MS 10000
 #define HEAD_MAX     (32u * 1024)
+#define ANSWER_MAX   (256u * 1024)
 #define TEXT_MAX     (16u * 1024)
 
 struct port {
@@ -49,9 +50,10 @@ struct vacancy {
     struct port clients, peers;
     struct list visits; /* The oldest first. */
     size_t n_visits;
-    uv_mutex_t lock; /* Of text. */
+    uv_mutex_t lock; /* Of text and fence_answer. */
     char text[1024];
     char fence_path[80]; /* "" unless it is a fenced member. */
+    json_t *fence_answer;
 };
 
 struct visit {
@@ -69,8 +71,8 @@ static void answer(struct visit *visit, unsigned status, bool has_body, json_t *
     struct buffer body, text;
 
     CHECK(body_taken != NULL);
-    buffer_init(&body, TEXT_MAX);
-    buffer_init(&text, TEXT_MAX);
+    buffer_init(&body, ANSWER_MAX);
+    buffer_init(&text, ANSWER_MAX);
     json_write(&body, body_taken);
     buffer_print(&text,
                  "HTTP/1.1 %u %s\r\nContent-Type: application/json\r\nContent-Length: %zu\r\n"
@@ -95,6 +97,16 @@ static json_t *waiting(struct vacancy *vacancy)
     return body;
 }
 
+static json_t *fenced(struct vacancy *vacancy)
+{
+    json_t *body;
+
+    uv_mutex_lock(&vacancy->lock);
+    body = json_deep_copy(vacancy->fence_answer);
+    uv_mutex_unlock(&vacancy->lock);
+    return body != NULL ? body : json_pack("{s:s}", "state", "fenced");
+}
+
 /* Peers found a new cluster if all are empty: a damaged node must not say that it is. */
 static json_t *state_of(const struct config *config)
 {
@@ -116,7 +128,7 @@ static void answer_request(struct visit *visit, const struct http_message *reque
         answer(visit, 200, has_body, state_of(vacancy->config));
     } else if (is_peer && request->method == HTTP_POST_ && vacancy->fence_path[0] != '\0' &&
                bytes_equal_string(request->path, vacancy->fence_path)) {
-        answer(visit, 200, has_body, json_pack("{s:s}", "state", "fenced"));
+        answer(visit, 200, has_body, fenced(vacancy));
     } else if (is_read && !is_peer && bytes_equal_string(request->path, "/healthz")) {
         answer(visit, 200, has_body, json_pack("{s:s}", "status", "ok"));
     } else {
@@ -357,6 +369,14 @@ void vacancy_tell(struct vacancy *vacancy, const char *text)
     uv_mutex_unlock(&vacancy->lock);
 }
 
+void vacancy_set_fence_answer(struct vacancy *vacancy, json_t *answer_taken)
+{
+    uv_mutex_lock(&vacancy->lock);
+    json_decref(vacancy->fence_answer);
+    vacancy->fence_answer = answer_taken;
+    uv_mutex_unlock(&vacancy->lock);
+}
+
 void vacancy_close(struct vacancy *vacancy)
 {
     if (vacancy == NULL) {
@@ -366,5 +386,6 @@ void vacancy_close(struct vacancy *vacancy)
     CHECK(uv_thread_join(&vacancy->thread) == 0);
     CHECK(uv_loop_close(&vacancy->loop) == 0);
     uv_mutex_destroy(&vacancy->lock);
+    json_decref(vacancy->fence_answer);
     free(vacancy);
 }

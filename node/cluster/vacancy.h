@@ -3,6 +3,8 @@
 
 #include "base/error.h"
 
+#include <jansson.h>
+
 /* What answers at a node's ports while its data directory is empty, so that "empty" does not look
  * like "unreachable". At data_listen it tells its peers so (node/cluster/discovery.h). At listen,
  * /healthz succeeds, and all else gets 503 with what the node waits for. It has its own thread.
@@ -23,6 +25,8 @@ enum error vacancy_open_fenced(const struct config *config, const char *cluster,
                                struct reason *why) MUST_USE;
 /* Set the sentence about what the node waits for; it is copied. */
 void vacancy_tell(struct vacancy *vacancy, const char *text);
+/* Sets what a fenced member answers to the notice from now on. Any thread may call it. */
+void vacancy_set_fence_answer(struct vacancy *vacancy, json_t *answer_taken);
 /* The ports are free afterwards. vacancy may be NULL. */
 void vacancy_close(struct vacancy *vacancy);
 

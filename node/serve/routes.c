@@ -18,6 +18,7 @@
 #include "node/api/certificates/certificates.h"
 #include "node/api/cluster/cluster.h"
 #include "node/api/cluster/job_view.h"
+#include "node/api/cluster/lost_changes.h"
 #include "node/api/cluster/reach.h"
 #include "node/api/cluster/sites.h"
 #include "node/api/cluster/take_over.h"
@@ -101,6 +102,7 @@
     routes_jobs, \
     routes_members, \
     routes_sites, \
+    routes_lost_changes, \
     routes_take_over, \
     routes_member_update, \
     routes_ca, \

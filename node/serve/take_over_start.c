@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "node/cluster/fence_notice.h"
 #include "node/cluster/files.h"
+#include "node/cluster/fork_report.h"
 #include "node/cluster/member_calls.h"
 #include "node/cluster/recover.h"
 #include "node/cluster/recovery_files.h"
@@ -77,7 +78,21 @@ static _Noreturn void stay_fenced(struct node *node, struct bytes notice, const 
     }
 }
 
-/* The log stays closed, so the member neither votes, nor calls webhooks, nor deletes anything from
+struct reporter {
+    uv_thread_t thread;
+    const char *directory;
+    struct vacancy *vacancy;
+};
+
+/* It has a thread, because the fence must not wait for the replay of a long log. */
+static void report(void *data)
+{
+    const struct reporter *reporter = data;
+
+    vacancy_set_fence_answer(reporter->vacancy, fork_report_answer(reporter->directory));
+}
+
+/* The log is only read, so the member neither votes, nor calls webhooks, nor deletes anything from
  * a bucket that the new cluster uses. */
 static enum error serve_fenced(struct node *node, struct bytes notice, struct reason *why)
 {
@@ -104,9 +119,12 @@ static enum error serve_fenced(struct node *node, struct bytes notice, struct re
         error = vacancy_open_fenced(&config, files.identity.cluster, tls, text, &vacancy, why);
     }
     if (error == OK) {
+        struct reporter reporter = {.directory = config.data_dir, .vacancy = vacancy};
+
         LOG_ERROR("%s", text);
         CHECK(uv_signal_stop(&node->hangup) == 0); /* There is nothing to reload. */
         CHECK(signal(SIGHUP, SIG_IGN) != SIG_ERR);
+        CHECK(uv_thread_create(&reporter.thread, report, &reporter) == 0);
         stay_fenced(node, notice, facts, files.identity.member);
     }
     cluster_files_release(&files);

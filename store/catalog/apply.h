@@ -23,6 +23,8 @@ APPLY(site_put);
 APPLY(site_delete);
 APPLY(site_switch_over);
 APPLY(fence_end);
+APPLY(old_node_report);
+APPLY(old_node_forget);
 APPLY(join_token_put);
 APPLY(join_token_delete);
 APPLY(member_announce);

@@ -56,6 +56,8 @@ struct unpacker;
     X(COMMAND_SITE_DELETE, 252, "site.delete")                                                     \
     X(COMMAND_SITE_SWITCH_OVER, 253, "site.switch-over")                                           \
     X(COMMAND_FENCE_END, 254, "fence.end")                                                         \
+    X(COMMAND_OLD_NODE_REPORT, 174, "old-node.report")                                             \
+    X(COMMAND_OLD_NODE_FORGET, 175, "old-node.forget")                                             \
     X(COMMAND_JOIN_TOKEN_PUT, 4, "join-token.put")                                                 \
     X(COMMAND_JOIN_TOKEN_DELETE, 199, "join-token.delete")                                         \
     X(COMMAND_MEMBER_ANNOUNCE, 5, "member.announce")                                               \

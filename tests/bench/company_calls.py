@@ -22,7 +22,7 @@ EXCUSED = {operation: why for why, operations in {
     "it needs an ACME server": "getAcmeChallenge",
     "it needs a person who logs in at an issuer": "startSignOn finishSignOn redeemSignOnCode signOnDevice",
     "it would remove a member": "removeMember",
-    "it needs a standby site that takes over": "takeOver forgetUnfencedNode",
+    "it needs a standby site that takes over": "takeOver listLostChanges forgetUnfencedNode",
     "it needs content that every node has lost": "forgetLostBlob",
 }.items() for operation in operations.split()}
 USUAL = object()  # The body of tests/cluster/openapi.py.

@@ -3,7 +3,9 @@ a link that is down."""
 import concurrent.futures
 import json
 import os
+import re
 import shlex
+import shutil
 import signal
 import ssl
 import time
@@ -15,6 +17,7 @@ import pytest
 import buckets
 import caisson
 import cold_content
+from accounts import new_user
 
 LARGE = 300_000  # Too large for the log.
 
@@ -448,6 +451,126 @@ def test_a_second_take_over_still_fences_the_nodes_of_the_first_cluster(make):
     refused = sites.join_again(1, 2)
     assert refused.returncode == 1 and "move the data directory aside" in refused.stderr, refused
     assert f"after-fork-{first}.json" in refused.stdout
+
+
+def reports(sites, node):
+    return sites.call(node, "/api/v1/lost-changes").json()["reports"]
+
+
+def wait_for_reports(sites, node, wanted):
+    """wanted has the state and the number of nodes of each report."""
+    caisson.wait_until(lambda: [(one["state"], len(one["nodes"])) for one in reports(sites, node)] == wanted, 30,
+                       f"the reports are {wanted}")
+
+
+def lose_main(sites, node):
+    sites.script("kill", "--site", "main")
+    sites.script("restart", "--site", "standby")
+    sites.wait_cut_off(node)
+    done = sites.take_over(node)
+    assert done.returncode == 0, done
+
+
+def push_image(sites, repository, reference=None, layers=(), **more):
+    """Returns the manifest's descriptor. Without a reference, the image has no tag."""
+    config = json.dumps({"id": os.urandom(8).hex()}).encode()
+    for content in (config, *layers):
+        sites.push_blob(1, repository, content)
+
+    def descriptor(kind, content):
+        return {"mediaType": kind, "digest": caisson.digest_of(content), "size": len(content)}
+    manifest = json.dumps({"schemaVersion": 2, "mediaType": caisson.MANIFEST,
+                           "config": descriptor("application/vnd.oci.image.config.v1+json", config),
+                           "layers": [descriptor("application/vnd.oci.image.layer.v1.tar", one) for one in layers],
+                           **more}).encode()
+    caisson.expect(sites.put_manifest(1, repository, reference or caisson.digest_of(manifest), manifest), 201)
+    return descriptor(caisson.MANIFEST, manifest)
+
+
+@pytest.mark.slow
+def test_two_old_nodes_share_one_report_and_their_images_complete_each_other(make):
+    sites = make(1, active=2)
+    base, first, second = (os.urandom(100_000) for _ in range(3))
+    early = push_image(sites, "a.b/web", "early", [base])
+    push_image(sites, "a.b/web", layers=[base])
+    reader = new_user(sites, "reader", ["pull"], "**")
+    sites.wait_in_step()
+    sites.script("kill", "--site", "standby")
+    late = push_image(sites, "a.b/web", "late", [base, first, second])
+    signatures = [(image, push_image(sites, "a.b/web", layers=[b"signature"], subject=image,
+                                     artifactType="application/x-signature")) for image in (early, late)]
+    push_image(sites, "other/web", "1.0", [base])
+    held = sites.call(1, "/api/v1/quarantines", "POST", {"digest": early["digest"], "reason": "leaked key"})
+    assert held.status < 300, held
+    assert sites.call(2, "/v2/other/web/tags/list").status == 200
+    lose_main(sites, 3)
+    for node, layer in ((1, first), (2, second), (1, base), (2, base)):
+        sites.blob_file(node, caisson.digest_of(layer)).unlink()
+    reused, _ = sites.push(3, "other/web", "1.0")
+    for node in (1, 2):
+        sites.restart(node)
+    wait_for_reports(sites, 3, [("reported", 2)])
+
+    report, = reports(sites, 3)
+    assert sites.status(3)["warning_codes"] == ["lost-changes"] and sites.status(3)["unfenced"] == []
+    assert {tag["tag"]: tag["here"] for tag in report["tags"]} == {"late": None, "1.0": reused}
+    assert {image["digest"] for image in report["images"]} == {one["digest"] for _, one in signatures}
+    assert "caisson site show standby" in sites.cli(3, "doctor").stdout
+    assert sites.call(3, "/api/v1/lost-changes", auth=reader).status == 403
+    hidden = sites.run("site", "show", "main", "--server", sites.url(3), "--user", reader[0],
+                       env={"CAISSON_PASSWORD": reader[1], "PATH": "/usr/bin"})
+    assert hidden.returncode == 0 and "late" not in hidden.stdout and "administrator" in hidden.stderr, hidden
+    status, answer = sites.at_data_port(1, "/internal/v1/fence/" + sites.identity(1)["cluster"], b"{}")
+    assert status == 200 and b"summary" in answer and b"quarantine" not in answer
+
+    shown = sites.cli(3, "site", "show", "standby").stdout
+    assert shown.count("quarantine.set") == 1 and "leaked key" in shown and "ANOTHER IMAGE" in shown
+    sites.kill(1)
+    assert sites.join_again(1, 3).returncode == 0
+    results = [sites.cli(3, "image", "import", layout, "--repositories", "a.b/*")
+               for layout in re.findall(r"caisson image import (\S+)", shown)]
+    assert [result.returncode for result in results] == [1, 0], results
+    assert sites.pull(3, "a.b/web", "late") == late["digest"]
+    for image, signature in signatures:
+        listed = sites.call(3, f"/v2/a.b/web/referrers/{image['digest']}").json()["manifests"]
+        assert [one["digest"] for one in listed] == [signature["digest"]]
+
+    forgotten = sites.cli(3, "site", "forget", report["node"])
+    assert forgotten.returncode == 0 and forgotten.stderr.count("rm -r") == 2, forgotten
+    assert sites.status(3)["warnings"] == [] and all(os.path.isdir(node["layout"]) for node in report["nodes"])
+
+
+@pytest.mark.slow
+def test_a_node_that_cannot_report_leaves_a_warning_until_it_can(make):
+    sites = make(1)
+    sites.wait_in_step()
+    lose_main(sites, 2)
+    for part in ("log", "snapshots", "meta"):
+        shutil.move(sites.data_dir(1) / part, sites.dir / part)
+    (sites.data_dir(1) / "fenced.json").write_bytes(
+        sites.at_data_port(2, "/internal/v1/fence/" + sites.identity(1)["cluster"])[1])
+    sites.restart(1)
+    wait_for_reports(sites, 2, [("failed", 1)])
+    assert "it is unknown which changes" in sites.cli(2, "status").stdout and sites.status(2)["unfenced"] == []
+    sites.kill(1)
+    for part in ("log", "snapshots", "meta"):
+        shutil.move(sites.dir / part, sites.data_dir(1) / part)
+    sites.restart(1)
+    wait_for_reports(sites, 2, [])
+
+
+@pytest.mark.slow
+def test_a_node_that_was_never_fenced_reports_when_it_has_joined(make):
+    sites = make(1)
+    sites.wait_in_step()
+    sites.script("kill", "--site", "standby")
+    new_user(sites, "late", ["pull"], "**")
+    lose_main(sites, 2)
+    assert sites.cli(2, "site", "forget", "node-1").returncode == 0
+    assert sites.join_again(1, 2).returncode == 0
+    sites.restart(1)
+    wait_for_reports(sites, 2, [("reported", 1)])
+    assert "user.added" in [entry["action"] for entry in reports(sites, 2)[0]["audit"]]
 
 
 def has_plan(sites, node, text=b""):

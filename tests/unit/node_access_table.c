@@ -205,6 +205,7 @@ static const struct expected {
     {PUT | DELETE, "/api/v1/sites/{site}", ACCESS_ADMIN},
     {POST, "/api/v1/sites/{site}/switch-over", ACCESS_ADMIN},
     {POST, "/api/v1/sites/{site}/take-over", ACCESS_ADMIN},
+    {GET, "/api/v1/lost-changes", ACCESS_ADMIN},
     {DELETE, "/api/v1/unfenced/{node}", ACCESS_ADMIN},
     {GET, "/api/v1/read-only", ACCESS_LOGIN},
     {PUT | DELETE, "/api/v1/read-only", ACCESS_ADMIN},

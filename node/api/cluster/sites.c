@@ -5,6 +5,7 @@
 #include "base/json.h"
 #include "base/text/document.h"
 #include "base/text/duration.h"
+#include "node/api/cluster/lost_changes.h"
 #include "node/api/cluster/site_view.h"
 #include "node/api/operation.h"
 #include "node/http/dry_run.h"
@@ -50,6 +51,9 @@ static enum error site_show(struct api_call *call)
         return api_not_found(call, "site", "site");
     }
     call->answer = site_view_json(site);
+    if (lost_changes_exist(call->txn)) {
+        json_object_set_new(call->answer, "has_lost_changes", json_true());
+    }
     return OK;
 }
 

@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "node/api/cluster/cluster_view.h"
 #include "node/api/cluster/job_view.h"
+#include "node/api/cluster/lost_changes.h"
 #include "node/api/cluster/readiness.h"
 #include "node/api/cluster/site_view.h"
 #include "node/api/cluster/take_over.h"
@@ -37,6 +38,8 @@ static void handle_cluster(struct exchange *exchange)
     }
     json_object_set_new(answer, "metrics_login",
                         json_boolean(exchange_status_needs_login(exchange)));
+    /* Command lines of version 0.8 expect the warnings about the fence to be the last ones. */
+    lost_changes_add_warnings(exchange_worker(exchange), answer);
     take_over_add_status(exchange_worker(exchange), answer);
     exchange_answer_json(exchange, 200, answer);
 }

@@ -106,23 +106,6 @@ static json_t *done_json(struct worker *worker, struct catalog_txn *txn, struct 
                      unfenced_json(&fence), "has_bucket", (int)catalog_has_bucket(txn));
 }
 
-static enum error unfenced_delete(struct api_call *call)
-{
-    struct fence_record fence;
-
-    if (!catalog_fence(call->txn, &fence)) {
-        fence.n_targets = 0;
-    }
-    for (size_t i = 0; i < fence.n_targets; i++) {
-        if (bytes_equal(fence.targets[i].name, call->name)) {
-            command_fence_end(call->command, call->id, call->actor, fence.targets[i].id, true);
-            return OK;
-        }
-    }
-    return fail(call->why, ERROR_NOT_FOUND,
-                "no node of that name waits to be fenced: `caisson status` lists those that do");
-}
-
 /* --- in the old cluster ----------------------------------------------------------------------- */
 
 /* Adds what the survey could not find out, and what the take-over gives up. */
@@ -286,7 +269,5 @@ static void post_take_over(struct exchange *exchange)
 
 const struct route routes_take_over[] = {
     ROUTE_WITH_DRY_RUN(HTTP_POST_, "/api/v1/sites/{site}/take-over", ACCESS_ADMIN, post_take_over),
-    API_ROUTE(HTTP_DELETE_, "/api/v1/unfenced/{node}", ACCESS_ADMIN, .reads_first = true,
-              .change = unfenced_delete),
     {0},
 };

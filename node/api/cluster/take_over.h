@@ -5,8 +5,7 @@
 
 #include <jansson.h>
 
-/* POST   /api/v1/sites/{site}/take-over   begins or continues a take-over, without a quorum
- * DELETE /api/v1/unfenced/{node}          stops sending its notice to an old node */
+/* POST /api/v1/sites/{site}/take-over begins or continues a take-over, without a quorum. */
 
 struct worker;
 

@@ -10,8 +10,8 @@
 #include "node/api/promotion/visible.h"
 #include "node/api/read.h"
 #include "node/core/log_time.h"
+#include "node/events/audit_entry.h"
 #include "node/events/event.h"
-#include "node/events/sentence.h"
 #include "node/http/exchange.h"
 #include "node/http/key_limits.h"
 #include "promotion/record/promotion.h"
@@ -21,7 +21,6 @@
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/history_lifetimes.h"
 #include "store/catalog/name.h"
-#include "store/catalog/origins.h"
 #include "store/catalog/prune_marks.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
@@ -60,14 +59,6 @@ struct listing {
     struct catalog_txn *txn;
 };
 
-/* The object of the record; for promotions, their subject or pipeline. */
-static struct bytes object_of(const struct audit_record *record)
-{
-    return record->object.size > 0    ? record->object
-           : record->subject.size > 0 ? record->subject
-                                      : record->pipeline;
-}
-
 static bool has_text(struct bytes text, struct bytes part)
 {
     return text.size > 0 && memmem(text.data, text.size, part.data, part.size) != NULL;
@@ -98,9 +89,9 @@ static bool promotes_to(const struct audit_record *record, struct bytes reposito
 static bool is_wanted(const struct listing *listing, const struct audit_record *record)
 {
     const struct bytes values[FILTERS] = {
-        [PIPELINE] = record->pipeline, [PROMOTION] = record->subject, [KIND] = record->kind,
-        [ACTION] = record->kind,       [ACTOR] = record->actor,       [FROM] = record->from,
-        [OBJECT] = object_of(record)};
+        [PIPELINE] = record->pipeline,     [PROMOTION] = record->subject, [KIND] = record->kind,
+        [ACTION] = record->kind,           [ACTOR] = record->actor,       [FROM] = record->from,
+        [OBJECT] = audit_object_of(record)};
 
     for (size_t i = 0; i < FILTERS; i++) {
         if (listing->filters[i].size > 0 && !bytes_equal(listing->filters[i], values[i]) &&
@@ -156,53 +147,6 @@ static bool is_for(struct exchange *caller, struct catalog_txn *txn,
 
 /* --- entries ---------------------------------------------------------------------------------- */
 
-/* null for an empty text. */
-static json_t *document_of(struct bytes text)
-{
-    json_t *document = json_loadb((const char *)text.data, text.size, 0, NULL);
-
-    return document != NULL ? document : json_null();
-}
-
-static json_t *entry_json(struct catalog_txn *txn, const struct audit_record *record, bool is_whole)
-{
-    json_t *entry = json_pack(
-        "{s:I, s:o, s:I, s:o, s:o, s:o, s:o, s:o, s:o}", "number", (json_int_t)record->number,
-        "time", stamp_json(txn, record->time_ms), "raft_index", (json_int_t)record->index, "actor",
-        json_of_text(record->actor), "kind", json_of_text(record->kind), "pipeline",
-        json_of_text(record->pipeline), "promotion", json_of_text(record->subject), "details",
-        document_of(record->details), "previous", json_of_digest(&record->previous));
-    struct digest digest;
-
-    digest_of(DIGEST_SHA256, record->packed, &digest);
-    json_object_set_new(entry, "digest", is_whole ? json_of_digest(&digest) : json_null());
-    json_object_set_new(entry, "from",
-                        record->from.size > 0 && is_whole ? json_of_text(record->from)
-                                                          : json_null());
-    json_object_set_new(entry, "action", json_of_text(record->kind));
-    json_object_set_new(entry, "object", json_of_text(object_of(record)));
-    json_object_set_new(entry, "before", document_of(record->before));
-    json_object_set_new(entry, "after", document_of(record->after));
-    json_object_set_new(entry, "origin", is_whole ? origin_json(record->origin) : json_null());
-    return entry;
-}
-
-/* The record in the words of its event. */
-static json_t *sentence_json(struct catalog_txn *txn, const struct audit_record *record)
-{
-    json_t *event = json_pack("{s:o, s:o}", "type", json_of_text(record->kind), "data",
-                              event_data_of_audit(txn, record));
-    struct buffer text;
-    json_t *sentence;
-
-    buffer_init(&text, EVENT_SENTENCE_MAX + 1);
-    event_sentence(&text, event);
-    sentence = json_of_text(buffer_view(&text));
-    buffer_release(&text);
-    json_decref(event);
-    return sentence;
-}
-
 /* List the record if it is wanted. False: the page is full with it. */
 static bool examine(struct listing *listing, const struct audit_record *record)
 {
@@ -210,10 +154,10 @@ static bool examine(struct listing *listing, const struct audit_record *record)
     listing->last = record->number;
     if (is_wanted(listing, record) &&
         (listing->caller == NULL || is_for(listing->caller, listing->txn, record))) {
-        json_t *entry = entry_json(listing->txn, record, listing->caller == NULL);
+        json_t *entry = audit_entry_json(listing->txn, record, listing->caller == NULL);
 
         if (listing->wants_sentences) {
-            json_object_set_new(entry, "sentence", sentence_json(listing->txn, record));
+            json_object_set_new(entry, "sentence", audit_sentence_json(listing->txn, record));
         }
         json_array_append_new(listing->list, entry);
         listing->size += record->details.size + record->before.size + record->after.size;

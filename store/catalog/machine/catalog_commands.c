@@ -15,6 +15,8 @@ const struct command_row catalog_commands[] = {
     {COMMAND_SITE_DELETE, "site.delete", apply_site_delete, LEVEL_VERIFIED},
     {COMMAND_SITE_SWITCH_OVER, "site.switch-over", apply_site_switch_over, LEVEL_VERIFIED},
     {COMMAND_FENCE_END, "fence.end", apply_fence_end, LEVEL_VERIFIED},
+    {COMMAND_OLD_NODE_REPORT, "old-node.report", apply_old_node_report, LEVEL_RELEASES},
+    {COMMAND_OLD_NODE_FORGET, "old-node.forget", apply_old_node_forget, LEVEL_RELEASES},
     {COMMAND_JOIN_TOKEN_PUT, "join-token.put", apply_join_token_put},
     {COMMAND_JOIN_TOKEN_DELETE, "join-token.delete", apply_join_token_delete, LEVEL_GUARANTEES},
     {COMMAND_MEMBER_ANNOUNCE, "member.announce", apply_member_announce},

@@ -79,6 +79,38 @@ static void remove_target(struct fence_record *fence, size_t i)
             (fence->n_targets - i) * sizeof fence->targets[0]);
 }
 
+static bool find_target(struct catalog_txn *txn, uint64_t id, struct fence_record *fence, size_t *i)
+{
+    if (!catalog_fence(txn, fence)) {
+        return false;
+    }
+    for (*i = 0; *i < fence->n_targets; ++*i) {
+        if (fence->targets[*i].id == id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool catalog_is_fence_target(struct catalog_txn *txn, uint64_t id)
+{
+    struct fence_record fence;
+    size_t i;
+
+    return find_target(txn, id, &fence, &i);
+}
+
+void fence_remove(struct catalog_txn *txn, uint64_t id)
+{
+    struct fence_record fence;
+    size_t i;
+
+    while (find_target(txn, id, &fence, &i)) {
+        remove_target(&fence, i);
+        fence_store(txn, &fence);
+    }
+}
+
 void fence_begin(struct catalog_txn *txn, struct bytes cluster, uint64_t founder,
                  struct bytes notice)
 {
@@ -120,7 +152,9 @@ void apply_fence_end(const struct command_context *context, struct unpacker *bod
 {
     struct fence_record fence;
     bool is_forgotten;
+    json_t *details;
     uint64_t id;
+    size_t i;
 
     unpack_array_of(body, 2);
     id = unpack_uint(body);
@@ -128,19 +162,13 @@ void apply_fence_end(const struct command_context *context, struct unpacker *bod
     if (!body_check(body, outcome)) {
         return;
     }
-    if (!catalog_fence(context->txn, &fence)) {
-        fence.n_targets = 0;
+    if (!find_target(context->txn, id, &fence, &i)) {
+        (void)outcome_fail(outcome, ERROR_NOT_FOUND, "that node is already fenced or forgotten");
+        return;
     }
-    for (size_t i = 0; i < fence.n_targets; i++) {
-        if (fence.targets[i].id == id) {
-            json_t *details = json_pack("{s:o}", "node", json_of_text(fence.targets[i].name));
-
-            remove_target(&fence, i);
-            fence_store(context->txn, &fence);
-            audit_append(context, is_forgotten ? "site.node-forgotten" : "site.node-fenced",
-                         BYTES_NONE, BYTES_NONE, details);
-            return;
-        }
-    }
-    (void)outcome_fail(outcome, ERROR_NOT_FOUND, "that node is already fenced or forgotten");
+    details = json_pack("{s:o}", "node", json_of_text(fence.targets[i].name));
+    remove_target(&fence, i);
+    fence_store(context->txn, &fence);
+    audit_append(context, is_forgotten ? "site.node-forgotten" : "site.node-fenced", BYTES_NONE,
+                 BYTES_NONE, details);
 }

@@ -24,8 +24,8 @@ struct fence_record {
     struct bytes cluster; /* The id of the new cluster. */
     struct bytes site;    /* The site that took over. */
     struct bytes notice;  /* The catalog does not read it. */
-    /* The members that are not known to have their notice, with those of earlier take-overs first.
-     */
+    /* The members that are not known to have their notice, or whose report may still come
+     * (store/catalog/recovery/old_nodes.h). Those of earlier take-overs are first. */
     struct fence_target targets[FENCE_TARGETS_MAX];
     size_t n_targets;
 };
@@ -33,6 +33,10 @@ struct fence_record {
 /* Returns false unless this cluster began with a take-over. out is borrowed from the transaction.
  */
 bool catalog_fence(struct catalog_txn *txn, struct fence_record *out);
+
+bool catalog_is_fence_target(struct catalog_txn *txn, uint64_t id);
+/* In apply: removes all targets with this id, if there are any. */
+void fence_remove(struct catalog_txn *txn, uint64_t id);
 
 /* Removes the first target with this id, because it has left the old cluster, or because an
  * administrator says that it is gone for good (is_forgotten). The result has ERROR_NOT_FOUND if it
