@@ -50,7 +50,7 @@ VITAL = {"segment", "vote", "newest snapshot", "identity", "key", "certificate",
 UNUSED = r"caisson\.log|quarantine/.*|trash/.*"
 # These exist only on a standby node, or during or after a join, a restore, a recovery or a take-over.
 OF_OTHER_STATES = {"standby.json", "zone", "joining.json", "preparing.json", "bootstrap.msgpack", "restoring",
-                   "given-up.json", "take-over.json", "fenced.json"}
+                   "given-up.json", "take-over.json", "fenced.json", "fork-summary.json"}
 
 
 def flip_a_bit(file, offset):
@@ -227,6 +227,8 @@ def run_case(cluster, kind, way, role, state):
     assert not [name for name in unknown if (cluster.data_dir(node) / name).exists()], "add these to KINDS"
 
     cluster.expect_exit(node)
+    if kind == "catalog":  # The file is mapped into memory, and LMDB trusts its pages.
+        cluster.watched()[node].expected_codes |= {-signal.SIGBUS, -signal.SIGSEGV, -signal.SIGABRT}
     damage(cluster.find(node, kind), way, chance)
     was_advised = state == "stopped" and bring_back(cluster, node)
     cluster.serves(node)
