@@ -324,6 +324,12 @@ enum error cluster_files_open(const char *directory, struct cluster_files *out, 
     }
     if (error == OK) {
         error = read_tls(out, why);
+        if (error == ERROR_NOT_FOUND && why != NULL) {
+            const struct reason missing = *why;
+
+            error = fail(why, error, "%s; restore it from a copy if you have one. " REJOIN_ADVICE,
+                         missing.text);
+        }
     }
     if (error == OK) {
         tls_identity_find_key(out);
