@@ -381,7 +381,7 @@ struct consensus_status {
     uint64_t elections, guard_held, guard_clamped_acks, guard_clamped_commits;
     uint64_t unsaved_bytes;    /* The size of the applied entries that are not in a snapshot yet. */
     unsigned states_differ;    /* Members with a different state at the same index. */
-    bool has_damaged_snapshot; /* Its newest one is damaged or missing, and not yet replaced. */
+    bool has_damaged_snapshot; /* Its newest one is damaged, and not yet replaced. */
     bool has_lost_files; /* Files of the log were deleted or truncated, and are not replaced yet. */
     bool has_quorum; /* This node has recently heard a majority, as leader or through its leader. */
     struct member_status members[CONSENSUS_MEMBERS_MAX];

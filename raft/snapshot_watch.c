@@ -35,7 +35,7 @@ static void verified_cb(struct storage_snapshot *request, enum error error, cons
         LOG_ERROR("the newest snapshot of this node cannot be used, so a new one is taken: %s",
                   why);
         watch->wants_new = true;
-    } else if (error != ERROR_CANCELED) {
+    } else if (error != ERROR_CANCELED && error != ERROR_NOT_FOUND) {
         LOG_WARN("the newest snapshot of this node cannot be verified: %s", why);
     }
 }

@@ -5,7 +5,7 @@
 
 /* Keeps a member's newest snapshot usable, for its own rebuild and for members that are behind. It
  * verifies the file at intervals and after a failed transfer, and takes a new snapshot from the
- * machine if the file is damaged or missing. */
+ * machine if the file is damaged. raft/health.h replaces files that are missing. */
 
 struct consensus;
 

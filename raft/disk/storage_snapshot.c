@@ -18,7 +18,6 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 /* Snapshots: at open, from our own machine, from a peer. The states of a peer's snapshot:
@@ -352,19 +351,6 @@ void storage_snapshot_put(struct storage *storage, struct storage_snapshot *requ
 
 /* --- verifying the newest -------------------------------------------------------------------- */
 
-/* A clean-up may have removed the directory too, and the next snapshot needs it. If its parent is
- * gone as well, the attempt to write one would stop a node that can still serve its state. */
-static enum error judge_missing(const char *directory, struct reason *why)
-{
-    char parent[PATH_MAX];
-
-    if (mkdir(directory, 0700) != 0) {
-        return errno == EEXIST ? ERROR_CORRUPT : ERROR_NOT_FOUND;
-    }
-    snprintf(parent, sizeof parent, "%s/..", directory);
-    return durable_sync_directory(parent, why) == OK ? ERROR_CORRUPT : ERROR_NOT_FOUND;
-}
-
 static void verify_work(uv_work_t *work)
 {
     struct storage_snapshot *request = container_of(work, struct storage_snapshot, work);
@@ -383,9 +369,6 @@ static void verify_work(uv_work_t *work)
     if (error == OK && request->checks_content) {
         error = check_content(storage, path, request->about.index, &request->why);
     }
-    if (error == ERROR_NOT_FOUND) {
-        error = judge_missing(storage->snapshot_directory, &request->why);
-    }
     request->status = error == ERROR_FOREIGN ? ERROR_CORRUPT : error;
 }
 
@@ -397,7 +380,7 @@ static void verify_after(uv_work_t *work, int status)
     CHECK(status == 0);
     if (request->about.index != storage->newest.index) {
         request->status = ERROR_CANCELED; /* It was replaced meanwhile. */
-    } else if (request->status == ERROR_CORRUPT || request->status == ERROR_NOT_FOUND) {
+    } else if (request->status == ERROR_CORRUPT) {
         storage->damaged_index = request->about.index;
     }
     end_job(request);

@@ -45,11 +45,11 @@ enum error storage_snapshot_open(struct storage *storage, uint64_t index, uint64
                                  struct snapshot_reader **out, struct reason *why) MUST_USE;
 
 /* Verifies the checksums of the newest snapshot on a pool thread, and with checks_content also that
- * the machine could restore it. There must be a snapshot. ERROR_CORRUPT: it is damaged, unreadable
- * or missing, and a new one should be written. After any other error, a new one would fail too. */
+ * the machine could restore it. There must be a snapshot. ERROR_CORRUPT: it is damaged or
+ * unreadable, and a new one should be written. ERROR_NOT_FOUND: see storage_check_files(). */
 void storage_snapshot_verify(struct storage *storage, struct storage_snapshot *request,
                              bool checks_content, storage_snapshot_cb cb);
-/* True if that has found the newest snapshot to be damaged or missing. */
+/* True if that has found the newest snapshot to be damaged. */
 bool storage_snapshot_is_damaged(const struct storage *storage);
 /* For a snapshot that the machine has refused to restore. If a second reading confirms the damage,
  * the next storage_open() treats the file like one with a wrong checksum. This blocks. */

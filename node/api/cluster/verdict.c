@@ -393,8 +393,8 @@ static void judge_members(struct judge *judge)
         judge_clone(judge, node);
         /* This comes early, because it may be the reason why another member is behind. */
         if ((node->troubles & TROUBLE_BAD_SNAPSHOT) != 0) {
-            add(judge, PROBLEM_DAMAGED_SNAPSHOT, node, NULL,
-                "the newest snapshot of %s is damaged or missing", node->member->name);
+            add(judge, PROBLEM_DAMAGED_SNAPSHOT, node, NULL, "the newest snapshot of %s is damaged",
+                node->member->name);
         }
         if (health_has_bad_disk(node->told->health)) {
             add(judge, PROBLEM_SICK, node, NULL, "%s is not ready: %s", node->member->name,

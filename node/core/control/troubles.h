@@ -15,7 +15,7 @@ enum trouble {
     TROUBLE_IN_ARREARS = 1 << 5,      /* It may still lack content from before its start. */
     TROUBLE_SEES_CLONE = 1 << 6,      /* TROUBLE_ABOUT() says of which member. */
     TROUBLE_JOB_FAILS = 1 << 7,       /* A background job is failing or stuck. */
-    TROUBLE_BAD_SNAPSHOT = 1 << 8,    /* Its newest snapshot is damaged or missing. */
+    TROUBLE_BAD_SNAPSHOT = 1 << 8,    /* Its newest snapshot is damaged. */
     TROUBLE_BLOBS_UNCHECKED = 1 << 9, /* It has not looked for its blob files since its start. */
     TROUBLE_BLOBS_MISSING = 1 << 10,  /* It lacks files of blobs that the log lists for it. */
     TROUBLE_LOST_FILES = 1 << 12,     /* It lacks files of its log or its identity. */
