@@ -187,7 +187,8 @@ static void print_end(const struct cluster_recovery *recovery)
     } else {
         printf("Create a join token with `caisson join-token create`.\n");
     }
-    cli_line("Other nodes join at %s, with empty data directories.", identity.data_address);
+    cli_line("Other nodes join at %s. Move their old data directories aside first, and keep them.",
+             identity.data_address);
     cli_paused_webhooks_print(json_member_int(recovery->report, "paused_webhooks", 0));
     printf("Do not start any node of the old cluster again: its clients would not see changes in "
            "the new cluster.\n");

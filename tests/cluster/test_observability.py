@@ -162,6 +162,7 @@ def test_a_request_id_goes_along_from_node_to_node(fresh_cluster):
         caisson.wait_until(lambda n=node: lines_of(cluster, n, "my.trace_2"), 10,
                            f"node {node} logs the request\n{cluster.logs()}")
     # Also from the thread that reads the disk: the request during which a bad copy was found.
+    cluster.wait_copies(1)  # Otherwise node 3 could be the first to read it.
     name = caisson.digest_of(blob).split(":")[1]
     (cluster.data_dir(1) / "blobs" / "sha256" / name[:2] / name).write_bytes(blob.upper())
     found = cluster.call(1, f"/v2/trace/app/blobs/{caisson.digest_of(blob)}",

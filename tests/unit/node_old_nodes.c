@@ -51,9 +51,11 @@ static void take_over(struct catalog_fixture *fixture, unsigned level)
     }
     cluster.id = BYTES_LITERAL("eeeeeeeeeeeeeeeeeeeeeeeeeeeeeeee");
     command = fixture_command(), id = fixture_id(fixture);
-    command_cluster_recover(
-        &command, &id,
-        &(struct recovery){.cluster = cluster, .first = first, .notice = BYTES_LITERAL("notice")});
+    command_cluster_recover(&command, &id,
+                            &(struct recovery){.cluster = cluster,
+                                               .first = first,
+                                               .is_take_over = true,
+                                               .notice = BYTES_LITERAL("notice")});
     assert_int_equal(fixture_apply(fixture, &command), OK);
 }
 
