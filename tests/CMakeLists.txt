@@ -167,9 +167,10 @@ target_link_options(sim_world PRIVATE ${wrapped})
 # The rarest of these mistakes get only the faults that reveal them (sim/world/faults.c), which keeps their search short.
 # In an optimised build only: there each seed takes a tenth of a second.
 if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
-    foreach(shard RANGE 3)
-        math(EXPR from "1 + ${shard} * 125")
-        add_test(NAME sim/world-${from} COMMAND sim_world --seeds ${from} 125)
+    # Small parts, because the long run gives them a low priority, and each has a time limit.
+    foreach(shard RANGE 9)
+        math(EXPR from "1 + ${shard} * 50")
+        add_test(NAME sim/world-${from} COMMAND sim_world --seeds ${from} 50)
         list(APPEND sim_tests sim/world-${from})
     endforeach()
     add_test(NAME sim/pinned COMMAND sim_world --pinned)
