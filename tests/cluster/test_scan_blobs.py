@@ -178,6 +178,10 @@ def test_a_receipt_keeps_only_findings_that_exist_and_their_loss_has_a_remedy(fr
     cluster.restart(1)  # It may still have the findings in memory.
     cluster.wait_ready()
     run("backup", "create", tmp_path / "place", code=1)
+    # A file that is missing at the start may be on a disk that is not mounted, until somebody says otherwise.
+    caisson.wait_until(lambda: "missing_blobs" in str(cluster.status(1)["problems"]), 30, "the file is missed")
+    assert "caisson scrub run" in run("doctor", code=1)
+    run("scrub", "run")
     caisson.wait_until(lambda: cluster.call(1, "/api/v1/lost").json()["receipts"], 30, "the loss is noticed")
     caisson.wait_until(lambda: cluster.status(1)["repair"]["lost_blobs"], 30, "the alarm")
     for text in (run("cluster", "status", code=1), run("gc", "why", digest)):
