@@ -63,7 +63,8 @@ bool crash_describe_entry(char text[CRASH_TEXT_MAX])
     }
     snprintf(text, CRASH_TEXT_MAX,
              "the process failed while it applied log entry %" PRIu64 " (command %s). If other "
-             "nodes still run, start this node again. If every node fails at this entry, install "
+             "nodes still run, start this node again. If the cause is its disk or its version, fix "
+             "that. If every node fails at this entry for another reason, install "
              "a corrected version, which loses nothing. Otherwise you must give up this entry and "
              "all later ones: stop all nodes, and run `caisson cluster recover --data-dir DIR "
              "--before %" PRIu64 " --dry-run` to see which changes these are",

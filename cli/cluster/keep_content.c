@@ -15,6 +15,24 @@
 #include <stdio.h>
 #include <string.h>
 
+/* Standard output belongs to the script, but its log should still show what was lost. */
+static void note_lists(const json_t *report)
+{
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach(json_object_get(report, "audit"), i, item)
+    {
+        cli_note("  %s  %s  %s  %s", cli_text(item, "time"), cli_text(item, "actor"),
+                 cli_text(item, "action"), cli_text(item, "object"));
+    }
+    json_array_foreach(json_object_get(report, "tags"), i, item)
+    {
+        cli_note("  %s:%s  %s", cli_text(item, "repository"), cli_text(item, "tag"),
+                 cli_text(item, "digest"));
+    }
+}
+
 static void print_report(const json_t *report)
 {
     const char *damage = json_member_string(report, "damage");
@@ -36,7 +54,9 @@ static void print_report(const json_t *report)
               "status` warns of this until an administrator has dealt with it.",
               n, cli_plural((int64_t)n));
     }
-    if (n > 0 && !is_for_scripts) {
+    if (is_for_scripts) {
+        note_lists(report);
+    } else if (n > 0) {
         lost_changes_print_lists(report);
         print("%s", "");
     }

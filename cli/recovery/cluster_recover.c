@@ -44,8 +44,8 @@ static const char *const usage =
     "\n"
     "Recovers a cluster that has permanently lost a majority of its nodes. The\n"
     "command creates a new single-node cluster from this node's data, including\n"
-    "images, users, permissions and promotions. Other nodes join it as usual, with\n"
-    "empty data directories.\n"
+    "images, users, permissions and promotions. Other nodes join it as usual. Old\n"
+    "nodes join with --keep-content.\n"
     "\n"
     "Stop this node, and leave the other remaining nodes of all sites running. The\n"
     "command asks them, and exits with 4 if one has newer changes or hears a leader.\n"
@@ -187,7 +187,7 @@ static void print_end(const struct cluster_recovery *recovery)
     } else {
         printf("Create a join token with `caisson join-token create`.\n");
     }
-    cli_line("Other nodes join at %s. Move their old data directories aside first, and keep them.",
+    cli_line("Other nodes join at %s. Add --keep-content for a node of the old cluster.",
              identity.data_address);
     cli_paused_webhooks_print(json_member_int(recovery->report, "paused_webhooks", 0));
     printf("Do not start any node of the old cluster again: its clients would not see changes in "

@@ -12,6 +12,7 @@
 #include "raft/surviving_state.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/members.h"
+#include "store/catalog/placement.h"
 #include "store/catalog/recovery/fence.h"
 
 #include <inttypes.h>
@@ -24,7 +25,8 @@
 /* --- making ----------------------------------------------------------------------------------- */
 
 static json_t *facts_of(struct catalog_txn *txn, const struct node_identity *founder,
-                        const struct surviving_state *log, struct bytes cas)
+                        const struct surviving_state *log, const struct fence_recovery *recovery,
+                        struct bytes cas)
 {
     struct bytes site = BYTES_LITERAL(SITE_DEFAULT);
     json_t *members = json_array();
@@ -37,17 +39,22 @@ static json_t *facts_of(struct catalog_txn *txn, const struct node_identity *fou
             site = member_site(&member.labels);
             continue;
         }
+        if (recovery != NULL &&
+            !members_contain(recovery->members, recovery->n_members, member.id)) {
+            continue;
+        }
         json_array_append_new(members, json_pack("{s:o, s:o, s:o}", "id",
                                                  json_sprintf("%016" PRIx64, member.id), "name",
                                                  json_of_text(member.name), "address",
                                                  json_of_text(member.data_address)));
     }
-    return json_pack("{s:o, s:s, s:o, s:s, s:I, s:I, s:I, s:I, s:o, s:o}", "from",
-                     json_of_text(old.id), "cluster", founder->cluster, "site", json_of_text(site),
-                     "address", founder->client_address, "term", (json_int_t)log->last_term,
-                     "index", (json_int_t)log->last_index, "committed", (json_int_t)log->committed,
-                     "stamp", (json_int_t)catalog_last_stamp(txn), "ca", json_of_text(cas),
-                     "members", members);
+    return json_pack(
+        "{s:o, s:s, s:o, s:s, s:I, s:I, s:I, s:I, s:o, s:o, s:o*}", "from", json_of_text(old.id),
+        "cluster", founder->cluster, "site", json_of_text(site), "address", founder->client_address,
+        "term", (json_int_t)log->last_term, "index", (json_int_t)log->last_index, "committed",
+        (json_int_t)log->committed, "stamp", (json_int_t)catalog_last_stamp(txn), "ca",
+        json_of_text(cas), "members", members, "recovery",
+        recovery != NULL ? json_pack("{s:I}", "before", (json_int_t)recovery->before) : NULL);
 }
 
 static enum error sign(const json_t *facts, struct bytes ca_key, struct buffer *out,
@@ -78,14 +85,15 @@ static enum error sign(const json_t *facts, struct bytes ca_key, struct buffer *
 }
 
 enum error fence_notice_make(struct catalog_txn *txn, const struct node_identity *founder,
-                             const struct surviving_state *log, struct buffer *out,
+                             const struct surviving_state *log,
+                             const struct fence_recovery *recovery, struct buffer *out,
                              struct reason *why)
 {
     struct cluster_cas cas;
     enum error error = cluster_cas_read(txn, &cas);
 
     if (error == OK) {
-        json_t *facts = facts_of(txn, founder, log, buffer_view(&cas.all));
+        json_t *facts = facts_of(txn, founder, log, recovery, buffer_view(&cas.all));
 
         error = sign(facts, buffer_view(&cas.key), out, why);
         json_decref(facts);
@@ -133,6 +141,15 @@ static bool is_signed(struct bytes notice, struct bytes cas)
     buffer_release(&signature);
     json_decref(envelope);
     return is_good;
+}
+
+bool fence_notice_is_of_recovery(struct bytes notice)
+{
+    json_t *facts = fence_notice_facts(notice);
+    bool is_of_recovery = json_object_get(facts, "recovery") != NULL;
+
+    json_decref(facts);
+    return is_of_recovery;
 }
 
 enum error fence_notice_verify(const char *directory, const char *from, struct bytes notice,

@@ -15,7 +15,9 @@
  *    "term", "index", "committed"   the end of the old log at the founder
  *    "stamp"                        that of its last command; version 0.8 leaves it out
  *    "ca"                           the old CAs, by which a sender knows the old members
- *    "members": [{"id", "name", "address"}]   all but the founder, with their data addresses}
+ *    "members": [{"id", "name", "address"}]   all but the founder, with their data addresses
+ *    "recovery": {"before"}         only after a recovery; "members" then has only those that it
+ *                                   has reached, so that they pass the notice to no others}
  *
  *   POST FENCE_PATH/<from>   delivers it; 200 means that the member has left the old cluster
  *   GET  FENCE_PATH/<from>   fetches it from a member of the new cluster
@@ -34,12 +36,21 @@ struct member_call;
 struct node_identity;
 struct surviving_state;
 
-/* Appends the notice. txn is the state of the old cluster, and founder has its new identity. */
+struct fence_recovery {
+    const uint64_t *members; /* The ids of those to fence. */
+    size_t n_members;
+    uint64_t before; /* The first entry that was given up, or 0. */
+};
+
+/* Appends the notice. txn is the state of the old cluster, and founder has its new identity.
+ * recovery is NULL for a take-over. */
 enum error fence_notice_make(struct catalog_txn *txn, const struct node_identity *founder,
-                             const struct surviving_state *log, struct buffer *out,
+                             const struct surviving_state *log,
+                             const struct fence_recovery *recovery, struct buffer *out,
                              struct reason *why) MUST_USE;
 /* Returns the facts, which the caller owns, or NULL if it is no notice. It checks no signature. */
 json_t *fence_notice_facts(struct bytes notice);
+bool fence_notice_is_of_recovery(struct bytes notice);
 /* Checks a notice for the member of the cluster `from` in the directory. The caller owns *facts,
  * which is NULL after an error. Returns ERROR_INVALID if it is no notice, and ERROR_DENIED if it is
  * about another cluster, or if none of the member's CAs signed it. */

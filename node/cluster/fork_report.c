@@ -262,6 +262,21 @@ static void uncommitted_cb(void *data, const struct entry *entry, const struct b
 }
 
 /* Replays the log into a copy of the catalog in recovery/, as a recovery does. */
+static void given_up_cb(void *data, const struct entry *entry)
+{
+    (void)data, (void)entry;
+}
+
+/* The entry before which a recovery has stopped may crash every process that applies it. Returns
+ * its index, or 0 if there is none or this member has applied it. */
+static uint64_t find_limit(struct catalog *catalog, const json_t *facts)
+{
+    const struct machine machine = catalog_machine(catalog);
+    uint64_t before = (uint64_t)json_member_int(json_object_get(facts, "recovery"), "before", 0);
+
+    return machine.applied_index(machine.data) < before ? before : 0;
+}
+
 static enum error read_state(struct fork_report *fork, const struct node_identity *identity,
                              const json_t *facts, struct reason *why)
 {
@@ -279,13 +294,21 @@ static enum error read_state(struct fork_report *fork, const struct node_identit
     if (error != OK) {
         return error;
     }
-    error =
-        surviving_state_apply(&(struct surviving_state_options){.directory = fork->directory,
-                                                                .cluster = identity->cluster,
-                                                                .id = identity->member,
-                                                                .machine = catalog_machine(catalog),
-                                                                .uncommitted = uncommitted_cb},
-                              &log, why);
+    error = surviving_state_apply(
+        &(struct surviving_state_options){.directory = fork->directory,
+                                          .cluster = identity->cluster,
+                                          .id = identity->member,
+                                          .machine = catalog_machine(catalog),
+                                          .uncommitted = uncommitted_cb,
+                                          .before = find_limit(catalog, facts),
+                                          .given_up = given_up_cb},
+        &log, why);
+    if (error == OK && log.given_up_index > 0 && log.damage.text[0] == '\0') {
+        (void)fail(&log.damage, ERROR_CORRUPT,
+                   "the entries %" PRIu64 " to %" PRIu64
+                   " were not read, because the recovery gave them up",
+                   log.last_index + 1, log.given_up_index);
+    }
     if (error == OK) {
         struct catalog_txn txn;
 

@@ -292,11 +292,14 @@ static struct buffer new_command(struct command_id *id)
 
 static enum error make_notice(struct recover *recover, struct reason *why)
 {
+    const struct fence_recovery recovery = {recover->survey.to_fence, recover->survey.n_to_fence,
+                                            recover->recovery->before};
     struct catalog_txn txn;
     enum error error;
 
     catalog_read(recover->catalog, &txn);
-    error = fence_notice_make(&txn, &recover->files.identity, &recover->surviving, &recover->notice,
+    error = fence_notice_make(&txn, &recover->files.identity, &recover->surviving,
+                              recover->recovery->plan == NULL ? &recovery : NULL, &recover->notice,
                               why);
     catalog_read_end(&txn);
     return error;

@@ -101,6 +101,25 @@ static enum error check_part(const char *directory, enum part part, uint64_t nee
     return fail(why, ERROR_FULL, "the disk of %s needs %s more free space", path, missing);
 }
 
+/* The old files of a part that is a mount or a symbolic link cannot be moved to quarantine/, so
+ * they are copied there. Adds their size. */
+static enum error add_copy(const char *directory, enum part part, uint64_t *needed,
+                           struct reason *why)
+{
+    char path[DATA_PATH_SIZE];
+    struct stat root, info;
+    struct sizes old = {0};
+    enum error error = OK;
+
+    data_path_join(directory, part_names[part], path);
+    if (stat(directory, &root) == 0 && lstat(path, &info) == 0 &&
+        (S_ISLNK(info.st_mode) || info.st_dev != root.st_dev)) {
+        error = measure(directory, part_names[part], &old, why);
+    }
+    *needed += old.all;
+    return error;
+}
+
 enum error survey_disk_estimate(const char *directory, struct survey_space *out, struct reason *why)
 {
     struct sizes log = {0}, meta = {0};
@@ -117,6 +136,7 @@ enum error survey_disk_estimate(const char *directory, struct survey_space *out,
     for (enum part part = 0; part < PARTS_N && error == OK; part++) {
         out->needed += needed[part];
         error = check_part(directory, part, needed[part], why);
+        error = error != OK ? error : add_copy(directory, part, &out->needed, why);
     }
     return error != OK ? error : read_available(directory, &out->available, why);
 }

@@ -328,6 +328,25 @@ def test_a_recovery_beside_a_working_cluster_needs_force_and_fences_nothing(make
 
 
 @pytest.mark.long
+def test_the_notice_of_a_recovery_names_no_lost_node_and_no_node_applies_what_was_given_up(make):
+    sites = make(1)
+    old, before = sites.identity(1)["cluster"], sites.status(1)["node"]["applied_index"] + 1
+    sites.push(1, "shop/web", "poison")
+    sites.wait_in_step()
+    sites.kill(1)
+    sites.kill(2)
+    assert recover(sites, 1, "--before", str(before)).returncode == 0
+    sites.restart(1)
+    sites.wait_ready([1])
+    _, notice = sites.at_data_port(1, f"/internal/v1/fence/{old}")
+    assert json.loads(json.loads(notice)["text"])["members"] == []
+    assert sites.cli(1, "site", "take-over", "main").returncode == 4
+    joined = sites.join_again(2, 1)
+    assert joined.returncode == 0 and "the recovery gave them up" in joined.stdout, joined
+    assert "poison" not in joined.stdout
+
+
+@pytest.mark.long
 def test_no_take_over_begins_while_any_node_of_the_site_could_not_restart(make):
     sites = make(2)
     sites.wait_in_step()

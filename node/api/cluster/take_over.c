@@ -7,6 +7,7 @@
 #include "node/api/cluster/cluster_view.h"
 #include "node/api/cluster/site_view.h"
 #include "node/api/operation.h"
+#include "node/cluster/fence_notice.h"
 #include "node/cluster/fence_sender.h"
 #include "node/cluster/survey.h"
 #include "node/cluster/take_over.h"
@@ -89,7 +90,8 @@ static json_t *done_json(struct worker *worker, struct catalog_txn *txn, struct 
     struct fence_record fence;
     json_t *nodes, *absent;
 
-    if (!fence_read_unfenced(worker, txn, &fence) || !bytes_equal(fence.site, site)) {
+    if (!fence_read_unfenced(worker, txn, &fence) || !bytes_equal(fence.site, site) ||
+        fence_notice_is_of_recovery(fence.notice)) {
         return NULL;
     }
     nodes = json_array();

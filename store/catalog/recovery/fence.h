@@ -30,7 +30,8 @@ struct fence_record {
     size_t n_targets;
 };
 
-/* Returns false unless this cluster began with a take-over. out is borrowed from the transaction.
+/* Returns false unless this cluster began with a take-over or a recovery. out is borrowed from the
+ * transaction.
  */
 bool catalog_fence(struct catalog_txn *txn, struct fence_record *out);
 
