@@ -5,6 +5,7 @@
 #include "raft/disk/log_load.h"
 #include "raft/disk/log_thread.h"
 #include "raft/disk/snapshot_file.h"
+#include "raft/disk/storage.h"
 #include "raft/disk/vote_file.h"
 
 /* Shared by storage.c (life, term, log) and storage_snapshot.c; no other file includes it. */

@@ -242,7 +242,8 @@ def run_case(cluster, kind, way, role, state):
     if cluster.is_running(node):
         cluster.kill(node)
     was_advised = bring_back(cluster, node) or was_advised
-    caisson.wait_until(lambda: cluster.is_whole() and cluster.serves(node), 60, f"node {node} is back\n{cluster.logs()}")
+    caisson.wait_until(lambda: cluster.is_whole() and cluster.serves(node), 60,
+                       f"node {node} is back\n{cluster.logs()}")
     if location:
         cluster.finish_upload(node, location)
     cluster.wait_same_state()
