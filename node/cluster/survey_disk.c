@@ -1,5 +1,6 @@
 #include "node/cluster/survey_disk.h"
 
+#include "base/assert.h"
 #include "base/text/byte_size.h"
 #include "node/cluster/data_path.h"
 #include "node/cluster/recovery_files.h"
@@ -28,6 +29,7 @@ static enum error measure(const char *directory, const char *name, struct sizes 
     char path[DATA_PATH_SIZE];
     const struct dirent *item;
     DIR *files;
+    int fd;
 
     *out = (struct sizes){0};
     data_path_join(directory, name, path);
@@ -35,10 +37,12 @@ static enum error measure(const char *directory, const char *name, struct sizes 
     if (files == NULL) {
         return errno == ENOENT ? OK : fail_errno(why, errno, "read %s", path);
     }
+    fd = dirfd(files);
+    CHECK(fd >= 0);
     while ((item = readdir(files)) != NULL) {
         struct stat info;
 
-        if (fstatat(dirfd(files), item->d_name, &info, 0) == 0 && S_ISREG(info.st_mode)) {
+        if (fstatat(fd, item->d_name, &info, 0) == 0 && S_ISREG(info.st_mode)) {
             uint64_t size = (uint64_t)info.st_size;
 
             out->all += size;
