@@ -111,8 +111,8 @@ static bool is_link(const char *path)
     return lstat(path, &info) == 0 && S_ISLNK(info.st_mode);
 }
 
-/* Is the part a symbolic link or a mount? A bind mount may be on the same device. */
-static bool stays_in_place(const char *directory, const char *path)
+/* A bind mount may be on the same device. */
+bool recovery_part_stays_in_place(const char *directory, const char *path)
 {
     struct stat part, root;
     struct statx info;
@@ -137,7 +137,7 @@ static enum error copy_aside(const char *directory, struct reason *why)
         snprintf(aside, sizeof aside, ASIDE "/%s", parts[i]);
         data_path_join(directory, parts[i], source);
         data_path_join(directory, aside, target);
-        if (stays_in_place(directory, source)) {
+        if (recovery_part_stays_in_place(directory, source)) {
             error = durable_make_directory(target, why);
             error = error == OK ? copy_files(source, target, why) : error;
         }
@@ -160,7 +160,7 @@ static enum error replace_part(const char *directory, const char *name, struct r
     }
     data_path_join(directory, name, source);
     data_path_join(directory, aside, target);
-    if (is_link(source) || stays_in_place(directory, source)) {
+    if (is_link(source) || recovery_part_stays_in_place(directory, source)) {
         errno = EXDEV;
     } else if (rename(source, target) == 0 || errno == ENOENT) {
         FAILPOINT("recovery.between_parts");

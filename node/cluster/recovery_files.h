@@ -32,4 +32,8 @@ enum error recovery_files_finish(const char *directory, struct reason *why) MUST
 /* Remove recovery/. */
 enum error recovery_files_drop(const char *directory, struct reason *why) MUST_USE;
 
+/* Returns true if the part at this path in the data directory is a symbolic link or a mount. Its
+ * old files cannot be moved to quarantine/, so a recovery copies them there. */
+bool recovery_part_stays_in_place(const char *directory, const char *path);
+
 #endif

@@ -105,19 +105,16 @@ static enum error check_part(const char *directory, enum part part, uint64_t nee
     return fail(why, ERROR_FULL, "the disk of %s needs %s more free space", path, missing);
 }
 
-/* The old files of a part that is a mount or a symbolic link cannot be moved to quarantine/, so
- * they are copied there. Adds their size. */
+/* Adds the size of the old files that a recovery has to copy. */
 static enum error add_copy(const char *directory, enum part part, uint64_t *needed,
                            struct reason *why)
 {
     char path[DATA_PATH_SIZE];
-    struct stat root, info;
     struct sizes old = {0};
     enum error error = OK;
 
     data_path_join(directory, part_names[part], path);
-    if (stat(directory, &root) == 0 && lstat(path, &info) == 0 &&
-        (S_ISLNK(info.st_mode) || info.st_dev != root.st_dev)) {
+    if (recovery_part_stays_in_place(directory, path)) {
         error = measure(directory, part_names[part], &old, why);
     }
     *needed += old.all;
