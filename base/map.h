@@ -31,6 +31,8 @@ struct map {
 
 /* n_buckets: a power of two, about the usual number of entries. */
 void map_init(struct map *map, size_t n_buckets);
+/* The same with a seed that the caller has chosen, and keeps secret. */
+void map_init_with_seed(struct map *map, size_t n_buckets, uint64_t seed);
 /* The map must be empty. */
 void map_release(struct map *map);
 

@@ -1,14 +1,13 @@
 #include "base/plain_text.h"
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/durable.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "base/turn.h"
 
-#include <sys/stat.h>
-
-#define CHECKED_MAX ((size_t)16 * 1024 * 1024)
-#define MARK        BYTES_LITERAL("\xef\xbb\xbf")
+#define MARK BYTES_LITERAL("\xef\xbb\xbf")
 
 struct encoding {
     size_t width; /* Of a unit, in bytes. */
@@ -121,32 +120,13 @@ void plain_text_decode(struct buffer *text)
 enum error plain_text_read(const char *directory, const char *name, size_t limit,
                            struct buffer *out, struct reason *why)
 {
-    enum error error = durable_read(directory, name, limit, out, why);
+    enum error error;
 
+    PRE(!turn_is_on_loop());
+    error = durable_read(directory, name, limit, out, why);
     if (error == OK) {
         plain_text_decode(out);
     }
-    return error;
-}
-
-enum error plain_text_check_file(const char *path, struct reason *why)
-{
-    struct stat status;
-    struct buffer file;
-    struct bytes text;
-    enum error error = OK;
-
-    if (stat(path, &status) != 0 || !S_ISREG(status.st_mode)) {
-        return OK;
-    }
-    if (durable_read("", path, CHECKED_MAX, &file, NULL) == OK) {
-        text = buffer_view(&file);
-        error = plain_text(&text, why);
-        if (error != OK) {
-            reason_prefix(why, "%s", path);
-        }
-    }
-    buffer_release(&file);
     return error;
 }
 

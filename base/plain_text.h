@@ -10,12 +10,10 @@
  * remove byte-order marks from the starts of lines, where joined files have them. Everything else
  * stays as it is. No copy is left in memory, since it may be a secret. */
 void plain_text_decode(struct buffer *text);
-/* durable_read() and plain_text_decode(): for every file that a person gives to a node. */
+/* durable_read() and plain_text_decode(): for every file that a person gives to a node. Such a file
+ * may hang, so an event loop must not call this, but use node/core/files/operator_file.h. */
 enum error plain_text_read(const char *directory, const char *name, size_t limit,
                            struct buffer *out, struct reason *why) MUST_USE;
-/* For a file of CAs that libcurl reads itself, where OpenSSL would find none in UTF-16.
- * ERROR_INVALID as for plain_text(). Missing files and pipes pass. */
-enum error plain_text_check_file(const char *path, struct reason *why) MUST_USE;
 
 /* Leave out a byte-order mark at the start of text. ERROR_INVALID for UTF-16 that was not decoded,
  * and for binary data. */

@@ -186,6 +186,11 @@ void turn_run_loop(uv_loop_t *loop, const char *name)
     CHECK(pthread_mutex_destroy(&watch.lock) == 0);
 }
 
+bool turn_is_on_loop(void)
+{
+    return own_watch != NULL;
+}
+
 /* --- metrics ---------------------------------------------------------------------------------- */
 
 void turn_each_loop(turn_print_cb print, struct buffer *out)

@@ -1,6 +1,7 @@
 #ifndef BASE_TURN_H
 #define BASE_TURN_H
 
+#include <stdbool.h>
 #include <uv.h>
 
 /* Measures the turns of event loops. A turn is the time from the return of one poll to the next
@@ -16,6 +17,10 @@ struct turn_record; /* base/turn_record.h */
 /* Runs the loop on this thread until it has nothing left to do, like uv_run(), and measures it
  * meanwhile. name is the label "loop" of the metrics, and is borrowed until the call returns. */
 void turn_run_loop(uv_loop_t *loop, const char *name);
+
+/* Returns true if this thread is inside turn_run_loop(). Code that may block asserts that it is
+ * not. */
+bool turn_is_on_loop(void);
 
 /* Calls print for each running loop, with a copy of its record. Any thread may call this, also
  * while a loop is stuck. */

@@ -13,6 +13,7 @@
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/own_keys.h"
+#include "cli/own_node.h"
 #include "cli/pattern_note.h"
 #include "cli/prompt.h"
 #include "cli/proxy.h"
@@ -23,6 +24,7 @@
 #include "node/core/peers/retry_after.h"
 #include "node/http/error_reason.h"
 
+#include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -85,7 +87,7 @@ int cli_client_ready(struct cli_client *client)
         client->password_file == NULL && getenv("CAISSON_PASSWORD") == NULL) {
         code = ask_password(client);
     }
-    return code == CLI_OK && client->ca_file != NULL ? cli_check_pem(client->ca_file) : code;
+    return code;
 }
 
 /* Standard input and pipes can be read only once, but a command may send several requests. */
@@ -130,6 +132,7 @@ static void begin(struct blocking *http, const struct cli_client *client,
         .trusts_anybody = is_same_machine(client, call),
         .is_direct = is_same_machine(client, call),
         .connect_ms = CONNECT_MS,
+        .patience_ms = cli_failover_patience_ms(client->server),
         .timeout_ms = call->timeout_ms > 0 ? call->timeout_ms : TIMEOUT_MS,
     };
 
@@ -153,7 +156,11 @@ static void begin(struct blocking *http, const struct cli_client *client,
 static const char *advice(CURLcode code, const char *text)
 {
     if (code == CURLE_PEER_FAILED_VERIFICATION && strstr(text, "subject name") != NULL) {
-        return "; use a name from its certificate, or get a certificate for this name";
+        return "; use a name from its certificate, and point that name to this address in "
+               "/etc/hosts if need be, or get a certificate for this name";
+    }
+    if (code == CURLE_PEER_FAILED_VERIFICATION && strstr(text, "has expired") != NULL) {
+        return "; renew the server's certificate, or check this machine's clock";
     }
     return code == CURLE_PEER_FAILED_VERIFICATION ? "; use --ca-file to specify the CA to trust"
            : code == CURLE_GOT_NOTHING            ? "; check that this is the client port"
@@ -174,6 +181,16 @@ static int transport_failed(const struct cli_client *client, const struct cli_ca
     const char *text = blocking_error(http);
     char proxy[CLI_PROXY_HINT_MAX];
 
+    if (http->code == CURLE_SSL_CACERT_BADFILE) {
+        bool is_wrong_file = client->ca_file != NULL && cli_is_regular(client->ca_file);
+
+        (void)fail(why, ERROR_UNAVAILABLE, "the trusted CAs cannot be read: %s", text);
+        return report(call, is_wrong_file ? CLI_USAGE : CLI_FAILED, why);
+    }
+    /* libcurl's text would have the time of the last short try, and not that of the search. */
+    if (nobody && cli_failover_patience_ms(client->server) > 0) {
+        text = "none of its addresses accepted a connection in time";
+    }
     cli_proxy_hint(client->server, proxy);
     (void)fail(why, ERROR_UNAVAILABLE, "%s does not respond: %s%s%s", client->server, text,
                nobody && client->is_implied
@@ -261,6 +278,10 @@ static int conclude(struct blocking *http, const struct cli_client *client,
         return unreadable(client, call, "it is longer than 16 MiB", reply);
     }
     if (http->code != CURLE_OK) {
+        long system_error = 0;
+
+        curl_easy_getinfo(http->easy, CURLINFO_OS_ERRNO, &system_error);
+        reply->is_refused = http->code == CURLE_COULDNT_CONNECT && system_error == ECONNREFUSED;
         return transport_failed(client, call, http, &reply->why);
     }
     reply->index = strtoull(blocking_answer_header(http, "X-Raft-Index", 0), NULL, 10);
@@ -334,7 +355,12 @@ static int perform(struct blocking *http, const struct cli_client *client,
     return code;
 }
 
-/* After a request to url: should another node get it? That is then in url. A change that was sent
+static bool is_outage(const struct blocking *http)
+{
+    return http->code != CURLE_OK || http->status == 503;
+}
+
+/* After an outage at url: should another node get it? That is then in url. A change that was sent
  * may have been applied, even after a 503, so it is never repeated. */
 static bool moves_on(const struct blocking *http, const char *server, const struct cli_call *call,
                      char url[CLI_SERVER_MAX])
@@ -343,10 +369,6 @@ static bool moves_on(const struct blocking *http, const char *server, const stru
                      http->code == CURLE_COULDNT_RESOLVE_HOST;
     char next[CLI_SERVER_MAX];
 
-    if (http->code == CURLE_OK && http->status != 503) {
-        return false;
-    }
-    cli_failover_doubt();
     if ((!is_unsent && strcmp(call->method, "GET") != 0) || !cli_failover_target(server, next) ||
         strcmp(next, url) == 0) {
         return false;
@@ -390,13 +412,21 @@ static int ask(const struct asking *asking, const struct cli_client *client,
             return report(call, CLI_NO_QUORUM, &reply->why);
         }
     }
+    /* A check of readiness must not hide a node that is not ready. */
+    if (!is_same_machine(client, call) && strncmp(call->path, "/readyz", 7) != 0) {
+        cli_failover_address(at.server, client->ca_file);
+    }
     for (unsigned n = 1;; n++) {
         buffer_init(&text, CLI_REPLY_MAX);
         do {
             buffer_clear(&text);
             code = perform(asking->http, &at, call, page, &text);
         } while (code == CLI_OK && waits_for_room(asking->http, call, &n_busy));
-        if (code != CLI_OK || !asking->uses_login || n == NODES_MAX ||
+        if (code != CLI_OK || !is_outage(asking->http)) {
+            break;
+        }
+        cli_failover_doubt();
+        if (!asking->uses_login || n == NODES_MAX ||
             !moves_on(asking->http, client->server, call, url)) {
             break;
         }
@@ -550,12 +580,16 @@ int cli_reply_check(const struct cli_reply *reply)
                  code == NULL ? "UNKNOWN" : code, reply->status);
     }
     if (reply->wants_login_at != NULL && cli_failover_is_unproven(reply->wants_login_at)) {
-        cli_note(CLI_UNPROVEN, reply->wants_login_at);
-    }
-    if (reply->wants_login_at != NULL) {
+        cli_note(CLI_UNPROVEN "; to send a password instead, add --user NAME",
+                 reply->wants_login_at);
+    } else if (reply->wants_login_at != NULL) {
+        char host[OWN_NODE_HOST_MAX];
+
         cli_note("you are not logged in to this server, or your login has expired; run: caisson "
                  "login %s",
-                 reply->wants_login_at);
+                 own_node_login_host(reply->wants_login_at, host)
+                     ? host
+                     : cli_failover_login_url(reply->wants_login_at));
     }
     return exit_of_status(reply);
 }

@@ -82,6 +82,7 @@ struct cli_reply {
      * missing. */
     uint64_t index;
     bool blames_input; /* Copied from the client. */
+    bool is_refused;   /* The machine is up, but nothing listens at the server's port. */
     /* The text says why there is no response, or is empty. The code is the reason for a
      * rejection. */
     struct reason why;

@@ -3,23 +3,24 @@
 #include "base/address.h"
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "base/json.h"
 #include "cli/client.h"
 #include "cli/member_check.h"
+#include "cli/node_search.h"
 #include "cli/own_keys.h"
 #include "cli/report.h"
 #include "cli/server.h"
 #include "node/core/host.h"
+#include "node/core/peers/node_name.h"
 
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <uv.h>
 
 #define FRESH_MS    10000 /* How long the result of a check is used. */
-#define ELECTION_MS 6000  /* How long members that are not ready are asked again. */
-#define PAUSE_MS    200
+#define LAST_TRY_MS 250   /* For addresses for which a search has already waited. */
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct {
@@ -32,6 +33,14 @@ static struct {
     bool is_last_resort;     /* The last check found no usable node. */
     uint64_t fresh_until_ms; /* Monotonic. */
 } route;
+/* The last search, with or without a login. */
+static struct {
+    char url[CLI_SERVER_MAX]; /* Gets the requests. */
+    bool is_doubted, has_waited_in_vain;
+    uint64_t ended_ms; /* Monotonic. */
+} last;
+/* The login of whose cluster the client's server is a remembered member; "": none. */
+static char member_login[CLI_SERVER_MAX];
 
 /* --- members ---------------------------------------------------------------------------------- */
 
@@ -61,16 +70,14 @@ static bool is_other_member(const char *address, const char *login_host)
 static enum member_state check(const char *url, const struct own_key *key, const char *ca_file,
                                bool wants_ready)
 {
-    char base[CLI_SERVER_MAX], *host = own_key_host(key->server), *asked = own_key_host(url);
+    char *host = own_key_host(key->server), *asked = own_key_host(url);
     bool is_home = strcasecmp(asked, host) == 0;
     char *cluster = is_home ? NULL : cli_server_cluster(host);
-    const struct member_question question = {base, ca_file[0] != '\0' ? ca_file : NULL,
+    const struct member_question question = {url, ca_file[0] != '\0' ? ca_file : NULL,
                                              key->password, cluster, wants_ready};
-    size_t size = strlen(url);
     enum member_state state;
     json_t *facts;
 
-    snprintf(base, sizeof base, "%.*s", (int)size - (size > 0 && url[size - 1] == '/'), url);
     state = cli_member_check(&question, &facts);
     if (facts != NULL) {
         if (!is_home) {
@@ -85,12 +92,20 @@ static enum member_state check(const char *url, const struct own_key *key, const
     return state;
 }
 
+/* A login at the address of a node fails if its certificate has only the name of the registry. */
+static const char *login_url(const char *node_url, const char *login)
+{
+    const struct node_name *node = node_name_find(node_url);
+
+    return node != NULL && node_name_is_of_login(node) ? login : node_url;
+}
+
 static void tell_if_foreign(const char *url, enum member_state state, const struct own_key *key)
 {
     if (state == MEMBER_FOREIGN) {
         cli_note("skipping %s: it is not in the cluster that you logged in to at %s. To use its "
                  "cluster, run: caisson login %s",
-                 url, key->server, url);
+                 url, key->server, login_url(url, key->server));
     }
 }
 
@@ -176,10 +191,41 @@ static void borrow(struct cli_client *client, const char *typed)
     json_decref(logins);
 }
 
+/* If the server is a remembered member of a login's cluster, verify it as that registry. This needs
+ * no key, so it also serves a password, and a login that has expired. */
+static void recognize_member(struct cli_client *client)
+{
+    static char ca_file[PATH_MAX];
+    json_t *logins = is_https(client->server) ? cli_server_logins() : NULL;
+    char *host = own_key_host(client->server);
+    bool is_found = false;
+
+    for (size_t i = 0; i < json_array_size(logins) && !is_found; i++) {
+        const char *login = json_string_value(json_array_get(logins, i));
+        char *name = own_key_host(login);
+        json_t *members = cli_server_members(name);
+
+        is_found = is_https(login) && json_list_has(members, bytes_of_string(host));
+        if (is_found) {
+            node_name_accept(client->server, login);
+            snprintf(member_login, sizeof member_login, "%s", login);
+        }
+        if (is_found && client->ca_file == NULL && !lists(logins, host) &&
+            cli_server_ca_file(login, ca_file)) {
+            client->ca_file = ca_file;
+        }
+        json_decref(members);
+        free(name);
+    }
+    json_decref(logins);
+    free(host);
+}
+
 void cli_failover_setup(struct cli_client *client, const char *typed, bool is_pinned)
 {
     struct own_key key;
 
+    recognize_member(client);
     if (client->user != NULL || client->ignores_login) {
         return;
     }
@@ -205,36 +251,43 @@ static const char *home_of(const struct own_key *key)
 }
 
 /* The login's own server needs no proof: the user chose it, and it may be a load balancer. */
-static bool is_usable(const char *url, enum member_state state, const struct own_key *key)
+static enum member_state ask_member_cb(const char *url, const void *data)
 {
-    return state == MEMBER_PROVEN || (state == MEMBER_UNPROVEN && strcmp(url, home_of(key)) == 0);
+    const struct own_key *key = data;
+    enum member_state state;
+
+    node_name_accept(url, key->server);
+    state = check(url, key, route.ca_file, true);
+    tell_if_foreign(url, state, key);
+    return state == MEMBER_UNPROVEN && strcmp(url, home_of(key)) == 0 ? MEMBER_PROVEN : state;
 }
 
-/* The first usable one of urls, or NULL. Those that can become usable soon, as after an election,
- * are asked again if is_patient; the others are removed from urls. */
-static const char *find_usable(json_t *urls, const struct own_key *key, bool is_patient)
+static enum member_state ask_server_cb(const char *url, const void *ca_file)
 {
-    uint64_t end_ms = clock_monotonic_ms() + (is_patient ? ELECTION_MS : 0);
+    json_t *facts; /* There are none without a key. */
+    enum member_state state = cli_member_check(
+        &(struct member_question){url, ca_file, .password = "", .wants_ready = true}, &facts);
 
-    for (;;) {
-        for (size_t i = 0; i < json_array_size(urls);) {
-            const char *url = json_string_value(json_array_get(urls, i));
-            enum member_state state = check(url, key, route.ca_file, true);
+    return state == MEMBER_UNPROVEN ? MEMBER_PROVEN : state;
+}
 
-            if (is_usable(url, state, key)) {
-                return url;
-            }
-            tell_if_foreign(url, state, key);
-            if (state == MEMBER_NOT_READY || state == MEMBER_SLOW) {
-                i++;
-            } else {
-                json_array_remove(urls, i);
-            }
-        }
-        if (json_array_size(urls) == 0 || clock_monotonic_ms() >= end_ms) {
-            return NULL;
-        }
-        uv_sleep(PAUSE_MS);
+static void remember(const char *url, struct node_search_result result)
+{
+    snprintf(last.url, sizeof last.url, "%s", url);
+    last.is_doubted = false;
+    last.has_waited_in_vain = result.has_waited_in_vain;
+    last.ended_ms = clock_monotonic_ms();
+}
+
+static void choose_address(const char *url, const char *ca_file)
+{
+    if (strcmp(url, last.url) != 0 ||
+        (last.is_doubted && clock_monotonic_ms() >= last.ended_ms + FRESH_MS)) {
+        json_t *urls = json_array();
+
+        json_array_append_new(urls, json_string_nocheck(url));
+        remember(url, node_search(urls, ask_server_cb, ca_file));
+        json_decref(urls);
     }
 }
 
@@ -251,21 +304,18 @@ static void go_to(const char *url, enum member_state why)
     }
 }
 
-/* Leave the target, whose state is given, for the first usable one of urls. If there is none, the
- * login's own server gets the request, and the user learns what is wrong there. */
-static void fail_over(json_t *urls, const struct own_key *key, enum member_state state)
+/* Stay at the target if it is usable, or else leave it for the login's own server or one of urls.
+ * If none is usable, the login's own server gets the request. */
+static void fail_over(json_t *urls, const struct own_key *key)
 {
-    const char *found, *home = home_of(key);
+    struct node_search_result result;
 
-    json_array_insert_new(urls, 0, json_string(home));
-    for (size_t i = json_array_size(urls); i-- > 0;) {
-        if (strcasecmp(json_string_value(json_array_get(urls, i)), route.target) == 0) {
-            json_array_remove(urls, i);
-        }
-    }
-    found = find_usable(urls, key, state != MEMBER_NOT_READY);
-    route.is_last_resort = found == NULL;
-    go_to(found != NULL ? found : home, state);
+    json_array_insert_new(urls, 0, json_string_nocheck(home_of(key)));
+    json_array_insert_new(urls, 0, json_string_nocheck(route.target));
+    result = node_search(urls, ask_member_cb, key);
+    route.is_last_resort = result.url == NULL;
+    go_to(result.url != NULL ? result.url : home_of(key), result.first);
+    remember(route.target, result);
 }
 
 /* False: the target may not get the key. */
@@ -277,15 +327,13 @@ static bool choose(const struct own_key *key)
                      json_array_size(urls) > 0;
     bool is_allowed = true;
 
-    /* A single node is asked too, to learn of members that have joined since. */
-    if (route.is_borrowed || (urls != NULL && !route.is_pinned)) {
-        enum member_state state = check(route.target, key, route.ca_file, may_leave);
-
-        if (!is_usable(route.target, state, key) && may_leave) {
-            fail_over(urls, key, state);
-        } else if (!is_usable(route.target, state, key)) {
-            is_allowed = strcmp(route.target, home_of(key)) == 0;
-        }
+    if (may_leave) {
+        fail_over(urls, key);
+    } else if (route.is_borrowed || (urls != NULL && !route.is_pinned)) {
+        /* A single node is asked too, to learn of members that have joined since. */
+        choose_address(route.target, route.ca_file[0] != '\0' ? route.ca_file : NULL);
+        is_allowed = check(route.target, key, route.ca_file, false) == MEMBER_PROVEN ||
+                     strcmp(route.target, home_of(key)) == 0;
     }
     json_decref(urls);
     return is_allowed;
@@ -312,13 +360,36 @@ bool cli_failover_target(const char *server, char url[CLI_SERVER_MAX])
     return is_allowed;
 }
 
+void cli_failover_address(const char *url, const char *ca_file)
+{
+    pthread_mutex_lock(&lock);
+    choose_address(url, ca_file);
+    pthread_mutex_unlock(&lock);
+}
+
+uint64_t cli_failover_patience_ms(const char *url)
+{
+    bool is_short;
+
+    pthread_mutex_lock(&lock);
+    is_short = last.has_waited_in_vain && strcmp(url, last.url) == 0;
+    pthread_mutex_unlock(&lock);
+    return is_short ? LAST_TRY_MS : 0;
+}
+
 void cli_failover_doubt(void)
 {
     pthread_mutex_lock(&lock);
+    last.is_doubted = true;
     if (!route.is_last_resort) { /* That failure was expected. */
         route.fresh_until_ms = 0;
     }
     pthread_mutex_unlock(&lock);
+}
+
+const char *cli_failover_login_url(const char *server)
+{
+    return member_login[0] != '\0' ? login_url(server, member_login) : server;
 }
 
 bool cli_failover_is_unproven(const char *server)

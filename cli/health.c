@@ -3,7 +3,6 @@
 #include "base/reason_code.h"
 #include "cli/cli.h"
 #include "cli/client.h"
-#include "cli/input.h"
 #include "cli/output.h"
 #include "cli/place.h"
 #include "cli/report.h"
@@ -129,9 +128,6 @@ static int run_health(const struct cli_args *args)
     (void)args;
     if (given.config != NULL && client.server != NULL) {
         return cli_fail(CLI_USAGE, "--config and --server cannot be used together");
-    }
-    if (given.ca_file != NULL && cli_check_pem(given.ca_file) != CLI_OK) {
-        return CLI_USAGE;
     }
     if (given.config != NULL) {
         enum error error = url_of_config(given.config, url, &why);

@@ -154,13 +154,6 @@ bool cli_is_regular(const char *path)
     return strcmp(path, "-") != 0 && stat(path, &status) == 0 && S_ISREG(status.st_mode);
 }
 
-int cli_check_pem(const char *path)
-{
-    struct reason why = {""};
-
-    return plain_text_check_file(path, &why) == OK ? CLI_OK : cli_fail(CLI_USAGE, "%s", why.text);
-}
-
 bool cli_add_secret(json_t *body, const char *key, const char *path)
 {
     char *secret = cli_read_secret(path);

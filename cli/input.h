@@ -25,10 +25,6 @@ json_t *cli_read_yaml(const char *path);
  * cannot. */
 bool cli_is_regular(const char *path);
 
-/* Check that libcurl will see all of a PEM file. CLI_OK, or the exit code after a message. Missing
- * files and pipes pass: libcurl judges them, and plain HTTP needs no file. */
-int cli_check_pem(const char *path);
-
 /* Add the content of a file to body under key: a secret as of cli_read_secret(), or a whole PEM
  * file. False after a message. */
 bool cli_add_secret(json_t *body, const char *key, const char *path);

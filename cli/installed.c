@@ -6,11 +6,18 @@
 #include "base/clock.h"
 #include "base/durable.h"
 #include "base/error.h"
+#include "base/tls/tls.h"
+#include "base/tls/tls_clock.h"
+#include "base/tls/tls_context.h"
 #include "cli/own_address.h"
+#include "cli/report.h"
 #include "node/cluster/file_modes.h"
 #include "node/cluster/files.h"
+#include "node/core/client_tls.h"
 #include "node/core/config.h"
 #include "node/core/config_edit.h"
+#include "node/core/config_tls.h"
+#include "node/core/secret_file.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -22,9 +29,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define CONFIG_FILE_MAX (64u * 1024)
-#define SERVICE         "caisson.service"
-#define START_WAIT_MS   60000
+#define CONFIG_FILE_MAX  (64u * 1024)
+#define PEM_MAX          (1u << 20)
+#define CERTIFICATE_FILE "tls.crt"
+#define KEY_FILE         "tls.key"
+#define SERVICE          "caisson.service"
+#define START_WAIT_MS    60000
 
 /* --- the directory and its owner -------------------------------------------------------------- */
 
@@ -291,15 +301,11 @@ static enum error set_addresses(struct installed *node, struct buffer *text,
     const struct config *config = &node->config;
     enum error error = open_listener(node, text, &listeners, why);
 
-    if (error == OK && (listeners.new != places->new || config->address[0] != '\0')) {
+    /* A wildcard does not tell clients where the node is. Unlike advertise, address has no port, so
+     * it stays correct when the user changes the port in listen. */
+    if (error == OK && (listeners.new != places->new || config->address[0] != '\0' ||
+                        (config->advertise[0] == '\0' && address_is_wildcard(config->listen)))) {
         error = set(node, text, "address", places->new, why);
-    }
-    if (error == OK && config->address[0] == '\0' && config->advertise[0] == '\0' &&
-        address_is_wildcard(config->listen)) {
-        char address[ADDRESS_MAX];
-
-        address_at(places->new, config->listen, address);
-        error = set(node, text, "advertise", address, why);
     }
     if (error == OK) {
         error = move(node, text, "advertise", config->advertise, places, why);
@@ -310,6 +316,118 @@ static enum error set_addresses(struct installed *node, struct buffer *text,
     return error == OK ? move(node, text, "data_listen", config->data_listen, &listeners, why)
                        : error;
 }
+
+/* --- the certificate for clients -------------------------------------------------------------- */
+
+/* Is path the file with this name next to the configuration file? */
+static bool is_own_file(const struct installed *node, const char *path, const char *name)
+{
+    char directory[PATH_MAX], own[2 * PATH_MAX];
+
+    (void)split(node, directory);
+    snprintf(own, sizeof own, "%s/%s", directory, name);
+    return strcmp(path, own) == 0;
+}
+
+static enum error check_is_usable(const struct config *trial, struct tls_context *context,
+                                  struct reason *why)
+{
+    struct tls_period period;
+    struct buffer hosts;
+    bool has_hosts;
+
+    tls_context_hosts(context, &hosts);
+    has_hosts = hosts.size > 0;
+    buffer_release(&hosts);
+    if (!has_hosts) {
+        return fail(why, ERROR_INVALID,
+                    "the certificate %s is not valid for any host name, so clients reject it: use "
+                    "the registry's certificate, not that of its CA",
+                    trial->tls_certificate);
+    }
+    if (!client_tls_is_late(trial, context, why)) {
+        return OK;
+    }
+    tls_context_period(context, &period);
+    if (tls_period_has_ended(&period, tls_clock_ms())) {
+        return ERROR_INVALID;
+    }
+    cli_note("warning: %s", why->text);
+    return OK;
+}
+
+enum error installed_use_certificate(struct installed *node, const char *certificate,
+                                     const char *key, struct reason *why)
+{
+    struct tls_context *context = NULL;
+    struct config trial;
+    enum error error;
+
+    /* A repeated command finds the files of its first attempt. */
+    if (config_has_tls(&node->config) &&
+        !(is_own_file(node, node->config.tls_certificate, CERTIFICATE_FILE) &&
+          is_own_file(node, node->config.tls_key, KEY_FILE))) {
+        return fail(why, ERROR_EXISTS,
+                    "%s already configures TLS: omit --tls-certificate and --tls-key", node->path);
+    }
+    config_init(&trial);
+    error = config_set(&trial, "tls.certificate", certificate, why);
+    error = error != OK ? error : config_set(&trial, "tls.key", key, why);
+    error = error != OK ? error : client_tls_open(&trial, &context, why);
+    if (error != OK) {
+        return error;
+    }
+    error = check_is_usable(&trial, context, why);
+    tls_context_release(context);
+    if (error != OK) {
+        return error;
+    }
+    node->certificate = certificate;
+    node->key = key;
+    return OK;
+}
+
+/* Copy a file next to the configuration file, with the node's group. The copy is private until it
+ * has that group. */
+static enum error copy_in(const struct installed *node, const char *source, const char *name,
+                          mode_t mode, struct reason *why)
+{
+    char directory[PATH_MAX], path[2 * PATH_MAX];
+    struct buffer content;
+    enum error error = durable_read("", source, PEM_MAX, &content, why);
+
+    (void)split(node, directory);
+    snprintf(path, sizeof path, "%s/%s", directory, name);
+    error = error != OK ? error : durable_write(directory, name, 0600, buffer_view(&content), why);
+    secret_release(&content);
+    if (error == OK && (chown(path, (uid_t)-1, node->gid) != 0 || chmod(path, mode) != 0)) {
+        error = fail_errno(why, errno, "cannot let the node read %s", path);
+    }
+    return error;
+}
+
+static enum error set_certificate(struct installed *node, struct buffer *text, struct reason *why)
+{
+    char directory[PATH_MAX], section[3 * PATH_MAX];
+    enum error error = copy_in(node, node->certificate, CERTIFICATE_FILE, 0644, why);
+
+    error = error != OK ? error : copy_in(node, node->key, KEY_FILE, 0640, why);
+    if (error != OK || config_has_tls(&node->config)) {
+        return error;
+    }
+    (void)split(node, directory);
+    snprintf(section, sizeof section,
+             "{certificate: '%s/" CERTIFICATE_FILE "', key: '%s/" KEY_FILE "'}", directory,
+             directory);
+    error = config_edit_set(text, "tls", section, why);
+    if (error != OK) {
+        reason_prefix(why, "%s: cannot set tls", node->path);
+        return error;
+    }
+    return set(node, text, "metrics_login", "true", why);
+}
+
+/* --- all changes ------------------------------------------------------------------------------ */
 
 enum error installed_configure(struct installed *node, const char *old_host, const char *host,
                                const char *name, struct reason *why)
@@ -329,6 +447,9 @@ enum error installed_configure(struct installed *node, const char *old_host, con
     if (error == OK && name[0] != '\0' && config->name[0] != '\0' &&
         strcmp(name, config->name) != 0) {
         error = set(node, &text, "name", name, why);
+    }
+    if (error == OK && node->certificate != NULL) {
+        error = set_certificate(node, &text, why);
     }
     if (error == OK && !bytes_equal(buffer_view(&text), buffer_view(&old))) {
         error = durable_replace(directory, file, buffer_view(&text), why);

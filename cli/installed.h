@@ -25,8 +25,9 @@ struct installed {
     /* Private. */
     uid_t uid;
     gid_t gid;
-    bool is_service; /* systemd runs it. */
-    bool is_stopped; /* By installed_stop(). */
+    bool is_service;               /* systemd runs it. */
+    bool is_stopped;               /* By installed_stop(). */
+    const char *certificate, *key; /* From installed_use_certificate(), or NULL. */
 };
 
 /* path: NULL for INSTALLED_CONFIG. ERROR_NOT_FOUND: the file does not exist; ERROR_DENIED: this
@@ -42,6 +43,12 @@ enum error installed_peek(const struct installed *node, struct catalog_counts *o
 /* After OK, no process uses the data directory, and signals to this process are ignored until
  * installed_start(). ERROR_BUSY: the node runs without systemd, so the user has to stop it. */
 enum error installed_stop(struct installed *node, struct reason *why) MUST_USE;
+/* Checks a certificate for clients and its key, and changes nothing yet. installed_configure() then
+ * copies the two files next to the configuration file, and turns on TLS and metrics_login unless
+ * TLS is on already. The paths are borrowed until then. ERROR_EXISTS: the configuration names
+ * another source of certificates. Other errors: the files cannot be used. */
+enum error installed_use_certificate(struct installed *node, const char *certificate,
+                                     const char *key, struct reason *why) MUST_USE;
 /* Set the host at which clients and members reach the node, and its name ("": keep it). Addresses
  * at old_host change to host. Loopback listeners are opened to the network, and "open: true" then
  * becomes "open: loopback". Other settings stay. */

@@ -13,6 +13,7 @@
 #include "node/core/peers/blocking.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <strings.h>
 
 #define REQUEST_MS 3000
@@ -22,9 +23,11 @@
 static long get(struct blocking *http, const struct member_question *question, const char *path,
                 json_t **body)
 {
-    const struct blocking_request request = {.url = CLI_PATH("%s%s", question->url, path),
+    int size = (int)strlen(question->url) - (question->url[strlen(question->url) - 1] == '/');
+    const struct blocking_request request = {.url = CLI_PATH("%.*s%s", size, question->url, path),
                                              .agent = BLOCKING_AGENT,
                                              .ca_file = question->ca_file,
+                                             .has_alternative = question->wants_ready,
                                              .connect_ms = REQUEST_MS,
                                              .timeout_ms = REQUEST_MS};
     struct buffer text;
@@ -41,7 +44,7 @@ static long get(struct blocking *http, const struct member_question *question, c
 
 static enum member_state state_of(long status)
 {
-    return status == 0 ? MEMBER_SILENT : status == 503 ? MEMBER_NOT_READY : MEMBER_UNPROVEN;
+    return status == 0 ? MEMBER_SILENT : status >= 500 ? MEMBER_NOT_READY : MEMBER_UNPROVEN;
 }
 
 static enum member_state ask_proof(struct blocking *http, const struct member_question *question,

@@ -10,18 +10,19 @@
 enum member_state {
     MEMBER_SILENT,    /* No answer, or its certificate is not trusted. */
     MEMBER_SLOW,      /* It is ready, but its proof took too long, as during an election. */
-    MEMBER_NOT_READY, /* It answered 503. */
+    MEMBER_NOT_READY, /* It answered with a server error. */
     MEMBER_UNPROVEN,  /* It answered, but without a proof for the address at which it was asked. */
     MEMBER_FOREIGN,   /* It knows the key, but is in another cluster, such as a restored one. */
     MEMBER_PROVEN,
 };
 
 struct member_question {
-    const char *url;      /* Of the node, without a slash at the end. */
+    const char *url;      /* Of the node. */
     const char *ca_file;  /* NULL: the system's CAs. */
     const char *password; /* The login's key. */
     const char *cluster;  /* The id that it must have, if it tells one. NULL: any. */
-    bool wants_ready;     /* Ask /readyz first. */
+    bool wants_ready; /* Other nodes could be used: ask /readyz first, and do not wait for a dead
+                         address. */
 };
 
 /* *facts: {"members": the addresses of all members(, "cluster": the id)}, if the answer comes from

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/text/duration.h"
+#include "cli/installed.h"
 #include "cli/own_address.h"
 #include "node/cluster/files.h"
 #include "node/core/config.h"
@@ -11,6 +12,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #define RAFT_DEFAULT "127.0.0.1:5100"
 #define DATA_DEFAULT "127.0.0.1:5200"
@@ -92,15 +94,39 @@ enum error cli_parse_duration(const char *text, uint64_t *ms, struct reason *why
     return duration_parse_as(bytes_of_string(text), DURATION_OR_ZERO | DURATION_CENTURY, ms, why);
 }
 
+static bool is_same_directory(const char *first, const char *second)
+{
+    struct stat a, b;
+
+    return stat(first, &a) == 0 && stat(second, &b) == 0 && a.st_dev == b.st_dev &&
+           a.st_ino == b.st_ino;
+}
+
 void cli_place_print_start(const struct cluster_files *files)
 {
     const char *clients = files->identity.client_address;
     bool is_name = address_is_name(clients);
+    struct config config;
+    struct reason why;
+    bool has_config;
 
-    if (files->identity.listens_at_address) {
-        printf("Start it with:    caisson serve --data-dir %s\n", files->directory);
+    config_init(&config);
+    has_config = config_load(&config, INSTALLED_CONFIG, &why) == OK;
+    if (has_config && is_same_directory(config.data_dir, files->directory)) {
+        printf("Start it with:    caisson serve --config " INSTALLED_CONFIG "\n"
+               "If the package is installed, run this instead: chown -R caisson:caisson %s && "
+               "systemctl start caisson\n",
+               files->directory);
         return;
     }
-    printf("Start it with:    caisson serve --data-dir %s --listen %s%s\n", files->directory,
-           is_name ? "0.0.0.0" : "", is_name ? strrchr(clients, ':') : clients);
+    if (files->identity.listens_at_address) {
+        printf("Start it with:    caisson serve --data-dir %s\n", files->directory);
+    } else {
+        printf("Start it with:    caisson serve --data-dir %s --listen %s%s\n", files->directory,
+               is_name ? "0.0.0.0" : "", is_name ? strrchr(clients, ':') : clients);
+    }
+    if (has_config) {
+        printf("That command serves plain HTTP. It does not read " INSTALLED_CONFIG
+               ", which is for another data directory.\n");
+    }
 }

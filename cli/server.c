@@ -9,6 +9,7 @@
 #include "cli/json_file.h"
 #include "cli/options.h"
 #include "cli/own_keys.h"
+#include "cli/own_node.h"
 #include "cli/report.h"
 #include "node/core/host.h"
 
@@ -53,6 +54,7 @@ const char *cli_server_named(const char *named)
     }
     state = read_state();
     server = fact_of(state, json_member_string(state, "last"), "server");
+    server = server != NULL ? server : own_node_url();
     snprintf(last, sizeof last, "%s", server != NULL ? server : DEFAULT_SERVER);
     json_decref(state);
     return last;
@@ -72,6 +74,21 @@ static bool speaks_tls(const char *url)
 
     cli_reply_release(&reply);
     return answers;
+}
+
+bool cli_server_ca_file(const char *server, char out[PATH_MAX])
+{
+    json_t *state = read_state();
+    char *host = own_key_host(server);
+    const char *known = fact_of(state, host, "ca_file");
+    bool is_found = known != NULL && access(known, R_OK) == 0;
+
+    if (is_found) {
+        snprintf(out, PATH_MAX, "%s", known);
+    }
+    json_decref(state);
+    free(host);
+    return is_found;
 }
 
 int cli_server_find(struct cli_client *client)
@@ -104,6 +121,9 @@ int cli_server_find(struct cli_client *client)
                 : known != NULL && !client->ignores_login && strncmp(known, "http://", 7) == 0) {
             snprintf(url, sizeof url, "http://%s", typed);
         }
+    }
+    if (client->is_implied) {
+        own_node_trust_installed(client);
     }
     json_decref(state);
     free(host);

@@ -29,7 +29,7 @@ foreach(library cli node promotion store raft base)
 endforeach()
 
 # Debian's libcurl.a needs Kerberos, of which there is no archive. This one has no CAs of its own
-# (node/core/peers/system_cas.h), and starts OpenSSL without the openssl.cnf of the host, which is for another OpenSSL.
+# (node/core/files/system_cas.h), and starts OpenSSL without the openssl.cnf of the host, which is for another OpenSSL.
 build_from_source(curl lib/libcurl.a -DHTTP_ONLY=ON -DCURL_USE_OPENSSL=ON -DCURL_DISABLE_OPENSSL_AUTO_LOAD_CONFIG=ON
     -DCURL_CA_BUNDLE=none -DCURL_CA_PATH=none -DBUILD_CURL_EXE=OFF -DBUILD_TESTING=OFF -DBUILD_LIBCURL_DOCS=OFF
     -DCURL_USE_LIBSSH2=OFF -DCURL_USE_LIBPSL=OFF -DUSE_LIBIDN2=OFF -DUSE_NGHTTP2=OFF -DUSE_LIBRTMP=OFF

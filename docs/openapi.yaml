@@ -10,6 +10,8 @@ info:
     they show. With `?consistency=stale`, a node returns its local state even without a quorum, and indicates this in
     X-Caisson-Consistency. X-Min-Raft-Index requires a state with at least that index.
 
+    The path parameter `name` is a repository. Send all of its slashes either unchanged or as %2F.
+
     Except for GET, HEAD and OPTIONS, browser requests from a page on another website are rejected with 403 CROSS_SITE.
     A body field that is unknown or has the wrong type is rejected with 400, and the error identifies the field.
     x-caisson-right is the permission that an operation requires. docs/reference/api.md explains the permissions.
@@ -742,7 +744,7 @@ paths:
   /api/v1/lost/claim/{node}:
     parameters: [{name: node, in: path, required: true, description: A name or an id, schema: {type: string}}]
     post:
-      summary: Have a node verify and report its files of content that counts as lost
+      summary: Have a node report the files that it lacks, and its files of content that counts as lost
       operationId: claimLostFiles
       tags: [Storage]
       x-caisson-right: admin
@@ -3882,6 +3884,7 @@ paths:
                   voters: {type: integer, description: 'Until it is done: how many nodes of the site will vote'}
                   unasked: {type: array, items: {type: string}, description: 'Until it is done: the nodes of the other site that did not respond'}
                   unchecked: {type: array, items: {type: string}, description: 'Until it is done: the nodes whose version does not report their disk space'}
+                  lacking_files: {type: array, items: {type: string}, description: 'Until it is done: the nodes of the site that have found blob files missing on their disks'}
                   given_up: {type: string, nullable: true, description: 'Before the nodes have pledged themselves: the newer changes that `force` gives up, and how to keep them'}
                   cluster: {type: string, description: 'Once it is done: the id of the new cluster'}
                   unfenced: {type: array, items: {type: object}, description: 'Once it is done: as in /api/v1/cluster'}
@@ -6592,7 +6595,7 @@ components:
               held_bytes: {type: integer}
               health:
                 type: string
-                enum: [good, disk_slow, behind, disk_hangs, disk_fails, stuck, unknown, not_reported]
+                enum: [good, disk_slow, behind, disk_hangs, disk_fails, stuck, worker_hangs, unknown, not_reported]
                 description: 'By its own report. unknown: there is no recent one; not_reported: it runs an earlier version'
               disk_wait_ms: {type: integer, description: How long its disk keeps it waiting; absent if that is not known}
               out_of_inodes: {type: boolean, description: Present if its disk has no room for more files}
@@ -6661,7 +6664,7 @@ components:
         warnings: {type: array, items: {type: string}, description: Problems that need attention}
         warning_codes:
           type: array
-          description: The code of each entry of warnings, in the same order. It is certificate, fence or lost-changes, and later versions may add codes
+          description: The code of each entry of warnings, in the same order. It is certificate, fence, lost-changes or other-cluster, and later versions may add codes
           items: {type: string}
         unfenced:
           type: array

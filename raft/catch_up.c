@@ -6,6 +6,7 @@
 
 #include "base/log.h"
 #include "raft/core.h"
+#include "raft/guard_io.h"
 #include "raft/io.h"
 #include "raft/io_snapshot.h"
 #include "raft/links/member_name.h"
@@ -14,11 +15,6 @@
 #include "raft/membership.h"
 
 #include <raft.h>
-
-/* Values of raft_progress.state, which libraft's header does not name. */
-#define PROGRESS_PROBE    0
-#define PROGRESS_PIPELINE 1
-#define PROGRESS_SNAPSHOT 2
 
 #define ENTRY_OVERHEAD 128u /* About what libraft and the allocator add to an entry, in bytes. */
 #define PART_BYTES     (256u * 1024)      /* Of one request. */

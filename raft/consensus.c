@@ -41,6 +41,7 @@
 #include "raft/read_index.h"
 #include "raft/shrink.h"
 #include "raft/slow_disk.h"
+#include "raft/snapshot_alone.h"
 #include "raft/snapshot_watch.h"
 #include "raft/status.h"
 
@@ -334,6 +335,7 @@ static void tick(struct consensus *consensus)
     slow_disk_tick(consensus);
     shrink_tick(consensus);
     snapshot_watch_tick(consensus);
+    snapshot_alone_tick(consensus);
     status_publish_with(consensus, &consensus->gossip.told);
 }
 
@@ -573,7 +575,8 @@ enum error consensus_snapshot(struct consensus *consensus)
         return ERROR_BUSY;
     }
     /* libraft checks the threshold after each entry that it applies: a leader proposes one now,
-     * another member asks for one (raft/gossip.h). */
+     * and another member asks for one (raft/gossip.h). Without a leader, see raft/snapshot_alone.h.
+     */
     consensus->wants_snapshot = true;
     raft_set_snapshot_threshold(&consensus->raft, 1);
     if (core_leads(consensus)) {

@@ -300,6 +300,9 @@ enum member_health {
     HEALTH_DISK_FAILS, /* Writes or reads of its disk end with errors. */
     /* The thread that runs the log is blocked. Only the local member can have this value. */
     HEALTH_STUCK,
+    /* The caller of consensus_report() has stopped reporting, while that of another voter has not.
+     */
+    HEALTH_WORKER_HANGS,
     HEALTH_N
 };
 

@@ -8,8 +8,8 @@
 
 /* The guard: a raft_io around another raft_io that keeps libraft 0.15.0 inside the rules of the
  * Raft paper. libraft talks to guard.io, the guard to the inner one (ours, or the fixture's in
- * tests). It only drops and holds messages, which is always safe in Raft, and lowers two numbers.
- * One loop, no threads, no clock of its own.
+ * tests). It only drops, shortens and holds messages, which is always safe in Raft, and lowers two
+ * numbers. One loop, no threads, no clock of its own.
  *
  * Its parts, and the defect that each makes harmless:
  *   barrier        a new leader appends an entry of its own term; 0.15 appends none, so that old
@@ -37,6 +37,9 @@
  *   configuration  undone if its entry is cut from the log, even after a restart or a snapshot; no
  *                  longer pending once an installed snapshot covers it
  *   sends          a failed send counts as a lost message: libraft frees twice when told
+ *   probes         a member that has confirmed nothing to this leader gets short requests, and
+ *                  libraft is not told if one is lost; 0.15 would go back to index 1, and send a
+ *                  snapshot to every member that was away during the election
  *   disk           a failed write stops the process (fail_stop)
  *   full disk      entries that cannot be stored or applied are left out of requests, which are
  *                  answered as heartbeats

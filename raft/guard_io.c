@@ -10,7 +10,16 @@
 #include "raft/guard.h"
 #include "raft/guard_configuration.h"
 
+#include <stdlib.h>
 #include <string.h>
+
+#define PROBE_BYTES (256u * 1024) /* A probe ends with the entry that reaches this size. */
+
+struct guard_probe {
+    struct raft_io_send request;
+    struct raft_io_send *outer;
+    raft_io_send_cb cb;
+};
 
 static struct guard *guard_of_io(struct raft_io *io)
 {
@@ -143,6 +152,44 @@ static bool must_not_send(struct guard *guard, const struct raft_message *messag
     return false;
 }
 
+/* Does the leader send entries to a member that has confirmed none in this term? */
+static bool is_probe(const struct raft *raft, const struct raft_message *message)
+{
+    if (message->type != RAFT_IO_APPEND_ENTRIES || raft->state != RAFT_LEADER) {
+        return false;
+    }
+    for (unsigned i = 0; i < raft->configuration.n; i++) {
+        const struct raft_progress *progress = &raft->leader_state.progress[i];
+
+        if (raft->configuration.servers[i].id == message->server_id) {
+            return progress->state == PROGRESS_PROBE && progress->match_index == 0;
+        }
+    }
+    return false;
+}
+
+/* The member may refuse a probe for each entry that it must give up, so each should cost little. */
+static void shorten_probe(struct raft_append_entries *request)
+{
+    size_t bytes = 0;
+    unsigned n = 0;
+
+    while (n < request->n_entries && bytes < PROBE_BYTES) {
+        bytes += request->entries[n++].buf.len;
+    }
+    request->n_entries = n;
+}
+
+/* libraft repeats a probe at each heartbeat anyway, so it need not know that one was lost. */
+static void probe_sent_cb(struct raft_io_send *request, int status)
+{
+    struct guard_probe *probe = container_of(request, struct guard_probe, request);
+
+    (void)status;
+    probe->cb(probe->outer, 0);
+    free(probe);
+}
+
 static int guard_send(struct raft_io *io, struct raft_io_send *request,
                       const struct raft_message *message, raft_io_send_cb cb)
 {
@@ -153,6 +200,14 @@ static int guard_send(struct raft_io *io, struct raft_io_send *request,
     if (must_not_send(guard, message, &copy)) {
         guard_fail_send(guard, request, cb, RAFT_CANCELED);
         return 0;
+    }
+    if (is_probe(guard_raft(guard), message)) {
+        struct guard_probe *probe = memory_zero(sizeof *probe);
+
+        *probe = (struct guard_probe){.outer = request, .cb = cb};
+        request = &probe->request;
+        cb = probe_sent_cb;
+        shorten_probe(&copy.append_entries);
     }
     if (message->type == RAFT_IO_APPEND_ENTRIES_RESULT) {
         FAILPOINT("acknowledge.before_send");

@@ -4,6 +4,11 @@
 #include "base/list.h"
 #include "raft/guard.h"
 
+/* Values of raft_progress.state, which libraft's header does not name. */
+#define PROGRESS_PROBE    0
+#define PROGRESS_PIPELINE 1
+#define PROGRESS_SNAPSHOT 2
+
 /* Shared by the two halves of the guard: guard.c handles events of the inner raft_io, guard_io.c
  * the calls of libraft. Private to the guard. */
 

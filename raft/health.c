@@ -13,6 +13,7 @@
 #define BEHIND_STALLS     2u
 #define HANG_STALLS       3u
 #define FASTER_TIMES      4u
+#define TICK_COUNTS_MS    500u  /* A longer gap between two ticks counts only as this. */
 #define SNAPSHOT_AGAIN_MS 5000u /* After a snapshot that did not replace the lost files. */
 
 _Static_assert(HEALTH_STALL_MS > DISK_WATCH_MS + GOSSIP_MS, "see HEALTH_STALL_MS");
@@ -28,6 +29,7 @@ static const struct {
     [HEALTH_DISK_HANGS] = {"disk_hangs", "its disk hangs or is very slow"},
     [HEALTH_DISK_FAILS] = {"disk_fails", "its disk fails to write or to read"},
     [HEALTH_STUCK] = {"stuck", "its log has stopped advancing, probably because its disk hangs"},
+    [HEALTH_WORKER_HANGS] = {"worker_hangs", "its first worker thread has stopped responding"},
 };
 
 const char *health_name(enum member_health health)
@@ -62,7 +64,7 @@ bool health_has_bad_disk(enum member_health health)
 
 bool health_is_sick(enum member_health health)
 {
-    return health_has_bad_disk(health) || health == HEALTH_BEHIND;
+    return health_has_bad_disk(health) || health == HEALTH_BEHIND || health == HEALTH_WORKER_HANGS;
 }
 
 /* --- the decision ----------------------------------------------------------------------------- */
@@ -86,10 +88,12 @@ void health_decide(const struct health_evidence *evidence, struct health *health
 {
     uint64_t wait_ms = evidence->disk_wait_ms;
     bool is_slow = wait_ms >= evidence->stall_ms;
-    size_t n_better = 0, n_heard = 0;
+    size_t n_better = 0, n_heard = 0, n_working = 0;
 
     for (size_t i = 0; i < evidence->n_others; i++) {
         n_better += has_better_disk(&evidence->others[i], evidence);
+        n_working += evidence->others[i].has_fresh_report &&
+                     !health_is_sick(evidence->others[i].health);
         n_heard += evidence->others[i].health != HEALTH_UNKNOWN;
     }
     health->disk_wait_ms = wait_ms;
@@ -99,6 +103,8 @@ void health_decide(const struct health_evidence *evidence, struct health *health
     } else if ((is_slow && health->is_dispensable) ||
                (wait_ms >= HANG_STALLS * evidence->stall_ms && (n_better > 0 || n_heard == 0))) {
         health->own = HEALTH_DISK_HANGS;
+    } else if (evidence->silent_ms >= HANG_STALLS * evidence->stall_ms + wait_ms && n_working > 0) {
+        health->own = HEALTH_WORKER_HANGS;
     } else if (evidence->behind_ms >= BEHIND_STALLS * (evidence->stall_ms + wait_ms)) {
         health->own = HEALTH_BEHIND;
     } else {
@@ -138,12 +144,16 @@ static uint64_t look_at_others(const struct consensus *consensus, struct health_
         const struct raft_server *server = &configuration->servers[i];
         const struct gossip_state *state = gossip_of(consensus, server->id);
         enum member_health health = health_of(consensus, server->id);
+        uint64_t told_ms_ago;
 
         if (server->role != RAFT_VOTER || server->id == consensus->id || health == HEALTH_UNKNOWN) {
             continue;
         }
+        told_ms_ago = core_now(consensus) - state->heard_ms;
         out->others[out->n_others++] = (struct health_of_other){
-            health, state->disk_wait_ms, core_now(consensus) - state->heard_ms};
+            health, state->disk_wait_ms, told_ms_ago,
+            state->links.has_report && !state->is_leaving &&
+                state->links.reported_ms_ago + told_ms_ago <= out->stall_ms};
         if (state->progress.commit_index > committed) {
             committed = state->progress.commit_index;
         }
@@ -162,6 +172,24 @@ static uint64_t time_behind(struct consensus *consensus, uint64_t committed)
         health->due_ms = now;
     }
     return now - health->due_ms;
+}
+
+/* A pause of the whole process or machine does not count, because it stops the ticks as well. */
+static uint64_t time_silent(struct consensus *consensus)
+{
+    struct health *health = &consensus->health;
+    uint64_t now = core_now(consensus), gap_ms = now - health->tick_ms, report_ms;
+
+    uv_mutex_lock(&consensus->status_lock);
+    report_ms = consensus->report_ms;
+    uv_mutex_unlock(&consensus->status_lock);
+    health->silent_ms += gap_ms < TICK_COUNTS_MS ? gap_ms : TICK_COUNTS_MS;
+    if (report_ms == 0 || report_ms != health->report_ms || consensus->gossip.is_leaving) {
+        health->silent_ms = 0;
+    }
+    health->report_ms = report_ms;
+    health->tick_ms = now;
+    return health->silent_ms;
 }
 
 void health_watch_progress(const struct consensus *consensus, const struct gossip_state *before,
@@ -201,6 +229,8 @@ static void log_change(const struct health *health, enum member_health before,
     } else if (health->own == HEALTH_DISK_SLOW) {
         LOG_WARN("this node's disk is slow: a write or a read has taken %" PRIu64 " ms",
                  health->disk_wait_ms);
+    } else if (health->own == HEALTH_WORKER_HANGS) {
+        LOG_ERROR("this node is not ready, because %s", health_text(health->own));
     } else if (health->own == HEALTH_BEHIND) {
         LOG_WARN("this node is not ready until it has caught up with the log");
     } else if (before != HEALTH_UNKNOWN) {
@@ -222,9 +252,8 @@ static enum storage_files look_at_files(struct consensus *consensus)
         consensus_snapshot(consensus) == OK) {
         health->snapshot_ms = now + SNAPSHOT_AGAIN_MS;
     }
-    if (health->has_lost_files && files == STORAGE_FILES_WHOLE) {
+    if (files == STORAGE_FILES_WHOLE) {
         health->snapshot_ms = 0;
-        LOG_INFO("the files of this node's log are complete again");
     }
     health->has_lost_files = files != STORAGE_FILES_WHOLE;
     return files;
@@ -246,6 +275,7 @@ void health_tick(struct consensus *consensus)
     }
     evidence.disk_wait_ms = disk.wait_ms > log_wait_ms ? disk.wait_ms : log_wait_ms;
     evidence.behind_ms = time_behind(consensus, look_at_others(consensus, &evidence));
+    evidence.silent_ms = time_silent(consensus);
     health_decide(&evidence, health);
     consensus->guard.is_log_stalled = log_wait_ms >= evidence.stall_ms;
     if (health->own != before) {

@@ -11,6 +11,10 @@
  * or clients to them would only add an outage. The limits grow with the election time-out, which
  * operators of slow machines raise.
  *
+ * The leader's duties run on the worker that calls consensus_report(). If its report is overdue,
+ * that worker hangs, whatever the reason. This too is a sickness only beside a healthy voter whose
+ * report is fresh, so a single node and a cluster that is busy everywhere stay as they are.
+ *
  * A member also looks whether the files of its log are still there, and takes a snapshot to replace
  * lost ones. It stays healthy meanwhile, since it has their content, and stores new entries. */
 
@@ -29,17 +33,20 @@ struct health {
     /* Private. */
     uint64_t check_ms, snapshot_ms; /* When to look for lost files, and to replace them, again. */
     uint64_t due_index, due_ms;     /* A committed entry that is not applied yet, and since when. */
+    uint64_t report_ms, tick_ms, silent_ms; /* The last report and tick, and see the evidence. */
 };
 
 /* What the decision depends on. Times are in milliseconds. */
 struct health_evidence {
     uint64_t stall_ms; /* health_stall_ms() */
     uint64_t disk_wait_ms, behind_ms;
+    uint64_t silent_ms; /* How long the log has run since the last consensus_report(). */
     bool is_failing;
     size_t n_voters;
     struct health_of_other {
         enum member_health health; /* HEALTH_UNKNOWN if its report is old. */
         uint64_t disk_wait_ms, told_ms_ago;
+        bool has_fresh_report;       /* Its worker has reported within stall_ms. */
     } others[CONSENSUS_MEMBERS_MAX]; /* The other voters. */
     size_t n_others;
 };

@@ -331,8 +331,7 @@ static void incoming_release(void *writer, bool delivered)
 {
     struct io_incoming *incoming = writer;
 
-    /* libraft may have taken the message and ignored the snapshot: then the next one replaces
-     * it. */
+    /* libraft may have taken the message and ignored the snapshot: see snapshot_watch_tick(). */
     if (!delivered) {
         storage_incoming_drop(incoming->io->storage);
     }

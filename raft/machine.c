@@ -28,6 +28,9 @@
 #define SNAPSHOT_DUE_BYTES (16u * 1024 * 1024)
 #define TRAILING_BYTES     (32u * 1024 * 1024)
 
+/* libraft exports this function, but its header does not declare it. */
+void logSnapshot(struct raft_log *log, raft_index last_index, unsigned trailing);
+
 /* An entry in libraft's log, a ring whose first entry is offset + 1. */
 static const struct raft_entry *entry_at(const struct raft_log *log, raft_index index)
 {
@@ -134,6 +137,11 @@ unsigned machine_trailing(const struct consensus *consensus, uint64_t index, uin
     }
     n = n > needed ? n : needed;
     return n > 0 ? n : 1;
+}
+
+void machine_note_snapshot(struct consensus *consensus, uint64_t index, unsigned trailing)
+{
+    logSnapshot(&consensus->raft.log, index, trailing);
 }
 
 static int snapshot(struct raft_fsm *fsm, struct raft_buffer **bufs, unsigned *n_bufs)

@@ -21,5 +21,8 @@ void machine_forget_results(struct consensus *consensus);
  * many as configured, or as reach bytes_max, and more for a member that is catching up
  * (raft/catch_up.h). Never 0, which marks the leader's snapshot. */
 unsigned machine_trailing(const struct consensus *consensus, uint64_t index, uint64_t bytes_max);
+/* Tells libraft that the newest snapshot has this index, and drops all but `trailing` of the
+ * entries up to it from memory. */
+void machine_note_snapshot(struct consensus *consensus, uint64_t index, unsigned trailing);
 
 #endif

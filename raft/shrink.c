@@ -9,10 +9,6 @@
 
 #include <raft.h>
 
-/* A function of libraft that its header does not declare: note a snapshot at this index, and drop
- * all but so many of the entries up to it from memory. */
-void logSnapshot(struct raft_log *log, raft_index last_index, unsigned trailing);
-
 static bool has_everybody_applied(struct consensus *consensus, uint64_t idle_ms)
 {
     struct raft *raft = &consensus->raft;
@@ -38,7 +34,7 @@ static void give_back(struct consensus *consensus)
     raft_index saved = log->snapshot.last_index;
 
     if (saved > log->offset) {
-        logSnapshot(log, saved, machine_trailing(consensus, saved, SHRINK_BYTES));
+        machine_note_snapshot(consensus, saved, machine_trailing(consensus, saved, SHRINK_BYTES));
     }
     heap_trim();
     consensus->shrink.is_done = true;

@@ -65,10 +65,11 @@ static void count_wait(struct consensus *consensus, uint64_t now, uint64_t waite
 static void hand_over_if_sick(struct consensus *consensus, uint64_t now)
 {
     const struct health *health = &consensus->health;
+    bool should_go = health->own == HEALTH_WORKER_HANGS ||
+                     (health_has_bad_disk(health->own) && health->is_dispensable);
     struct reason why;
 
-    if (consensus->raft.state == RAFT_LEADER && health_has_bad_disk(health->own) &&
-        health->is_dispensable && now >= consensus->slow_disk.again_ms &&
+    if (consensus->raft.state == RAFT_LEADER && should_go && now >= consensus->slow_disk.again_ms &&
         consensus_transfer(consensus, 0, &why) == OK) {
         consensus->slow_disk.again_ms = now + 2 * (uint64_t)consensus->election_timeout_ms;
         LOG_WARN("this node is stepping down as leader, because %s", health_text(health->own));

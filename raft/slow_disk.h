@@ -11,7 +11,7 @@
  * the voters more syncs: so a new leader stays for a while.
  *
  * A leader whose disk hangs or fails (raft/health.h) hands over at once, if the others can do
- * without it. The hand-over needs no write here. */
+ * without it. So does a leader whose first worker hangs. The hand-over needs no write here. */
 
 struct consensus;
 

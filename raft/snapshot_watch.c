@@ -58,6 +58,8 @@ void snapshot_watch_tick(struct consensus *consensus)
     if (watch->due_ms == 0) {
         watch->due_ms = now + INTERVAL_MIN_MS;
     }
+    /* libraft does not say when it ignores a snapshot because the log already has its entries. */
+    storage_incoming_drop_up_to(io->storage, raft_last_applied(&consensus->raft));
     if (watch->wants_new) {
         watch->wants_new = false;
         /* If this fails, a snapshot is under way already. */

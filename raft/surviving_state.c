@@ -213,6 +213,7 @@ static void give_up(struct reading *reading, uint64_t index, const struct raft_e
         return; /* An earlier pass over the log has read it. */
     }
     reading->out->given_up_index = index;
+    reading->out->given_up_term = stored->term;
     if (stored->type != RAFT_COMMAND) {
         return;
     }
@@ -347,6 +348,10 @@ static enum error take_log(struct reading *reading, struct reason *why)
     return error;
 }
 
+#define NO_STATE                                                                                   \
+    "no state can be built from this data directory (%.380s). Try another node, or restore a "     \
+    "backup"
+
 static enum error fail_without_state(const struct reading *reading, struct reason *why)
 {
     const char *damage = reading->out->damage.text;
@@ -360,10 +365,9 @@ static enum error fail_without_state(const struct reading *reading, struct reaso
                     (unsigned long long)reading->too_new);
     }
     if (damage[0] != '\0') {
-        return fail(why, ERROR_CORRUPT, "%s", damage);
+        return fail(why, ERROR_CORRUPT, NO_STATE, damage);
     }
-    return fail(why, ERROR_NOT_FOUND, "%s holds no entry from which a state can be built",
-                reading->log_directory);
+    return fail(why, ERROR_NOT_FOUND, NO_STATE, "its log is empty");
 }
 
 enum error surviving_state_apply(const struct surviving_state_options *options,
@@ -399,7 +403,7 @@ enum error surviving_state_apply(const struct surviving_state_options *options,
         error = OK;
     }
     if (error != OK) {
-        return fail(why, error, "%s", missing.text);
+        return fail(why, error, error == ERROR_NOT_FOUND ? NO_STATE : "%s", missing.text);
     }
     if (out->last_index == 0) {
         return fail_without_state(&reading, why);

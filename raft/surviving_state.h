@@ -30,7 +30,8 @@ struct surviving_state {
     uint64_t committed;             /* Entries up to this index are known to be committed. */
     uint64_t last_index, last_term; /* Of the last entry in the state. */
     uint64_t last_ms;               /* Its time, by the cluster's clock; 0: unknown. */
-    uint64_t given_up_index; /* The last readable entry from `before` on; 0: there is none. */
+    /* The last readable entry from `before` on. Both are 0 if there is none. */
+    uint64_t given_up_index, given_up_term;
     /* The damage, if any, and the last entry that is known to have existed (0: no further one). */
     struct reason damage;
     uint64_t lost_index;

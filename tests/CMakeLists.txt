@@ -2,14 +2,15 @@
 # target unit_store_quota and tests store/. What tests share is the library of tests/lib.
 
 # What the thread sanitizer has to see: the unit tests that start threads. The others abort if they do.
-set(threaded base_background base_mailbox base_resolver node_blob_faults node_blobs node_blocking
+set(threaded base_background base_cache base_mailbox base_resolver node_blob_faults node_blobs node_blocking
     node_http node_http_file node_http_limits node_http_proxied node_upstream_reader
     node_remotes node_routes_manifests node_s3 node_scrub node_sender node_statistics node_uploads node_worker raft_announce raft_consensus
     raft_leader_lost raft_lives raft_log raft_names raft_pace raft_power raft_surviving_state raft_replay raft_salvage
     raft_slow_disk raft_snapshot_send raft_storage raft_storage_snapshots raft_vote store_readers store_snapshot store_upload)
-list(APPEND threaded promotion_years raft_catch_up raft_nonvoting raft_snapshot_watch)
+list(APPEND threaded node_dial node_operator_file promotion_policy_cache promotion_years raft_catch_up raft_nonvoting raft_snapshot_watch)
 list(APPEND threaded store_record_size base_log_writer raft_health raft_members node_access_log cli_backup_store node_lockout_guard node_http_record node_page node_peers_renewal
     node_remote_blobs node_remote_names node_restore node_upload_limits node_upload_restart node_virtual_names raft_busy raft_found store_left store_remote_settings)
+list(APPEND threaded node_upstream node_upstream_content node_upstream_habits node_upstream_repositories)
 
 add_library(no_threads OBJECT lib/no_threads.c)
 target_link_libraries(no_threads PRIVATE caisson_flags caisson_warnings)
@@ -45,7 +46,7 @@ endfunction()
 set(fakes blob_cluster fake_resolver fake_upstream traced_calls)
 set(blob_cluster_users node_blob_faults node_blobs node_lockout_guard node_peers_renewal node_remote_blobs node_remotes
     node_scrub node_sender node_upload_limits node_upload_restart node_uploads)
-set(fake_resolver_users base_resolver raft_names)
+set(fake_resolver_users base_resolver node_dial raft_names)
 set(fake_upstream_users node_remote_blobs node_remotes)
 set(traced_calls_users store_place store_upload)
 foreach(fake ${fakes})
@@ -106,6 +107,8 @@ function(add_test_files label)
 endfunction()
 
 add_test_files(unit)
+# It also tests how commands choose among the addresses of a name.
+target_link_libraries(unit_node_dial PRIVATE caisson_cli)
 add_test_files(sim)
 # The longest begin first.
 set(longest unit/raft_power unit/store_snapshot)

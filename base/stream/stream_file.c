@@ -93,12 +93,14 @@ static enum error send_plain(struct stream *stream, int fd, uint64_t offset, siz
 static enum error send_encrypted(struct stream *stream, int fd, uint64_t offset, size_t size,
                                  size_t *taken, struct reason *why)
 {
-    uint8_t *data = memory_alloc(size < TLS_PIECE_MAX ? size : TLS_PIECE_MAX);
+    size_t piece_max = size < TLS_PIECE_MAX ? size : TLS_PIECE_MAX;
+    uint8_t *data = memory_alloc(piece_max);
     size_t piece = TLS_PIECE;
     enum error error = OK;
     struct buffer out;
 
     buffer_init(&out, (size_t)2 * TLS_PIECE_MAX);
+    buffer_reserve(&out, piece_max + piece_max / 256 + 1024); /* Growing it would copy it. */
     while (error == OK && *taken < size && stream->queued == 0 && !stream_is_closing(stream)) {
         size_t n = size - *taken < piece ? size - *taken : piece;
 

@@ -30,4 +30,5 @@ static void give_back(void *memory, const char *file, int line)
 void openssl_memory_install(void)
 {
     CHECK(CRYPTO_set_mem_functions(take, resize, give_back) == 1);
+    CHECK(OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL) == 1);
 }

@@ -7,10 +7,12 @@
 #include "base/tls/tls_names.h"
 #include "base/tls/tls_openssl.h"
 
+#include <arpa/inet.h>
 #include <limits.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
+#include <stdio.h>
 
 #define SECURITY_LEVEL 2 /* 112 bits: RSA from 2,048, SHA-2. */
 
@@ -109,17 +111,22 @@ enum error tls_authorities_check(struct bytes authorities, size_t *n, struct rea
 
 /* --- a client's certificate ------------------------------------------------------------------- */
 
+bool tls_is_of_another_ca(long verify_result)
+{
+    return verify_result == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT ||
+           verify_result == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY ||
+           verify_result == X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE ||
+           verify_result == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT ||
+           verify_result == X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN ||
+           verify_result == X509_V_ERR_CERT_SIGNATURE_FAILURE;
+}
+
 static enum error explain(int code, struct reason *why)
 {
-    switch (code) {
-    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
-    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
-    case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
-    case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
-    case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
-    case X509_V_ERR_CERT_SIGNATURE_FAILURE:
-    case X509_V_ERR_CERT_UNTRUSTED:
+    if (tls_is_of_another_ca(code) || code == X509_V_ERR_CERT_UNTRUSTED) {
         return fail(why, ERROR_FOREIGN, "it is not signed by a trusted CA");
+    }
+    switch (code) {
     case X509_V_ERR_CERT_HAS_EXPIRED:
         return fail(why, ERROR_DENIED,
                     "it has expired, or a CA certificate in its chain has expired");
@@ -222,4 +229,78 @@ enum error tls_chain_uri(struct bytes chain, struct bytes authorities, uint64_t 
     sk_X509_pop_free(trusted, X509_free);
     ERR_clear_error();
     return error;
+}
+
+/* --- a server's certificate ------------------------------------------------------------------- */
+
+static void append_name(struct bytes name, struct buffer *out)
+{
+    if (is_visible(name) && out->size + name.size + 1 < TLS_HOSTS_MAX) {
+        buffer_append_string(out, out->size > 0 ? " " : "");
+        buffer_append(out, name);
+    }
+}
+
+static void append_address(const ASN1_OCTET_STRING *address, struct buffer *out)
+{
+    char text[INET6_ADDRSTRLEN], host[INET6_ADDRSTRLEN + 2];
+    int size = ASN1_STRING_length(address);
+
+    if ((size == 4 || size == 16) &&
+        inet_ntop(size == 4 ? AF_INET : AF_INET6, ASN1_STRING_get0_data(address), text,
+                  sizeof text) != NULL) {
+        snprintf(host, sizeof host, size == 4 ? "%s" : "[%s]", text);
+        append_name(bytes_of_string(host), out);
+    }
+}
+
+void tls_chain_hosts_of(const X509 *certificate, struct buffer *out)
+{
+    GENERAL_NAMES *names = certificate != NULL
+                               ? X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL)
+                               : NULL;
+
+    buffer_init(out, TLS_HOSTS_MAX);
+    for (int i = 0; i < sk_GENERAL_NAME_num(names); i++) {
+        const GENERAL_NAME *name = sk_GENERAL_NAME_value(names, i);
+
+        if (name->type == GEN_DNS) {
+            append_name(bytes_of(ASN1_STRING_get0_data(name->d.dNSName),
+                                 (size_t)ASN1_STRING_length(name->d.dNSName)),
+                        out);
+        }
+    }
+    for (int i = 0; i < sk_GENERAL_NAME_num(names); i++) {
+        const GENERAL_NAME *name = sk_GENERAL_NAME_value(names, i);
+
+        if (name->type == GEN_IPADD) {
+            append_address(name->d.iPAddress, out);
+        }
+    }
+    GENERAL_NAMES_free(names);
+    ERR_clear_error();
+}
+
+void tls_chain_hosts(struct bytes chain, struct buffer *out)
+{
+    struct reason why;
+    X509 *certificate = tls_read_certificate(chain, "certificate", &why);
+
+    tls_chain_hosts_of(certificate, out);
+    X509_free(certificate);
+}
+
+/* The lists have one spelling for each IP address, so those can be compared as names. */
+bool tls_chain_covers(struct bytes name, struct bytes host)
+{
+    X509 *certificate = X509_new();
+    bool covers;
+
+    CHECK(certificate != NULL);
+    covers = X509_NAME_add_entry_by_NID(X509_get_subject_name(certificate), NID_commonName,
+                                        V_ASN1_IA5STRING, name.data, (int)name.size, -1, 0) == 1 &&
+             X509_check_host(certificate, (const char *)host.data, host.size,
+                             X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS, NULL) == 1;
+    X509_free(certificate);
+    return covers;
 }

@@ -9,7 +9,10 @@
 
 /* Client certificates and the authorities that sign them. All are PEM texts. */
 
+struct x509_st;
+
 #define TLS_AUTHORITIES_MAX 16u
+#define TLS_HOSTS_MAX       (16u * 1024) /* In bytes. Further hosts are left out. */
 #define TLS_URI_MAX         511u
 
 /* Are these CA certificates, and nothing else? *n: their number. ERROR_INVALID. */
@@ -24,6 +27,19 @@ bool tls_authorities_have(struct bytes authorities, const uint8_t sha256[32]);
  * visible characters in its subject alternative names. */
 enum error tls_chain_uri(struct bytes chain, struct bytes authorities, uint64_t now_s,
                          struct buffer *uri, struct reason *why) MUST_USE;
+
+/* Initializes out with the hosts for which the first certificate of a PEM text is valid, separated
+ * by spaces: its DNS names, which may begin with a wildcard, and then its IP addresses as in URLs.
+ * Container engines reject a certificate that has none. The caller releases out. */
+void tls_chain_hosts(struct bytes chain, struct buffer *out);
+/* The same for OpenSSL's X509, which may be NULL. */
+void tls_chain_hosts_of(const struct x509_st *certificate, struct buffer *out);
+/* Is a certificate for name valid for host? Both are from such lists. */
+bool tls_chain_covers(struct bytes name, struct bytes host);
+
+/* Does this result of a verification (X509_V_*) mean that none of the trusted CAs has issued the
+ * certificate? That is false for one that has expired, or that has another name. */
+bool tls_is_of_another_ca(long verify_result);
 
 /* False: a certificate in the text is damaged or cut off. Other text between them is fine. */
 bool tls_chain_is_whole(struct bytes pem);

@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "base/plain_text.h"
 #include "base/tls/tls.h"
+#include "base/tls/tls_chain.h"
 #include "base/tls/tls_names.h"
 #include "base/tls/tls_openssl.h"
 #include "base/tls/tls_verify.h"
@@ -56,16 +57,12 @@ const char *tls_chain_text(long code)
         return "the certificate is expired (is a clock wrong?)";
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
         return "the certificate is self-signed, not signed by the cluster's CA";
-    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
-    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
-    case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
-    case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
-    case X509_V_ERR_CERT_SIGNATURE_FAILURE:
-        return "the certificate is signed by another CA, not by the cluster's CA";
     case X509_V_ERR_INVALID_PURPOSE:
         return "the certificate is not meant for this use";
     default:
-        return X509_verify_cert_error_string(code);
+        return tls_is_of_another_ca(code)
+                   ? "the certificate is signed by another CA, not by the cluster's CA"
+                   : X509_verify_cert_error_string(code);
     }
 }
 
@@ -314,10 +311,32 @@ void tls_context_renew(struct tls_context *context, struct tls_context *fresh_ta
     tls_context_release(fresh_taken);
 }
 
+void tls_context_share(struct tls_context *context, void *native_context)
+{
+    SSL_CTX *from, *to = native_context;
+    STACK_OF(X509) *chain = NULL;
+
+    CHECK(pthread_mutex_lock(&context->lock) == 0);
+    from = context->ssl;
+    CHECK(SSL_CTX_get0_chain_certs(from, &chain) == 1);
+    CHECK(SSL_CTX_use_cert_and_key(to, SSL_CTX_get0_certificate(from),
+                                   SSL_CTX_get0_privatekey(from), chain, 1) == 1);
+    /* Not as the context's own store: libcurl 7.88 changes that one after its callback. */
+    CHECK(SSL_CTX_set1_verify_cert_store(to, SSL_CTX_get_cert_store(from)) == 1);
+    CHECK(pthread_mutex_unlock(&context->lock) == 0);
+}
+
 void tls_context_period(struct tls_context *context, struct tls_period *out)
 {
     CHECK(pthread_mutex_lock(&context->lock) == 0);
     tls_read_period(SSL_CTX_get0_certificate(context->ssl), out);
+    CHECK(pthread_mutex_unlock(&context->lock) == 0);
+}
+
+void tls_context_hosts(struct tls_context *context, struct buffer *out)
+{
+    CHECK(pthread_mutex_lock(&context->lock) == 0);
+    tls_chain_hosts_of(SSL_CTX_get0_certificate(context->ssl), out);
     CHECK(pthread_mutex_unlock(&context->lock) == 0);
 }
 

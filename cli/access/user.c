@@ -207,6 +207,7 @@ static int update_password(const struct cli_args *args)
     }
     client.user = args->items[0];
     client.password = old;
+    client.is_same_machine = false; /* The password goes only to a server that was verified. */
     own.client = &client;
     code = set_password(&own, CLI_USAGE);
     memory_wipe(old, strlen(old));

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "cli/cli.h"
+#include "cli/cluster/certificate_options.h"
 #include "cli/cluster/label_options.h"
 #include "cli/cluster/local_change.h"
 #include "cli/input.h"
@@ -34,6 +35,7 @@
 static struct {
     struct cli_place place;
     struct cli_labels labels;
+    struct cli_certificate tls;
     const char *password_file, *ttl, *address, *config;
 } given;
 
@@ -60,6 +62,9 @@ static const char *const init_usage =
     "\n"
     "  --config FILE            the configuration file of the installed node (default\n"
     "                           /etc/caisson/caisson.yaml)\n"
+    "  --tls-certificate FILE   serve HTTPS with this certificate, and require a\n"
+    "                           login for metrics; the file is copied\n"
+    "  --tls-key FILE           the key of that certificate; the file is copied\n"
     "\n"
     "The second form creates a cluster in a directory, with a certificate authority,\n"
     "this node's certificate, the user 'admin' and a join token, and prints the\n"
@@ -311,9 +316,12 @@ static void print_relocation(const struct relocation *relocation, bool is_starte
     if (relocation->is_move) {
         return;
     }
-    printf("On each additional machine, install Caisson and run:\n\n    caisson cluster join "
-           "--peer %s --token %s\n\n",
+    printf("On each additional machine, install Caisson%s and run:\n\n    caisson cluster join "
+           "--peer %s --token %s",
+           given.tls.certificate != NULL ? ", copy the certificate and its key," : "",
            relocation->identity.data_address, relocation->token);
+    cli_certificate_print(&given.tls);
+    printf("\n\n");
     if (installed_password(&relocation->node, password)) {
         printf("Clients on other machines log in as 'admin'; the password is in %s.\n", password);
     }
@@ -377,6 +385,9 @@ static int run_installed(struct relocation *relocation, const char *config, cons
     if (error == OK) {
         error = find_host(relocation, address, &why);
     }
+    if (error == OK) {
+        error = cli_certificate_use(&given.tls, &relocation->node, relocation->is_dry_run, &why);
+    }
     if (error == OK && relocation->is_dry_run) {
         json_t *after = json_pack("{s:s, s:s*}", "host", relocation->host, "join-token",
                                   relocation->is_move ? NULL : "(new)");
@@ -437,6 +448,7 @@ static const struct cli_option init_options[] = {
     CLI_DURATION_OPTION("--token-ttl", given.ttl),
     CLI_OPTION("--address", given.address),
     CLI_OPTION("--config", given.config),
+    CLI_CERTIFICATE_OPTIONS(given.tls),
     CLI_LABEL_OPTIONS(given.labels),
     CLI_OPTION("--site", given.labels.site),
     {0},
@@ -445,8 +457,12 @@ static const struct cli_option init_options[] = {
 static int run_init(const struct cli_args *args)
 {
     struct relocation relocation = {.is_dry_run = args->is_dry_run};
+    bool is_installed = given.password_file == NULL && cli_place_is_empty(&given.place);
     struct reason why = {""};
 
+    if (cli_certificate_check(&given.tls, is_installed) != CLI_OK) {
+        return CLI_USAGE;
+    }
     if (cli_labels_read(&given.labels, &relocation.labels, &why) != OK) {
         return cli_fail(CLI_USAGE, "%s", why.text);
     }
@@ -454,7 +470,7 @@ static int run_init(const struct cli_args *args)
         return cli_fail(CLI_USAGE, "the first node of a cluster must vote: omit --votes, and run "
                                    "`caisson node update` when other nodes have joined");
     }
-    if (given.password_file == NULL && cli_place_is_empty(&given.place)) {
+    if (is_installed) {
         return cli_parse_duration(given.ttl == NULL ? "24h" : given.ttl, &relocation.token_ttl_ms,
                                   &why) == OK
                    ? run_installed(&relocation, given.config, given.address)

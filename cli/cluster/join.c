@@ -1,9 +1,12 @@
 #include "node/cluster/join.h"
 #include "base/address.h"
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "base/tls/tls_chain.h"
 #include "cli/cli.h"
+#include "cli/cluster/certificate_options.h"
 #include "cli/cluster/keep_content.h"
 #include "cli/cluster/label_options.h"
 #include "cli/cluster/local_change.h"
@@ -36,6 +39,7 @@
 static struct {
     struct cli_place place;
     struct cli_labels labels;
+    struct cli_certificate tls;
     struct cli_list peers;
     const char *token, *token_file, *secret_file, *timeout;
     const char *address, *config_file; /* For the installed node. */
@@ -78,6 +82,10 @@ static const char *const join_usage =
     "\n"
     "  --config FILE          the configuration file of the installed node (default\n"
     "                         /etc/caisson/caisson.yaml)\n"
+    "  --tls-certificate FILE\n"
+    "                         serve HTTPS with this certificate, and require a login\n"
+    "                         for metrics; the file is copied\n"
+    "  --tls-key FILE         the key of that certificate; the file is copied\n"
     "\n"
     "The second form creates a node in a directory. The node listens on --address.\n"
     "\n"
@@ -436,6 +444,7 @@ static int join_installed(struct join_request *request, struct reason *why)
                         why->text);
     }
     error = error != OK ? error : check_invitation(request, why);
+    error = error != OK ? error : cli_certificate_use(&given.tls, &node, request->is_dry_run, why);
     if (error == OK) {
         discover_cluster(request);
     }
@@ -460,6 +469,7 @@ static int join_installed(struct join_request *request, struct reason *why)
     if (error != OK) {
         return cli_fail_with(error, why);
     }
+    cli_certificate_warn(buffer_string(request->join.tls_hosts), identity->name, node.path);
     if (cli_node_print_for_scripts(identity, json_pack("{s:b}", "started", is_started))) {
         return CLI_OK;
     }
@@ -490,6 +500,9 @@ static int join_new(struct join_request *request, struct reason *why)
         return error == OK ? cli_show_new_node(&request->files) : cli_fail_with(error, why);
     }
     error = error != OK ? error : join_cluster(&request->files, &request->join, why);
+    if (error == OK) {
+        cli_certificate_warn(buffer_string(request->join.tls_hosts), identity->name, NULL);
+    }
     if (error == OK && !cli_node_print_for_scripts(identity, NULL)) {
         printf("%s is node %016" PRIx64 " of cluster %s.\n", identity->name, identity->member,
                identity->cluster);
@@ -501,16 +514,25 @@ static int join_new(struct join_request *request, struct reason *why)
 
 static int join_with(struct join_request *request, const char *text, struct reason *why)
 {
+    struct buffer tls_hosts;
+    int code;
+
     if (given.secret_file != NULL) {
         request->join.secret = text;
     } else {
         request->join.token = text;
     }
-    return is_installed() ? join_installed(request, why) : join_new(request, why);
+    buffer_init(&tls_hosts, TLS_HOSTS_MAX);
+    request->join.tls_hosts = &tls_hosts;
+    code = is_installed() ? join_installed(request, why) : join_new(request, why);
+    request->join.tls_hosts = NULL;
+    buffer_release(&tls_hosts);
+    return code;
 }
 
 static const struct cli_option options[] = {
     CLI_PLACE_OPTIONS(given.place),
+    CLI_CERTIFICATE_OPTIONS(given.tls),
     CLI_LABEL_OPTIONS(given.labels),
     CLI_OPTION("--site", given.labels.site),
     CLI_OPTION("--token", given.token),
@@ -536,6 +558,9 @@ static int run_join(const struct cli_args *args)
     if (!is_installed() && given.config_file != NULL) {
         return cli_fail(CLI_USAGE, "--config applies to the installed node and cannot be combined "
                                    "with --data-dir or related options");
+    }
+    if (cli_certificate_check(&given.tls, is_installed()) != CLI_OK) {
+        return CLI_USAGE;
     }
     given.place.address = given.address;
     error = check_request(&request, &why);

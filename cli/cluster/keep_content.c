@@ -48,7 +48,7 @@ static void print_report(const json_t *report)
         print("The log of this node is damaged, so it may have known more: %s", damage);
     }
     if (n == 0) {
-        print("This node has no audit record and no tag from after the take-over.");
+        print("This node has no audit record and no tag that the new cluster lacks.");
     } else {
         print("This node has %zu change%s that the new cluster lacks. Once it runs there, `caisson "
               "status` warns of this until an administrator has dealt with it.",

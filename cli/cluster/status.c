@@ -5,6 +5,7 @@
 #include "cli/client.h"
 #include "cli/cluster/members.h"
 #include "cli/cluster/sites.h"
+#include "cli/cluster/status_tls.h"
 #include "cli/doctor/ask.h"
 #include "cli/doctor/bucket.h"
 #include "cli/doctor/cluster.h"
@@ -250,6 +251,9 @@ static void print_sentence(const struct cli_client *client, const json_t *cluste
         !is_bad(found)) {
         findings_ask(client, "/api/v1/remotes?nodes=all", remotes_find, found);
     }
+    if (!is_bad(found)) {
+        status_tls_find(client, cluster, found);
+    }
     findings_print_sentence(found, ".");
     free(found);
 }
@@ -329,6 +333,17 @@ static void print_status(const struct cli_args *args, const json_t *cluster)
     }
 }
 
+static void print_joining(const json_t *cluster)
+{
+    struct findings *found = memory_zero(sizeof *found);
+
+    cluster_find(cluster, found);
+    findings_print_sentence(found, ".");
+    cli_line("%s", found->list[0].fix);
+    cli_line("Do not take a node down now.");
+    free(found);
+}
+
 static bool is_healthy(const json_t *cluster)
 {
     struct findings *found = memory_zero(sizeof *found);
@@ -342,6 +357,9 @@ static bool is_healthy(const json_t *cluster)
 
 static int judge_status(const json_t *cluster, enum cli_spelling spelling)
 {
+    if (cluster_is_joining(cluster)) {
+        return json_member_string(cluster, "leader") == NULL ? CLI_NO_QUORUM : CLI_FAILED;
+    }
     if (json_is_true(json_object_get(json_object_get(cluster, "can_lose_a_node"), "yes"))) {
         return CLI_OK;
     }
@@ -366,6 +384,8 @@ static int run_status(const struct cli_args *args)
         cli_reply_print(&reply);
     } else if (code == CLI_OK && cli_is_quiet()) {
         cli_table_list(cli_member_columns, json_object_get(reply.body, "members"));
+    } else if (code == CLI_OK && cluster_is_joining(reply.body)) {
+        print_joining(reply.body);
     } else if (code == CLI_OK) {
         print_status(args, reply.body);
     }

@@ -11,11 +11,13 @@
 #include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/options.h"
 #include "cli/output.h"
 #include "cli/place.h"
 #include "cli/progress.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
+#include "node/core/peers/node_name.h"
 #include "store/catalog/member_labels.h"
 
 #include <string.h>
@@ -44,6 +46,19 @@ static struct cli_call take_over_call(const char *path)
 
 /* --- before ----------------------------------------------------------------------------------- */
 
+/* A login in the environment remembers no members, and the lost site cannot list them. Its password
+ * is meant for the holder of the certificate of CAISSON_URL, at whichever address that is. */
+static void accept_name_of_environment(const struct cli_client *client)
+{
+    const char *url = cli_variable("CAISSON_URL");
+
+    if (url != NULL && client->user != NULL && client->password_file == NULL &&
+        cli_variable("CAISSON_PASSWORD") != NULL) {
+        node_name_accept(client->server,
+                         strstr(url, "://") != NULL ? url : CLI_PATH("https://%s", url));
+    }
+}
+
 /* If a take-over has begun, the node may be restarting by itself. The caller owns *out. */
 static int fetch_preview(const struct cli_args *args, json_t **out)
 {
@@ -65,6 +80,10 @@ static int fetch_preview(const struct cli_args *args, json_t **out)
         uv_sleep(POLL_MS);
     }
     progress_wait_end();
+    if (code == CLI_NO_QUORUM) {
+        cli_note("to reach a node of the standby site, add --server with its address, and --user "
+                 "admin");
+    }
     code = code != CLI_OK ? code : cli_reply_check(&reply);
     *out = code == CLI_OK ? json_incref(reply.body) : NULL;
     cli_reply_release(&reply);
@@ -89,6 +108,13 @@ static void print_survey(const json_t *preview, void (*print)(const char *format
     cli_join(json_object_get(preview, "unchecked"), ", ", names, sizeof names);
     if (names[0] != '\0') {
         print("The version of these nodes does not report their free disk space: %s.", names);
+    }
+    cli_join(json_object_get(preview, "lacking_files"), ", ", names, sizeof names);
+    if (names[0] != '\0') {
+        print(
+            "WARNING: Blob files are missing on these nodes, so more content may be lost: %s. If a "
+            "disk is not mounted, mount it and restart the node first.",
+            names);
     }
     if (given_up != NULL) {
         print("WARNING: --force gives up changes that are within reach. %s.", given_up);
@@ -365,6 +391,7 @@ static int run_take_over(const struct cli_args *args)
     if (cli_parse_duration(given.timeout != NULL ? given.timeout : "5m", &timeout_ms, &why) != OK) {
         return cli_fail(CLI_USAGE, "--timeout: %s", why.text);
     }
+    accept_name_of_environment(args->client);
     code = fetch_preview(args, &preview);
     if (code == CLI_OK && !args->is_dry_run) {
         code = confirm_and_run(args, preview, timeout_ms);

@@ -25,6 +25,7 @@ void findings_unanswered(const char *path, const struct cli_reply *reply, struct
         findings_add(out, reply->status == 503 ? FINDING_SOON : FINDING_BAD, "checks",
                      "a check failed: GET %s returned status %ld", path, reply->status);
     }
+    findings_mark_skipped(out);
 }
 
 bool findings_ask(const struct cli_client *client, const char *path,

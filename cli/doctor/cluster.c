@@ -73,6 +73,29 @@ static bool has_majority(const json_t *members)
     return n_reached > n_voters / 2;
 }
 
+/* Returns NULL if the node that answered is not among the members. */
+static const json_t *answering_member(const json_t *cluster)
+{
+    struct bytes id = json_member_bytes(json_object_get(cluster, "node"), "id");
+    const json_t *member;
+    size_t i;
+
+    json_array_foreach(json_object_get(cluster, "members"), i, member)
+    {
+        if (bytes_equal(json_member_bytes(member, "id"), id)) {
+            return member;
+        }
+    }
+    return NULL;
+}
+
+/* This uses no problem of the verdict, because nodes of earlier versions report none for it. */
+bool cluster_is_joining(const json_t *cluster)
+{
+    return json_member_string(json_object_get(cluster, "node"), "id") != NULL &&
+           answering_member(cluster) == NULL;
+}
+
 /* --- the cluster's own list of problems (node/api/cluster/verdict.h) -------------------------- */
 
 static bool lists_problems(const json_t *cluster)
@@ -118,8 +141,9 @@ bool cluster_is_settling(const json_t *cluster)
 {
     size_t n = count_problems(cluster, "unknown") + count_problems(cluster, "log_link");
 
-    return n > 0 && n + count_problems(cluster, "few_copies") ==
-                        json_array_size(json_object_get(cluster, "problems"));
+    return cluster_is_joining(cluster) ||
+           (n > 0 && n + count_problems(cluster, "few_copies") ==
+                         json_array_size(json_object_get(cluster, "problems")));
 }
 
 /* NULL: another check tells it, with more details. */
@@ -176,30 +200,28 @@ static void find_problems(const json_t *cluster, struct findings *out)
 
 static bool is_answer_of_standby(const json_t *cluster)
 {
-    struct bytes id = json_member_bytes(json_object_get(cluster, "node"), "id");
-    const json_t *member;
-    size_t i;
+    const json_t *self = answering_member(cluster);
 
-    json_array_foreach(json_object_get(cluster, "members"), i, member)
-    {
-        if (bytes_equal(json_member_bytes(member, "id"), id)) {
-            return cli_member_is_standby(member);
-        }
-    }
-    return false;
+    return self != NULL && cli_member_is_standby(self);
 }
+
+/* A restored cluster rejects the old nodes, which cannot tell that from an outage. */
+#define REJOIN                                                                                     \
+    "If the cluster was restored or recovered without this node, empty this node's data "          \
+    "directory and join again. "
 
 bool cluster_advise_without_quorum(const json_t *cluster, char out[FINDING_TEXT_MAX])
 {
     const json_t *standby = json_array_get(json_object_get(cluster, "sites"), 1);
 
-    if (!json_is_false(json_object_get(cluster, "has_quorum")) ||
+    if (!json_is_false(json_object_get(cluster, "has_quorum")) || cluster_is_joining(cluster) ||
         has_majority(json_object_get(cluster, "members"))) {
         return false;
     }
     if (json_member_int(standby, "nodes", 0) == 0) {
         snprintf(out, FINDING_TEXT_MAX,
-                 "Start the nodes that are down, or repair the network. If they are permanently "
+                 "Start the nodes that are down, or repair the network. " REJOIN
+                 "If the other nodes are permanently "
                  "lost, see caisson cluster recover --help");
         return true;
     }
@@ -211,14 +233,13 @@ bool cluster_advise_without_quorum(const json_t *cluster, char out[FINDING_TEXT_
             "permanently lost, let the other one take over: see caisson site take-over --help");
         return true;
     }
-    /* The take-over comes first because its dry run stops no node, and compares both sites. */
     snprintf(
         out, FINDING_TEXT_MAX,
         "Start the nodes that are down, or repair the network. Run caisson status at both "
-        "sites, because the active one may still be working. Only if most of its nodes are "
-        "permanently lost, run caisson site take-over %.63s --dry-run at a node of the standby "
-        "site. It tells you if another node has newer changes, and how to keep them. If the "
-        "standby site is lost as well, see caisson cluster recover --help",
+        "sites, because the active one may still be working. " REJOIN
+        "Only if most of the active site's nodes are "
+        "permanently lost: if one of them still has its disk, see caisson cluster recover --help. "
+        "Otherwise run caisson site take-over %.63s --dry-run at a node of the standby site",
         name_of(standby));
     return true;
 }
@@ -558,6 +579,16 @@ static void find_unfenced(const json_t *nodes, struct findings *out)
     }
 }
 
+static void find_joining(const json_t *cluster, struct findings *out)
+{
+    findings_add(out, FINDING_SOON, "members",
+                 "%s is still joining the cluster, and does not know its state yet",
+                 name_of(json_object_get(cluster, "node")));
+    findings_fix(out, "Try again in a moment, or ask another node. If this continues, check that "
+                      "the other nodes can reach this node's cluster ports, and read its log: "
+                      "journalctl -u caisson.");
+}
+
 /* Among findings of the same level, the worst come first. */
 void cluster_find(const json_t *cluster, struct findings *out)
 {
@@ -569,6 +600,10 @@ void cluster_find(const json_t *cluster, struct findings *out)
     json_t *member;
     size_t i, n_before = findings_count(out);
 
+    if (cluster_is_joining(cluster)) {
+        find_joining(cluster, out);
+        return;
+    }
     find_members(cluster, out);
     find_content(cluster, out);
     json_array_foreach(members, i, member)

@@ -11,8 +11,11 @@
 
 /* For the answer to GET /api/v1/cluster. */
 void cluster_find(const json_t *cluster, struct findings *out);
+/* Returns true if the node that answered has not applied the log up to its own join. The rest of
+ * its answer then says nothing about the cluster, and cluster_find() reports only this. */
+bool cluster_is_joining(const json_t *cluster);
 /* Writes what to do if too few voters can be reached, which is the same at both sites. Returns
- * false if enough can be reached. */
+ * false if enough can be reached, or if the node is joining and cannot tell. */
 bool cluster_advise_without_quorum(const json_t *cluster, char out[FINDING_TEXT_MAX]);
 /* Compares the cluster's time with now_ms, the time of day on this machine. The nodes cannot notice
  * that all their clocks are wrong. */

@@ -7,6 +7,7 @@
 #include "cli/doctor/ask.h"
 #include "cli/doctor/backups.h"
 #include "cli/doctor/bucket.h"
+#include "cli/doctor/checklist.h"
 #include "cli/doctor/cluster.h"
 #include "cli/doctor/cluster_layout.h"
 #include "cli/doctor/exceptions.h"
@@ -17,17 +18,17 @@
 #include "cli/doctor/keys.h"
 #include "cli/doctor/leases.h"
 #include "cli/doctor/machine.h"
+#include "cli/doctor/member_tls.h"
 #include "cli/doctor/patterns.h"
 #include "cli/doctor/scans.h"
 #include "cli/doctor/webhooks.h"
 #include "cli/installed.h"
 #include "cli/options.h"
 #include "cli/output.h"
-#include "cli/own_keys.h"
+#include "cli/own_node.h"
 #include "cli/report.h"
 #include "node/cluster/files.h"
 #include "node/core/config.h"
-#include "node/core/config_tls.h"
 #include "node/core/local_url.h"
 
 #include <stdio.h>
@@ -60,7 +61,15 @@ static const char *const usage =
     "administrators, it also checks directories, issuers, remotes, scanners,\n"
     "webhooks, keys and lease holders.\n"
     "\n"
-    "Exit codes: 0 if everything is healthy; 1 if there is a warning or an error.\n"
+    "If you lack a login or the permission to read the node's files, and no problem\n"
+    "is found, the summary begins with 'Incomplete' and says what was not checked.\n"
+    "\n"
+    "Lines that begin with 'note' are steps of the production checklist that are\n"
+    "still open. They do not change the exit code. A single node that only its own\n"
+    "machine can reach gets no notes.\n"
+    "\n"
+    "Exit codes: 0 if no problem was found; 1 if there is a warning or an error, if\n"
+    "the cluster requires a login, or if you may not read the node's data or key.\n"
     "\n"
     "Examples:\n"
     "  sudo caisson doctor\n"
@@ -117,9 +126,11 @@ static void find_blind_spots(const struct cli_client *client, const struct cli_r
 
     if (reply->status == 401 || reply->status == 403) {
         findings_add(out, is_wrong_login ? FINDING_SOON : FINDING_GOOD, "login",
-                     "directories and remotes were not checked: %s",
+                     "directories and remotes were not checked, nor was anything else that only "
+                     "administrators see: %s",
                      message != NULL ? message : "log in");
-        findings_mark_skipped(out);
+        findings_fix(out, "Log in as an administrator, with --user or caisson login.");
+        findings_mark_denied(out);
     }
 }
 
@@ -170,14 +181,16 @@ static void find_refusal(const struct cli_client *client, const struct cli_reply
     const json_t *error = json_array_get(json_object_get(reply->body, "errors"), 0);
     const char *message = json_member_string(error, "message");
 
+    if (reply->status == 401) {
+        findings_add(out, FINDING_BAD, "node", "the cluster at %s was not checked: %s",
+                     client->server, message != NULL ? message : "the server requires a login");
+        findings_fix(out, "Log in with --user and --password-file, or run caisson login.");
+        findings_mark_denied(out);
+        return;
+    }
     findings_add(out, FINDING_BAD, "node", "%s responded with status %ld: %s", client->server,
                  reply->status,
                  message != NULL ? message : "this server is not a Caisson cluster node");
-    if (reply->status == 401) {
-        findings_fix(out, "Log in with --user and --password-file%s.",
-                     client->is_same_machine ? ", and specify the registry's name with --server"
-                                             : "");
-    }
 }
 
 static void robots_and_keys_find(const json_t *answer, struct findings *out)
@@ -186,17 +199,29 @@ static void robots_and_keys_find(const json_t *answer, struct findings *out)
     robot_keys_find(answer, out);
 }
 
-/* This is the default, and scrapers rely on it, so it is no fault. */
-static void public_metrics_find(const json_t *cluster, struct findings *out)
+static void ask_with_quorum(const struct cli_client *client, const json_t *cluster,
+                            struct findings *out)
 {
-    if (json_is_false(json_object_get(cluster, "metrics_login"))) {
-        findings_add(out, FINDING_GOOD, "metrics",
-                     "/metrics needs no login, and shows the names of pipelines and webhooks and "
-                     "the vulnerabilities of stages; to require one, set metrics_login: true");
-    }
+    findings_ask(client, "/api/v1/lost", lost_images_report, out);
+    findings_ask(client, "/api/v1/read-only", frozen_find, out);
+    findings_ask(client, "/api/v1/holds", rollback_holds_find, out);
+    findings_ask(client, "/api/v1/quotas?used=95", quotas_find, out);
+    findings_ask(client, "/api/v1/overlaps", overlaps_find, out);
+    findings_ask(client, "/api/v1/access/shortfalls", shortfalls_report, out);
+    findings_ask(client, "/api/v1/unmatched-patterns", patterns_find, out);
+    ask_logins(client, out);
+    findings_ask(client, "/api/v1/remotes?nodes=all", remotes_find, out);
+    findings_ask(client, "/api/v1/mirrors", mirrors_find, out);
+    findings_ask(client, "/api/v1/scans?n=0", scans_find, out);
+    findings_ask(client, "/api/v1/exceptions", exceptions_find, out);
+    findings_ask(client, "/api/v1/webhooks", webhooks_find, out);
+    findings_ask(client, "/api/v1/lease-holders", lease_holders_find, out);
+    findings_ask(client, "/api/v1/robots", robots_and_keys_find, out);
+    findings_ask(client, "/api/v1/access/keys", person_keys_find, out);
+    checklist_ask(client, cluster, out);
 }
 
-static void ask_cluster(const struct cli_client *client, struct findings *out)
+static void ask_cluster(const struct cli_client *client, bool is_own_node, struct findings *out)
 {
     const struct cli_call call = {.method = "GET", .path = "/api/v1/cluster", .is_quiet = true};
     struct cli_reply reply;
@@ -206,12 +231,15 @@ static void ask_cluster(const struct cli_client *client, struct findings *out)
     if (is_answered) {
         cluster_await_reports(client, &reply);
         cluster_find(reply.body, out);
+        if (cluster_is_joining(reply.body)) { /* Its other answers are incomplete, too. */
+            cli_reply_release(&reply);
+            return;
+        }
         cluster_time_find(reply.body, clock_wall_ms(), out);
         cluster_layout_find(reply.body, out);
         bucket_find_lifecycle(reply.body, out);
         background_jobs_ask(client, reply.body, out);
         backups_find(reply.body, clock_wall_ms(), out);
-        public_metrics_find(reply.body, out);
     } else if (code == CLI_OK) {
         find_refusal(client, &reply, out);
     } else {
@@ -222,36 +250,33 @@ static void ask_cluster(const struct cli_client *client, struct findings *out)
     if (code == CLI_NO_QUORUM) {
         findings_fix(out, "For the cause, run systemctl status caisson and journalctl -u caisson.");
     }
-    cli_reply_release(&reply);
-    if (is_answered) {
-        findings_ask(client, "/api/v1/lost", lost_images_report, out);
-        findings_ask(client, "/api/v1/read-only", frozen_find, out);
-        findings_ask(client, "/api/v1/holds", rollback_holds_find, out);
-        findings_ask(client, "/api/v1/quotas?used=95", quotas_find, out);
-        findings_ask(client, "/api/v1/overlaps", overlaps_find, out);
-        findings_ask(client, "/api/v1/access/shortfalls", shortfalls_report, out);
-        findings_ask(client, "/api/v1/unmatched-patterns", patterns_find, out);
-        ask_logins(client, out);
-        findings_ask(client, "/api/v1/remotes?nodes=all", remotes_find, out);
-        findings_ask(client, "/api/v1/mirrors", mirrors_find, out);
-        findings_ask(client, "/api/v1/scans?n=0", scans_find, out);
-        findings_ask(client, "/api/v1/exceptions", exceptions_find, out);
-        findings_ask(client, "/api/v1/webhooks", webhooks_find, out);
-        findings_ask(client, "/api/v1/lease-holders", lease_holders_find, out);
-        findings_ask(client, "/api/v1/robots", robots_and_keys_find, out);
-        findings_ask(client, "/api/v1/access/keys", person_keys_find, out);
+    if (is_answered && json_is_false(json_object_get(reply.body, "has_quorum"))) {
+        /* Each of these requests would wait for a leader, and then fail. */
+        findings_add(out, FINDING_GOOD, "checks",
+                     "content, settings, logins and keys were not checked, because this node has "
+                     "no quorum");
+        findings_mark_skipped(out);
+    } else if (is_answered) {
+        ask_with_quorum(client, reply.body, out);
     }
+    /* A node's own machine may trust only that node's certificate. */
+    if (is_answered && !is_own_node) {
+        member_tls_ask(client, reply.body, out);
+    }
+    cli_reply_release(&reply);
 }
 
 /* --- this machine ----------------------------------------------------------------------------- */
 
+/* A data directory that the caller may not read probably holds a node, which can still be asked. */
 static bool has_node(const struct config *config)
 {
     enum cluster_files_state state = CLUSTER_FILES_EMPTY;
     struct reason why;
 
-    return cluster_files_state(config->data_dir, &state, &why) == OK &&
-           state == CLUSTER_FILES_MEMBER;
+    return machine_is_denied(config->data_dir) ||
+           (cluster_files_state(config->data_dir, &state, &why) == OK &&
+            state == CLUSTER_FILES_MEMBER);
 }
 
 /* path NULL: the package's file, if it exists. False: there is no usable configuration. */
@@ -262,13 +287,13 @@ static bool check_machine(const char *path, struct config *config, struct findin
     enum error error;
 
     config_init(config);
-    if (path == NULL && access(file, F_OK) != 0) {
+    if (machine_is_denied(file)) {
+        /* Anybody on a node's machine may check the cluster, but --config asks for this file. */
+        machine_add_denied(path != NULL ? FINDING_BAD : FINDING_GOOD, "configuration",
+                           "this machine", file, out);
         return false;
     }
-    if (path == NULL && access(file, R_OK) != 0) {
-        findings_add(out, FINDING_GOOD, "configuration",
-                     "you do not have permission to read %s: use sudo to also check this machine",
-                     file);
+    if (path == NULL && access(file, F_OK) != 0) {
         return false;
     }
     error = config_load(config, file, &why);
@@ -279,20 +304,6 @@ static bool check_machine(const char *path, struct config *config, struct findin
     }
     findings_add(out, FINDING_GOOD, "configuration", "%s", file);
     machine_find(config, out);
-    return true;
-}
-
-static bool has_login(const struct cli_client *client)
-{
-    struct own_key key;
-
-    if (client->user != NULL) {
-        return true;
-    }
-    if (!own_key_find_at(client->server, &key)) {
-        return false;
-    }
-    own_key_release(&key);
     return true;
 }
 
@@ -318,7 +329,7 @@ static int run_doctor(const struct cli_args *args)
     struct cli_client client = given.client;
     char url[LOCAL_URL_MAX];
     struct config config;
-    bool is_here, is_local_tls = false;
+    bool is_here, is_own_node = false;
     int code;
 
     (void)args;
@@ -327,7 +338,7 @@ static int run_doctor(const struct cli_args *args)
         has_node(&config)) {
         local_url(&config, url);
         client.server = url;
-        is_local_tls = config_has_tls(&config);
+        is_own_node = true;
     }
     if (client.server != NULL || cli_variable("CAISSON_URL") != NULL ||
         (!is_here && findings_worst(found) == NULL)) {
@@ -336,10 +347,10 @@ static int run_doctor(const struct cli_args *args)
             free(found);
             return code;
         }
-        /* The certificate names the host that clients use, not this address. A secret is sent only
-         * to a server that was verified. */
-        client.is_same_machine = is_local_tls && client.ca_file == NULL && !has_login(&client);
-        ask_cluster(&client, found);
+        if (is_own_node) {
+            own_node_trust(&client, &config);
+        }
+        ask_cluster(&client, is_own_node, found);
     }
     if (cli_wants_data()) {
         json_t *json = findings_json(found);

@@ -7,12 +7,13 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The list is full: drop the first good finding, or else the last finding. */
+/* The list is full: drop the first good finding that was not denied, or else the last finding. */
 static void make_room(struct findings *findings)
 {
     size_t i = 0;
 
-    while (i < FINDINGS_MAX - 1 && findings->list[i].level != FINDING_GOOD) {
+    while (i < FINDINGS_MAX - 1 &&
+           (findings->list[i].level != FINDING_GOOD || findings->list[i].is_denied)) {
         i++;
     }
     findings->n--;
@@ -56,6 +57,21 @@ void findings_mark_skipped(struct findings *findings)
     }
 }
 
+void findings_mark_denied(struct findings *findings)
+{
+    findings_mark_skipped(findings);
+    if (findings->n > 0) {
+        findings->list[findings->n - 1].is_denied = true;
+    }
+}
+
+void findings_mark_note(struct findings *findings)
+{
+    if (findings->n > 0) {
+        findings->list[findings->n - 1].is_note = true;
+    }
+}
+
 const struct finding *findings_worst(const struct findings *findings)
 {
     const struct finding *worst = NULL;
@@ -80,12 +96,34 @@ size_t findings_count(const struct findings *findings)
     return n;
 }
 
+/* Returns the first of the worst among either the denied checks or the problems that were found, or
+ * NULL. *n is their number. */
+static const struct finding *worst_among(const struct findings *findings, bool are_denied,
+                                         size_t *n)
+{
+    const struct finding *worst = NULL;
+
+    *n = 0;
+    for (size_t i = 0; i < findings->n; i++) {
+        const struct finding *finding = &findings->list[i];
+
+        if (finding->is_denied == are_denied && (are_denied || finding->level != FINDING_GOOD)) {
+            worst = worst == NULL || finding->level > worst->level ? finding : worst;
+            ++*n;
+        }
+    }
+    return worst;
+}
+
 void findings_print_sentence(const struct findings *findings, const char *good)
 {
-    const struct finding *worst = findings_worst(findings);
-    size_t n = findings_count(findings);
+    size_t n;
+    const struct finding *worst = worst_among(findings, false, &n);
     char rest[40] = "";
 
+    if (worst == NULL) {
+        worst = worst_among(findings, true, &n);
+    }
     if (worst == NULL) {
         cli_line("Healthy%s", good);
         return;
@@ -93,7 +131,11 @@ void findings_print_sentence(const struct findings *findings, const char *good)
     if (n > 1) {
         snprintf(rest, sizeof rest, " (and %zu more)", n - 1);
     }
-    cli_line("%s: %s%s", worst->level == FINDING_BAD ? "UNHEALTHY" : "Warning", worst->what, rest);
+    cli_line("%s: %s%s",
+             worst->is_denied              ? "Incomplete"
+             : worst->level == FINDING_BAD ? "UNHEALTHY"
+                                           : "Warning",
+             worst->what, rest);
 }
 
 void findings_print(const struct findings *findings)
@@ -103,16 +145,18 @@ void findings_print(const struct findings *findings)
     static const char *const released[] = {
         [FINDING_GOOD] = "ok  ", [FINDING_SOON] = "soon", [FINDING_BAD] = "BAD "};
     const char *const *levels = cli_prints_as_released() ? released : current;
+    const char *skipped = levels == released ? "skip" : "skipped"; /* The column keeps its width. */
 
     for (size_t i = 0; i < findings->n; i++) {
         const struct finding *finding = &findings->list[i];
-        bool is_skipped = finding->is_skipped && finding->level == FINDING_GOOD &&
-                          levels == current;
+        const char *label = finding->is_skipped ? skipped
+                            : finding->is_note  ? "note"
+                                                : levels[finding->level];
+        int width = (int)strlen(levels[finding->level]);
 
-        cli_line("%s  %s: %s", is_skipped ? "skipped" : levels[finding->level], finding->about,
-                 finding->what);
+        cli_line("%-*s  %s: %s", width, label, finding->about, finding->what);
         if (finding->fix[0] != '\0') {
-            cli_line("%*s  %s", (int)strlen(levels[finding->level]), "", finding->fix);
+            cli_line("%*s  %s", width, "", finding->fix);
         }
     }
 }
@@ -122,17 +166,20 @@ json_t *findings_json(const struct findings *findings)
     static const char *const levels[] = {
         [FINDING_GOOD] = "good", [FINDING_SOON] = "soon", [FINDING_BAD] = "bad"};
     json_t *list = json_array();
+    size_t n_denied;
 
     for (size_t i = 0; i < findings->n; i++) {
         const struct finding *finding = &findings->list[i];
         json_t *what = json_string(finding->what), *fix = json_string(finding->fix);
 
         /* The value is null if a name from elsewhere is not UTF-8 or was cut. */
-        json_array_append_new(list, json_pack("{s:s, s:s, s:o, s:o, s:o*}", "about", finding->about,
-                                              "level", levels[finding->level], "what",
-                                              what != NULL ? what : json_null(), "fix",
+        json_array_append_new(list, json_pack("{s:s, s:s, s:o, s:o, s:o*, s:o*}", "about",
+                                              finding->about, "level", levels[finding->level],
+                                              "what", what != NULL ? what : json_null(), "fix",
                                               fix != NULL ? fix : json_null(), "is_skipped",
-                                              finding->is_skipped ? json_true() : NULL));
+                                              finding->is_skipped ? json_true() : NULL, "is_note",
+                                              finding->is_note ? json_true() : NULL));
     }
-    return json_pack("{s:b, s:o}", "well", findings_worst(findings) == NULL, "findings", list);
+    return json_pack("{s:b, s:b, s:o}", "well", findings_worst(findings) == NULL, "is_complete",
+                     worst_among(findings, true, &n_denied) == NULL, "findings", list);
 }

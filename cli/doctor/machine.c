@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "base/dead_address.h"
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/plain_text.h"
@@ -29,6 +30,7 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/statfs.h>
 #include <sys/statvfs.h>
 #include <sys/timex.h>
@@ -40,7 +42,7 @@
 #define SYNC_HANGS_MS 10000
 #define SYNCS         9
 #define SYNC_SLOW_MS  50
-#define CONNECT_MS    3000
+#define CONNECT_MS    2000
 #define SPACE_SOON    ((uint64_t)10 << 30)
 
 /* --- configuration, ports and the data directory ---------------------------------------------- */
@@ -48,6 +50,35 @@
 static void add_warning(void *data, const char *sentence)
 {
     findings_add(data, FINDING_SOON, "configuration", "%s", sentence);
+}
+
+bool machine_is_denied(const char *path)
+{
+    return access(path, R_OK) != 0 && errno == EACCES;
+}
+
+void machine_add_denied(enum finding_level level, const char *about, const char *subject,
+                        const char *path, struct findings *out)
+{
+    findings_add(out, level, about, "%s was not checked: you do not have permission to read %s",
+                 subject, path);
+    findings_fix(out, "Run this command with sudo, or as the user that runs the node.");
+    findings_mark_denied(out);
+}
+
+/* Returns true, after adding a finding, if the caller may not read path. If the caller is the
+ * node's own user, the node cannot read it either, which the check itself must report. */
+static bool skips(const struct config *config, const char *path, enum finding_level level,
+                  const char *about, const char *subject, struct findings *out)
+{
+    struct stat data;
+
+    if (!machine_is_denied(path) ||
+        (stat(config->data_dir, &data) == 0 && data.st_uid == geteuid())) {
+        return false;
+    }
+    machine_add_denied(level, about, subject, path, out);
+    return true;
 }
 
 static void find_node(const struct config *config, struct findings *out)
@@ -103,19 +134,29 @@ static void find_dates(const char *about, const char *file, const char *fix, str
     }
 }
 
-static void find_certificates(const struct config *config, struct findings *out)
+static void find_client_certificate(const struct config *config, struct findings *out)
 {
     struct tls_context *tls = NULL;
     struct reason why = {""};
+
+    if (!skips(config, config->tls_key, FINDING_BAD, "certificate", "the certificate's key", out) &&
+        client_tls_open(config, &tls, &why) != OK) {
+        findings_add(out, FINDING_BAD, "certificate", "%s", why.text);
+        return;
+    }
+    tls_context_release(tls);
+    find_dates("certificate", config->tls_certificate,
+               "Install a new certificate and key. A running node reloads them automatically.",
+               out);
+}
+
+static void find_certificates(const struct config *config, struct findings *out)
+{
     char path[PATH_MAX];
 
-    if (client_tls_open(config, &tls, &why) != OK) {
-        findings_add(out, FINDING_BAD, "certificate", "%s", why.text);
-    } else if (tls != NULL) {
-        tls_context_release(tls);
-        find_dates("certificate", config->tls_certificate,
-                   "Install a new certificate and key. A running node reloads them automatically.",
-                   out);
+    if (config->tls_certificate[0] != '\0' && !skips(config, config->tls_certificate, FINDING_BAD,
+                                                     "certificate", "the certificate", out)) {
+        find_client_certificate(config, out);
     }
     snprintf(path, sizeof path, "%s/tls/node.crt", config->data_dir);
     if (access(path, R_OK) == 0) {
@@ -367,6 +408,7 @@ static int try_connect(const struct addrinfo *address)
 {
     int error = 0, fd = socket(address->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     struct pollfd wait = {.fd = fd, .events = POLLOUT};
+    int limit_ms = address->ai_next != NULL ? (int)DEAD_ADDRESS_MS : CONNECT_MS;
     socklen_t size = sizeof error;
 
     if (fd < 0) {
@@ -375,7 +417,8 @@ static int try_connect(const struct addrinfo *address)
     if (connect(fd, address->ai_addr, address->ai_addrlen) != 0) {
         if (errno != EINPROGRESS) {
             error = errno;
-        } else if (poll(&wait, 1, CONNECT_MS) != 1) {
+        } else if (poll(&wait, 1, limit_ms) != 1) {
+            dead_address_note(address->ai_addr, true);
             error = ETIMEDOUT;
         } else if (getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size) != 0) {
             error = errno;
@@ -385,7 +428,8 @@ static int try_connect(const struct addrinfo *address)
     return error;
 }
 
-static void find_peer(const char *peer, struct findings *out)
+/* Returns true if the peer can be reached. */
+static bool find_peer(const char *peer, struct findings *out)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
     struct addrinfo *found = NULL;
@@ -394,7 +438,7 @@ static void find_peer(const char *peer, struct findings *out)
 
     if (!split_address(peer, host, port)) {
         findings_add(out, FINDING_BAD, "members", "%s is not the address of a node", peer);
-        return;
+        return false;
     }
     code = getaddrinfo(host, port, &hints, &found);
     if (code != 0) {
@@ -402,7 +446,7 @@ static void find_peer(const char *peer, struct findings *out)
                      gai_strerror(code));
         findings_fix(
             out, "This node joins through that host (join.peers): add it to DNS or /etc/hosts.");
-        return;
+        return false;
     }
     error = try_connect(found);
     for (const struct addrinfo *next = found->ai_next; next != NULL && error != 0;
@@ -412,17 +456,18 @@ static void find_peer(const char *peer, struct findings *out)
     freeaddrinfo(found);
     if (error == 0) {
         findings_add(out, FINDING_GOOD, "members", "%s can be reached", peer);
-        return;
+        return true;
     }
     findings_add(out, FINDING_BAD, "members", "%s cannot be reached: %s", peer, strerror(error));
     findings_fix(out, error == ECONNREFUSED
                           ? "Nothing is listening there. Check that the node is running and that "
                             "this is its data_listen address."
                           : "Check that the firewalls between the two machines allow this port.");
+    return false;
 }
 
 /* Otherwise a wrong secret shows only on the day when a disk is lost. */
-static void find_secret(const struct config *config, struct findings *out)
+static void find_secret(const struct config *config, const bool *is_reached, struct findings *out)
 {
     char secret[SHARED_SECRET_MAX + 1];
     struct reason why = {""};
@@ -436,6 +481,9 @@ static void find_secret(const struct config *config, struct findings *out)
     for (unsigned i = 0; i < config->join_peers.n; i++) {
         struct discovered peer;
 
+        if (!is_reached[i]) {
+            continue;
+        }
         discovery_ask(config->join_peers.items[i], secret, &peer);
         if (peer.is_proven) {
             findings_add(out, FINDING_GOOD, "join secret", "%s has the same join secret",
@@ -451,10 +499,13 @@ static void find_secret(const struct config *config, struct findings *out)
 
 void machine_find(const struct config *config, struct findings *out)
 {
+    bool is_reached[sizeof config->join_peers.items / sizeof config->join_peers.items[0]];
     char folder[PATH_MAX];
 
     config_warnings(config, add_warning, out);
-    find_node(config, out);
+    if (!skips(config, config->data_dir, FINDING_BAD, "node", "the data directory", out)) {
+        find_node(config, out);
+    }
     find_certificates(config, out);
     find_folder(config->data_dir, folder);
     find_file_system(folder, out);
@@ -464,9 +515,11 @@ void machine_find(const struct config *config, struct findings *out)
     find_clock(out);
     find_name(config, out);
     for (unsigned i = 0; i < config->join_peers.n; i++) {
-        find_peer(config->join_peers.items[i], out);
+        is_reached[i] = find_peer(config->join_peers.items[i], out);
     }
-    if (config->join_secret_file[0] != '\0') {
-        find_secret(config, out);
+    if (config->join_secret_file[0] != '\0' &&
+        !skips(config, config->join_secret_file, FINDING_SOON, "join secret", "the join secret",
+               out)) {
+        find_secret(config, is_reached, out);
     }
 }

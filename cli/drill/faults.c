@@ -8,6 +8,7 @@
 #include "cli/drill/freezer.h"
 #include "cli/drill/nodes.h"
 #include "cli/drill/program.h"
+#include "node/core/config.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -122,6 +123,15 @@ struct hook_call {
     char text[4][TEXT];
 };
 
+/* A node that is restarted waits this long for other clients' transfers, by default. */
+static uint64_t default_drain_ms(void)
+{
+    struct config defaults;
+
+    config_init(&defaults);
+    return (uint64_t)defaults.drain_seconds * 1000;
+}
+
 static void prepare_call(const struct drill_faults *injector, const char *action,
                          const struct drill_node *node, struct hook_call *call)
 {
@@ -131,6 +141,9 @@ static void prepare_call(const struct drill_faults *injector, const char *action
                                .environment = {text[0], text[1], text[2], text[3]},
                                .timeout_ms = injector->hook_ms == 0 ? DRILL_HOOK_MS
                                                                     : injector->hook_ms};
+    if (injector->hook_ms == 0 && strcmp(action, "restart") == 0) {
+        call->timeout_ms += default_drain_ms();
+    }
     snprintf(text[0], TEXT, "CAISSON_DRILL_ACTION=%s", action);
     snprintf(text[1], TEXT, "CAISSON_DRILL_MEMBER=%s", node->name);
     snprintf(text[2], TEXT, "CAISSON_DRILL_MEMBER_ID=%s", node->id);

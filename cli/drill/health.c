@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "cli/answers.h"
 #include "cli/cluster/sites.h"
+#include "cli/doctor/member_tls.h"
 #include "cli/drill/drill.h"
 #include "cli/drill/http.h"
 #include "cli/drill/nodes.h"
@@ -37,8 +38,9 @@ static bool holds_at(struct wait *wait, unsigned node)
     wait->asked_ms = clock_monotonic_ms();
     view = drill_http_json(&wait->http, node, "/api/v1/cluster", REQUEST_MS);
     if (view == NULL) {
-        snprintf(wait->what, sizeof wait->what, "%s does not list the members: %s",
-                 wait->http.setup->nodes[node].name, wait->http.error);
+        snprintf(wait->what, sizeof wait->what, "%s does not list the members: %s%s",
+                 wait->http.setup->nodes[node].name, wait->http.error,
+                 member_tls_is_refused(wait->http.blocking) ? ". " MEMBER_TLS_FIX : "");
         return false;
     }
     holds = wait->holds(wait, node, view);

@@ -4,7 +4,6 @@
 #include "base/json.h"
 #include "cli/cli.h"
 #include "cli/client.h"
-#include "cli/input.h"
 #include "cli/login/job_key.h"
 #include "cli/login/kubelet.h"
 #include "cli/report.h"
@@ -64,13 +63,10 @@ static const struct cli_option options[] = {
 static int run(const struct cli_args *args)
 {
     const char *ca_file = given.ca_file != NULL ? given.ca_file : getenv("CAISSON_CA_FILE");
-    int code = ca_file != NULL ? cli_check_pem(ca_file) : CLI_OK;
     struct kubelet_request request;
+    int code;
 
     (void)args;
-    if (code != CLI_OK) {
-        return code;
-    }
     code = kubelet_read(&request);
     code = code == CLI_OK ? exchange(&request, ca_file) : code;
     kubelet_release(&request);

@@ -14,6 +14,7 @@
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/own_keys.h"
+#include "cli/own_node.h"
 #include "cli/prompt.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
@@ -53,7 +54,7 @@ static const char *const login_usage =
     "If the helper is not in PATH, the key is written to docker's config.json.\n"
     "\n"
     "  --server URL          the same as HOST; default: CAISSON_URL, then the server\n"
-    "                        of your last login, then 127.0.0.1:5000\n"
+    "                        of your last login, then the node on this machine\n"
     "  --source PROVIDER     log in with this single sign-on provider in a browser;\n"
     "                        the default if a provider exists and no user is given\n"
     "  --device              use single sign-on with a browser on another device\n"
@@ -114,6 +115,28 @@ static const struct cli_option login_options[] = {
     {0},
 };
 
+/* A login is stored for the host of image names, so the node on this machine must be verified by
+ * the name that the user gave. If that fails, tell the right name before asking for a password. */
+static int check_own_node(const struct cli_client *client)
+{
+    const struct cli_call call = {.method = "GET", .path = "/v2/", .is_quiet = true};
+    const struct cli_client anonymous = {
+        .server = client->server, .ca_file = client->ca_file, .ignores_login = true};
+    char host[OWN_NODE_HOST_MAX];
+    struct cli_reply reply;
+    int code = CLI_OK;
+
+    if (!own_node_login_host(client->server, host)) {
+        return CLI_OK;
+    }
+    if (cli_request(&anonymous, &call, &reply) == CLI_FAILED && reply.status == 0) {
+        code = cli_fail(CLI_FAILED, "%s", reply.why.text);
+        cli_note("use the name in the certificate of this machine's node: caisson login %s", host);
+    }
+    cli_reply_release(&reply);
+    return code;
+}
+
 static int find_server(const struct cli_args *args, struct login *login)
 {
     struct cli_client *client = &login->client;
@@ -132,7 +155,7 @@ static int find_server(const struct cli_args *args, struct login *login)
     if (code == CLI_OK && args->n == 0 && given.server == NULL) {
         cli_note("logging in at %s", client->server); /* Before a password goes there. */
     }
-    return code == CLI_OK && client->ca_file != NULL ? cli_check_pem(client->ca_file) : code;
+    return code == CLI_OK ? check_own_node(client) : code;
 }
 
 /* Get the name and the password from options, the environment or the terminal. */
@@ -197,8 +220,13 @@ static json_t *new_key_request(void)
 static int get_key(struct login *login, json_t **out)
 {
     const struct cli_call call = {.method = "POST", .path = LOGIN_KEYS, .body = new_key_request()};
+    int code = cli_fetch(&login->client, &call, out);
 
-    return cli_fetch(&login->client, &call, out);
+    if (code == CLI_NO_QUORUM) {
+        cli_note("a login needs a quorum; commands that work without one, such as `caisson site "
+                 "take-over`, accept --user instead");
+    }
+    return code;
 }
 
 /* Log in with the job's own token, whose audience is the registry's host by default. */

@@ -163,8 +163,9 @@ bool endpoint_pause(const struct blocking *http, unsigned *tries)
     }
     if (wait_ms > SAID_MS) {
         cli_note(WHO " %s; retrying in %" PRIu64 " s",
-                 http->status == 429 ? "is rate limiting requests (429)"
-                                     : "returned an unexpected response",
+                 http->status == 429   ? "is rate limiting requests (429)"
+                 : http->status >= 400 ? CLI_PATH("responded with status %ld", http->status)
+                                       : CLI_PATH("does not respond: %s", blocking_error(http)),
                  (wait_ms + 999) / 1000);
     }
     uv_sleep((unsigned)wait_ms);
@@ -224,10 +225,9 @@ static uint64_t read_range(const char *range)
 /* Read the headers one by one: libcurl's result is valid only until the next call. */
 static void read_headers(const struct blocking *http, struct endpoint_answer *answer)
 {
-    const char *url = NULL;
+    char *url = blocking_answer_url(http);
     struct bytes location;
 
-    curl_easy_getinfo(http->easy, CURLINFO_EFFECTIVE_URL, &url);
     if (digest_parse(bytes_of_string(blocking_answer_header(http, "Docker-Content-Digest", 0)),
                      &answer->digest) != OK) {
         answer->digest = (struct digest){0};
@@ -238,6 +238,7 @@ static void read_headers(const struct blocking *http, struct endpoint_answer *an
     if (location.size > 0 && location_page(url, location, &answer->location, NULL) != OK) {
         buffer_clear(&answer->location);
     }
+    free(url);
 }
 
 static enum error perform(struct endpoint *endpoint, struct blocking *http,

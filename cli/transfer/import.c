@@ -355,7 +355,7 @@ int import_check_source(const struct source_options *from)
         return cli_fail(CLI_USAGE,
                         "specify the credentials with --source-user and --source-password-file");
     }
-    return from->ca_file != NULL && cli_check_pem(from->ca_file) != CLI_OK ? CLI_USAGE : CLI_OK;
+    return CLI_OK;
 }
 
 static int run(struct import *import)

@@ -52,12 +52,35 @@ struct target {
     atomic_uint_fast64_t n_adopted, bytes_adopted, n_absent;
 };
 
+/* Nothing has begun yet, so a server that is silent fails as fast as in other commands. One that
+ * refuses the connection may be starting, and is left to the reader, which tries again. This
+ * request also chooses the node. *is_accepted: the server is a registry, and accepts the login. */
+static enum error greet(const struct cli_client *client, bool *is_accepted, struct reason *why)
+{
+    const struct cli_call call = {.method = "GET", .path = "/v2/", .is_quiet = true};
+    struct cli_reply reply;
+    int code = cli_request(client, &call, &reply);
+    enum error error = OK;
+
+    if (code == CLI_NO_QUORUM && !reply.is_refused) {
+        error = fail(why, ERROR_UNAVAILABLE, "%s", reply.why.text);
+    } else if (code == CLI_USAGE) {
+        error = fail(why, ERROR_INVALID, "the password cannot be read");
+    }
+    *is_accepted = reply.status == 200;
+    cli_reply_release(&reply);
+    return error;
+}
+
 enum error target_open(const struct cli_client *client, struct target **out, struct reason *why)
 {
     struct target *target = memory_zero(sizeof *target);
-    enum error error = endpoint_open(client, &target->endpoint, why);
+    bool is_accepted;
+    enum error error = greet(client, &is_accepted, why);
 
-    if (error == OK) { /* Is it a registry, and does it accept the login? */
+    error = error != OK ? error : endpoint_open(client, &target->endpoint, why);
+    /* The reader follows a challenge, and outlasts an election. */
+    if (error == OK && !is_accepted) {
         error = reader_pages(endpoint_reader(target->endpoint),
                              &(struct api_ask){.path = "/v2/", .login = API_PLAIN}, NULL, NULL,
                              why);

@@ -242,6 +242,8 @@ static void finish_view(struct run *run)
     tell_of_patterns(run);
     if (run->operation->then != NULL) {
         run->operation->then(call);
+    } else if (call->content_type != NULL && buffer_status(&call->content) != OK) {
+        exchange_answer_json_text(exchange, status, &call->content); /* It reports the overflow. */
     } else if (call->content_type != NULL) {
         exchange_answer(exchange, status, call->content_type, buffer_view(&call->content));
     } else if (run->has_answer_text) {

@@ -14,8 +14,10 @@
 #include "node/bucket/private.h"
 #include "node/bucket/put.h"
 #include "node/content/content.h"
+#include "node/content/fetch_call.h"
 #include "node/content/repair.h"
 #include "node/content/transfer_rate.h"
+#include "node/content/uploads.h"
 #include "node/core/control/control.h"
 #include "node/core/log_time.h"
 #include "node/core/peers/peers.h"
@@ -339,13 +341,17 @@ static void give_up(struct item *item)
     }
 }
 
-static bool is_wanted(struct catalog_txn *txn, const struct item *item)
+static bool is_wanted(struct catalog_txn *txn, const struct item *item, struct blob_record *blob)
 {
-    struct blob_record blob;
-
     return catalog_object_state(txn, &item->name) == OBJECT_BEGUN &&
-           catalog_blob(txn, &item->name.digest, &blob) == OK && blob.store != STORE_DISK &&
-           !blob.has_object;
+           catalog_blob(txn, &item->name.digest, blob) == OK && blob->store != STORE_DISK &&
+           !blob->has_object;
+}
+
+/* A put begins by hashing the whole file, which would take CPU time from a push. */
+static bool yields_to_uploads(struct worker *worker, const struct blob_record *blob)
+{
+    return blob_is_just_pushed(worker, blob) && uploads_are_streaming(worker->content->uploads);
 }
 
 /* Give up what is no longer wanted, and start what can go. No proposal runs, so the catalog has
@@ -354,13 +360,14 @@ static void move_items(struct writer *writer, struct catalog_txn *txn, bool may_
 {
     for (struct item *item = writer->items; item < writer->items + ITEMS_MAX; item++) {
         bool is_next = item->state == ITEM_QUEUED && may_start && writer->n_puts < PUTS_AT_ONCE;
+        struct blob_record blob;
 
         if (!is_next && item->state != ITEM_SENDING) {
             continue;
         }
-        if (!is_wanted(txn, item) || (is_next && has_rival(writer, &item->name.digest))) {
+        if (!is_wanted(txn, item, &blob) || (is_next && has_rival(writer, &item->name.digest))) {
             give_up(item);
-        } else if (is_next) {
+        } else if (is_next && !yields_to_uploads(writer->home, &blob)) {
             send_item(writer, item);
         }
     }

@@ -7,10 +7,9 @@
 
 /* A member whose identity, log or snapshots are damaged may have lost votes or entries that it
  * acknowledged, so it must never vote again. If its configuration says how to join, it returns
- * automatically as a new member (docs/decisions/0025). Its old files move to quarantine/member/,
- * and stay there until the next member is given up (a part on a separate mount is emptied instead);
- * its blobs stay in place, since each is checked before it counts. Blocking. The caller has locked
- * the directory, and calls in this order:
+ * automatically as a new member (docs/decisions/0025). Its old files are put aside
+ * (node/cluster/member_parts.h). Its blobs stay in place, since each is checked before it counts.
+ * Blocking. The caller has locked the directory, and calls in this order:
  *
  *   damaged_member_mark()    once the cluster has accepted the new member: node.json becomes
  *                            given-up.json. From now on the directory counts as empty, even after

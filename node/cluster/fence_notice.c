@@ -9,6 +9,7 @@
 #include "node/cluster/files.h"
 #include "node/cluster/member_calls.h"
 #include "node/cluster/tls_identity.h"
+#include "node/core/peers/blocking.h"
 #include "raft/surviving_state.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/members.h"
@@ -20,7 +21,8 @@
 
 /* A member is to be fenced a few seconds after the link is back, and an attempt that began just
  * before must end first. */
-#define SEND_MS 2000
+#define SEND_MS  2000
+#define FETCH_MS 5000
 
 /* --- making ----------------------------------------------------------------------------------- */
 
@@ -188,6 +190,47 @@ enum error fence_notice_read(const char *directory, const char *from, struct buf
         error = ERROR_NOT_FOUND;
     }
     json_decref(facts);
+    return error;
+}
+
+/* The signature is checked, so it does not matter who answers. */
+static bool fetch(const char *peer, const char *from, struct buffer *out, struct reason *why)
+{
+    struct blocking *http = blocking_new();
+    char url[256];
+    bool is_found;
+
+    snprintf(url, sizeof url, "https://%s" FENCE_PATH "/%s", peer, from);
+    blocking_begin(http, &(struct blocking_request){.url = url,
+                                                    .trusts_anybody = true,
+                                                    .is_direct = true,
+                                                    .is_http_1 = true,
+                                                    .connect_ms = FETCH_MS,
+                                                    .timeout_ms = FETCH_MS});
+    buffer_clear(out);
+    is_found = blocking_run(http, out) && http->status == 200;
+    if (!is_found) {
+        (void)fail(why, ERROR_NOT_FOUND, "%s does not confirm a take-over: %s", peer,
+                   http->status == 0 ? blocking_error(http) : "it knows no such take-over");
+    }
+    blocking_free(http);
+    return is_found;
+}
+
+enum error fence_notice_find(const char *directory, const char *from, const char (*peers)[80],
+                             size_t n_peers, json_t **facts, struct reason *why)
+{
+    struct buffer notice;
+    bool is_found = fence_notice_read(directory, from, &notice, why) == OK;
+    enum error error;
+
+    *facts = NULL;
+    for (size_t i = 0; !is_found && i < n_peers; i++) {
+        is_found = fetch(peers[i], from, &notice, why);
+    }
+    error = is_found ? fence_notice_verify(directory, from, buffer_view(&notice), facts, why)
+                     : ERROR_NOT_FOUND;
+    buffer_release(&notice);
     return error;
 }
 

@@ -60,6 +60,10 @@ enum error fence_notice_verify(const char *directory, const char *from, struct b
  * about the cluster `from`, and ERROR_CORRUPT if the file is damaged. */
 enum error fence_notice_read(const char *directory, const char *from, struct buffer *out,
                              struct reason *why) MUST_USE;
+/* Like fence_notice_verify(), for the stored notice, or else for the first that one of the peers
+ * has. peers are data addresses. Returns ERROR_NOT_FOUND if there is none. */
+enum error fence_notice_find(const char *directory, const char *from, const char (*peers)[80],
+                             size_t n_peers, json_t **facts, struct reason *why) MUST_USE;
 /* Delivers the notice to these members of the old cluster, and takes at most two seconds. Those
  * that have an answer afterwards have left that cluster. */
 void fence_notice_send(struct bytes notice, struct member_call *calls, size_t n);

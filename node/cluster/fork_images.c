@@ -6,12 +6,12 @@
 #include "base/json.h"
 #include "node/cluster/data_path.h"
 #include "store/blobs/path.h"
+#include "store/blobs/read.h"
 #include "store/catalog/content/image_cursor.h"
 #include "store/catalog/content/unfiled.h"
 
 #include <limits.h>
 #include <stdio.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #define TEXT_MAX ((size_t)1 << 30)
@@ -37,13 +37,6 @@ static void folder_of(const struct saving *saving, enum digest_algorithm algorit
     snprintf(out, PATH_MAX, "%s/blobs/%s", saving->layout, digest_algorithm_name(algorithm));
 }
 
-static bool has_size(const char *path, uint64_t size)
-{
-    struct stat info;
-
-    return stat(path, &info) == 0 && S_ISREG(info.st_mode) && (uint64_t)info.st_size == size;
-}
-
 /* Returns ERROR_NOT_FOUND if the node does not have the content. */
 static enum error put_file(struct saving *saving, const struct digest *digest, uint64_t size)
 {
@@ -61,11 +54,11 @@ static enum error put_file(struct saving *saving, const struct digest *digest, u
              digest_algorithm_name(algorithm), shard);
     error = saving->uses[algorithm] ? OK : durable_make_directory(folder, saving->why);
     saving->uses[algorithm] = true;
-    if (error != OK || has_size(target, size)) {
+    if (error != OK || blob_file_has_size(target, size)) {
         return error;
     }
     (void)unlink(target); /* An interrupted copy, or a link that a copy must not write through. */
-    if (has_size(source, size)) {
+    if (blob_file_has_size(source, size)) {
         return link(source, target) == 0 ? OK : durable_copy(source, folder, hex, saving->why);
     }
     buffer_init(&small, 2 * UNFILED_SIZE_MAX);

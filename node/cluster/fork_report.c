@@ -12,7 +12,6 @@
 #include "node/cluster/recovery_files.h"
 #include "node/core/control/catalog_machine.h"
 #include "node/core/control/command_tables.h"
-#include "node/core/peers/blocking.h"
 #include "node/events/audit_entry.h"
 #include "raft/surviving_state.h"
 #include "store/catalog/audit/trail.h"
@@ -34,51 +33,8 @@
 #include <unistd.h>
 
 #define REPORT_MAX ((size_t)1 << 30)
-#define FETCH_MS   5000
-
-/* --- the notice ------------------------------------------------------------------------------- */
-
-/* The signature is checked, so it does not matter who answers. */
-static bool fetch_notice(const char *peer, const char *from, struct buffer *out, struct reason *why)
-{
-    struct blocking *http = blocking_new();
-    char url[256];
-    bool is_found;
-
-    snprintf(url, sizeof url, "https://%s" FENCE_PATH "/%s", peer, from);
-    blocking_begin(http, &(struct blocking_request){.url = url,
-                                                    .trusts_anybody = true,
-                                                    .is_direct = true,
-                                                    .is_http_1 = true,
-                                                    .connect_ms = FETCH_MS,
-                                                    .timeout_ms = FETCH_MS});
-    buffer_clear(out);
-    is_found = blocking_run(http, out) && http->status == 200;
-    if (!is_found) {
-        (void)fail(why, ERROR_NOT_FOUND,
-                   "--keep-content is for a node whose cluster was taken over by that of the peer, "
-                   "but %s does not confirm this: %s",
-                   peer, http->status == 0 ? blocking_error(http) : "it knows no such take-over");
-    }
-    blocking_free(http);
-    return is_found;
-}
-
-static enum error find_notice(const struct fork_report *fork, const char *from, json_t **facts,
-                              struct reason *why)
-{
-    struct buffer notice;
-    bool is_found = fence_notice_read(fork->directory, from, &notice, why) == OK;
-    enum error error;
-
-    for (size_t i = 0; !is_found && i < fork->n_peers; i++) {
-        is_found = fetch_notice(fork->peers[i], from, &notice, why);
-    }
-    error = is_found ? fence_notice_verify(fork->directory, from, buffer_view(&notice), facts, why)
-                     : ERROR_NOT_FOUND;
-    buffer_release(&notice);
-    return error;
-}
+/* It is in RECOVERY_DIRECTORY during the second attempt in a row to make a report. */
+#define SECOND_ATTEMPT RECOVERY_DIRECTORY "/second-attempt"
 
 /* --- the records ------------------------------------------------------------------------------ */
 
@@ -320,6 +276,19 @@ static enum error read_state(struct fork_report *fork, const struct node_identit
     return error;
 }
 
+static enum error find_notice(const struct fork_report *fork, const char *from, json_t **facts,
+                              struct reason *why)
+{
+    enum error error =
+        fence_notice_find(fork->directory, from, fork->peers, fork->n_peers, facts, why);
+
+    if (error == ERROR_NOT_FOUND && fork->n_peers > 0) {
+        reason_prefix(
+            why, "--keep-content is for a node whose cluster was taken over by that of the peer");
+    }
+    return error;
+}
+
 enum error fork_report_make(struct fork_report *fork, struct reason *why)
 {
     struct node_identity identity;
@@ -334,7 +303,13 @@ enum error fork_report_make(struct fork_report *fork, struct reason *why)
     error = error != OK ? error : find_notice(fork, identity.cluster, &facts, why);
     error = error != OK ? error : recovery_files_begin(fork->directory, why);
     if (error == OK) {
-        error = read_state(fork, &identity, facts, why);
+        if (fork->is_second_attempt) {
+            char mark[DATA_PATH_SIZE];
+
+            data_path_join(fork->directory, SECOND_ATTEMPT, mark);
+            error = durable_make_directory(mark, why);
+        }
+        error = error != OK ? error : read_state(fork, &identity, facts, why);
         if (recovery_files_drop(fork->directory, &inner) != OK) {
             LOG_WARN("%s", inner.text);
         }
@@ -369,13 +344,15 @@ json_t *fork_report_answer(const char *directory)
     struct reason why;
     json_t *answer;
 
-    /* An entry of the log may have crashed the last attempt. The member must then stay up, because
-     * it passes the notice on and tells clients where to go. */
-    if (data_path_exists(directory, RECOVERY_DIRECTORY)) {
+    /* One interrupted attempt may be an ordinary stop. After two, an entry of the log has probably
+     * crashed them. The member must then stay up, because it passes the notice on and tells clients
+     * where to go. */
+    if (data_path_exists(directory, SECOND_ATTEMPT)) {
         return failure_answer(recovery_files_drop(directory, &why) == OK
-                                  ? "the last attempt to read its log was interrupted"
+                                  ? "the last two attempts to read its log were interrupted"
                                   : why.text);
     }
+    fork.is_second_attempt = data_path_exists(directory, RECOVERY_DIRECTORY);
     if (fork_report_make(&fork, &why) == OK) {
         LOG_INFO("the changes that the new cluster lacks are saved in %s",
                  json_member_string(fork.report, "file"));

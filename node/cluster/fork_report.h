@@ -29,8 +29,9 @@ struct fork_report {
     const char *directory;   /* Of a member whose log is not open. */
     const char (*peers)[80]; /* Members of the new cluster, to ask if the member has no notice. */
     size_t n_peers;
-    bool is_locked;  /* The caller holds the lock of the directory. */
-    bool is_dry_run; /* Save neither the report nor its images. */
+    bool is_locked;         /* The caller holds the lock of the directory. */
+    bool is_dry_run;        /* Save neither the report nor its images. */
+    bool is_second_attempt; /* Only fork_report_answer() sets it. */
     /* The results. */
     json_t *report;
     struct buffer summary, sealed; /* node/cluster/fork_summary.h */

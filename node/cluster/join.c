@@ -284,6 +284,9 @@ static enum error ask_peer(struct join *join, const char *address, struct reason
     if (error == OK && json_member_string(body, "warning") != NULL) {
         LOG_WARN("%s", json_member_string(body, "warning"));
     }
+    if (error == OK && join->options->tls_hosts != NULL) {
+        buffer_append(join->options->tls_hosts, json_member_bytes(body, "tls_hosts"));
+    }
     json_decref(body);
     buffer_release(&answer);
     if (error != OK) {

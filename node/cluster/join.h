@@ -12,7 +12,8 @@
  * request:
  *   POST /internal/v1/join {"secret", "csr", "name", "raft_address", "data_address",
  *                           "client_address", "level"}
- *   201 {"cluster", "member", "certificate", "ca"}, and perhaps a "warning" to log
+ *   201 {"cluster", "member", "certificate", "ca"}, and perhaps a "warning" to log, and
+ *       "tls_hosts" if the member serves its clients over TLS
  * A witness uses /internal/v1/join/witness instead, because an older member would ignore a new
  * field. For the same reason, a node with labels uses /internal/v1/join/labels, and adds "labels"
  * (node/cluster/label_json.h) and "witness".
@@ -24,6 +25,7 @@
  * member id and does not count as another use of the token. */
 
 struct blocking;
+struct buffer;
 struct cluster_files;
 struct tls_expected;
 
@@ -39,6 +41,9 @@ struct join_options {
     size_t n_peers;
     uint64_t timeout_ms; /* For the whole join, with all peers and rounds. */
     bool is_witness;
+    /* Unless this is NULL, the hosts in the member's certificate for clients are appended to it, as
+     * tls_chain_hosts() lists them. Members of version 0.8 and earlier do not send them. */
+    struct buffer *tls_hosts;
 };
 
 /* Joins a cluster, and blocks until that is done. This is the new node's side, and

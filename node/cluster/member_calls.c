@@ -12,7 +12,6 @@
 #include <stdio.h>
 
 #define ANSWER_MAX (128u * 1024)
-#define POLL_MS    100
 
 struct transfer {
     struct blocking *http;
@@ -64,7 +63,6 @@ static void begin(struct transfer *transfer, const struct member_request *reques
     }
     curl_easy_setopt(http->easy, CURLOPT_WRITEFUNCTION, write_cb);
     curl_easy_setopt(http->easy, CURLOPT_WRITEDATA, &transfer->text);
-    http->code = CURLE_FAILED_INIT; /* Until libcurl reports the end. */
 }
 
 static void end(struct transfer *transfer, struct member_call *call)
@@ -72,7 +70,6 @@ static void end(struct transfer *transfer, struct member_call *call)
     struct blocking *http = transfer->http;
     json_t *body = NULL;
 
-    curl_easy_getinfo(http->easy, CURLINFO_RESPONSE_CODE, &http->status);
     call->is_foreign = http->code == CURLE_PEER_FAILED_VERIFICATION;
     if (http->code != CURLE_OK) {
         (void)fail(&call->why, ERROR_UNAVAILABLE, "%s", blocking_error(http));
@@ -90,43 +87,18 @@ static void end(struct transfer *transfer, struct member_call *call)
     blocking_free(http);
 }
 
-static void run_all(CURLM *multi, struct transfer *transfers, size_t n)
-{
-    const CURLMsg *message;
-    int running, left;
-
-    while (curl_multi_perform(multi, &running) == CURLM_OK && running > 0) {
-        curl_multi_poll(multi, NULL, 0, POLL_MS, NULL);
-    }
-    while ((message = curl_multi_info_read(multi, &left)) != NULL) {
-        for (size_t i = 0; i < n; i++) {
-            if (message->msg == CURLMSG_DONE && transfers[i].http->easy == message->easy_handle) {
-                transfers[i].http->code = message->data.result;
-            }
-        }
-    }
-}
-
 void member_calls_run(const struct member_request *request, struct member_call *calls, size_t n)
 {
     struct transfer transfers[MEMBERS_MAX];
-    CURLM *multi;
+    struct blocking *all[MEMBERS_MAX];
 
     PRE(n <= MEMBERS_MAX);
     member_calls_release(calls, n);
     for (size_t i = 0; i < n; i++) {
         begin(&transfers[i], request, &calls[i]);
+        all[i] = transfers[i].http;
     }
-    multi = curl_multi_init();
-    CHECK(multi != NULL);
-    for (size_t i = 0; i < n; i++) {
-        CHECK(curl_multi_add_handle(multi, transfers[i].http->easy) == CURLM_OK);
-    }
-    run_all(multi, transfers, n);
-    for (size_t i = 0; i < n; i++) {
-        curl_multi_remove_handle(multi, transfers[i].http->easy);
-    }
-    curl_multi_cleanup(multi);
+    blocking_run_all(all, n);
     for (size_t i = 0; i < n; i++) {
         end(&transfers[i], &calls[i]);
     }

@@ -220,12 +220,6 @@ static enum error read_state(struct recover *recover, struct reason *why)
                                                     .data = recover};
     enum error error = surviving_state_apply(&options, &recover->surviving, why);
 
-    if (error == OK && recover->recovery->plan == NULL && is_alone(&recover->surviving)) {
-        return fail(
-            why, ERROR_EXISTS,
-            "%s is the only node of its cluster that votes, so it needs no recovery: start it",
-            recover->old.name);
-    }
     if (error == OK) {
         complete_last_entry(recover);
     }
@@ -233,21 +227,33 @@ static enum error read_state(struct recover *recover, struct reason *why)
     return error;
 }
 
+/* The entries that are given up count, because the others report the ends of their whole logs. */
+static struct log_end end_of(const struct surviving_state *log)
+{
+    return log->given_up_index > 0
+               ? (struct log_end){log->given_up_term, log->given_up_index, log->committed}
+               : (struct log_end){log->last_term, log->last_index, log->committed};
+}
+
 /* A check goes on after a refusal, because its report helps to choose the node. */
 static enum error ask_others(struct recover *recover, struct reason *why)
 {
-    const struct surviving_state *own = &recover->surviving;
     struct cluster_recovery *recovery = recover->recovery;
     struct catalog_txn txn;
 
-    recover->survey =
-        (struct recover_survey){.directory = recover->directory,
-                                .self = &recover->old,
-                                .state = {own->last_term, own->last_index, own->committed},
-                                .before = recovery->before};
+    recover->survey = (struct recover_survey){.directory = recover->directory,
+                                              .self = &recover->old,
+                                              .state = end_of(&recover->surviving),
+                                              .before = recovery->before};
     catalog_read(recover->catalog, &txn);
     recover_survey_run(&recover->survey, &txn);
     catalog_read_end(&txn);
+    if (is_alone(&recover->surviving) && !recover->survey.has_successor) {
+        return fail(
+            why, ERROR_EXISTS,
+            "%s is the only node of its cluster that votes, so it needs no recovery: start it",
+            recover->old.name);
+    }
     /* Drills and scripts rehearse with a check beside the working cluster. Its report warns. */
     if (recovery->is_forced || recover->survey.refusal.text[0] == '\0' ||
         (recovery->is_check && recover->survey.has_leader)) {

@@ -1,8 +1,11 @@
 #include "node/cluster/recover_survey.h"
 
 #include "base/json.h"
+#include "node/cluster/fence_notice.h"
 #include "node/cluster/files.h"
 #include "node/cluster/tls_identity.h"
+
+#include <stdio.h>
 
 /* Returns false if the state has no CA, by which the members know each other. */
 static bool ask(const struct recover_survey *survey, struct catalog_txn *txn,
@@ -21,14 +24,48 @@ static bool ask(const struct recover_survey *survey, struct catalog_txn *txn,
     return has_ca;
 }
 
+/* Returns the facts of the notice if a take-over or a recovery has already replaced the cluster, or
+ * else NULL. The caller owns them. Members of the new cluster look foreign, and have the notice. */
+static json_t *find_successor(const struct recover_survey *survey, const struct member_call *others,
+                              size_t n)
+{
+    char foreign[MEMBERS_MAX][80];
+    size_t n_foreign = 0;
+    struct reason why;
+    json_t *facts;
+
+    for (size_t i = 0; i < n; i++) {
+        if (others[i].is_foreign) {
+            snprintf(foreign[n_foreign++], sizeof foreign[0], "%s", others[i].address);
+        }
+    }
+    return fence_notice_find(survey->directory, survey->self->cluster, (const char(*)[80])foreign,
+                             n_foreign, &facts, &why) == OK
+               ? facts
+               : NULL;
+}
+
 /* objection is the refusal without the advice to use --force. */
 static void judge(struct recover_survey *survey, const struct member_call *others, size_t n,
                   struct reason *objection)
 {
     const struct member_call *led = survey_find_led(others, n);
     const struct member_call *newer = survey_find_newer(others, n, &survey->state, survey->before);
+    json_t *successor = find_successor(survey, others, n);
 
-    if (led != NULL) {
+    if (successor != NULL) {
+        survey->has_successor = true;
+        survey->may_fence = false;
+        (void)fail(objection, ERROR_CONFLICT,
+                   "a new cluster at %.100s has already replaced the cluster of %s, and a recovery "
+                   "makes a second cluster beside it",
+                   json_member_string(successor, "address"), survey->self->name);
+        (void)fail(&survey->refusal, ERROR_CONFLICT,
+                   "%.300s. Join the new cluster with `caisson cluster join --keep-content`, which "
+                   "saves the last changes of this node. To recover anyway, use --force",
+                   objection->text);
+        json_decref(successor);
+    } else if (led != NULL) {
         survey->has_leader = true;
         survey->may_fence = false;
         (void)fail(objection, ERROR_CONFLICT,

@@ -18,20 +18,21 @@ struct node_identity;
 struct recover_survey {
     const char *directory;
     const struct node_identity *self; /* In the old cluster. */
-    struct log_end state;             /* What the recovery has read. */
+    struct log_end state;             /* Of this member's whole log. */
     uint64_t before;                  /* As for survey_is_newer(). */
     /* The results. */
     struct reason refusal; /* It is empty if the recovery may go on without --force. */
+    bool has_successor;    /* A take-over or a recovery has already replaced the cluster. */
     bool has_leader;       /* Another member hears one. */
-    /* It is false if the old cluster still has a leader. What is recovered may then be a copy for a
-     * test, which must not shut that cluster down. */
+    /* It is false if the old cluster still has a leader, or already has a successor. What is
+     * recovered may then be a copy for a test, which must not shut anything down. */
     bool may_fence;
     uint64_t to_fence[MEMBERS_MAX];
     size_t n_to_fence;
     json_t *report; /* The caller releases it. */
 };
 
-/* Blocks for at most three seconds. txn is the state of the old cluster. */
+/* Blocks for three seconds if a member does not answer. txn is the state of the old cluster. */
 void recover_survey_run(struct recover_survey *survey, struct catalog_txn *txn);
 
 #endif

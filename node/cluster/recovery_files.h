@@ -13,8 +13,7 @@
  *   recovery_files_finish()  moves log/, snapshots/, meta/ and tls/ to quarantine/member/, the new
  *                            ones into their places, and the new node.json last
  *
- * A part that is a mount or a symbolic link gets new content instead. The commit first copies its
- * old content to quarantine/member/.
+ * A part that stays in place (node/cluster/member_parts.h) gets new content instead.
  *
  * After a crash before the commit, nothing has changed, and recovery/ can be removed. After a later
  * crash, the directory belongs to no member, but must not be treated as empty, and finish() is
@@ -31,9 +30,5 @@ enum error recovery_files_commit(const char *directory, struct reason *why) MUST
 enum error recovery_files_finish(const char *directory, struct reason *why) MUST_USE;
 /* Remove recovery/. */
 enum error recovery_files_drop(const char *directory, struct reason *why) MUST_USE;
-
-/* Returns true if the part at this path in the data directory is a symbolic link or a mount. Its
- * old files cannot be moved to quarantine/, so a recovery copies them there. */
-bool recovery_part_stays_in_place(const char *directory, const char *path);
 
 #endif

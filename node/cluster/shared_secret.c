@@ -5,9 +5,9 @@
 #include "base/hex.h"
 #include "base/memory.h"
 #include "base/password.h"
+#include "node/core/files/operator_file.h"
 #include "node/core/secret_file.h"
 
-#define FILE_MAX (64u * 1024)
 #define TEXT_MAX 512
 #define REMEDY   "generate one with `openssl rand -hex 32`"
 
@@ -28,24 +28,32 @@ enum error shared_secret_check(struct bytes secret, struct reason *why)
     return OK;
 }
 
-enum error shared_secret_read(const char *path, char out[SHARED_SECRET_MAX + 1], struct reason *why)
+enum error shared_secret_parse(const struct file_copy *file, const char *path,
+                               char out[SHARED_SECRET_MAX + 1], struct reason *why)
 {
-    struct buffer text;
-    enum error error = secret_file_read("", path, FILE_MAX, &text, why);
+    const struct bytes secret = bytes_trim(buffer_view(&file->text));
 
     out[0] = '\0';
-    if (error == OK) {
-        const struct bytes secret = bytes_trim(buffer_view(&text));
-
-        error = shared_secret_check(secret, why);
-        if (error == OK) {
-            memcpy(out, secret.data, secret.size);
-            out[secret.size] = '\0';
-        } else {
-            reason_prefix(why, "%s", path);
-        }
+    if (file->error != OK) {
+        return fail(why, file->error, "%s", file->why.text);
     }
-    secret_release(&text);
+    if (shared_secret_check(secret, why) != OK) {
+        reason_prefix(why, "%s", path);
+        return ERROR_INVALID;
+    }
+    memcpy(out, secret.data, secret.size);
+    out[secret.size] = '\0';
+    return OK;
+}
+
+enum error shared_secret_read(const char *path, char out[SHARED_SECRET_MAX + 1], struct reason *why)
+{
+    struct file_copy file = {0};
+    enum error error;
+
+    file.error = secret_file_read("", path, SHARED_SECRET_FILE_MAX, &file.text, &file.why);
+    error = shared_secret_parse(&file, path, out, why);
+    file_copy_release(&file);
     return error;
 }
 

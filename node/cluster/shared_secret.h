@@ -8,14 +8,20 @@
 /* The secret that all nodes share (join.secret_file). It never leaves a node: only values that are
  * derived from it do (docs/decisions/0068-kubernetes.md). */
 
-#define SHARED_SECRET_MIN 32
-#define SHARED_SECRET_MAX 256
+#define SHARED_SECRET_MIN      32
+#define SHARED_SECRET_MAX      256
+#define SHARED_SECRET_FILE_MAX ((size_t)64 * 1024)
+
+struct file_copy;
 
 /* Is the text fit to be one? ERROR_INVALID; why does not quote it. Spaces around it never count. */
 enum error shared_secret_check(struct bytes secret, struct reason *why) MUST_USE;
 /* Read and check it; the caller wipes out. Blocking. ERROR_NOT_FOUND, ERROR_INVALID. */
 enum error shared_secret_read(const char *path, char out[SHARED_SECRET_MAX + 1],
                               struct reason *why) MUST_USE;
+/* The same, for a copy that an event loop has got as a FILE_SECRET. */
+enum error shared_secret_parse(const struct file_copy *file, const char *path,
+                               char out[SHARED_SECRET_MAX + 1], struct reason *why) MUST_USE;
 
 /* What takes the place of a token's secret in this cluster. */
 void shared_secret_invitation(const char *secret, const char *cluster, char out[JOIN_SECRET_MAX]);

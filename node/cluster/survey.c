@@ -48,26 +48,42 @@ bool survey_is_newer(const struct log_end *other, const struct log_end *own, uin
 {
     /* Committed entries are the same everywhere, so their terms, which a member without its log may
      * not know, do not matter. */
-    if (other->index <= own->committed || (before > 0 && own->index >= before - 1)) {
+    if (other->index <= own->committed || (before > 0 && own->committed >= before - 1)) {
         return false;
+    }
+    /* Only a later leader can have replaced entries that this log has. */
+    if (before > 0 && own->index >= before - 1) {
+        return other->term > own->term;
     }
     /* As in an election, the later term wins, and then the higher index. */
     return other->term != own->term ? other->term > own->term : other->index > own->index;
+}
+
+static bool has_damaged_log(const struct member_call *member)
+{
+    return json_is_true(json_object_get(member->answer, "has_damaged_log"));
+}
+
+static bool is_better(const struct member_call *member, const struct member_call *best)
+{
+    struct log_end end = survey_log_end(member), best_end = survey_log_end(best);
+
+    return survey_is_newer(&end, &best_end, 0) ||
+           (has_damaged_log(best) && !has_damaged_log(member) &&
+            !survey_is_newer(&best_end, &end, 0));
 }
 
 const struct member_call *survey_find_newer(const struct member_call *members, size_t n,
                                             const struct log_end *own, uint64_t before)
 {
     const struct member_call *newest = NULL;
-    struct log_end best = {0};
 
     for (size_t i = 0; i < n; i++) {
         struct log_end state = survey_log_end(&members[i]);
 
         if (members[i].answer != NULL && (own == NULL || survey_is_newer(&state, own, before)) &&
-            (newest == NULL || survey_is_newer(&state, &best, 0))) {
+            (newest == NULL || is_better(&members[i], newest))) {
             newest = &members[i];
-            best = state;
         }
     }
     return newest;
@@ -150,6 +166,15 @@ enum error survey_check_ready(const struct member_call *member, const struct mem
     if (obstacle != NULL) {
         return fail(why, ERROR_CONFLICT, "%s could not restart in the new cluster: %.400s",
                     member->name, obstacle);
+    }
+    /* The founder reads the old state from its disk after a restart. A clean stop keeps the
+     * catalog. */
+    if (member == founder && has_damaged_log(member)) {
+        return fail(why, ERROR_CONFLICT,
+                    "%s has the newest state, but files of its Raft log are lost or damaged: try "
+                    "again in a minute. If this persists, stop that node, and run `caisson cluster "
+                    "recover` there",
+                    member->name);
     }
     if (level < number_of(founder, "cluster_level")) {
         return fail(why, ERROR_CONFLICT,

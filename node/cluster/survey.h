@@ -14,6 +14,8 @@
  *        "directory"                    the absolute path of its data directory
  *        "level", "cluster_level"       the feature levels of its program and of its catalog
  *        "free_bytes", "needed_bytes"   see node/cluster/survey_disk.h
+ *        "lacks_blob_files"             it has found that some of its blob files are missing
+ *        "has_damaged_log"              true if its disk lacks a part of the state in its memory
  *        "obstacle"}                    why it could not restart into a new cluster, if so
  *
  * Version 0.8 sends only the first four. All functions but survey_ask() are pure. */
@@ -42,7 +44,8 @@ struct log_end survey_log_end(const struct member_call *member);
  * failed, if the leader that committed it later has reached neither of the two logs. */
 bool survey_is_newer(const struct log_end *other, const struct log_end *own, uint64_t before);
 
-/* These return NULL if no member that answered fits. Among equals, they return the first. */
+/* These return NULL if no member that answered fits. Among equals, they return the first
+ * whose log is not damaged. */
 const struct member_call *survey_find_newest(const struct member_call *members, size_t n);
 /* The newest of the members for which survey_is_newer() holds, or of all if own is NULL. */
 const struct member_call *survey_find_newer(const struct member_call *members, size_t n,

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/text/byte_size.h"
 #include "node/cluster/data_path.h"
+#include "node/cluster/member_parts.h"
 #include "node/cluster/recovery_files.h"
 
 #include <dirent.h>
@@ -114,7 +115,7 @@ static enum error add_copy(const char *directory, enum part part, uint64_t *need
     enum error error = OK;
 
     data_path_join(directory, part_names[part], path);
-    if (recovery_part_stays_in_place(directory, path)) {
+    if (member_parts_stays_in_place(directory, path)) {
         error = measure(directory, part_names[part], &old, why);
     }
     *needed += old.all;

@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/pack.h"
+#include "promotion/record/hold_records.h"
 #include "raft/consensus.h"
 #include "store/catalog/command.h"
 
@@ -51,6 +52,36 @@ static struct bytes first_tag(struct bytes body)
         tag = unpack_string(&in, NAME_SIZE_MAX);
     }
     return unpack_status(&in) == OK ? tag : BYTES_NONE;
+}
+
+static struct bytes or_all(struct bytes scope)
+{
+    return scope.size > 0 ? scope : BYTES_LITERAL("*");
+}
+
+/* The id of a freeze or a quarantine would not tell an operator what to repeat. */
+static json_t *hold_object(struct bytes body)
+{
+    char digest[DIGEST_TEXT_MAX] = "";
+    struct hold hold = {0};
+    struct unpacker in;
+
+    unpack_start(&in, body);
+    (void)unpack_array(&in);
+    unpack_skip(&in); /* The id. */
+    hold_unpack_scope(&in, &hold);
+    if (unpack_status(&in) != OK || hold.kind < HOLD_FREEZE || hold.kind > HOLD_AUTOMATIC) {
+        return json_null();
+    }
+    if (hold.digest.algorithm != 0) {
+        digest_format(&hold.digest, digest);
+        return json_sprintf("%s of %s: " BYTES_FMT, hold_kind_name(hold.kind), digest,
+                            BYTES_ARG(hold.reason));
+    }
+    return json_sprintf(
+        "%s of pipeline " BYTES_FMT ", stage " BYTES_FMT ", repositories " BYTES_FMT ": " BYTES_FMT,
+        hold_kind_name(hold.kind), BYTES_ARG(or_all(hold.pipeline)), BYTES_ARG(or_all(hold.stage)),
+        BYTES_ARG(or_all(hold.repositories)), BYTES_ARG(hold.reason));
 }
 
 /* Most bodies begin with a name, or with a record that does. If they are about tags, the tag
@@ -112,7 +143,8 @@ static void add_command(json_t *list, const struct entry *entry, struct bytes co
     if (unpack_status(&in) != OK || command_kind_of(command, &kind) != OK) {
         add_change(list, entry, BYTES_LITERAL(""), "?", NULL);
     } else if (with_content || !is_content(kind)) {
-        add_change(list, entry, actor, name_of(kind), object_of(kind, body));
+        add_change(list, entry, actor, name_of(kind),
+                   kind == COMMAND_HOLD_PUT ? hold_object(body) : object_of(kind, body));
     }
 }
 

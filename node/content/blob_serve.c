@@ -20,6 +20,7 @@
 #include "base/pool.h"
 #include "node/content/blob_answer.h"
 #include "node/content/blob_fetch.h"
+#include "node/content/blob_head.h"
 #include "node/content/blob_parts.h"
 #include "node/content/blob_range.h"
 #include "node/content/cold.h"
@@ -315,7 +316,7 @@ static enum error serve_range(struct exchange *exchange, const char *text, uint6
 
 enum reach { REACH_LOCAL, REACH_ALL, REACH_UNCACHED };
 
-/* False: the request was answered at once, and the caller keeps resort. */
+/* Returns false if the answer needs no resort, which the caller then keeps. */
 static bool serve(struct exchange *exchange, const struct digest *digest,
                   const struct blob_record *record, enum reach reach, struct blob_resort *resort)
 {
@@ -343,17 +344,8 @@ static bool serve(struct exchange *exchange, const struct digest *digest,
             "the range is outside of the blob's %" PRIu64 " bytes", record->size);
         return false;
     }
-    if (exchange_method(exchange) == HTTP_HEAD_ && record->n_holders == 0 &&
-        !blob_needs_no_holder(record) && !local_only) {
-        /* After this answer, clients push the blob again, which repairs it. */
-        exchange_fail(exchange, ERROR_BLOB_UNKNOWN,
-                      &(struct reason){"no node has a good copy of this blob: push it again"});
-        return false;
-    }
     if (exchange_method(exchange) == HTTP_HEAD_) {
-        blob_answer_headers(exchange, digest);
-        exchange_start(exchange, 200, "application/octet-stream", (int64_t)record->size);
-        exchange_end(exchange);
+        (local_only ? blob_head_found : blob_head_check)(exchange, digest, record);
         return false;
     }
     answer = memory_zero(sizeof *answer);

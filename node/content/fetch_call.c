@@ -64,16 +64,22 @@ void fetch_call(struct worker *worker, const struct session *session, uint64_t i
     }
 }
 
+bool blob_is_just_pushed(struct worker *worker, const struct blob_record *blob)
+{
+    uint64_t now_ms = agreed_stamp_ms(worker);
+
+    return blob->size >= WAIT_SIZE && now_ms >= blob->created_ms &&
+           now_ms - blob->created_ms < WAIT_MS;
+}
+
 bool fetch_can_wait(struct worker *worker, const struct blob_record *blob, const uint64_t *holders,
                     size_t n)
 {
-    uint64_t now_ms = agreed_stamp_ms(worker);
     size_t n_up = 0;
 
     for (size_t i = 0; i < n; i++) {
         n_up += !peers_avoids(worker->peers, holders[i]) &&
                 !peers_is_far(worker->peers, holders[i]);
     }
-    return n_up >= 2 && blob->size >= WAIT_SIZE && now_ms >= blob->created_ms &&
-           now_ms - blob->created_ms < WAIT_MS;
+    return n_up >= 2 && blob_is_just_pushed(worker, blob);
 }

@@ -2,10 +2,10 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/cache.h"
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/list.h"
-#include "base/map.h"
 #include "base/memory.h"
 #include "base/pool.h"
 #include "node/content/cold.h"
@@ -28,26 +28,20 @@
  *
  *   the cache --> the catalog --filed--> queue --> this disk --> each holder --> the bucket
  *
- * The cache belongs to one worker, so it needs no lock. Its keys are digests, so entries never
- * become stale; the least recently used go when it has MANIFEST_CACHE_BYTES. It knows nothing of
- * rights or deletions: pullable_find() decides about those first. */
+ * Each worker has a cache of its own, so that pulls do not wait for each other. Its keys are
+ * digests, so entries never become stale. It knows nothing of rights or deletions: pullable_find()
+ * decides about those first. */
 
 /* --- the cache -------------------------------------------------------------------------------- */
 
-#define READS_MAX 16 /* Concurrent reads, each with up to MANIFEST_SIZE_MAX in memory. */
+#define READS_MAX  16 /* Concurrent reads, each with up to MANIFEST_SIZE_MAX in memory. */
+#define CACHED_MAX (2 * CACHE_MIB) /* Larger content would evict too much else. */
 
-struct cached {
-    struct map_link link;
-    struct list age;
-    struct digest digest;
-    size_t size;
-    uint8_t content[];
-};
+static struct cache_kind manifests = {
+    .limit = 16 * CACHE_MIB, .reserve = 8 * CACHE_MIB, .n_buckets = 4096};
 
 struct manifest_cache {
-    struct map map;
-    struct list ages; /* Oldest first. */
-    size_t bytes;
+    struct cache *contents;
     struct list waiting; /* Waiting for a read from the disk. */
     unsigned n_reading;
 };
@@ -56,68 +50,15 @@ struct manifest_cache *manifest_cache_open(void)
 {
     struct manifest_cache *cache = memory_zero(sizeof *cache);
 
-    map_init(&cache->map, 1024);
-    list_init(&cache->ages);
+    cache->contents = cache_open(&manifests);
     list_init(&cache->waiting);
     return cache;
 }
 
-static void evict(struct manifest_cache *cache, struct cached *entry)
-{
-    map_remove(&entry->link);
-    list_remove(&entry->age);
-    CHECK(cache->ages.next != &entry->age);
-    cache->bytes -= sizeof *entry + entry->size;
-    free(entry);
-}
-
 void manifest_cache_close(struct manifest_cache *cache)
 {
-    while (!list_is_empty(&cache->ages)) {
-        evict(cache, container_of(cache->ages.next, struct cached, age));
-    }
-    POST(cache->bytes == 0);
-    map_release(&cache->map);
+    cache_close(cache->contents);
     free(cache);
-}
-
-static uint64_t hash_of(const struct manifest_cache *cache, const struct digest *digest)
-{
-    return map_hash(&cache->map, bytes_of(digest->raw, digest->size), BYTES_NONE);
-}
-
-static struct cached *cache_find(struct manifest_cache *cache, const struct digest *digest)
-{
-    MAP_FOR_EACH (link, &cache->map, hash_of(cache, digest)) {
-        struct cached *entry = container_of(link, struct cached, link);
-
-        if (digest_equal(&entry->digest, digest)) {
-            list_remove(&entry->age);
-            list_append(&cache->ages, &entry->age);
-            return entry;
-        }
-    }
-    return NULL;
-}
-
-static void cache_add(struct manifest_cache *cache, const struct digest *digest,
-                      struct bytes content)
-{
-    struct cached *entry;
-
-    if (content.size > MANIFEST_CACHE_BYTES / 8 || cache_find(cache, digest) != NULL) {
-        return;
-    }
-    entry = memory_alloc(sizeof *entry + content.size);
-    entry->digest = *digest;
-    entry->size = content.size;
-    memcpy(entry->content, content.data, content.size);
-    map_add(&cache->map, &entry->link, hash_of(cache, digest));
-    list_append(&cache->ages, &entry->age);
-    cache->bytes += sizeof *entry + content.size;
-    while (cache->bytes > MANIFEST_CACHE_BYTES) {
-        evict(cache, container_of(cache->ages.next, struct cached, age));
-    }
 }
 
 /* --- loading ---------------------------------------------------------------------------------- */
@@ -127,8 +68,9 @@ static void load_over(struct manifest_load *load, enum error error)
     struct buffer content = load->content;
 
     load->content = (struct buffer){0};
-    if (error == OK) {
-        cache_add(load->worker->content->manifests, &load->digest, buffer_view(&content));
+    if (error == OK && content.size <= CACHED_MAX) {
+        cache_add_copy(load->worker->content->manifests->contents,
+                       cache_key_of_digest(&load->digest), buffer_view(&content));
     }
     load->cb(load, error, buffer_view(&content));
     buffer_release(&content);
@@ -289,7 +231,8 @@ static bool load_unfiled(struct manifest_load *load)
 void pullable_load_start(struct worker *worker, struct manifest_load *load,
                          const struct pullable *content, size_t limit, manifest_load_cb cb)
 {
-    const struct cached *entry = cache_find(worker->content->manifests, &content->digest);
+    void *cached =
+        cache_find(worker->content->manifests->contents, cache_key_of_digest(&content->digest));
 
     PRE(limit > 0 && cb != NULL);
     load->worker = worker;
@@ -298,8 +241,9 @@ void pullable_load_start(struct worker *worker, struct manifest_load *load,
     load->cb = cb;
     load->n_holders = load->next_holder = 0;
     load->cold.size = 0;
-    if (entry != NULL) {
-        cb(load, OK, bytes_of(entry->content, entry->size));
+    if (cached != NULL) {
+        cb(load, OK, cache_value_bytes(cached));
+        cache_value_release(cached);
         return;
     }
     buffer_init(&load->content, limit);

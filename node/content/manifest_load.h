@@ -20,8 +20,6 @@
 struct manifest_load;
 struct worker;
 
-#define MANIFEST_CACHE_BYTES (16u * 1024 * 1024)
-
 struct manifest_cache; /* One per worker; evicts the least recently used manifest. */
 
 struct manifest_cache *manifest_cache_open(void);

@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/digest.h"
+#include "base/digest_set.h"
 #include "base/durable.h"
 #include "base/error.h"
 #include "base/memory.h"
@@ -179,9 +180,11 @@ static bool is_object_enough(struct catalog_txn *txn, const struct promotion *pr
 }
 
 /* A file without any holder is left to apply, which does not commit with it. Of the objects that
- * only the bucket has, the first one stands for all. */
+ * only the bucket has, the first one stands for all. Images often share layers, so added has the
+ * files of the earlier items. */
 static void add_files(struct pull_check *check, struct catalog_txn *txn,
-                      const struct promotion *promotion, const struct promotion_item *item)
+                      const struct promotion *promotion, const struct promotion_item *item,
+                      struct digest_set *added)
 {
     uint64_t self = peers_self(check->worker->peers);
 
@@ -198,7 +201,8 @@ static void add_files(struct pull_check *check, struct catalog_txn *txn,
             continue;
         }
         n = catalog_live_holders(txn, &blob, live);
-        if (check->is_of_bucket ? n == 0 && blob.has_object && check->n == 0 : n > 0) {
+        if (check->is_of_bucket ? n == 0 && blob.has_object && check->n == 0
+                                : n > 0 && digest_set_add(added, digest)) {
             check->files[check->n++] =
                 (struct file){.digest = *digest,
                               .size = blob.size,
@@ -256,6 +260,7 @@ struct pull_check *pull_check_start(struct worker *worker, struct catalog_txn *t
                                     const struct evaluation *evaluation, void (*cb)(void *data),
                                     void *data)
 {
+    struct digest_set added = {0};
     struct pull_check *check;
 
     if (!evaluation->awaits_bucket && !may_commit(txn, evaluation)) {
@@ -273,8 +278,9 @@ struct pull_check *pull_check_start(struct worker *worker, struct catalog_txn *t
         snprintf(check->note, sizeof check->note, BYTES_FMT, BYTES_ARG(promotion->text));
     }
     for (size_t i = 0; i < promotion->n_items; i++) {
-        add_files(check, txn, promotion, &promotion->items[i]);
+        add_files(check, txn, promotion, &promotion->items[i], &added);
     }
+    digest_set_release(&added);
     if (!check->is_of_bucket) {
         add_findings(check, txn, promotion);
     }

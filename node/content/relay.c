@@ -20,10 +20,12 @@
 #include "node/content/slow_members.h"
 #include "node/content/uploads.h"
 #include "node/content/wanted_copies.h"
+#include "node/core/control/control.h"
 #include "node/core/peers/body.h"
 #include "node/core/peers/peers.h"
 #include "node/core/peers/request.h"
 #include "node/core/worker.h"
+#include "raft/consensus.h"
 #include "store/catalog/content/settings.h"
 #include "store/catalog/members.h"
 #include "store/catalog/placement.h"
@@ -101,6 +103,21 @@ static size_t choose_next(struct worker *worker, const struct placement *placeme
     return found < n ? found : choose_one(worker, ids, n);
 }
 
+/* A new copy would prolong the stop of a member that is leaving. */
+static void leave_out_leaving(struct worker *worker, uint64_t *ids, size_t n)
+{
+    struct consensus_status log;
+
+    control_status(worker->control, &log);
+    for (size_t i = 0; i < n; i++) {
+        const struct member_status *member = consensus_find_member(&log, ids[i]);
+
+        if (member != NULL && member->is_leaving) {
+            ids[i] = 0;
+        }
+    }
+}
+
 void relay_choose(struct worker *worker, struct session *session, bool is_for_all)
 {
     const struct replication_setting setting =
@@ -122,6 +139,7 @@ void relay_choose(struct worker *worker, struct session *session, bool is_for_al
     }
     wanted = wanted < UPLOAD_TARGETS_MAX ? wanted : UPLOAD_TARGETS_MAX;
     n = members_beside(worker, &placement, slot, setting.copies, 1, ids);
+    leave_out_leaving(worker, ids, n);
     for (session->n_targets = 0; session->n_targets < wanted;) {
         size_t chosen = choose_next(worker, &placement, zones_needed, covered, n_covered, ids, n);
 

@@ -2,7 +2,7 @@
  * It walks the catalog for content that this node should hold but does not:
  *
  *   walk --missing--> queue --a free slot--> fetch --OK--> note --> the log, in batches
- *                       ^                      +-- failed: left to the next walk
+ *                       ^                      +-- failed: left to the next walk, with its part
  *                       +-- urgent: a reader found it missing or damaged
  *
  * At most `concurrency` fetches run at a time. Copies that other members finished late are reported
@@ -31,6 +31,7 @@
 #include "node/content/holder_updates.h"
 #include "node/content/last_copy.h"
 #include "node/content/repair_fetch.h"
+#include "node/content/repair_parts.h"
 #include "node/content/transfer_rate.h"
 #include "node/content/uploads.h"
 #include "node/content/wanted_copies.h"
@@ -76,6 +77,12 @@ struct repair_view {
     unsigned copies; /* 0: not examined. */
 };
 
+/* A blob whose fetch has failed, and that waits for its next attempt. */
+struct setback {
+    struct digest digest;
+    uint64_t until_ms;
+};
+
 struct fetch_slot {
     struct repair *repair;
     struct repair_fetch fetch;
@@ -101,6 +108,10 @@ struct repair {
     struct member_share share;
     struct fetch_slot slots[REPAIR_FETCHES_MAX];
     unsigned n_busy;
+    struct repair_parts parts;
+    struct setback setbacks[REPAIR_FETCHES_MAX];
+    uint64_t next_warning_ms; /* No failed fetch is logged before this time. */
+    struct far_watch far;
     struct periodic_proposal propose;
     atomic_bool is_quiet, expects_disk;
     struct holder_updates notes;
@@ -251,7 +262,8 @@ static void repair_tell(struct repair *repair)
 
 /* --- progress and rates ----------------------------------------------------------------------- */
 
-/* Bytes received by the running fetches; *coming: bytes that they still expect. */
+/* Bytes received by the running and the interrupted fetches; *coming: bytes that the running ones
+ * still expect. */
 static uint64_t repair_bytes_in_flight(const struct repair *repair, uint64_t *coming)
 {
     uint64_t received = 0, size = 0;
@@ -261,7 +273,7 @@ static uint64_t repair_bytes_in_flight(const struct repair *repair, uint64_t *co
         size += repair->slots[i].is_busy ? repair->slots[i].fetch.size : 0;
     }
     *coming = size > received ? size - received : 0;
-    return received;
+    return received + repair_parts_bytes(&repair->parts, NULL);
 }
 
 /* The rate for moving content. If other content lacks copies, it has to wait for the moves, which
@@ -294,13 +306,16 @@ static void count_catalog(struct repair *repair)
 static void report_fetch_failure(struct repair *repair, const struct repair_fetch *fetch,
                                  enum error error)
 {
+    uint64_t now = clock_monotonic_ms();
     char text[DIGEST_TEXT_MAX];
 
     digest_format(&fetch->digest, text);
     if (fetch->write_failure.text[0] != '\0') {
         LOG_WARN("%s could not be stored on this node: %s", text, fetch->write_failure.text);
         repair_note_write_failure(repair, &fetch->digest, &fetch->write_failure);
-    } else {
+    } else if (now >= repair->next_warning_ms) {
+        /* Two holders that both lack the file ask each other for it again at each tick. */
+        repair->next_warning_ms = now + REPAIR_RETRY_MS;
         LOG_WARN("%s could not be fetched from the nodes that have it: %s", text,
                  error_text(error));
     }
@@ -324,6 +339,26 @@ static bool is_still_due(struct worker *worker, const struct digest *digest)
     }
     catalog_read_end(&txn);
     return is_due;
+}
+
+/* Discards the parts of content that is no longer wanted, and those that keep pushes from having
+ * enough space. */
+static void prune_parts(struct repair *repair)
+{
+    struct blob_store_space space;
+
+    if (repair->parts.n == 0) {
+        return;
+    }
+    for (size_t i = repair->parts.n; i-- > 0;) {
+        if (!is_still_due(repair->worker, &repair->parts.items[i].digest)) {
+            repair_parts_drop(&repair->parts, i);
+        }
+    }
+    blob_store_space(repair->worker->content->blobs, &space);
+    if (space.free_bytes < repair->free_min) {
+        repair_parts_free(&repair->parts, repair->free_min - space.free_bytes, NULL);
+    }
 }
 
 /* Update the status, about once a second, from the catalog. */
@@ -375,6 +410,17 @@ static bool is_wanted(struct repair *repair, const struct digest *digest)
     return false;
 }
 
+static void enqueue(struct repair *repair, const struct digest *digest)
+{
+    if (!is_wanted(repair, digest)) {
+        struct want *want = memory_zero(sizeof *want);
+
+        want->digest = *digest;
+        list_append(&repair->queue, &want->link);
+        repair->n_queue++;
+    }
+}
+
 static void repair_walk_for(struct repair *repair, enum placement_duty duty, unsigned copies,
                             struct table_key *cursor)
 {
@@ -387,13 +433,7 @@ static void repair_walk_for(struct repair *repair, enum placement_duty duty, uns
     repair->walked = duty;
     catalog_read(repair->worker->catalog, &txn);
     BLOB_DUE_FOR_EACH (digest, &txn, peers_self(repair->worker->peers), duty, copies, cursor) {
-        if (!is_wanted(repair, &digest)) {
-            struct want *want = memory_zero(sizeof *want);
-
-            want->digest = digest;
-            list_append(&repair->queue, &want->link);
-            repair->n_queue++;
-        }
+        enqueue(repair, &digest);
         if (duty == DUTY_MOVE && catalog_blob(&txn, &digest, &blob) == OK) {
             bytes += blob.size;
         }
@@ -418,6 +458,10 @@ static void repair_walk(struct repair *repair, uint64_t now)
 
     if (repair->idle.copies == copies && repair->idle.stamp == stamp) {
         return;
+    }
+    /* These come first, or each outage during a long backlog would leave more of them. */
+    for (size_t i = 0; i < repair->parts.n && repair->is_standby; i++) {
+        enqueue(repair, &repair->parts.items[i].digest);
     }
     repair_walk_for(repair, DUTY_REPAIR, copies, &repair->cursor);
     if (repair->n_queue > 0 || repair->n_busy > 0 ||
@@ -454,6 +498,34 @@ static void walk_if_due(struct repair *repair, uint64_t now)
 
 static void repair_fill(struct repair *repair);
 
+/* In a standby site, a pause of the walks would delay all new content. So only the blob waits
+ * there, unless many fail. */
+static void pause_after_failure(struct repair *repair, const struct digest *digest)
+{
+    uint64_t now = clock_monotonic_ms();
+
+    for (size_t i = 0; i < REPAIR_FETCHES_MAX && repair->is_standby; i++) {
+        if (repair->setbacks[i].until_ms <= now) {
+            repair->setbacks[i] = (struct setback){*digest, now + REPAIR_RETRY_MS};
+            return;
+        }
+    }
+    repair->next_walk_ms = now + REPAIR_RETRY_MS;
+}
+
+static bool has_setback(const struct repair *repair, const struct digest *digest)
+{
+    uint64_t now = clock_monotonic_ms();
+
+    for (size_t i = 0; i < REPAIR_FETCHES_MAX; i++) {
+        if (repair->setbacks[i].until_ms > now &&
+            digest_equal(&repair->setbacks[i].digest, digest)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void slot_cb(struct repair_fetch *fetch, enum error error, uint64_t bytes)
 {
     struct fetch_slot *slot = container_of(fetch, struct fetch_slot, fetch);
@@ -473,7 +545,7 @@ static void slot_cb(struct repair_fetch *fetch, enum error error, uint64_t bytes
         repair_request_pushed(repair, &fetch->digest);
     } else {
         report_fetch_failure(repair, fetch, error);
-        repair->next_walk_ms = clock_monotonic_ms() + REPAIR_RETRY_MS;
+        pause_after_failure(repair, &fetch->digest);
     }
     if (!periodic_end(&repair->job)) {
         return;
@@ -563,6 +635,21 @@ static bool has_room(struct repair *repair, uint64_t size, bool is_replaceable)
     return has_room;
 }
 
+/* Discards the parts of other blobs if that gives this one the size bytes that it needs, because
+ * their holders may never return. The space is free only a moment later. */
+static void make_room(struct repair *repair, const struct digest *digest, uint64_t size)
+{
+    uint64_t others = repair_parts_bytes(&repair->parts, NULL) -
+                      repair_parts_bytes(&repair->parts, digest);
+    struct blob_store_space space;
+    uint64_t needed = repair->free_min + size;
+
+    blob_store_space(repair->worker->content->blobs, &space);
+    if (space.free_bytes < needed && needed - space.free_bytes <= others) {
+        repair_parts_free(&repair->parts, needed - space.free_bytes, digest);
+    }
+}
+
 static struct transfer_limit *limit_of(struct repair *repair, const struct want *want)
 {
     return repair->walked == DUTY_MOVE && !want->is_urgent && want->due_ms == 0
@@ -578,15 +665,19 @@ static void repair_begin(struct repair *repair, const struct want *want)
     size_t n = want_holders(repair, want, holders, &blob), i = 0;
     bool has_object = blob.has_object && repair->worker->content->cold != NULL;
     bool can_wait = !want->is_urgent && fetch_can_wait(repair->worker, &blob, holders, n);
+    uint64_t rest;
 
-    if ((n == 0 && !has_object) || far_fetch_must_wait(repair->worker, &blob)) {
+    if ((n == 0 && !has_object) || (!want->is_urgent && has_setback(repair, &want->digest)) ||
+        far_fetch_must_wait(repair->worker, &repair->far, &blob)) {
         return;
     }
     if (can_wait && uploads_are_streaming(repair->worker->content->uploads)) {
         repair_request_pushed(repair, &want->digest);
         return;
     }
-    if (!has_room(repair, blob.size, blob.is_replaceable)) {
+    rest = blob.size - repair_parts_bytes(&repair->parts, &want->digest);
+    if (!has_room(repair, rest, blob.is_replaceable)) {
+        make_room(repair, &want->digest, rest);
         repair->next_walk_ms = clock_monotonic_ms() + REPAIR_RETRY_MS;
         return;
     }
@@ -703,10 +794,12 @@ static void tick(struct periodic *job)
     catalog_read(repair->worker->catalog, &txn);
     repair->is_standby = catalog_member_is_standby(&txn, peers_self(repair->worker->peers));
     catalog_read_end(&txn);
+    far_fetch_tick(repair->worker, &repair->far, now);
     repair_take_urgent(repair, now);
     walk_if_due(repair, now);
     if (now >= repair->next_count_ms) {
         repair->next_count_ms = now + REPAIR_COUNT_MS;
+        prune_parts(repair);
         update_status(repair, now);
     }
     repair_fill(repair);
@@ -769,7 +862,9 @@ struct repair *repair_open(const struct repair_options *options)
     list_init(&repair->urgent);
     for (size_t i = 0; i < REPAIR_FETCHES_MAX; i++) {
         repair->slots[i].repair = repair;
+        repair->slots[i].fetch.parts = &repair->parts;
     }
+    repair->parts.loop = &options->worker->loop;
     CHECK(uv_mutex_init(&repair->lock) == 0);
     periodic_open(&repair->job, JOB_REPAIR, options->worker, tick, release);
     periodic_every(&repair->job, REPAIR_TICK_MS);
@@ -785,6 +880,7 @@ void repair_stop_proposing(struct repair *repair)
 void repair_close(struct repair *repair, void (*closed_cb)(void *data), void *data)
 {
     periodic_close(&repair->job, closed_cb, data);
+    repair_parts_free(&repair->parts, UINT64_MAX, NULL);
     for (size_t i = 0; i < REPAIR_FETCHES_MAX; i++) {
         if (repair->slots[i].is_busy) {
             repair_fetch_cancel(&repair->slots[i].fetch);

@@ -8,7 +8,10 @@
  * node yet. A full or broken disk ends the fetch at once. The fetch also ends if no holder sends
  * any more data; as long as transfers make progress, interruptions by slow machines and bad lines
  * do not end it. The request and one append may be in progress at the same time; fetch_next()
- * checks both. After the holders, a download from the bucket makes the local copy. */
+ * checks both. After the holders, a download from the bucket makes the local copy.
+ *
+ * A fetch that ends for want of a source leaves its upload in the owner's parts, from which the
+ * next fetch of that content takes it. */
 
 #include "node/content/repair_fetch.h"
 
@@ -24,6 +27,7 @@
 #include "node/content/content.h"
 #include "node/content/copy_time.h"
 #include "node/content/fetch_call.h"
+#include "node/content/repair_parts.h"
 #include "node/content/transfer_rate.h"
 #include "node/core/peers/peers.h"
 #include "node/core/peers/request.h"
@@ -60,11 +64,17 @@ static void fetch_discard(struct repair_fetch *fetch)
         upload_discard(fetch->upload, &fetch->worker->loop);
         fetch->upload = NULL;
     }
+    fetch->is_resumed = false;
 }
 
 static void fetch_over(struct repair_fetch *fetch, enum error error, uint64_t bytes)
 {
     PRE(!fetch->is_asking && !fetch->is_appending);
+    if (error != OK && !fetch->is_canceled && fetch->upload != NULL &&
+        upload_size(fetch->upload) > 0) {
+        repair_parts_keep(fetch->parts, &fetch->digest, fetch->upload);
+        fetch->upload = NULL;
+    }
     fetch_discard(fetch);
     fetch_drop_pending(fetch);
     fetch->cb(fetch, error, bytes);
@@ -80,11 +90,17 @@ static void fetch_commit_cb(struct upload *upload, void *data, enum error error,
         if (error != OK) {
             fetch->write_failure = *why;
         }
+        fetch_discard(fetch);
         fetch_over(fetch, error, bytes);
         return;
     }
     fetch->outcome = error;
-    fetch->n_wrong++;
+    /* Wrong bytes in an earlier part say nothing about the holders that were asked now. */
+    if (fetch->is_resumed) {
+        fetch->n_fruitless = 0;
+    } else {
+        fetch->n_wrong++;
+    }
     fetch_discard(fetch);
     fetch_ask(fetch); /* The holder's copy is wrong: ask the next. */
 }
@@ -103,6 +119,7 @@ static void fetch_append_cb(struct upload *upload, void *data, enum error error,
     if (error != OK) {
         fetch->status = error;
         fetch->write_failure = *why;
+        fetch_discard(fetch);
         if (fetch->is_asking) {
             peer_cancel(&fetch->request);
         }
@@ -229,6 +246,7 @@ static void cold_cb(struct cold_fetch *cold, enum error error)
     struct repair_fetch *fetch = container_of(cold, struct repair_fetch, cold);
 
     if (error == OK) {
+        fetch_discard(fetch);
         fetch->is_downloaded = true;
         fetch->received = fetch->size;
         transfer_limit_take(fetch->limit, clock_monotonic_ms(), fetch->size);
@@ -241,7 +259,6 @@ static void cold_cb(struct cold_fetch *cold, enum error error)
 /* Others share the download, so it is not slowed down: later fetches wait for the limit instead. */
 static void fetch_from_bucket(struct repair_fetch *fetch)
 {
-    fetch_discard(fetch);
     fetch->has_object = false;
     fetch->cold = (struct cold_fetch){.digest = fetch->digest, .size = fetch->size, .cb = cold_cb};
     fetch->worker->content->cold->fetch(fetch->worker, &fetch->cold);
@@ -324,8 +341,9 @@ void repair_fetch_start(struct repair_fetch *fetch, struct worker *worker,
                         const struct digest *digest, const uint64_t *holders, size_t n,
                         repair_fetch_cb cb)
 {
-    PRE(n <= HOLDERS_MAX && fetch->limit != NULL);
+    PRE(n <= HOLDERS_MAX && fetch->limit != NULL && fetch->parts != NULL);
     *fetch = (struct repair_fetch){.limit = fetch->limit,
+                                   .parts = fetch->parts,
                                    .size = fetch->size,
                                    .has_object = fetch->has_object,
                                    .can_wait = fetch->can_wait,
@@ -336,6 +354,12 @@ void repair_fetch_start(struct repair_fetch *fetch, struct worker *worker,
     fetch->as_of_ms = copy_time_begin(worker);
     memcpy(fetch->holders, holders, n * sizeof holders[0]);
     piece_queue_init(&fetch->pending);
+    fetch->upload = repair_parts_take(fetch->parts, digest);
+    if (fetch->upload != NULL) {
+        upload_distrust(fetch->upload); /* The file may have waited for days. */
+        fetch->received = upload_size(fetch->upload);
+        fetch->is_resumed = true;
+    }
     fetch_verify(fetch);
 }
 

@@ -9,9 +9,11 @@
 #include "store/catalog/content/holders.h"
 
 /* Fetches one missing content from its holders in turn, into a separate upload, then verifies and
- * commits it. An interrupted transfer is continued where it stopped. Embedded in its owner. */
+ * commits it. An interrupted transfer is continued where it stopped, even by a later fetch of the
+ * same content. Embedded in its owner. */
 
 struct repair_fetch;
+struct repair_parts;
 struct transfer_limit;
 struct worker;
 
@@ -19,13 +21,14 @@ typedef void (*repair_fetch_cb)(struct repair_fetch *fetch, enum error error, ui
 
 struct repair_fetch {
     struct transfer_limit *limit; /* Set by the owner before the start. */
+    struct repair_parts *parts;   /* The same: where a failed fetch leaves what it has received. */
     uint64_t size;                /* Of the content; also set by the owner. */
     bool has_object;              /* The same: if no holder gives it, the bucket may. */
     bool can_wait;                /* The same: fetch_can_wait(). */
     bool is_put_off;              /* It ended, but is likely to succeed in a moment. */
     struct reason write_failure;  /* Why it ended, if this node's disk is to blame; else empty. */
     struct digest digest;
-    uint64_t received; /* Bytes received so far. */
+    uint64_t received; /* Bytes received so far, by earlier fetches too. */
     uint64_t as_of_ms; /* After success: the time from which this node has it. */
     /* Private. */
     struct worker *worker;
@@ -40,6 +43,7 @@ struct repair_fetch {
     struct piece_queue pending;
     struct piece *filling; /* NULL: none. */
     bool is_canceled, is_asking, is_appending, is_paused, is_downloaded;
+    bool is_resumed;    /* The upload began with the part of an earlier fetch. */
     enum error status;  /* Result of the disk writes. */
     enum error outcome; /* Of the last request. */
     repair_fetch_cb cb;

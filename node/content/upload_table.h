@@ -34,9 +34,10 @@ struct uploads {
     size_t reserved;             /* Memory of all sessions. */
     uint64_t streaming_until_ms; /* uploads_are_streaming() */
     /* Canceled copies of other nodes' uploads, to refuse requests that were already on their way
-     * and would create them again. */
+     * and would create them again. Also the canceled uploads of clients, for uploads_presence(). */
     char forgotten[UPLOADS_FORGOTTEN][UPLOAD_UUID_SIZE + 1];
     size_t next_forgotten;
+    bool is_inviting, has_invited; /* uploads_invite() */
     struct periodic sweep;
 };
 

@@ -8,21 +8,23 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/hex.h"
 #include "base/list.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "base/random.h"
+#include "node/content/content.h"
 #include "node/content/upload_accounts.h"
+#include "node/content/upload_id.h"
 #include "node/content/upload_table.h"
 #include "node/content/uploads_left.h"
 #include "node/core/control/periodic.h"
+#include "node/core/worker.h"
 #include "store/blobs/blob_store.h"
 #include "store/blobs/upload.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define SWEEP_MS          10000
 #define UPLOADS_TOTAL_MAX 10000
@@ -201,7 +203,7 @@ static uint64_t bytes_limit(struct uploads *uploads, uint64_t bytes)
     return (room + bytes) / 4 * 3;
 }
 
-static enum error session_unknown(struct reason *why)
+enum error upload_fail_unknown(struct reason *why)
 {
     return fail(why, ERROR_UPLOAD_UNKNOWN,
                 "there is no such upload here: it was finished, cancelled or idle for too long, or "
@@ -225,7 +227,7 @@ enum error session_take_room(struct session *session, uint64_t more, struct reas
     }
     bytes = session->account->bytes;
     if (session->is_canceled) {
-        error = session_unknown(why);
+        error = upload_fail_unknown(why);
     } else if (bytes + more > limit) {
         error = fail(why, ERROR_DENIED,
                      "your unfinished uploads use %" PRIu64
@@ -288,25 +290,58 @@ void session_drop_kept(struct session *session)
 
 /* --- sessions --------------------------------------------------------------------------------- */
 
-static enum error session_begin(struct uploads *uploads, struct bytes repository,
-                                struct bytes actor, uint64_t kept_free, struct session **out,
-                                struct reason *why)
+/* A client's session is found by any id of its upload, and a copy only by its own. */
+static struct session *session_in(struct list *sessions, struct bytes uuid, bool is_copy)
 {
-    struct session *session;
-    char uuid[UPLOAD_UUID_SIZE + 1], random[33];
-    enum error error = check_space(uploads, kept_free, why);
+    LIST_FOR_EACH (item, sessions) {
+        struct session *session = container_of(item, struct session, link);
 
-    if (error != OK) {
-        return error;
+        if (upload_ids_match(uuid, session->uuid) && session_is_begun_here(session) != is_copy &&
+            (!is_copy || bytes_equal_string(uuid, session->uuid))) {
+            return session;
+        }
     }
-    random_hex(random, 16);
-    snprintf(uuid, sizeof uuid, "%016" PRIx64 "-%s", uploads->self, random);
-    session = session_make(uploads, uuid, repository, actor);
-    session->kept_free = kept_free;
-    uv_mutex_lock(&uploads->lock);
+    return NULL;
+}
+
+/* Call with the lock held. */
+static struct session *session_named(struct uploads *uploads, struct bytes uuid, bool is_copy)
+{
+    struct session *session = session_in(&uploads->sessions, uuid, is_copy);
+
+    return session != NULL ? session : session_in(&uploads->finished, uuid, is_copy);
+}
+
+/* Call with the lock held. A session of another repository or actor counts as unknown. */
+static struct session *session_find(struct uploads *uploads, struct bytes uuid,
+                                    struct bytes repository, struct bytes actor)
+{
+    struct session *session = session_named(uploads, uuid, repository.size == 0);
+
+    return session != NULL && bytes_equal_string(repository, session->repository) &&
+                   bytes_equal_string(actor, session->actor)
+               ? session
+               : NULL;
+}
+
+enum error upload_fail_busy(struct reason *why)
+{
+    return fail(why, ERROR_BUSY, "another request is writing to this upload");
+}
+
+/* Call with the lock held. Adds a new session to the table, if the limits allow it. */
+static enum error session_enter(struct session *session, struct reason *why)
+{
+    struct uploads *uploads = session->uploads;
+    enum error error = OK;
+
+    if (session->is_tentative &&
+        session_named(uploads, bytes_of_string(session->uuid), false) != NULL) {
+        return upload_fail_busy(why);
+    }
     session_link(session);
-    if (repository.size > 0) {
-        session_open_account(session, actor);
+    if (session_is_begun_here(session)) {
+        session_open_account(session, bytes_of_string(session->actor));
     }
     if (!uploads_make_place(session)) {
         error =
@@ -317,7 +352,20 @@ static enum error session_begin(struct uploads *uploads, struct bytes repository
         session->is_busy = false;
         session_unlink(session);
     }
-    uv_mutex_unlock(&uploads->lock);
+    return error;
+}
+
+/* Takes a session from session_make(), and frees it after an error. */
+static enum error session_begin(struct session *session, struct session **out, struct reason *why)
+{
+    struct uploads *uploads = session->uploads;
+    enum error error = check_space(uploads, session->kept_free, why);
+
+    if (error == OK) {
+        uv_mutex_lock(&uploads->lock);
+        error = session_enter(session, why);
+        uv_mutex_unlock(&uploads->lock);
+    }
     if (error != OK) {
         session_free(session, NULL);
         return error;
@@ -326,45 +374,44 @@ static enum error session_begin(struct uploads *uploads, struct bytes repository
     return OK;
 }
 
-enum error session_create(struct uploads *uploads, struct bytes repository, struct bytes actor,
-                          struct session **out, struct reason *why)
+enum error session_create(struct uploads *uploads, const struct upload_id *id,
+                          struct bytes repository, struct bytes actor, struct session **out,
+                          struct reason *why)
 {
     PRE(repository.size > 0);
-    return session_begin(uploads, repository, actor, uploads->free_min, out, why);
+    return session_begin(session_make(uploads, id->text, repository, actor), out, why);
+}
+
+enum error session_create_tentative(struct uploads *uploads, struct bytes uuid,
+                                    struct bytes repository, struct bytes actor,
+                                    struct session **out, struct reason *why)
+{
+    const struct upload_id id = upload_id_fixed(uuid, uploads->self);
+    struct session *session = session_make(uploads, id.text, repository, actor);
+
+    PRE(repository.size > 0);
+    session->is_tentative = true;
+    return session_begin(session, out, why);
+}
+
+void session_confirm(struct session *session)
+{
+    PRE(session->is_busy);
+    uv_mutex_lock(&session->uploads->lock);
+    session->is_tentative = false;
+    uv_mutex_unlock(&session->uploads->lock);
 }
 
 enum error session_create_copy(struct uploads *uploads, struct bytes node, bool ends_push,
                                struct session **out, struct reason *why)
 {
-    return session_begin(uploads, BYTES_NONE, node,
-                         ends_push ? last_space(uploads) : uploads->free_min, out, why);
-}
+    const struct upload_id id = upload_id_random(uploads->self);
+    struct session *session = session_make(uploads, id.text, BYTES_NONE, node);
 
-static struct session *session_in(struct list *sessions, struct bytes uuid)
-{
-    LIST_FOR_EACH (item, sessions) {
-        struct session *session = container_of(item, struct session, link);
-
-        if (bytes_equal_string(uuid, session->uuid)) {
-            return session;
-        }
+    if (ends_push) {
+        session->kept_free = last_space(uploads);
     }
-    return NULL;
-}
-
-/* Call with the lock held. A session of another repository or actor counts as unknown. */
-static struct session *session_find(struct uploads *uploads, struct bytes uuid,
-                                    struct bytes repository, struct bytes actor)
-{
-    struct session *session = session_in(&uploads->sessions, uuid);
-
-    if (session == NULL) {
-        session = session_in(&uploads->finished, uuid);
-    }
-    return session != NULL && bytes_equal_string(repository, session->repository) &&
-                   bytes_equal_string(actor, session->actor)
-               ? session
-               : NULL;
+    return session_begin(session, out, why);
 }
 
 enum error session_checkout(struct uploads *uploads, struct bytes uuid, struct bytes repository,
@@ -376,9 +423,9 @@ enum error session_checkout(struct uploads *uploads, struct bytes uuid, struct b
     uv_mutex_lock(&uploads->lock);
     session = session_find(uploads, uuid, repository, actor);
     if (session == NULL) {
-        error = session_unknown(why);
+        error = upload_fail_unknown(why);
     } else if (session->is_busy) {
-        error = fail(why, ERROR_BUSY, "another request is writing to this upload");
+        error = upload_fail_busy(why);
     } else {
         session->is_busy = true;
         session->is_cut = false;
@@ -411,7 +458,7 @@ enum error session_adopt(struct uploads *uploads, struct bytes uuid, struct byte
         session_find(uploads, uuid, BYTES_NONE, actor) != NULL) {
         error = fail(why, ERROR_BUSY, "too many uploads, or the same one twice");
     } else if (uploads_has_forgotten(uploads, uuid)) {
-        error = session_unknown(why);
+        error = upload_fail_unknown(why);
     } else {
         *out = session_make(uploads, text, BYTES_NONE, actor);
         session_link(*out);
@@ -422,17 +469,18 @@ enum error session_adopt(struct uploads *uploads, struct bytes uuid, struct byte
 }
 
 enum error session_peek(struct uploads *uploads, struct bytes uuid, struct bytes repository,
-                        struct bytes actor, uint64_t *size, struct reason *why)
+                        struct bytes actor, struct upload_progress *out, struct reason *why)
 {
     struct session *session;
     enum error error = OK;
 
     uv_mutex_lock(&uploads->lock);
     session = session_find(uploads, uuid, repository, actor);
-    if (session == NULL || session->state != SESSION_OPEN) {
-        error = session_unknown(why);
+    if (session == NULL || session->state != SESSION_OPEN || session->is_tentative) {
+        error = upload_fail_unknown(why);
     } else {
-        *size = session->told_size;
+        memcpy(out->id.text, session->uuid, sizeof out->id.text);
+        out->size = session->told_size;
         session->asked_ms = clock_monotonic_ms(); /* The client intends to continue. */
         if (!session->is_busy) {
             session->is_cut = false;
@@ -469,7 +517,7 @@ enum error session_check(struct session *session, struct reason *why)
     uv_mutex_lock(&session->uploads->lock);
     is_canceled = session->is_canceled;
     uv_mutex_unlock(&session->uploads->lock);
-    return is_canceled ? session_unknown(why) : OK;
+    return is_canceled ? upload_fail_unknown(why) : OK;
 }
 
 bool session_checkin(struct session *session, uv_loop_t *loop)
@@ -489,8 +537,11 @@ bool session_checkin(struct session *session, uv_loop_t *loop)
     uv_mutex_lock(&uploads->lock);
     session->is_busy = false;
     session->used_ms = session->asked_ms = clock_monotonic_ms();
-    is_dropped = session->state == SESSION_SPENT || session->is_canceled;
+    is_dropped = session->state == SESSION_SPENT || session->is_canceled || session->is_tentative;
     if (is_dropped) {
+        if (session_is_begun_here(session) && !session->is_tentative) {
+            uploads_note_forgotten(uploads, bytes_of_string(session->uuid));
+        }
         session_unlink(session);
         over = session;
     } else if (session->state == SESSION_OPEN) {
@@ -505,11 +556,73 @@ bool session_checkin(struct session *session, uv_loop_t *loop)
     return is_dropped;
 }
 
+/* --- uploads that move ------------------------------------------------------------------------ */
+
+/* Call with the lock held. Did a request complete whose bytes were copied to this node, or does
+ * this node remember the end of the upload or of such a copy? */
+static bool has_trace(struct uploads *uploads, struct bytes uuid)
+{
+    LIST_FOR_EACH (item, &uploads->sessions) {
+        const struct session *session = container_of(item, struct session, link);
+
+        if (upload_ids_match(uuid, session->uuid) && session->charged > 0 && !session->is_busy) {
+            return true;
+        }
+    }
+    for (size_t i = 0; i < UPLOADS_FORGOTTEN; i++) {
+        if (upload_ids_match(uuid, uploads->forgotten[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+enum upload_presence uploads_presence(struct worker *worker, struct bytes uuid)
+{
+    struct uploads *uploads = worker->content->uploads;
+    enum upload_presence presence;
+    const struct session *session;
+
+    uv_mutex_lock(&uploads->lock);
+    session = session_named(uploads, uuid, false);
+    if (session != NULL && !session->is_tentative) {
+        presence = UPLOAD_HERE;
+    } else if (has_trace(uploads, uuid)) {
+        presence = UPLOAD_USED;
+    } else {
+        presence = session != NULL ? UPLOAD_TENTATIVE : UPLOAD_UNKNOWN;
+    }
+    uv_mutex_unlock(&uploads->lock);
+    return presence == UPLOAD_UNKNOWN && upload_id_precedes_crash(worker, uuid) ? UPLOAD_LOST
+                                                                                : presence;
+}
+
+bool uploads_hand_over(struct uploads *uploads, struct bytes uuid, struct bytes repository,
+                       struct bytes actor, uv_loop_t *loop)
+{
+    struct session *session;
+    bool is_empty;
+
+    uv_mutex_lock(&uploads->lock);
+    session = repository.size > 0 ? session_find(uploads, uuid, repository, actor) : NULL;
+    /* After an interrupted request, its targets may have a copy that must be removed with it. */
+    is_empty = session != NULL && !session->is_busy && session->state == SESSION_OPEN &&
+               session->told_size == 0 && !session->is_cut;
+    if (is_empty) {
+        session_unlink(session);
+    }
+    uv_mutex_unlock(&uploads->lock);
+    if (is_empty) {
+        session_free(session, loop);
+    }
+    return is_empty;
+}
+
 /* --- for people ------------------------------------------------------------------------------- */
 
 static bool is_upload_of(const struct session *session, struct bytes user)
 {
-    return session_is_begun_here(session) &&
+    return session_is_begun_here(session) && !session->is_tentative &&
            (user.size == 0 || bytes_equal_string(user, session->actor));
 }
 
@@ -543,9 +656,9 @@ enum error uploads_cancel(struct uploads *uploads, struct bytes uuid, struct byt
 
     *out = NULL;
     uv_mutex_lock(&uploads->lock);
-    session = session_in(&uploads->sessions, uuid);
+    session = session_in(&uploads->sessions, uuid, false);
     if (session == NULL || !is_upload_of(session, user)) {
-        error = session_unknown(why);
+        error = upload_fail_unknown(why);
     } else if (session->is_busy) {
         session->is_canceled = true;
     } else {
@@ -554,15 +667,4 @@ enum error uploads_cancel(struct uploads *uploads, struct bytes uuid, struct byt
     }
     uv_mutex_unlock(&uploads->lock);
     return error;
-}
-
-enum error upload_uuid_owner(struct bytes uuid, uint64_t *owner)
-{
-    uint8_t random[16]; /* Only the syntax is checked. */
-
-    return uuid.size == UPLOAD_UUID_SIZE && hex_parse_u64(bytes_slice(uuid, 0, 16), owner) &&
-                   uuid.data[16] == '-' &&
-                   hex_parse(bytes_slice(uuid, 17, uuid.size), random, sizeof random)
-               ? OK
-               : ERROR_UPLOAD_UNKNOWN;
 }

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/list.h"
 #include "base/piece.h"
+#include "node/content/upload_id.h"
 #include "store/catalog/content/holders.h"
 
 #include <uv.h>
@@ -19,17 +20,18 @@
 struct blob_store;
 struct upload_account;
 struct uploads;
+struct worker;
 
-/* An upload id is 16 hex digits of the owning member's id, '-', and 32 random hex digits. */
-#define UPLOAD_UUID_SIZE     49
-#define UPLOAD_TARGETS_MAX   8
-#define UPLOAD_USER_HEADER   "X-Caisson-Uploader" /* The user who owns the upload. */
-#define UPLOADS_PER_ACTOR    100
-#define UPLOADS_IDLE_MS      (60u * 60 * 1000)
-#define UPLOADS_ABANDONED_MS (60u * 1000)
-#define UPLOADS_FINISHED_MS  (10u * 60 * 1000)
-#define UPLOADS_FREE_MIN     (256u * 1024 * 1024)
-#define UPLOADS_NOTE_MAX     288
+#define UPLOAD_TARGETS_MAX       8
+#define UPLOAD_USER_HEADER       "X-Caisson-Uploader" /* The user who owns the upload. */
+#define UPLOAD_REPOSITORY_HEADER "X-Caisson-Upload-Repository"
+#define UPLOAD_PRESENCE_HEADER   "X-Caisson-Upload-Presence" /* enum upload_presence */
+#define UPLOADS_PER_ACTOR        100
+#define UPLOADS_IDLE_MS          (60u * 60 * 1000)
+#define UPLOADS_ABANDONED_MS     (60u * 1000)
+#define UPLOADS_FINISHED_MS      (10u * 60 * 1000)
+#define UPLOADS_FREE_MIN         (256u * 1024 * 1024)
+#define UPLOADS_NOTE_MAX         288
 /* The bytes above free_min that content from other registries must leave free for uploads. */
 #define UPLOADS_ROOM(free_min) ((free_min) / 4)
 /* The number of bytes that may be kept in memory for one upload, and for all uploads on this
@@ -108,7 +110,9 @@ struct session {
     /* The last request was interrupted. Only the request that has checked out the session uses
      * this field. */
     bool is_cut;
-    bool is_filed; /* In the list of finished sessions. */
+    bool is_awaited;   /* A stop waits for it: node/content/uploads_left.h. */
+    bool is_tentative; /* See session_create_tentative(). */
+    bool is_filed;     /* In the list of finished sessions. */
 };
 
 struct uploads *uploads_open(const struct uploads_options *options);
@@ -142,11 +146,23 @@ uint64_t session_size(const struct session *session);
 bool session_reserve(struct session *session, size_t bytes) MUST_USE;
 /* Frees the bytes in memory. Call this once they are on disk or are no longer needed. */
 void session_drop_kept(struct session *session);
+/* These set the reason, and return ERROR_UPLOAD_UNKNOWN and ERROR_BUSY. */
+enum error upload_fail_unknown(struct reason *why);
+enum error upload_fail_busy(struct reason *why);
 /* Creates a session and checks it out. Returns ERROR_FULL if disk space is low. Returns
  * ERROR_TOO_LARGE if the user has too many uploads, or if too many requests are writing to
  * uploads. */
-enum error session_create(struct uploads *uploads, struct bytes repository, struct bytes actor,
-                          struct session **out, struct reason *why) MUST_USE;
+enum error session_create(struct uploads *uploads, const struct upload_id *id,
+                          struct bytes repository, struct bytes actor, struct session **out,
+                          struct reason *why) MUST_USE;
+/* Like session_create(), for an upload that began on another member and may move here. The session
+ * holds the upload's place while the members are asked. It is removed at its check-in, unless
+ * session_confirm() was called. Returns ERROR_BUSY if this node already has a session for the
+ * upload. */
+enum error session_create_tentative(struct uploads *uploads, struct bytes uuid,
+                                    struct bytes repository, struct bytes actor,
+                                    struct session **out, struct reason *why) MUST_USE;
+void session_confirm(struct session *session);
 /* Like session_create(), for a whole copy from another node, which is not charged to a user. Set
  * ends_push if the content may be a manifest, for which half of the free space threshold is
  * reserved. */
@@ -161,10 +177,15 @@ enum error session_adopt(struct uploads *uploads, struct bytes uuid, struct byte
  * another repository or actor, and ERROR_BUSY if another request has the session. */
 enum error session_checkout(struct uploads *uploads, struct bytes uuid, struct bytes repository,
                             struct bytes actor, struct session **out, struct reason *why) MUST_USE;
-/* Gets the size of a session without checking it out, so that a status request works while
+struct upload_progress {
+    struct upload_id id; /* The session's own. */
+    uint64_t size;       /* In bytes, after the last request that has ended. */
+};
+/* Gets the progress of a session without checking it out, so that a status request works while
  * another request writes. The session is looked up as in session_checkout(). */
 enum error session_peek(struct uploads *uploads, struct bytes uuid, struct bytes repository,
-                        struct bytes actor, uint64_t *size, struct reason *why) MUST_USE;
+                        struct bytes actor, struct upload_progress *out,
+                        struct reason *why) MUST_USE;
 /* Returns ERROR_UPLOAD_UNKNOWN if the session was cancelled while it was checked out. */
 enum error session_check(struct session *session, struct reason *why) MUST_USE;
 /* Checks the session in. Returns true if it had failed or was cancelled, in which case it is
@@ -175,6 +196,25 @@ bool session_checkin(struct session *session, uv_loop_t *loop);
  * in. Later requests that would create it again are rejected. */
 void session_cancel(struct uploads *uploads, struct bytes uuid, struct bytes actor,
                     uv_loop_t *loop);
+
+/* What a node knows about a client's upload. Members send these numbers to each other. */
+enum upload_presence {
+    UPLOAD_UNKNOWN = 0,
+    /* It is not here, but it has received bytes or has ended, so it must not begin again. */
+    UPLOAD_USED = 1,
+    UPLOAD_TENTATIVE = 2,   /* A request is trying to move it here. */
+    UPLOAD_HERE = 3,        /* It is open or finished on this node. */
+    UPLOAD_HANDED_OVER = 4, /* It was here, and now belongs to the member that asked. */
+    UPLOAD_LOST = 5,        /* This node answered its POST, and has crashed since. */
+};
+
+/* uuid may be any id of the upload. */
+enum upload_presence uploads_presence(struct worker *worker, struct bytes uuid);
+/* Removes the actor's upload into the repository if it is empty and no request is working on it, so
+ * that the member that asks can continue it. Returns true for at most one caller. Disk work runs on
+ * loop. */
+bool uploads_hand_over(struct uploads *uploads, struct bytes uuid, struct bytes repository,
+                       struct bytes actor, uv_loop_t *loop);
 
 /* Describes a client's unfinished upload that began on this node, for display to users. */
 struct upload_view {
@@ -193,9 +233,5 @@ void uploads_list(struct uploads *uploads, struct bytes user, uploads_visit visi
  * not exist or belongs to another user. */
 enum error uploads_cancel(struct uploads *uploads, struct bytes uuid, struct bytes user,
                           struct session **out, struct reason *why) MUST_USE;
-
-/* Extracts the id of the owning member from a uuid. Returns ERROR_UPLOAD_UNKNOWN if it is not a
- * valid upload id. */
-enum error upload_uuid_owner(struct bytes uuid, uint64_t *owner) MUST_USE;
 
 #endif

@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/list.h"
@@ -306,4 +307,63 @@ void uploads_return(struct uploads *uploads)
         left_drop(uploads->blobs);
     }
     buffer_release(&list);
+}
+
+/* --- waiting for active uploads --------------------------------------------------------------- */
+
+/* Clients send the next request of an upload at once. A longer pause would let every abandoned
+ * upload delay the stop. */
+#define NEXT_REQUEST_MS 2000u
+
+void uploads_await(struct uploads *uploads)
+{
+    uv_mutex_lock(&uploads->lock);
+    uploads->is_inviting = true;
+    LIST_FOR_EACH (item, &uploads->sessions) {
+        struct session *session = container_of(item, struct session, link);
+
+        session->is_awaited = session->account != NULL;
+    }
+    uv_mutex_unlock(&uploads->lock);
+}
+
+struct awaited_uploads uploads_count_awaited(struct uploads *uploads)
+{
+    struct awaited_uploads count = {0};
+    uint64_t now_ms = clock_monotonic_ms();
+
+    uv_mutex_lock(&uploads->lock);
+    LIST_FOR_EACH (item, &uploads->sessions) {
+        const struct session *session = container_of(item, struct session, link);
+
+        if (session->is_awaited && session->is_busy) {
+            count.n_busy++;
+        } else if (session->is_awaited && !session->is_cut) {
+            count.n_paused += now_ms < session->used_ms + NEXT_REQUEST_MS;
+        }
+    }
+    uv_mutex_unlock(&uploads->lock);
+    return count;
+}
+
+bool uploads_invite(struct uploads *uploads)
+{
+    bool is_inviting;
+
+    uv_mutex_lock(&uploads->lock);
+    is_inviting = uploads->is_inviting;
+    uploads->has_invited |= is_inviting;
+    uv_mutex_unlock(&uploads->lock);
+    return is_inviting;
+}
+
+bool uploads_end_invitation(struct uploads *uploads)
+{
+    bool has_invited;
+
+    uv_mutex_lock(&uploads->lock);
+    uploads->is_inviting = false;
+    has_invited = uploads->has_invited;
+    uv_mutex_unlock(&uploads->lock);
+    return has_invited;
 }

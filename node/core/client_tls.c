@@ -14,8 +14,6 @@
 
 #include <string.h>
 
-#define PEM_MAX (1u << 20)
-
 /* Do clients accept it now? */
 static bool is_good(struct tls_context *context)
 {
@@ -60,30 +58,11 @@ bool client_tls_is_late(const struct config *config, struct tls_context *context
 
 /* --- the files -------------------------------------------------------------------------------- */
 
-struct pair {
-    struct buffer certificate, key;
-    uint8_t digest[SHA256_SIZE]; /* Of what could be read. */
-};
-
-/* Call release_pair() in any case. */
-static enum error read_pair(const struct config *config, struct pair *pair, struct reason *why)
-{
-    enum error error =
-        plain_text_read("", config->tls_certificate, PEM_MAX, &pair->certificate, why);
-
-    buffer_init(&pair->key, PEM_MAX);
-    if (error == OK) {
-        error = plain_text_read("", config->tls_key, PEM_MAX, &pair->key, why);
-    }
-    sha256_of((struct bytes[]){buffer_view(&pair->certificate), buffer_view(&pair->key)}, 2,
-              pair->digest);
-    return error;
-}
-
-static void release_pair(struct pair *pair)
+void client_tls_pair_release(struct client_tls_pair *pair)
 {
     buffer_release(&pair->certificate);
     secret_release(&pair->key);
+    *pair = (struct client_tls_pair){0};
 }
 
 static bool is_worse(struct tls_context *fresh, struct tls_context *present)
@@ -91,7 +70,7 @@ static bool is_worse(struct tls_context *fresh, struct tls_context *present)
     return present != NULL && is_good(present) && !is_good(fresh);
 }
 
-static enum error open_pair(const struct config *config, const struct pair *pair,
+static enum error open_pair(const struct config *config, const struct client_tls_pair *pair,
                             struct tls_context *present, struct tls_context **out,
                             struct reason *why)
 {
@@ -111,33 +90,58 @@ static enum error open_pair(const struct config *config, const struct pair *pair
     return error;
 }
 
-enum error client_tls_take(const struct config *config, struct tls_context *present,
-                           struct client_tls_files *files, enum client_tls_when when,
-                           struct tls_context **out, struct reason *why)
+enum error client_tls_take(const struct config *config, const struct client_tls_pair *pair,
+                           struct tls_context *present, struct client_tls_files *files,
+                           enum client_tls_when when, struct tls_context **out, struct reason *why)
 {
-    struct pair pair;
+    const struct bytes texts[] = {buffer_view(&pair->certificate), buffer_view(&pair->key)};
+    uint8_t digest[SHA256_SIZE];
     enum error error;
 
     *out = NULL;
     if (config->tls_certificate[0] == '\0') {
         return OK;
     }
-    error = read_pair(config, &pair, why);
-    if (when == CLIENT_TLS_SETTLED && (memcmp(pair.digest, files->in_use, SHA256_SIZE) == 0 ||
-                                       memcmp(pair.digest, files->last_seen, SHA256_SIZE) != 0)) {
+    sha256_of(texts, 2, digest);
+    if (when == CLIENT_TLS_SETTLED && (memcmp(digest, files->in_use, SHA256_SIZE) == 0 ||
+                                       memcmp(digest, files->last_seen, SHA256_SIZE) != 0)) {
         error = OK;
-    } else if (error == OK && when == CLIENT_TLS_SETTLED &&
-               !tls_chain_is_whole(buffer_view(&pair.certificate))) {
+    } else if (pair->error != OK) {
+        error = fail(why, pair->error, "%s", pair->why.text);
+    } else if (when == CLIENT_TLS_SETTLED && !tls_chain_is_whole(texts[0])) {
         error = fail(why, ERROR_INVALID, "the certificate chain in %s is damaged or incomplete",
                      config->tls_certificate);
-    } else if (error == OK) {
-        error = open_pair(config, &pair, present, out, why);
+    } else {
+        error = open_pair(config, pair, present, out, why);
     }
-    memcpy(files->last_seen, pair.digest, SHA256_SIZE);
+    memcpy(files->last_seen, digest, SHA256_SIZE);
     if (*out != NULL) {
-        memcpy(files->in_use, pair.digest, SHA256_SIZE);
+        memcpy(files->in_use, digest, SHA256_SIZE);
     }
-    release_pair(&pair);
+    return error;
+}
+
+static void read_pair(const struct config *config, struct client_tls_pair *pair)
+{
+    pair->error = plain_text_read("", config->tls_certificate, CLIENT_TLS_PEM_MAX,
+                                  &pair->certificate, &pair->why);
+    if (pair->error == OK) {
+        pair->error =
+            plain_text_read("", config->tls_key, CLIENT_TLS_PEM_MAX, &pair->key, &pair->why);
+    }
+}
+
+enum error client_tls_start(const struct config *config, struct client_tls_files *files,
+                            struct tls_context **out, struct reason *why)
+{
+    struct client_tls_pair pair = {0};
+    enum error error;
+
+    if (config->tls_certificate[0] != '\0') {
+        read_pair(config, &pair);
+    }
+    error = client_tls_take(config, &pair, NULL, files, CLIENT_TLS_NOW, out, why);
+    client_tls_pair_release(&pair);
     return error;
 }
 
@@ -146,5 +150,5 @@ enum error client_tls_open(const struct config *config, struct tls_context **out
 {
     struct client_tls_files files = {{0}, {0}};
 
-    return client_tls_take(config, NULL, &files, CLIENT_TLS_NOW, out, why);
+    return client_tls_start(config, &files, out, why);
 }

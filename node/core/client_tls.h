@@ -1,6 +1,7 @@
 #ifndef NODE_CORE_CLIENT_TLS_H
 #define NODE_CORE_CLIENT_TLS_H
 
+#include "base/bytes.h"
 #include "base/error.h"
 #include "base/sha256.h"
 
@@ -35,10 +36,25 @@ enum client_tls_when {
     CLIENT_TLS_SETTLED,
 };
 
+#define CLIENT_TLS_PEM_MAX ((size_t)1024 * 1024)
+
+/* The content of the two files. The key is read only if the certificate could be. */
+struct client_tls_pair {
+    struct buffer certificate, key;
+    enum error error; /* That of the last read. */
+    struct reason why;
+};
+
 /* client_tls_open() for a node that uses present (NULL: none), and will use *out instead. An
- * expired certificate does not replace a valid one. Blocking. */
-enum error client_tls_take(const struct config *config, struct tls_context *present,
-                           struct client_tls_files *files, enum client_tls_when when,
-                           struct tls_context **out, struct reason *why) MUST_USE;
+ * expired certificate does not replace a valid one. */
+enum error client_tls_take(const struct config *config, const struct client_tls_pair *pair,
+                           struct tls_context *present, struct client_tls_files *files,
+                           enum client_tls_when when, struct tls_context **out,
+                           struct reason *why) MUST_USE;
+/* client_tls_open() for a node that starts, and has to remember the files. */
+enum error client_tls_start(const struct config *config, struct client_tls_files *files,
+                            struct tls_context **out, struct reason *why) MUST_USE;
+/* Wipes the key, and leaves the pair zeroed. */
+void client_tls_pair_release(struct client_tls_pair *pair);
 
 #endif

@@ -1,7 +1,5 @@
 #include "node/core/config_warnings.h"
 
-#include "base/error.h"
-#include "base/plain_text.h"
 #include "node/core/config.h"
 
 #include <stdio.h>
@@ -20,23 +18,6 @@ static uint64_t disk_size(const char *directory)
     return statvfs(directory, &disk) == 0 ? (uint64_t)disk.f_blocks * disk.f_frsize : UINT64_MAX;
 }
 
-static void check_ca_files(const struct config *config,
-                           void (*tell)(void *data, const char *sentence), void *data)
-{
-    const char *const files[][2] = {{"remote_ca", config->remote_ca},
-                                    {"bucket_ca", config->bucket_ca},
-                                    {"webhook_ca", config->webhook_ca},
-                                    {"outbound_proxy_ca", config->outbound_proxy_ca}};
-    struct reason why;
-
-    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
-        if (plain_text_check_file(files[i][1], &why) != OK) {
-            reason_prefix(&why, "%s", files[i][0]);
-            tell(data, why.text);
-        }
-    }
-}
-
 void config_warnings(const struct config *config, void (*tell)(void *data, const char *sentence),
                      void *data)
 {
@@ -50,7 +31,6 @@ void config_warnings(const struct config *config, void (*tell)(void *data, const
     uint64_t disk = disk_size(config->data_dir);
     char text[300];
 
-    check_ca_files(config, tell, data);
     if (config->free_space_mark >= disk) {
         snprintf(text, sizeof text,
                  "free_space_mark: the disk has only %llu bytes in total, so the node accepts no "

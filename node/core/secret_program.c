@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "base/turn.h"
 #include "node/core/secret_file.h"
 
 #include <fcntl.h>
@@ -157,6 +158,7 @@ bool secret_program_is(const char *path)
     int fd;
     ssize_t n;
 
+    PRE(!turn_is_on_loop());
     if (stat(path, &status) != 0 || !S_ISREG(status.st_mode) || (status.st_mode & 0111) == 0) {
         return false;
     }

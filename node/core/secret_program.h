@@ -22,7 +22,8 @@ struct secret_program_ask {
     void *data;
 };
 
-/* An executable file that starts like a program: on some mounts, every file is executable. */
+/* An executable file that starts like a program: on some mounts, every file is executable. Not
+ * on an event loop. */
 bool secret_program_is(const char *path);
 /* Copies the ask. NULL: it cannot be started. */
 struct secret_program *secret_program_start(uv_loop_t *loop, const struct secret_program_ask *ask,

@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 struct config;
+struct tls_context;
 
 /* The identity of this member, for every part of the node. Set at the start, and constant while
  * workers run, except for the atomic flags. */
@@ -14,13 +15,15 @@ struct self {
     const struct config *config;
     uint64_t id;
     const char *name;
-    const char *cluster; /* "0123..ef", 32 hex digits. */
-    bool is_tls;         /* Clients are served over TLS. */
+    const char *cluster;            /* "0123..ef", 32 hex digits. */
+    bool is_tls;                    /* Clients are served over TLS. */
+    struct tls_context *client_tls; /* Has the certificate for clients. NULL without TLS. */
     uint64_t started_ms;
+    bool follows_crash; /* This start found no state of a clean stop. */
     /* Clients are still served, but /readyz reports the stop, so that load balancers use other
      * nodes. */
     atomic_bool is_stopping;
-    atomic_bool is_draining; /* The ports are closed; running requests end. */
+    atomic_bool is_draining; /* The clients' ports are closed; running requests end. */
     /* The files of the certificate for clients have changed, and cannot be used. */
     atomic_bool refuses_certificate;
     /* node.json or a file in tls/ is lost, and cannot be written again. */

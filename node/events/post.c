@@ -18,6 +18,7 @@
 #include "store/catalog/members.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #define TIMEOUT_MS 10000u
 
@@ -25,10 +26,15 @@ static void post_release(struct post *post)
 {
     secret_release(&post->url);
     buffer_release(&post->body);
+    free(post->id);
+    free(post->url_name);
+    free(post->secret_name);
+    free(post->secret_header);
 }
 
 void post_cancel(struct post *post)
 {
+    file_read_cancel(&post->read);
     outbound_cancel(&post->request);
     post_release(post);
 }
@@ -108,47 +114,8 @@ static bool is_one_line(struct bytes text)
     return true;
 }
 
-/* Like the secret, a URL is read from its file each time, so that it can be rotated. */
-static enum error read_url(struct post *post, const struct webhook_record *webhook,
-                           struct reason *why)
-{
-    char name[WEBHOOK_NAME_MAX + 1];
-    struct buffer origin;
-    enum error error;
-
-    if (webhook->url_secret.size == 0) {
-        buffer_append(&post->url, webhook->url);
-        return OK;
-    }
-    snprintf(name, sizeof name, BYTES_FMT, BYTES_ARG(webhook->url_secret));
-    error = webhook_file_read(post->worker->self->config->webhook_secrets, name, WEBHOOK_URL_MAX,
-                              &post->url, why);
-    buffer_init(&origin, WEBHOOK_URL_MAX);
-    if (error == OK && (!is_one_line(buffer_view(&post->url)) ||
-                        !webhook_url_origin(buffer_view(&post->url), &origin))) {
-        error = fail(why, ERROR_INVALID, "secret %s must be one line, an http or https URL", name);
-    }
-    buffer_release(&origin);
-    return error;
-}
-
-static enum error read_secret(const struct post *post, const struct webhook_record *webhook,
-                              struct webhook_secret *out, struct reason *why)
-{
-    char name[WEBHOOK_NAME_MAX + 1];
-    enum error error;
-
-    snprintf(name, sizeof name, BYTES_FMT, BYTES_ARG(webhook->secret));
-    error = webhook_secret_read(post->worker->self->config->webhook_secrets, name, out, why);
-    if (error == OK && webhook->secret_header.size > 0 && !is_one_line(buffer_view(&out->text))) {
-        error = fail(why, ERROR_INVALID, "secret %s must be one line to be sent in a header", name);
-    }
-    return error;
-}
-
 /* secret: NULL for none. */
-static void send_signed(struct post *post, const struct webhook_record *webhook, const char *id,
-                        const char *content_type, const struct webhook_secret *secret)
+static void send_signed(struct post *post, const struct webhook_secret *secret)
 {
     static const char *const wanted[] = {"Retry-After", NULL};
     const struct bytes body = buffer_view(&post->body);
@@ -162,13 +129,13 @@ static void send_signed(struct post *post, const struct webhook_record *webhook,
                                              .timeout_ms = TIMEOUT_MS,
                                              .keeps_connection = true};
 
-    webhook_headers(secret, id, agreed_time_ms(post->worker) / 1000, body, lines);
-    snprintf(lines[3], sizeof lines[3], "Content-Type: %s", content_type);
+    webhook_headers(secret, post->id, agreed_time_ms(post->worker) / 1000, body, lines);
+    snprintf(lines[3], sizeof lines[3], "Content-Type: %s", post->content_type);
     if (secret != NULL) {
         webhook_body_signature(secret, body, lines[4]);
     }
-    if (secret != NULL && webhook->secret_header.size > 0) {
-        snprintf(lines[5], sizeof lines[5], BYTES_FMT ": %s", BYTES_ARG(webhook->secret_header),
+    if (secret != NULL && post->secret_header[0] != '\0') {
+        snprintf(lines[5], sizeof lines[5], "%s: %s", post->secret_header,
                  buffer_string(&secret->text));
     }
     for (size_t i = 0, n = 1; i < sizeof lines / sizeof lines[0]; i++) {
@@ -180,30 +147,92 @@ static void send_signed(struct post *post, const struct webhook_record *webhook,
     memory_wipe(lines, sizeof lines);
 }
 
+/* --- the files -------------------------------------------------------------------------------- */
+
+static void give_up(struct post *post, const struct reason *why)
+{
+    post_release(post);
+    post->cb(post, &(struct post_outcome){.result = POST_FAILED, .why = *why});
+}
+
+static enum error read_file(struct post *post, const char *name, size_t limit, file_read_cb cb,
+                            struct reason *why)
+{
+    return webhook_file_read(&post->worker->loop, &post->read,
+                             post->worker->self->config->webhook_secrets, name, limit, cb, why);
+}
+
+static void secret_cb(struct file_read *read, struct file_copy *copy)
+{
+    struct post *post = container_of(read, struct post, read);
+    struct webhook_secret secret;
+    struct reason why;
+    enum error error = webhook_secret_parse(copy, post->secret_name, &secret, &why);
+
+    if (error == OK && post->secret_header[0] != '\0' && !is_one_line(buffer_view(&secret.text))) {
+        error = fail(&why, ERROR_INVALID, "secret %s must be one line to be sent in a header",
+                     post->secret_name);
+    }
+    if (error == OK) {
+        send_signed(post, &secret);
+    } else {
+        give_up(post, &why);
+    }
+    webhook_secret_release(&secret);
+}
+
+static enum error send_to(struct post *post, struct bytes url, struct reason *why)
+{
+    buffer_append(&post->url, url);
+    if (post->secret_name[0] != '\0') {
+        return read_file(post, post->secret_name, WEBHOOK_SECRET_MAX, secret_cb, why);
+    }
+    send_signed(post, NULL);
+    return OK;
+}
+
+static void url_cb(struct file_read *read, struct file_copy *copy)
+{
+    struct post *post = container_of(read, struct post, read);
+    const struct bytes url = buffer_view(&copy->text);
+    enum error error = copy->error;
+    struct buffer origin;
+
+    buffer_init(&origin, WEBHOOK_URL_MAX);
+    if (error == OK && (!is_one_line(url) || !webhook_url_origin(url, &origin))) {
+        error = fail(&copy->why, ERROR_INVALID, "secret %s must be one line, an http or https URL",
+                     post->url_name);
+    }
+    buffer_release(&origin);
+    if (error != OK || send_to(post, url, &copy->why) != OK) {
+        give_up(post, &copy->why);
+    }
+}
+
 enum error post_start(struct post *post, struct catalog_txn *txn,
                       const struct webhook_record *webhook, const struct event *event,
                       struct reason *why)
 {
-    const bool is_signed = webhook->secret.size > 0;
-    struct webhook_secret secret = {0};
-    const char *content_type;
-    enum error error = OK;
+    enum error error;
 
     buffer_init(&post->url, WEBHOOK_URL_MAX);
     buffer_init(&post->body, WEBHOOK_BODY_MAX);
-    content_type = write_body(post, txn, webhook, event);
-    if (content_type == NULL) {
-        error = fail(why, ERROR_UNSUPPORTED, "the format %s has nothing for %s",
-                     webhook_format_names[webhook->format], event->type);
-    } else if (read_url(post, webhook, why) != OK ||
-               (is_signed && read_secret(post, webhook, &secret, why) != OK)) {
-        error = ERROR_UNAVAILABLE;
-    } else {
-        send_signed(post, webhook, event->id, content_type, is_signed ? &secret : NULL);
+    post->content_type = write_body(post, txn, webhook, event);
+    if (post->content_type == NULL) {
+        buffer_release(&post->body);
+        return fail(why, ERROR_UNSUPPORTED, "the format %s has nothing for %s",
+                    webhook_format_names[webhook->format], event->type);
     }
+    post->id = memory_string(event->id);
+    post->url_name = bytes_to_string(webhook->url_secret);
+    post->secret_name = bytes_to_string(webhook->secret);
+    post->secret_header = bytes_to_string(webhook->secret_header);
+    error = post->url_name[0] != '\0'
+                ? read_file(post, post->url_name, WEBHOOK_URL_MAX, url_cb, why)
+                : send_to(post, webhook->url, why);
     if (error != OK) {
         post_release(post);
+        return ERROR_UNAVAILABLE;
     }
-    webhook_secret_release(&secret);
-    return error;
+    return OK;
 }

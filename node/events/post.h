@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "node/core/files/operator_file.h"
 #include "node/core/peers/outbound.h"
 
 /* One attempt to tell a webhook's receiver about one event, and what its answer means. */
@@ -39,11 +40,14 @@ struct post {
     /* Private. */
     struct outbound_request request;
     struct buffer url, body;
+    struct file_read read;
+    const char *content_type;
+    char *id, *url_name, *secret_name, *secret_header; /* "": none. */
 };
 
 /* Send the event; only the post is borrowed. After an error there is no callback.
- * ERROR_UNSUPPORTED: the webhook's format has nothing for this event. ERROR_UNAVAILABLE: a file of
- * webhook_secrets is of no use, as why says. */
+ * ERROR_UNSUPPORTED: the webhook's format has nothing for this event. ERROR_UNAVAILABLE: it needs
+ * webhook_secrets, which is not set. A file that is of no use results in POST_FAILED. */
 enum error post_start(struct post *post, struct catalog_txn *txn,
                       const struct webhook_record *webhook, const struct event *event,
                       struct reason *why) MUST_USE;

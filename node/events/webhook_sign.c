@@ -40,45 +40,41 @@ static enum error decode(struct bytes text, struct buffer *out)
     return error;
 }
 
-enum error webhook_file_read(const char *directory, const char *name, size_t limit,
-                             struct buffer *out, struct reason *why)
+enum error webhook_file_read(uv_loop_t *loop, struct file_read *read, const char *directory,
+                             const char *name, size_t limit, file_read_cb cb, struct reason *why)
 {
-    buffer_init(out, limit);
     if (directory[0] == '\0') {
         return fail(why, ERROR_NOT_FOUND,
                     "webhook_secrets is not configured on this node, so it cannot read secret %s",
                     name);
     }
-    return secret_file_read(directory, name, limit, out, why);
+    file_read_start(loop, read, &(struct operator_file){FILE_SECRET, directory, name, limit}, cb);
+    return OK;
 }
 
-enum error webhook_secret_read(const char *directory, const char *name, struct webhook_secret *out,
-                               struct reason *why)
+enum error webhook_secret_parse(const struct file_copy *file, const char *name,
+                                struct webhook_secret *out, struct reason *why)
 {
-    struct bytes prefix = BYTES_LITERAL("whsec_"), text;
-    struct buffer file;
-    enum error error;
+    const struct bytes prefix = BYTES_LITERAL("whsec_"), whole = buffer_view(&file->text);
+    const struct bytes text = trim(whole);
 
     buffer_init(&out->key, WEBHOOK_SECRET_MAX);
     buffer_init(&out->decoded, WEBHOOK_SECRET_MAX);
     buffer_init(&out->text, WEBHOOK_SECRET_MAX);
-    error = webhook_file_read(directory, name, WEBHOOK_SECRET_MAX, &file, why);
-    if (error == OK) {
-        buffer_append(&out->text, buffer_view(&file));
-        text = trim(buffer_view(&file));
-        if (bytes_starts_with(text, prefix)) {
-            if (decode(bytes_slice(text, prefix.size, text.size), &out->key) != OK ||
-                out->key.size == 0) {
-                error = fail(why, ERROR_INVALID,
-                             "secret %s is empty, or is not valid base64 after whsec_", name);
-            }
-        } else {
-            buffer_append(&out->key, buffer_view(&file));
-            (void)decode(text, &out->decoded);
-        }
+    if (file->error != OK) {
+        *why = file->why;
+        return file->error;
     }
-    secret_release(&file);
-    return error;
+    buffer_append(&out->text, whole);
+    if (!bytes_starts_with(text, prefix)) {
+        buffer_append(&out->key, whole);
+        (void)decode(text, &out->decoded);
+    } else if (decode(bytes_slice(text, prefix.size, text.size), &out->key) != OK ||
+               out->key.size == 0) {
+        return fail(why, ERROR_INVALID, "secret %s is empty, or is not valid base64 after whsec_",
+                    name);
+    }
+    return OK;
 }
 
 void webhook_secret_release(struct webhook_secret *secret)

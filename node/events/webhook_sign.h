@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "node/core/files/operator_file.h"
 
 /* Webhook signatures as defined by Standard Webhooks: HMAC-SHA256 over "id.timestamp.body". */
 
@@ -20,14 +21,15 @@ struct webhook_secret {
     struct buffer text;    /* As it stands in the file. */
 };
 
-/* secret_file_read() for the directory webhook_secrets, which may not be set (""). */
-enum error webhook_file_read(const char *directory, const char *name, size_t limit,
-                             struct buffer *out, struct reason *why) MUST_USE;
-/* Read the secret from the file name in directory. It is not cached, so that it can be rotated.
- * webhook_secret_release() out even after an error. ERROR_NOT_FOUND and other errors come with a
- * sentence. */
-enum error webhook_secret_read(const char *directory, const char *name, struct webhook_secret *out,
-                               struct reason *why) MUST_USE;
+/* Starts to read the file name in directory, the setting webhook_secrets. Read it for each use, so
+ * that it can be rotated. ERROR_NOT_FOUND, without a callback: the directory is not set (""). */
+enum error webhook_file_read(uv_loop_t *loop, struct file_read *read, const char *directory,
+                             const char *name, size_t limit, file_read_cb cb,
+                             struct reason *why) MUST_USE;
+/* Takes the secret from the copy of the file name. webhook_secret_release() out even after an
+ * error, which is that of the copy or ERROR_INVALID. */
+enum error webhook_secret_parse(const struct file_copy *file, const char *name,
+                                struct webhook_secret *out, struct reason *why) MUST_USE;
 void webhook_secret_release(struct webhook_secret *secret);
 /* The value of webhook-signature. */
 void webhook_sign(const struct webhook_secret *secret, const char *id, uint64_t time_s,

@@ -11,6 +11,7 @@
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
 #include "node/http/private.h"
+#include "node/http/proxied.h"
 #include "store/catalog/access/groups.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/table.h"
@@ -71,24 +72,6 @@ const char *anonymous_refusal(enum open_access open, const struct anonymous_call
     return has_host && (host_is_address(&host) || is_own_name(&host)) ? NULL : wrong_host;
 }
 
-/* Proxies configured as in docs/install/load-balancers.md only add X-Forwarded-Proto, and forward
- * the client's Host, which may be "localhost". Without any configuration, nginx uses HTTP/1.0 and
- * adds no header. */
-static bool is_forwarded(const struct exchange *exchange)
-{
-    static const char *const headers[] = {"Forwarded",        "X-Forwarded-For",
-                                          "X-Forwarded-Host", "X-Forwarded-Proto",
-                                          "X-Real-IP",        "Via"};
-    size_t i;
-
-    for (i = 0; i < sizeof headers / sizeof headers[0]; i++) {
-        if (exchange_header(exchange, headers[i]).data != NULL) {
-            return true;
-        }
-    }
-    return exchange->message.is_http_1_0;
-}
-
 const char *anonymous_recognise(struct exchange *exchange)
 {
     enum open_access open = access_openness(exchange->worker->access);
@@ -105,7 +88,7 @@ const char *anonymous_recognise(struct exchange *exchange)
                       .peer = bytes_of_string(peer),
                       .listen = bytes_of_string(exchange->connection->listener->options.address),
                       .host = exchange_header(exchange, "Host"),
-                      .is_forwarded = is_forwarded(exchange)});
+                      .is_forwarded = proxied_is_likely(exchange)});
     }
     if (refusal == NULL) {
         exchange->identity.kind = IDENTITY_TRUSTED;

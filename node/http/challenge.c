@@ -1,32 +1,93 @@
 /* The WWW-Authenticate header tells a client how to log in: with Basic credentials, or with a token
  * from this registry's own endpoint for the scope that the request needs. Under /v2/, clients that
- * sent a token are asked for a token again, and with token_login all clients are. */
+ * sent a token are asked for a token again, and with token_login all clients are. While there
+ * are public images, so are clients that request /v2/ itself without a login. */
 
 #include "node/http/challenge.h"
 
 #include "base/bytes.h"
 #include "node/access/credentials.h"
 #include "node/access/token.h"
+#include "node/core/control/control.h"
+#include "node/core/host.h"
+#include "node/core/log_time.h"
 #include "node/core/route.h"
+#include "node/core/worker.h"
+#include "node/http/anonymous.h"
 #include "node/http/exchange.h"
 #include "node/http/private.h"
 #include "node/http/proxied.h"
 #include "node/http/remote_name.h"
 #include "node/http/response.h"
 #include "node/http/session.h"
+#include "raft/consensus.h"
+#include "store/catalog/access/token_keys.h"
+#include "store/catalog/catalog_read.h"
 #include "store/catalog/name.h"
+#include "store/catalog/stamps.h"
+#include "store/catalog/table.h"
 
 #include <ctype.h>
 #include <stdio.h>
 
 #define HOST_MAX 260
 
+/* A proxy may hide that the client uses TLS, or put this node's address into Host. A client that is
+ * sent to the wrong address for its token could not log in, and might send its password in clear.
+ */
+static bool knows_own_address(const struct exchange *exchange)
+{
+    struct bytes given = exchange_header(exchange, "Host");
+    struct host host;
+
+    if (proxied_is_likely(exchange)) {
+        return proxied_is_tls(exchange) && !bytes_equal_string(given, exchange->listen_address);
+    }
+    return exchange->has_tls || (host_read(given, &host) && host_is_loopback(&host));
+}
+
+/* The key that signs tokens is made in the log. Passwords work without a quorum. */
+static bool can_issue_token(struct worker *worker)
+{
+    struct consensus_status status;
+    struct catalog_txn txn;
+    bool needs_key;
+
+    catalog_read(worker->catalog, &txn);
+    needs_key = catalog_token_key_is_due(&txn, stamp_now(&txn, agreed_time_ms(worker)));
+    catalog_read_end(&txn);
+    if (!needs_key || worker->control == NULL) { /* Unit tests of the server have no log. */
+        return !needs_key;
+    }
+    control_status(worker->control, &status);
+    return status.has_quorum;
+}
+
+/* Docker's classic image store chooses its way to log in by the answer to /v2/. After a Basic
+ * challenge it sends no request without a password, so it needs a token for public images. */
+static bool may_want_public_image(const struct exchange *exchange)
+{
+    const struct route *route = exchange->match.route;
+
+    return route != NULL && strcmp(route->pattern, "/v2/") == 0 &&
+           exchange_header(exchange, "Authorization").size == 0 &&
+           exchange->worker->catalog != NULL && anonymous_is_visitor(exchange) &&
+           anonymous_has_grants(exchange) && knows_own_address(exchange) &&
+           can_issue_token(exchange->worker);
+}
+
+bool exchange_has_token_login(const struct exchange *exchange)
+{
+    return exchange->connection != NULL && exchange->connection->listener->options.has_token_login;
+}
+
 static bool wants_token(const struct exchange *exchange)
 {
     struct bytes given = exchange_header(exchange, "Authorization"), token;
 
-    return exchange_is_v2(exchange) && (exchange->connection->listener->options.has_token_login ||
-                                        token_is_given(given, &token));
+    return exchange_is_v2(exchange) &&
+           (exchange_has_token_login(exchange) || token_is_given(given, &token) ||
+            may_want_public_image(exchange));
 }
 
 /* Clients must be able to reach the endpoint, and most only accept the host that they used. */

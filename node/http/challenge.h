@@ -13,6 +13,8 @@ struct bytes exchange_host(const struct exchange *exchange);
 
 /* Does the request list repositories? Tokens have a separate scope for that. */
 bool exchange_lists_names(const struct exchange *exchange);
+/* Does the port ask all clients of /v2/ for tokens (the setting token_login)? */
+bool exchange_has_token_login(const struct exchange *exchange);
 /* Set WWW-Authenticate, for a 401. */
 void exchange_challenge(struct exchange *exchange);
 

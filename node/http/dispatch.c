@@ -41,7 +41,8 @@ static enum error find_route(struct exchange *exchange, struct reason *why)
         error = router_match(router, HTTP_GET_, BYTES_LITERAL("/"), &exchange->match);
     } else if (remote_mirror_path(exchange, &path)) {
         path = dry_run_strip(exchange, path);
-        error = router_match(router, exchange->message.method, path, &exchange->match);
+        error = router_match_name(router, exchange->message.method, path,
+                                  exchange->message.escaped_name, &exchange->match);
     } else {
         return fail(why, ERROR_NOT_FOUND,
                     "this port is a mirror: it serves only images, below /v2/");
@@ -119,7 +120,10 @@ void exchange_dispatch(struct exchange *exchange)
     if (!origin_check(exchange)) {
         return;
     }
-    if (error == ERROR_NOT_FOUND) {
+    if (error == ERROR_NOT_FOUND && exchange->message.escaped_name.size > 0) {
+        exchange_fail_as(exchange, 400, "UNSUPPORTED", NULL,
+                         "the path contains %%2F outside of a repository's name");
+    } else if (error == ERROR_NOT_FOUND) {
         exchange_fail(exchange, ERROR_NOT_FOUND, &why);
     } else if (error == ERROR_INVALID) {
         refuse_name(exchange);

@@ -2,6 +2,7 @@
 
 #include "base/address.h"
 #include "base/assert.h"
+#include "base/clock.h"
 #include "base/error.h"
 #include "base/list.h"
 #include "base/log.h"
@@ -16,13 +17,14 @@
 #include "node/http/private.h"
 #include "node/http/response.h"
 #include "node/http/router.h"
+#include "node/http/transfers.h"
 
 #include <sched.h>
 #include <stdlib.h>
 
 /* One port of one worker. A closing listener accepts no more connections. It closes idle ones at
  * once, new ones if no request arrives soon, and the others when their exchange is done or at the
- * deadline. */
+ * deadline. Transfers have their own deadline (node/http/transfers.h). */
 
 #define CONNECTIONS_MAX 10000
 #define HEADER_MS       15000
@@ -313,18 +315,18 @@ static void count_slowness(struct connection *c)
 static void sweep_cb(uv_timer_t *timer)
 {
     struct http_listener *listener = timer->data;
-    uint64_t now = uv_now(listener->loop);
+    uint64_t now = uv_now(listener->loop), clock_ms = clock_monotonic_ms();
+    bool is_due = listener->is_closing && now >= listener->drain_deadline_ms;
 
     LIST_FOR_EACH (item, &listener->connections) {
         struct connection *connection = container_of(item, struct connection, link);
 
-        if (listener->is_closing && now >= listener->drain_deadline_ms) {
-            if (connection->state != CONNECTION_CLOSED) {
-                connection_close(connection);
-            }
-        } else {
-            count_slowness(connection);
+        count_slowness(connection);
+        transfers_note_progress(connection, clock_ms);
+        if (!transfers_give_up_on(connection, clock_ms, is_due)) {
             connection_sweep(connection, now);
+        } else if (connection->state != CONNECTION_CLOSED) {
+            connection_close(connection);
         }
     }
 }
@@ -398,4 +400,9 @@ void http_listener_close(struct http_listener *listener, uint64_t drain_ms,
         connection_kick(container_of(item, struct connection, link));
     }
     close_when_empty(listener);
+}
+
+bool http_listener_is_closing(const struct http_listener *listener)
+{
+    return listener->is_closing;
 }

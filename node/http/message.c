@@ -282,12 +282,10 @@ static int hex_value(uint8_t c)
                                   : -1;
 }
 
-/* The place of an escape. Repository names have slashes, which some clients escape; elsewhere in a
- * path, an escaped slash would split a component. */
-enum place { IN_PATH, IN_REPOSITORY_PATH, IN_QUERY };
+enum place { IN_PATH, IN_QUERY };
 
 /* Decode %XX once into out (at least in.size bytes). In a query, '+' is a space. ERROR_INVALID: an
- * invalid escape, or one for a control byte, NUL, or (IN_PATH) a slash. */
+ * invalid escape, or one for a control byte or NUL. */
 static enum error percent_decode(struct bytes in, enum place place, uint8_t *out, size_t *n)
 {
     size_t i;
@@ -304,9 +302,6 @@ static enum error percent_decode(struct bytes in, enum place place, uint8_t *out
                 return ERROR_INVALID;
             }
             c = high * 16 + low;
-            if (c == '/' && place == IN_PATH) {
-                return ERROR_INVALID;
-            }
             i += 2;
         } else if (c == '+' && place == IN_QUERY) {
             c = ' ';
@@ -333,6 +328,48 @@ static bool path_is_plain(struct bytes path)
         rest = bytes_slice(rest, part.size + 1, rest.size);
     }
     return true;
+}
+
+/* Finds the component of the raw path that has escaped slashes, after the path was decoded. Only a
+ * repository's name may have them, so the result is false if several components or the first one
+ * do. */
+static bool find_escaped_name(struct http_message *message, struct bytes raw)
+{
+    const struct bytes path = message->path;
+    size_t at = 0, start = 0; /* In the decoded path. */
+    bool has_slash = false;
+
+    for (size_t i = 0; i <= raw.size; at++) {
+        if (i < raw.size && raw.data[i] != '/') {
+            has_slash = has_slash || path.data[at] == '/';
+            i += raw.data[i] == '%' ? 3 : 1;
+            continue;
+        }
+        if (has_slash) {
+            if (start <= 1 || message->escaped_name.size > 0) {
+                return false;
+            }
+            message->escaped_name = (struct path_part){at - start, path.size - at};
+        }
+        has_slash = false;
+        start = at + 1;
+        i++;
+    }
+    return true;
+}
+
+/* Clients of the distribution API may escape any of the slashes after /v2/. */
+static bool read_path(struct http_message *message, struct bytes raw)
+{
+    size_t n;
+
+    if (percent_decode(raw, IN_PATH, message->decoded, &n) != OK) {
+        return false;
+    }
+    message->path = bytes_of(message->decoded, n);
+    return path_is_plain(message->path) &&
+           (n == raw.size || bytes_starts_with(raw, BYTES_LITERAL("/v2/")) ||
+            find_escaped_name(message, raw));
 }
 
 /* Split "a=b&c" into parameters; decoded bytes are written to *out, which advances. */
@@ -385,7 +422,6 @@ static enum error read_target(struct http_message *message, const char *prefix, 
     struct bytes raw, path, query = BYTES_NONE;
     enum error error = read_host(message, &raw, why);
     ptrdiff_t mark;
-    size_t n;
 
     if (error != OK) {
         return error;
@@ -403,16 +439,12 @@ static enum error read_target(struct http_message *message, const char *prefix, 
         query = bytes_slice(raw, (size_t)mark + 1, raw.size);
     }
     message->decoded = memory_alloc(raw.size + 1);
-    if (percent_decode(
-            path, bytes_starts_with(path, BYTES_LITERAL("/v2/")) ? IN_REPOSITORY_PATH : IN_PATH,
-            message->decoded, &n) != OK ||
-        !path_is_plain(bytes_of(message->decoded, n))) {
+    if (!read_path(message, path)) {
         return fail(why, ERROR_INVALID,
                     "the path contains an empty, '.' or '..' component, a control character, %%2F "
                     "outside of a repository's name, or an invalid escape");
     }
-    message->path = bytes_of(message->decoded, n);
-    if (query.size > 0 && read_query(message, query, message->decoded + n) != OK) {
+    if (query.size > 0 && read_query(message, query, message->decoded + message->path.size) != OK) {
         return fail(
             why, ERROR_INVALID,
             "the query contains an invalid escape, a control character, or more than %d parameters",

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "node/core/route.h"
 #include "node/http/exchange.h"
+#include "node/http/router.h"
 
 #include <llhttp.h>
 
@@ -29,7 +30,8 @@ struct http_message {
     size_t n_parameters;
     enum http_method method; /* 0: no route uses the method. */
     struct bytes method_text, target, path;
-    int64_t content_length; /* -1: none. */
+    struct path_part escaped_name; /* The component of path whose slashes came as %2F. */
+    int64_t content_length;        /* -1: none. */
     bool is_chunked, is_http_1_0, keep_alive, expects_continue;
     /* Private: the body. */
     llhttp_t parser;

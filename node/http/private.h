@@ -72,7 +72,8 @@ struct http_listener {
     time_t date_s;         /* Second for which date was formatted. */
     char date[40];
     bool is_closing;
-    uint64_t drain_deadline_ms;
+    uint64_t drain_deadline_ms;            /* For requests other than transfers. */
+    uint64_t wait_begun_ms, wait_until_ms; /* See transfers_await(); 0: no stop has begun. */
     unsigned open_handles;
     void (*closed_cb)(void *data);
     void *closed_data;
@@ -109,7 +110,9 @@ struct connection {
     uint64_t flushed;           /* Part of written that was sent to the kernel by the last sweep. */
     uint64_t received, moved;   /* Bytes received; bytes transferred both ways by the last sweep. */
     unsigned slow_sweeps;       /* Consecutive sweeps with almost no progress. */
-    struct host peer;           /* The stream's address, as node/http/network.c has read it. */
+    /* When it last made progress, and the value of moved then (node/http/transfers.h). */
+    uint64_t progress_ms, progress_moved;
+    struct host peer; /* The stream's address, as node/http/network.c has read it. */
     bool has_peer;
     struct known_login login;
     bool may_have_certificate;             /* The client was asked for one. */

@@ -79,6 +79,24 @@ bool proxied_is_tls(const struct exchange *exchange)
     return is_https(proto.size > 0 ? proto : forwarded_proto(&exchange->message));
 }
 
+/* Proxies configured as in docs/install/load-balancers.md only add X-Forwarded-Proto, and forward
+ * the client's Host, which may be "localhost". Without any configuration, nginx uses HTTP/1.0 and
+ * adds no header. */
+bool proxied_is_likely(const struct exchange *exchange)
+{
+    static const char *const headers[] = {"Forwarded",        "X-Forwarded-For",
+                                          "X-Forwarded-Host", "X-Forwarded-Proto",
+                                          "X-Real-IP",        "Via"};
+    size_t i;
+
+    for (i = 0; i < sizeof headers / sizeof headers[0]; i++) {
+        if (exchange_header(exchange, headers[i]).data != NULL) {
+            return true;
+        }
+    }
+    return exchange->message.is_http_1_0;
+}
+
 const char *proxied_prefix(const struct exchange *exchange)
 {
     return exchange->prefix == NULL ? "" : exchange->prefix;

@@ -11,6 +11,8 @@ struct exchange;
 /* Did the client use TLS, to this node or to the first proxy (X-Forwarded-Proto, else
  * Forwarded)? */
 bool proxied_is_tls(const struct exchange *exchange);
+/* Does the request show signs of a proxy? Some proxies leave none. */
+bool proxied_is_likely(const struct exchange *exchange);
 /* The prefix of all paths for clients ("/registry"), needed in every URL sent to them; "" for none,
  * and between nodes. */
 const char *proxied_prefix(const struct exchange *exchange);

@@ -353,10 +353,15 @@ void exchange_send(struct exchange *exchange, unsigned status, const char *conte
     exchange_end(exchange);
 }
 
+void response_init_json(struct buffer *out)
+{
+    buffer_init(out, JSON_MAX);
+}
+
 void response_write_json(json_t *value_taken, struct buffer *out)
 {
     PRE(value_taken != NULL);
-    buffer_init(out, JSON_MAX);
+    response_init_json(out);
     json_write(out, value_taken);
     json_decref(value_taken);
 }

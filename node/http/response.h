@@ -33,6 +33,8 @@ void exchange_answer_json(struct exchange *exchange, unsigned status, json_t *va
 void response_write_json(json_t *value_taken, struct buffer *out);
 void exchange_answer_json_text(struct exchange *exchange, unsigned status,
                                const struct buffer *text);
+/* Initializes a buffer with the limit of such a text, for a caller that writes it in parts. */
+void response_init_json(struct buffer *out);
 /* {"errors":[{code,message,detail}]} with the status for the code (node/http/error.h). */
 void exchange_fail(struct exchange *exchange, enum error error, const struct reason *why);
 /* The same with a given status, code and detail (NULL: the usual one). */

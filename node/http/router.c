@@ -244,8 +244,19 @@ static unsigned methods_of(const struct route *route)
     return route->methods | ((route->methods & HTTP_GET_) ? HTTP_HEAD_ : 0u);
 }
 
+static bool is_part(struct bytes path, struct path_part part, struct bytes text)
+{
+    return text.size == part.size && text.data + text.size + part.n_behind == path.data + path.size;
+}
+
 enum error router_match(const struct router *router, enum http_method method, struct bytes path,
                         struct route_match *out)
+{
+    return router_match_name(router, method, path, (struct path_part){.size = 0}, out);
+}
+
+enum error router_match_name(const struct router *router, enum http_method method,
+                             struct bytes path, struct path_part name, struct route_match *out)
 {
     uint64_t start = first_bytes(path);
     size_t n_literals = 0; /* Of matching rows, since others may have other methods. */
@@ -264,7 +275,8 @@ enum error router_match(const struct router *router, enum http_method method, st
         }
         struct route_match match;
 
-        if (!match_row(row, &parts, &match)) {
+        if (!match_row(row, &parts, &match) ||
+            (name.size > 0 && !is_part(path, name, match.repository))) {
             continue;
         }
         n_literals = row->n_literals;

@@ -23,6 +23,12 @@ struct route_match {
     unsigned allowed;        /* Methods of the path, for the Allow header. */
 };
 
+/* A part of a path. It is counted from the end, which stays when a prefix is added or removed. */
+struct path_part {
+    size_t size; /* In bytes; 0: there is no such part. */
+    size_t n_behind;
+};
+
 /* Several tables, NULL at the end, each terminated by a row of zeros; borrowed. Every row must be
  * valid (route_is_valid()). */
 struct router *router_create(const struct route *const *tables) MUST_USE;
@@ -33,6 +39,12 @@ void router_destroy(struct router *router);
  * invalid repository name. */
 enum error router_match(const struct router *router, enum http_method method, struct bytes path,
                         struct route_match *out) MUST_USE;
+
+/* The same, but only with the routes whose {name} is exactly this part of the path, unless it is
+ * empty. A client that escapes the slashes of a name thereby states where the name ends. */
+enum error router_match_name(const struct router *router, enum http_method method,
+                             struct bytes path, struct path_part name,
+                             struct route_match *out) MUST_USE;
 
 /* Is a row complete? It needs methods, a pattern that starts with a slash, an access class and a
  * handler. */

@@ -69,6 +69,9 @@
  * results, and frees the promoter. */
 
 #define TURN_MAX 16 /* Evaluations, commits and automatic changes of one turn, each. */
+/* A turn begins no further evaluation after this time. Their number alone is no limit for it: one
+ * with a scan result takes a millisecond or more, and longer if the catalog's pages are on disk. */
+#define EVALUATIONS_MS 3
 /* Nothing announces that this node has become the leader, so the status is polled this often. */
 #define TICK_MS 500
 /* Promotions whose evidence waits to be verified. If there is no room, the watch names them
@@ -444,9 +447,18 @@ static void enqueue(struct promoter *promoter, const char id[PROMOTION_ID_SIZE +
 
 /* --- turns ------------------------------------------------------------------------------------ */
 
-static void count_wait(void *worker, const char *gate, uint64_t ms)
+static void count_wait(void *data, const char *gate, uint64_t ms)
 {
-    reporter_count(worker, STATISTIC_WAIT, bytes_of_string(gate), ms);
+    struct promoter *promoter = data;
+
+    reporter_count(promoter->worker, STATISTIC_WAIT, bytes_of_string(gate), ms);
+}
+
+static bool has_time(void *data)
+{
+    const struct promoter *promoter = data;
+
+    return clock_monotonic_ms() - promoter->turn_ms < EVALUATIONS_MS;
 }
 
 /* One turn of the watch. */
@@ -464,7 +476,8 @@ static void turn(struct promoter *promoter)
                               .awaited = promoter->awaited,
                               .awaited_max = TURN_MAX,
                               .waited = count_wait,
-                              .data = promoter->worker};
+                              .has_time = has_time,
+                              .data = promoter};
     size_t i;
 
     PRE(!promoter->is_busy);

@@ -3,7 +3,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/memory.h"
-#include "promotion/pipelines/pipeline_parse.h"
+#include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
 #include "promotion/policy/repository_map.h"
@@ -246,7 +246,7 @@ static void list_pipeline(struct listing *listing, const struct policy_record *p
     struct pipeline *pipeline;
     struct reason why;
 
-    if (pipeline_parse(policy->document, policy->name, &pipeline, &why) != OK) {
+    if (policy_parse(policy, &pipeline, &why) != OK) {
         return;
     }
     listing->pipeline = pipeline;

@@ -40,9 +40,9 @@
 
 /* A delivery is the request of one gate of one promotion, with all its attempts:
  *
- *   WAITS --> POSTS --> PROPOSES the answer --> ENDS
- *     ^         |
- *     +---------+  no usable answer: try again, after a delay that doubles
+ *   WAITS, and reads the secret --> POSTS --> PROPOSES the answer --> ENDS
+ *     ^                               |
+ *     +-------------------------------+  no usable answer: try again, after a delay that doubles
  *
  * After the last attempt it proposes WEBHOOK_FAILED, and a later evaluation of the promotion asks
  * again. A request ends early if this node is no longer the leader, if it lacks its callback, or
@@ -65,8 +65,10 @@ struct delivery {
     char id[WEBHOOK_ID_SIZE + 1], promotion[PROMOTION_ID_SIZE + 1], gate[PIPELINE_NAME_MAX + 1];
     struct digest plan_hash;
     struct webhook_settings settings; /* The delivery owns url and secret. */
+    json_t *document;                 /* The body, whose callback gets its token from the secret. */
+    char *callback; /* The URL without the token; NULL: there is none, or this node was removed. */
     struct buffer body;
-    bool lacks_callback; /* There was no secret for its token, or this node was removed. */
+    struct file_read secret_read;
     unsigned tries;
     uv_timer_t timer;
     struct outbound_request request;
@@ -115,6 +117,8 @@ static void delivery_closed_cb(uv_handle_t *handle)
     list_remove(&delivery->link);
     webhooks->n_deliveries--;
     buffer_release(&delivery->body);
+    json_decref(delivery->document);
+    free(delivery->callback);
     free((char *)(uintptr_t)delivery->settings.url);
     free((char *)(uintptr_t)delivery->settings.secret);
     free(delivery);
@@ -130,6 +134,7 @@ static void delivery_end(struct delivery *delivery)
         delivery->webhooks->n_posting--;
         outbound_cancel(&delivery->request);
     }
+    file_read_cancel(&delivery->secret_read);
     delivery->state = DELIVERY_ENDS;
     uv_close((uv_handle_t *)&delivery->timer, delivery_closed_cb);
 }
@@ -265,6 +270,20 @@ static bool is_leader(const struct webhooks *webhooks)
     return status.role == ROLE_LEADER;
 }
 
+/* The same bytes at each attempt, unless the secret has changed. */
+static void write_body(struct delivery *delivery, const struct webhook_secret *secret)
+{
+    char token[WEBHOOK_TOKEN_SIZE + 1];
+
+    if (delivery->callback != NULL) {
+        webhook_token(secret, delivery->id, token);
+        json_object_set_new(json_object_get(delivery->document, "data"), "callback",
+                            json_sprintf("%s?token=%s", delivery->callback, token));
+    }
+    buffer_clear(&delivery->body);
+    json_write(&delivery->body, delivery->document);
+}
+
 static void post(struct delivery *delivery, const struct webhook_secret *secret)
 {
     char lines[3][WEBHOOK_HEADER_MAX];
@@ -272,6 +291,7 @@ static void post(struct delivery *delivery, const struct webhook_secret *secret)
         "Content-Type: application/json", lines[0], lines[1], lines[2], "Expect:", NULL};
     uint64_t now_s = agreed_time_ms(delivery->webhooks->worker) / 1000;
 
+    write_body(delivery, secret);
     webhook_headers(secret, delivery->id, now_s, buffer_view(&delivery->body), lines);
     delivery->state = DELIVERY_POSTS;
     delivery->webhooks->n_posting++;
@@ -279,66 +299,72 @@ static void post(struct delivery *delivery, const struct webhook_secret *secret)
                   buffer_view(&delivery->body), delivery->settings.timeout_ms, answered_cb);
 }
 
-static void try_cb(uv_timer_t *timer)
+/* Returns false if the delivery has ended, or waits for its turn. */
+static bool may_post(struct delivery *delivery)
 {
-    struct delivery *delivery = timer->data;
-    struct reason why = {""};
-    struct webhook_secret secret;
-
     PRE(delivery->state == DELIVERY_WAITS);
-    if (!is_leader(delivery->webhooks)) {
+    /* A request that lacks its callback could not be answered. */
+    if (!is_leader(delivery->webhooks) ||
+        (delivery->settings.is_callback && delivery->callback == NULL)) {
         delivery_end(delivery);
-        return;
+        return false;
     }
     if (delivery->webhooks->n_posting >= POSTING_MAX) {
         uv_timer_start(&delivery->timer, try_cb, TURN_MS, 0);
+        return false;
+    }
+    return true;
+}
+
+static void secret_cb(struct file_read *read, struct file_copy *copy)
+{
+    struct delivery *delivery = container_of(read, struct delivery, secret_read);
+    struct webhook_secret secret;
+    struct reason why;
+
+    if (!may_post(delivery)) {
         return;
     }
-    if (webhook_secret_read(delivery->webhooks->config->webhook_secrets, delivery->settings.secret,
-                            &secret, &why) != OK) {
-        delivery_retry(delivery, why.text);
-    } else if (delivery->lacks_callback) {
-        delivery_end(delivery); /* It could not be answered. The next evaluation asks again, with
-                                 * the secret. */
-    } else {
+    if (webhook_secret_parse(copy, delivery->settings.secret, &secret, &why) == OK) {
         post(delivery, &secret);
+    } else {
+        delivery_retry(delivery, why.text);
     }
     webhook_secret_release(&secret);
 }
 
-/* {"type", "timestamp", "data": {"gate", "promotion", "callback"}}: the same bytes at each attempt,
- * at every leader. */
-static void write_body(struct delivery *delivery, struct catalog_txn *txn,
-                       const struct promotion *promotion)
+static void try_cb(uv_timer_t *timer)
 {
-    const struct config *config = delivery->webhooks->config;
-    const struct self *here = delivery->webhooks->worker->self;
-    struct member_record self;
-    json_t *data = json_pack("{s:s, s:o}", "gate", delivery->gate, "promotion",
-                             view_promotion(txn, promotion, NULL));
-    char token[WEBHOOK_TOKEN_SIZE + 1], url[512];
-    json_t *body;
-    struct webhook_secret secret = {0};
+    struct delivery *delivery = timer->data;
     struct reason why;
 
-    delivery->lacks_callback =
-        delivery->settings.is_callback &&
-        (catalog_member(txn, here->id, &self) != OK ||
-         webhook_secret_read(config->webhook_secrets, delivery->settings.secret, &secret, &why) !=
-             OK);
-    if (delivery->settings.is_callback && !delivery->lacks_callback) {
-        webhook_token(&secret, delivery->id, token);
-        snprintf(url, sizeof url, "%s://" BYTES_FMT "/api/v1/promotions/%s/gates/%s?token=%s",
-                 here->is_tls ? "https" : "http", BYTES_ARG(self.client_address),
-                 delivery->promotion, delivery->gate, token);
-        json_object_set_new(data, "callback", json_string(url));
+    if (may_post(delivery) &&
+        webhook_file_read(timer->loop, &delivery->secret_read,
+                          delivery->webhooks->config->webhook_secrets, delivery->settings.secret,
+                          WEBHOOK_SECRET_MAX, secret_cb, &why) != OK) {
+        delivery_retry(delivery, why.text);
     }
-    webhook_secret_release(&secret);
-    body = json_pack("{s:s, s:o, s:o}", "type", "promotion.gate", "timestamp",
-                     stamp_json(txn, promotion->created_ms), "data", data);
+}
+
+/* {"type", "timestamp", "data": {"gate", "promotion", "callback"}}: the same at every leader. */
+static void prepare_body(struct delivery *delivery, struct catalog_txn *txn,
+                         const struct promotion *promotion)
+{
+    const struct self *here = delivery->webhooks->worker->self;
+    struct member_record self;
+    char url[512];
+
+    if (delivery->settings.is_callback && catalog_member(txn, here->id, &self) == OK) {
+        snprintf(url, sizeof url, "%s://" BYTES_FMT "/api/v1/promotions/%s/gates/%s",
+                 here->is_tls ? "https" : "http", BYTES_ARG(self.client_address),
+                 delivery->promotion, delivery->gate);
+        delivery->callback = memory_string(url);
+    }
+    delivery->document = json_pack("{s:s, s:o, s:{s:s, s:o}}", "type", "promotion.gate",
+                                   "timestamp", stamp_json(txn, promotion->created_ms), "data",
+                                   "gate", delivery->gate, "promotion",
+                                   view_promotion(txn, promotion, NULL));
     buffer_init(&delivery->body, BODY_MAX);
-    json_write(&delivery->body, body);
-    json_decref(body);
 }
 
 struct considering {
@@ -379,7 +405,7 @@ static bool visit_gate(void *data, const struct gate *gate, const struct webhook
     delivery->settings = *settings;
     delivery->settings.url = bytes_to_string(bytes_of_string(settings->url));
     delivery->settings.secret = bytes_to_string(bytes_of_string(settings->secret));
-    write_body(delivery, considering->txn, promotion);
+    prepare_body(delivery, considering->txn, promotion);
     list_append(&webhooks->deliveries, &delivery->link);
     webhooks->n_deliveries++;
     CHECK(uv_timer_init(&webhooks->worker->loop, &delivery->timer) == 0);

@@ -1,5 +1,6 @@
 #include "node/registry/cached.h"
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
@@ -21,7 +22,9 @@
 #include "node/registry/pull_use.h"
 #include "node/registry/request.h"
 #include "node/registry/stored.h"
+#include "node/registry/unconfirmed.h"
 #include "node/remotes/blobs.h"
+#include "node/remotes/images/attestations.h"
 #include "node/remotes/lists.h"
 #include "node/remotes/manifests.h"
 #include "node/remotes/tags.h"
@@ -122,6 +125,75 @@ static bool is_held(struct exchange *exchange, const struct digest *digest)
     return error == ERROR_DENIED;
 }
 
+/* --- answers without the upstream (node/registry/unconfirmed.h) ------------------------------- */
+
+/* A little longer than a lookup waits before it gives its own cached answer. */
+#define FALLBACK_MS 3200u
+
+/* Answers a request if its lookup fails or is slow. It is embedded in the exchange's data. */
+struct fallback {
+    struct exchange *exchange; /* NULL: the request must not be answered in this way. */
+    cached_list_answer answer; /* NULL: the request is for the fallback tag. */
+    struct digest subject;
+    bool has_answered;
+    uv_timer_t timer;
+};
+
+static void fallback_answer(struct fallback *fallback)
+{
+    struct exchange *exchange = fallback->exchange;
+    json_t *list;
+
+    fallback->has_answered = true;
+    exchange_set_header(exchange, "Warning",
+                        "299 - \"the upstream registry has not confirmed this answer\"");
+    if (fallback->answer == NULL) {
+        exchange_fail(exchange, ERROR_MANIFEST_UNKNOWN, NULL);
+        return;
+    }
+    list = unconfirmed_referrers(exchange, &fallback->subject);
+    fallback->answer(exchange, list);
+    json_decref(list);
+}
+
+static void fallback_timer_cb(uv_timer_t *timer)
+{
+    fallback_answer(timer->data);
+}
+
+static void fallback_closed_cb(uv_handle_t *timer)
+{
+    exchange_release(timer->data);
+}
+
+static void fallback_start(struct fallback *fallback, struct exchange *exchange,
+                           cached_list_answer answer)
+{
+    if (!unconfirmed_is_allowed(exchange, &fallback->subject)) {
+        return;
+    }
+    fallback->exchange = exchange;
+    fallback->answer = answer;
+    exchange_hold(exchange);
+    CHECK(uv_timer_init(&exchange_worker(exchange)->loop, &fallback->timer) == 0);
+    fallback->timer.data = fallback;
+    CHECK(uv_timer_start(&fallback->timer, fallback_timer_cb, FALLBACK_MS, 0) == 0);
+}
+
+/* Call this when the lookup has ended. Returns true if the request is answered. */
+static bool fallback_end(struct fallback *fallback, bool has_failed)
+{
+    if (fallback->exchange != NULL) {
+        if (has_failed && !fallback->has_answered) {
+            fallback_answer(fallback);
+        }
+        fallback->timer.data = fallback->exchange;
+        fallback->exchange = NULL;
+        uv_close((uv_handle_t *)&fallback->timer, fallback_closed_cb);
+    }
+    return fallback->has_answered;
+}
+
 /* --- manifests -------------------------------------------------------------------------------- */
 
 struct cached_pull {
@@ -130,6 +202,7 @@ struct cached_pull {
     struct digest digest;
     struct remote_tag_request tag;
     struct remote_manifest manifest;
+    struct fallback fallback;
 };
 
 static void tag_cb(struct remote_tag_request *request);
@@ -152,6 +225,7 @@ static bool note_use(const struct cached_pull *pull)
     catalog_read_end(&txn);
     if (is_use) {
         remote_used(worker, name_of(pull->exchange), &pull->digest);
+        attestations_want(worker, name_of(pull->exchange), &pull->digest);
     }
     return is_use;
 }
@@ -207,7 +281,9 @@ static void tag_cb(struct remote_tag_request *request)
     bool is_same = pull->is_second && digest_equal(&pull->digest, &request->digest);
 
     pull->digest = request->digest;
-    if (is_same) {
+    if (fallback_end(&pull->fallback, request->error == ERROR_UNAVAILABLE)) {
+        /* The client has its answer. */
+    } else if (is_same) {
         fail_remote(exchange, pull->manifest.error, &pull->manifest.why, pull->manifest.retry_s);
     } else if (request->error != OK) {
         fail_remote(exchange, request->error, &request->why, request->retry_s);
@@ -244,6 +320,7 @@ bool cached_manifest_get(struct exchange *exchange, const struct reference_name 
     pull->digest = reference->digest;
     exchange_hold(exchange);
     if (reference->is_tag) {
+        fallback_start(&pull->fallback, exchange, NULL);
         ask_tag(pull, reference->tag);
     } else {
         load_manifest(pull);
@@ -290,14 +367,19 @@ struct cached_list {
     struct exchange *exchange;
     cached_list_answer answer;
     struct remote_list list;
+    struct fallback fallback;
 };
 
 static void list_cb(struct remote_list *request)
 {
     struct cached_list *cached = request->data;
     struct exchange *exchange = cached->exchange;
+    /* An old list may name referrers that were never cached. */
+    bool is_unconfirmed = request->error == ERROR_UNAVAILABLE || request->warning[0] != '\0';
 
-    if (request->error != OK) {
+    if (fallback_end(&cached->fallback, is_unconfirmed)) {
+        /* The client has its answer. */
+    } else if (request->error != OK) {
         fail_remote(exchange, request->error, &request->why, request->retry_s);
     } else {
         warn(exchange, request->warning);
@@ -340,6 +422,7 @@ bool cached_referrers_get(struct exchange *exchange, const struct digest *subjec
         return false;
     }
     cached = list_open(exchange, answer);
+    fallback_start(&cached->fallback, exchange, answer);
     remote_referrers(exchange_worker(exchange), &cached->list, name_of(exchange), subject, list_cb);
     return true;
 }

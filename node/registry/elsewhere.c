@@ -71,6 +71,18 @@ static void find(struct exchange *exchange, struct catalog_txn *txn, const struc
     buffer_clear(out);
 }
 
+bool content_is_elsewhere(struct exchange *exchange, struct catalog_txn *txn,
+                          const struct digest *digest, struct buffer *out)
+{
+    /* Remotes ask their registry instead. */
+    if (exchange_virtual(exchange) == VIRTUAL_SETTLED && exchange_remote(exchange) == REMOTE_NONE &&
+        !exchange_wants_stored(exchange) &&
+        !has_content(txn, exchange_parameter(exchange, "name"), digest)) {
+        find(exchange, txn, digest, out);
+    }
+    return out->size > 0;
+}
+
 bool content_find_elsewhere(struct exchange *exchange)
 {
     struct bytes text = exchange_parameter(exchange, "digest");
@@ -80,18 +92,13 @@ bool content_find_elsewhere(struct exchange *exchange)
     bool is_found;
 
     text = text.size > 0 ? text : exchange_parameter(exchange, "reference");
-    /* Remotes ask their registry instead. */
-    if (exchange_virtual(exchange) != VIRTUAL_SETTLED || exchange_remote(exchange) != REMOTE_NONE ||
-        exchange_wants_stored(exchange) || digest_parse(text, &digest) != OK) {
+    if (exchange_virtual(exchange) == VIRTUAL_NONE || digest_parse(text, &digest) != OK) {
         return false;
     }
     buffer_init(&other, NAME_MAX_SIZE);
     catalog_read(exchange_worker(exchange)->catalog, &txn);
-    if (!has_content(&txn, exchange_parameter(exchange, "name"), &digest)) {
-        find(exchange, &txn, &digest, &other);
-    }
+    is_found = content_is_elsewhere(exchange, &txn, &digest, &other);
     catalog_read_end(&txn);
-    is_found = other.size > 0;
     if (is_found) {
         exchange_serve_from(exchange, buffer_view(&other));
     }

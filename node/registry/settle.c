@@ -30,6 +30,7 @@
 #include "node/http/view.h"
 #include "node/http/virtual_name.h"
 #include "node/registry/elsewhere.h"
+#include "node/registry/unconfirmed.h"
 #include "node/remotes/lists.h"
 #include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
@@ -459,6 +460,7 @@ static enum freshness freshness_needed(struct exchange *exchange)
 {
     bool is_virtual = exchange_virtual(exchange) != VIRTUAL_NONE;
     bool is_remote = exchange_remote(exchange) != REMOTE_NONE;
+    struct digest subject;
 
     /* The log refuses a push to a name that is no longer the repository's own. */
     if (exchange_is_push(exchange)) {
@@ -474,6 +476,9 @@ static enum freshness freshness_needed(struct exchange *exchange)
     if (is_content_here(exchange)) {
         return FRESH_LOCAL;
     }
+    if (unconfirmed_is_allowed(exchange, &subject)) {
+        return FRESH_IF_POSSIBLE;
+    }
     /* A remote's tags are not in the log, so it goes on without a quorum. */
     return is_remote && !is_virtual ? FRESH_IF_POSSIBLE : FRESH_LATEST;
 }
@@ -486,6 +491,10 @@ bool names_settle(struct exchange *exchange)
     if (!exchange_view_is(exchange, needed)) {
         exchange_read_fresh(exchange, needed, exchange_handle);
         return true;
+    }
+    /* No quorum has answered, so the handler must not wait for one again. */
+    if (needed == FRESH_IF_POSSIBLE && exchange_remote(exchange) == REMOTE_NONE) {
+        exchange_accept_stale(exchange);
     }
     /* A route that needs no right on its name takes it as a folder, which has no owner. */
     return exchange_route(exchange)->access != ACCESS_LOGIN && settle_owner(exchange);

@@ -1,7 +1,8 @@
 /* The upload sessions of /v2 (OCI distribution specification, "Pushing blobs"). POST creates a
- * session on the node that receives the request. Other nodes forward later requests to that node
- * (node/http/handler/forward.h). node/registry/upload_finish.h handles the final PUT. A repeated
- * PUT for a finished session gets 201 again. */
+ * session on the node that receives the request. It moves to the node that receives the first byte,
+ * and the others forward later requests there (node/registry/upload_owner.h).
+ * node/registry/upload_finish.h handles the final PUT. A repeated PUT for a finished session gets
+ * 201 again. */
 
 #include "node/registry/uploads.h"
 
@@ -11,6 +12,7 @@
 #include "node/content/content.h"
 #include "node/content/free_space.h"
 #include "node/content/relay.h"
+#include "node/content/upload_id.h"
 #include "node/content/upload_request.h"
 #include "node/content/uploads.h"
 #include "node/core/peers/peers.h"
@@ -23,25 +25,26 @@
 #include "node/registry/mount.h"
 #include "node/registry/registry.h"
 #include "node/registry/upload_finish.h"
+#include "node/registry/upload_owner.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/renames.h"
 #include "store/catalog/table.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
 /* --- answers --------------------------------------------------------------------------------- */
 
-static void set_location(struct exchange *exchange, const char *uuid)
+/* Tells the client how to continue an upload on this node that has size bytes. */
+static void set_progress(struct exchange *exchange, const char *uuid, uint64_t size)
 {
-    exchange_set_header(exchange, "Location", "/v2/" BYTES_FMT "/blobs/uploads/%s",
-                        BYTES_ARG(exchange_named(exchange)), uuid);
-    exchange_set_header(exchange, "Docker-Upload-UUID", "%s", uuid);
-}
+    /* Once there are bytes, no other node may take the upload for an empty one. */
+    const struct upload_id fixed =
+        upload_id_fixed(bytes_of_string(uuid), peers_self(exchange_worker(exchange)->peers));
 
-/* Docker's client cannot parse "0--1" for an empty session, so send "0-0". */
-static void set_range(struct exchange *exchange, uint64_t size)
-{
+    exchange_set_header(exchange, "Location", "/v2/" BYTES_FMT "/blobs/uploads/%s",
+                        BYTES_ARG(exchange_named(exchange)), size > 0 ? fixed.text : uuid);
+    exchange_set_header(exchange, "Docker-Upload-UUID", "%s", uuid);
+    /* Docker's client cannot parse "0--1" for an empty session, so send "0-0". */
     exchange_set_header(exchange, "Range", "0-%" PRIu64, size > 0 ? size - 1 : 0);
 }
 
@@ -57,8 +60,8 @@ static void fail_digest(struct exchange *exchange, struct bytes text)
 
 struct session_search {
     struct exchange *exchange;
-    struct session **session; /* To take the session; NULL: only look at... */
-    uint64_t *size;           /* ...its size. */
+    struct session **session;         /* To take the session; NULL: only look at... */
+    struct upload_progress *progress; /* ...its progress. */
     struct reason *why;
     enum error error;
 };
@@ -72,7 +75,7 @@ static void search_under(struct session_search *search, struct bytes repository)
     search->error =
         search->session != NULL
             ? session_checkout(uploads, uuid, repository, actor, search->session, search->why)
-            : session_peek(uploads, uuid, repository, actor, search->size, search->why);
+            : session_peek(uploads, uuid, repository, actor, search->progress, search->why);
 }
 
 /* A session keeps the name that its repository had when it began. */
@@ -96,20 +99,15 @@ static enum error session_search(struct session_search *search)
     return search->error;
 }
 
-/* NULL: an error was answered, or the request was forwarded to the session's node. */
+/* NULL: an error was answered. */
 static struct session *session_of(struct exchange *exchange)
 {
-    struct worker *worker = exchange_worker(exchange);
     struct bytes uuid = exchange_parameter(exchange, "uuid");
     struct session *session = NULL;
     struct reason why;
     uint64_t owner;
     enum error error = upload_uuid_owner(uuid, &owner);
 
-    if (error == OK && owner != peers_self(worker->peers) && !exchange_is_internal(exchange)) {
-        proxy_to_owner(exchange, owner);
-        return NULL;
-    }
     if (error == OK) {
         error = session_search(
             &(struct session_search){.exchange = exchange, .session = &session, .why = &why});
@@ -178,8 +176,7 @@ static bool content_range_fits(struct exchange *exchange, struct session *sessio
         return true;
     }
     session_back(exchange, session);
-    set_location(exchange, uuid);
-    set_range(exchange, size);
+    set_progress(exchange, uuid, size);
     if (error == OK) {
         exchange_fail_as(exchange, 400, "SIZE_INVALID", NULL,
                          "Content-Length %" PRId64
@@ -196,11 +193,13 @@ static bool content_range_fits(struct exchange *exchange, struct session *sessio
 
 /* --- POST ------------------------------------------------------------------------------------ */
 
-/* A new session on this node. NULL: an error was answered, or the request was forwarded to a node
- * that is better suited. */
-static struct session *session_begin(struct exchange *exchange, struct bytes repository)
+/* A new session on this node. named: as for upload_id_make(). NULL: an error was answered, or the
+ * request was forwarded to a node that is better suited. */
+static struct session *session_begin(struct exchange *exchange, struct bytes repository,
+                                     struct bytes named)
 {
     struct worker *worker = exchange_worker(exchange);
+    struct upload_id id;
     struct session *session;
     struct reason why;
     enum error error;
@@ -218,8 +217,9 @@ static struct session *session_begin(struct exchange *exchange, struct bytes rep
             return NULL;
         }
     }
-    error = session_create(worker->content->uploads, repository, exchange_actor(exchange), &session,
-                           &why);
+    id = upload_id_make(worker, named, exchange_actor(exchange));
+    error = session_create(worker->content->uploads, &id, repository, exchange_actor(exchange),
+                           &session, &why);
     if (error == ERROR_TOO_LARGE) {
         exchange_set_header(exchange, "Retry-After", "10");
         exchange_fail_as(exchange, 429, "TOOMANYREQUESTS", NULL, "%s", why.text);
@@ -235,7 +235,7 @@ static struct session *session_begin(struct exchange *exchange, struct bytes rep
 
 void upload_repair(struct exchange *exchange, struct bytes repository, const struct digest *digest)
 {
-    struct session *session = session_begin(exchange, repository);
+    struct session *session = session_begin(exchange, repository, BYTES_NONE);
 
     if (session != NULL) {
         upload_finish_start(exchange, session, digest, 0);
@@ -252,7 +252,9 @@ static void post_session(struct exchange *exchange)
         fail_digest(exchange, text);
         return;
     }
-    session = session_begin(exchange, exchange_parameter(exchange, "name"));
+    /* With a digest, this request is the whole upload, and the client never sees its id. */
+    session = session_begin(exchange, exchange_parameter(exchange, "name"),
+                            text.data != NULL ? BYTES_NONE : exchange_named(exchange));
     if (session == NULL) {
         return;
     }
@@ -260,8 +262,7 @@ static void post_session(struct exchange *exchange)
         upload_finish_start(exchange, session, &digest, 0);
         return;
     }
-    set_location(exchange, session->uuid);
-    set_range(exchange, 0);
+    set_progress(exchange, session->uuid, 0);
     session_back(exchange, session);
     exchange_answer(exchange, 202, NULL, BYTES_NONE);
 }
@@ -316,12 +317,11 @@ static void session_is_over(struct exchange *exchange, struct session *session)
 
 static void patch_stored(struct upload_request *request)
 {
-    set_location(request->exchange, request->session->uuid);
-    set_range(request->exchange, session_size(request->session));
+    set_progress(request->exchange, request->session->uuid, session_size(request->session));
     upload_request_answer(request, 202);
 }
 
-void upload_patch_handler(struct exchange *exchange)
+static void patch_here(struct exchange *exchange)
 {
     struct upload_request *request;
     uint64_t announced;
@@ -339,7 +339,7 @@ void upload_patch_handler(struct exchange *exchange)
     }
 }
 
-void upload_put_handler(struct exchange *exchange)
+static void put_here(struct exchange *exchange)
 {
     struct bytes text = BYTES_NONE;
     uint64_t announced;
@@ -368,32 +368,22 @@ void upload_put_handler(struct exchange *exchange)
     }
 }
 
-void upload_get_handler(struct exchange *exchange)
+static void get_here(struct exchange *exchange)
 {
-    struct worker *worker = exchange_worker(exchange);
-    struct bytes uuid = exchange_parameter(exchange, "uuid");
-    uint64_t owner, size = 0;
+    struct upload_progress progress;
     struct reason why;
-    char text[UPLOAD_UUID_SIZE + 1];
-    enum error error = upload_uuid_owner(uuid, &owner);
+    enum error error = session_search(
+        &(struct session_search){.exchange = exchange, .progress = &progress, .why = &why});
 
-    if (error == OK && owner != peers_self(worker->peers) && !exchange_is_internal(exchange)) {
-        proxy_to_owner(exchange, owner);
-        return;
-    }
-    error =
-        session_search(&(struct session_search){.exchange = exchange, .size = &size, .why = &why});
     if (error != OK) {
         exchange_fail(exchange, error, &why);
         return;
     }
-    snprintf(text, sizeof text, BYTES_FMT, BYTES_ARG(uuid));
-    set_location(exchange, text);
-    set_range(exchange, size);
+    set_progress(exchange, progress.id.text, progress.size);
     exchange_answer(exchange, 204, NULL, BYTES_NONE);
 }
 
-void upload_delete_handler(struct exchange *exchange)
+static void delete_here(struct exchange *exchange)
 {
     struct session *session = session_of(exchange);
 
@@ -407,4 +397,44 @@ void upload_delete_handler(struct exchange *exchange)
     session->state = SESSION_SPENT;
     session_back(exchange, session);
     exchange_answer(exchange, 204, NULL, BYTES_NONE);
+}
+
+/* For PATCH and PUT. */
+static enum upload_need need_of_write(const struct exchange *exchange)
+{
+    struct bytes range = exchange_header(exchange, "Content-Range"), text;
+    struct digest digest, empty;
+    uint64_t first, last;
+
+    if (range.size > 0 && (content_range_read(range, &first, &last) != OK || first > 0)) {
+        return UPLOAD_NEEDS_BYTES;
+    }
+    if (exchange_has_body(exchange)) {
+        return UPLOAD_NEEDS_PLACE;
+    }
+    if (!exchange_query(exchange, "digest", 0, &text) || digest_parse(text, &digest) != OK) {
+        return UPLOAD_NEEDS_NOTHING;
+    }
+    digest_of((enum digest_algorithm)digest.algorithm, BYTES_LITERAL(""), &empty);
+    return digest_equal(&digest, &empty) ? UPLOAD_NEEDS_NOTHING : UPLOAD_NEEDS_BYTES;
+}
+
+void upload_patch_handler(struct exchange *exchange)
+{
+    upload_owner_find(exchange, need_of_write(exchange), patch_here);
+}
+
+void upload_put_handler(struct exchange *exchange)
+{
+    upload_owner_find(exchange, need_of_write(exchange), put_here);
+}
+
+void upload_get_handler(struct exchange *exchange)
+{
+    upload_owner_find(exchange, UPLOAD_NEEDS_NOTHING, get_here);
+}
+
+void upload_delete_handler(struct exchange *exchange)
+{
+    upload_owner_find(exchange, UPLOAD_NEEDS_NOTHING, delete_here);
 }

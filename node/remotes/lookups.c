@@ -18,12 +18,16 @@
  * The cache owns the lookups, and each lookup holds a reference to its last answer. Callers own
  * their struct remote_ask. A fetch frees itself, and finishes with exactly one call of
  * lookup_answer(), even if it is cancelled. Its lookup is not freed before that call. Everything
- * runs on the home worker. */
+ * runs on the home worker.
+ *
+ * Lookups change and have waiting callers, so base/cache.h cannot hold them. The content of their
+ * answers counts against its budget. */
 
 #include "node/remotes/lookups.h"
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/cache.h"
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
@@ -60,6 +64,8 @@
  * less than 3 s. */
 #define STALE_AFTER_MS 2600u
 
+#define LOOKUP_BYTES_MAX (CACHE_BUDGET / 2) /* The total content of all answers. */
+
 struct lookups {
     struct remotes *remotes;
     struct map map;
@@ -83,12 +89,14 @@ static size_t content_of(const struct lookup *lookup)
 static void lookup_set_answer(struct lookup *lookup, struct remote_answer *answer_taken)
 {
     struct lookups *lookups = lookup->remotes->lookups;
+    size_t old_size = content_of(lookup);
 
-    PRE(lookups->bytes >= content_of(lookup));
-    lookups->bytes -= content_of(lookup);
+    PRE(lookups->bytes >= old_size);
+    lookups->bytes -= old_size;
     remote_answer_release(lookup->answer);
     lookup->answer = answer_taken;
     lookups->bytes += content_of(lookup);
+    cache_count_outside(old_size, content_of(lookup));
 }
 
 static void lookup_free(struct lookup *lookup)

@@ -18,8 +18,7 @@
 struct remote_answer;
 struct remotes;
 
-#define LOOKUPS_MAX      20000u
-#define LOOKUP_BYTES_MAX (64u * 1024 * 1024) /* Total content of all answers. */
+#define LOOKUPS_MAX 20000u
 
 struct lookup {
     struct remotes *remotes;

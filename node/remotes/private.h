@@ -10,6 +10,7 @@
 /* The inside of struct remotes, only for the files of node/remotes/. Everything except the atomic
  * fields belongs to the home worker's thread. */
 
+struct attestations;
 struct downloads;
 struct evictor;
 struct lookups;
@@ -24,11 +25,12 @@ struct remotes {
     struct worker *home;
     uint64_t free_min;
     struct periodic job;
-    struct lookups *lookups;     /* node/remotes/lookups.h */
-    struct downloads *downloads; /* node/download/downloads.h */
-    struct records *records;     /* node/remotes/records.h */
-    struct evictor *evictor;     /* node/remotes/evictor.h */
-    struct uses *uses;           /* node/remotes/uses.c; thread-safe. */
+    struct lookups *lookups;           /* node/remotes/lookups.h */
+    struct downloads *downloads;       /* node/download/downloads.h */
+    struct records *records;           /* node/remotes/records.h */
+    struct evictor *evictor;           /* node/remotes/evictor.h */
+    struct uses *uses;                 /* node/remotes/uses.c; thread-safe. */
+    struct attestations *attestations; /* node/remotes/images/attestations.h */
     /* For remotes_status(). */
     atomic_uint_fast64_t stale_answers, evicted, evicted_bytes;
 };

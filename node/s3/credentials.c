@@ -1,11 +1,12 @@
 #include "node/s3/credentials.h"
 
+#include "base/assert.h"
 #include "base/clock.h"
 #include "base/controls.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "node/core/files/operator_file.h"
 #include "node/core/secret_program.h"
-#include "node/s3/key_file.h"
 #include "node/s3/keys.h"
 #include "node/s3/roles.h"
 #include "node/s3/s3.h"
@@ -23,14 +24,20 @@
 #define SOON_MS   UINT64_C(1000)
 #define LATER_MS  UINT64_C(10000)
 #define PLACE_MAX 512
+/* The pause between two reads of the file. */
+#define FILE_AGAIN_MS 1000
 
 struct s3_credentials {
     const struct s3_options *options;
     void (*ready_cb)(void *data);
     void *data;
     struct s3_role *role;           /* NULL: none is configured. */
-    struct key_file *file;          /* NULL: there is a role instead. */
     struct secret_program *program; /* NULL: none is running. */
+    /* Without a role, the file is read again and again, and requests use its last copy. */
+    uv_timer_t file_timer;
+    struct file_read file_read;
+    struct file_copy file;
+    bool has_file;
     struct sign_keys keys;
     char file_place[PLACE_MAX]; /* The ENDPOINT/BUCKET for which they were read from a file. */
     uint64_t end_ms, renew_ms, doubt_ms; /* Monotonic. doubt_ms: no doubt counts before. */
@@ -123,16 +130,37 @@ static void program_cb(void *data, enum error error, struct bytes text,
     memory_wipe(&keys, sizeof keys);
 }
 
+static void file_cb(struct file_read *read, struct file_copy *copy);
+
+static void read_file_cb(uv_timer_t *timer)
+{
+    struct s3_credentials *credentials = timer->data;
+    const struct operator_file file = {.kind = FILE_SECRET_OR_PROGRAM,
+                                       .name = credentials->options->credentials,
+                                       .limit = S3_KEYS_TEXT_MAX};
+
+    if (credentials->file_read.request == NULL) {
+        file_read_start(timer->loop, &credentials->file_read, &file, file_cb);
+    }
+}
+
 static void await_file(struct s3_credentials *credentials)
 {
     credentials->is_renewing = credentials->awaits_file = true;
-    key_file_read(credentials->file);
+    read_file_cb(&credentials->file_timer);
 }
 
-static void file_cb(void *data)
+static void file_cb(struct file_read *read, struct file_copy *copy)
 {
-    struct s3_credentials *credentials = data;
+    struct s3_credentials *credentials = container_of(read, struct s3_credentials, file_read);
 
+    /* While the file hangs, the keys in its last copy stay in use, as long as they work. */
+    if (copy->error != ERROR_TIMEOUT || credentials->awaits_file || credentials->file.is_program) {
+        copy->is_program |= copy->error == ERROR_TIMEOUT && credentials->file.is_program;
+        file_copy_move(copy, &credentials->file);
+        credentials->has_file = true;
+    }
+    CHECK(uv_timer_start(&credentials->file_timer, read_file_cb, FILE_AGAIN_MS, 0) == 0);
     credentials->is_file_new = credentials->awaits_file;
     if (credentials->awaits_file) {
         credentials->is_renewing = credentials->awaits_file = false;
@@ -141,7 +169,7 @@ static void file_cb(void *data)
 }
 
 /* No request fails because of an old copy: the file is read again first. */
-static void use_file(struct s3_credentials *credentials, const struct key_file_copy *copy,
+static void use_file(struct s3_credentials *credentials, const struct file_copy *copy,
                      const struct s3_place *place)
 {
     bool is_new = credentials->is_file_new;
@@ -176,15 +204,16 @@ static void use_file(struct s3_credentials *credentials, const struct key_file_c
 static void renew(struct s3_credentials *credentials, const struct s3_place *place)
 {
     const char *path = credentials->options->credentials;
-    const struct key_file_copy *copy = credentials->file != NULL ? key_file_last(credentials->file)
-                                                                 : NULL;
+    const struct file_copy *copy = &credentials->file;
     struct reason why;
 
     if (credentials->role != NULL) {
         credentials->is_renewing = s3_role_fetch(credentials->role, &why) == OK;
-    } else if (copy == NULL) {
+    } else if (!credentials->has_file) {
         await_file(credentials);
         return;
+    } else if (copy->is_program && copy->error != OK) {
+        why = copy->why; /* Starting a program that hangs would block the loop. */
     } else if (copy->is_program) {
         credentials->program =
             secret_program_start(credentials->options->loop,
@@ -255,18 +284,26 @@ struct s3_credentials *s3_credentials_open(const struct s3_options *options,
     credentials->data = data;
     if (options->role[0] != '\0') {
         credentials->role = s3_role_open(options, renewed_cb, credentials);
-    } else {
-        credentials->file =
-            key_file_open(options->loop, options->credentials, file_cb, credentials);
     }
+    CHECK(uv_timer_init(options->loop, &credentials->file_timer) == 0);
+    credentials->file_timer.data = credentials;
+    uv_unref((uv_handle_t *)&credentials->file_timer);
     return credentials;
+}
+
+static void closed_cb(uv_handle_t *timer)
+{
+    struct s3_credentials *credentials = timer->data;
+
+    memory_wipe(credentials, sizeof *credentials);
+    free(credentials);
 }
 
 void s3_credentials_close(struct s3_credentials *credentials)
 {
     secret_program_cancel(credentials->program);
-    key_file_close(credentials->file);
+    file_read_cancel(&credentials->file_read);
+    file_copy_release(&credentials->file);
     s3_role_close(credentials->role);
-    memory_wipe(credentials, sizeof *credentials);
-    free(credentials);
+    uv_close((uv_handle_t *)&credentials->file_timer, closed_cb);
 }

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/controls.h"
 #include "base/memory.h"
+#include "node/core/files/operator_file.h"
 #include "node/core/network.h"
 #include "node/core/peers/hop.h"
 #include "node/core/peers/outbound.h"
@@ -31,6 +32,7 @@ struct s3_role {
     struct outbound_rules rules;
     struct hops hops;
     uv_timer_t timer;
+    struct file_read token_read;
     /* The request that is under way. */
     struct hop *hop;
     enum step step;
@@ -128,11 +130,37 @@ static void ask(struct s3_role *role, enum step step)
 
 /* --- the three roles -------------------------------------------------------------------------- */
 
+static void read_token(struct s3_role *role, const char *path, file_read_cb cb)
+{
+    const struct operator_file file = {.kind = FILE_SECRET, .name = path, .limit = TOKEN_MAX};
+
+    file_read_start(role->options->loop, &role->token_read, &file, cb);
+}
+
+static void web_token_cb(struct file_read *read, struct file_copy *token)
+{
+    struct s3_role *role = container_of(read, struct s3_role, token_read);
+    const char *session = variable("AWS_ROLE_SESSION_NAME");
+
+    if (token->error != OK) {
+        role->cb(role->data, token->error, NULL, &token->why);
+        return;
+    }
+    buffer_append_string(&role->header, "Content-Type: application/x-www-form-urlencoded");
+    buffer_append_string(&role->body,
+                         "Action=AssumeRoleWithWebIdentity&Version=2011-06-15&RoleArn=");
+    sign_escape(&role->body, variable("AWS_ROLE_ARN"));
+    buffer_append_string(&role->body, "&RoleSessionName=");
+    sign_escape(&role->body, session[0] != '\0' ? session : "caisson");
+    buffer_append_string(&role->body, "&WebIdentityToken=");
+    sign_escape(&role->body, buffer_string(&token->text));
+    ask(role, STEP_XML);
+}
+
 static enum error ask_web_identity(struct s3_role *role, struct reason *why)
 {
-    const char *arn = "", *path = "", *session = variable("AWS_ROLE_SESSION_NAME");
+    const char *arn = "", *path = "";
     enum error error = set_url(role, "/", why);
-    struct buffer token;
 
     if (error == OK) {
         error = need("AWS_ROLE_ARN", &arn, why);
@@ -140,23 +168,25 @@ static enum error ask_web_identity(struct s3_role *role, struct reason *why)
     if (error == OK) {
         error = need("AWS_WEB_IDENTITY_TOKEN_FILE", &path, why);
     }
-    if (error != OK) {
-        return error;
-    }
-    error = secret_file_read("", path, TOKEN_MAX, &token, why);
     if (error == OK) {
-        buffer_append_string(&role->header, "Content-Type: application/x-www-form-urlencoded");
-        buffer_append_string(&role->body,
-                             "Action=AssumeRoleWithWebIdentity&Version=2011-06-15&RoleArn=");
-        sign_escape(&role->body, arn);
-        buffer_append_string(&role->body, "&RoleSessionName=");
-        sign_escape(&role->body, session[0] != '\0' ? session : "caisson");
-        buffer_append_string(&role->body, "&WebIdentityToken=");
-        sign_escape(&role->body, buffer_string(&token));
-        ask(role, STEP_XML);
+        read_token(role, path, web_token_cb);
     }
-    secret_release(&token);
     return error;
+}
+
+static void container_token_cb(struct file_read *read, struct file_copy *token)
+{
+    struct s3_role *role = container_of(read, struct s3_role, token_read);
+    enum error error = token->error;
+
+    if (error == OK) {
+        error = set_header(role, "Authorization", buffer_view(&token->text), &token->why);
+    }
+    if (error == OK) {
+        ask(role, STEP_JSON);
+    } else {
+        role->cb(role->data, error, NULL, &token->why);
+    }
 }
 
 static enum error ask_container(struct s3_role *role, struct reason *why)
@@ -164,15 +194,12 @@ static enum error ask_container(struct s3_role *role, struct reason *why)
     const char *path = variable("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE");
     const char *given = variable("AWS_CONTAINER_AUTHORIZATION_TOKEN");
     enum error error = set_url(role, "", why);
-    struct buffer token;
 
     if (error == OK && path[0] != '\0') {
-        error = secret_file_read("", path, TOKEN_MAX, &token, why);
-        if (error == OK) {
-            error = set_header(role, "Authorization", buffer_view(&token), why);
-        }
-        secret_release(&token);
-    } else if (error == OK && given[0] != '\0') {
+        read_token(role, path, container_token_cb);
+        return OK;
+    }
+    if (error == OK && given[0] != '\0') {
         error = set_header(role, "Authorization", bytes_of_string(given), why);
     }
     if (error == OK) {
@@ -330,6 +357,7 @@ static void curl_closed(struct curl_loop *curl)
 void s3_role_close(struct s3_role *role)
 {
     if (role != NULL) {
+        file_read_cancel(&role->token_read);
         uv_timer_stop(&role->timer);
         hops_close(&role->hops, curl_closed);
     }

@@ -123,8 +123,10 @@ static enum error start_member(const struct config *config, struct cluster_files
 
     if (error == OK && config->name[0] != '\0' && strcmp(config->name, files->identity.name) != 0) {
         error = fail(why, ERROR_FOREIGN,
-                     "%s belongs to node '%s', the configuration is for '%s': this is another "
-                     "node's directory",
+                     "%s belongs to node '%s', but the configuration is for '%s'. If it is another "
+                     "node's directory, correct `name` or `data_dir`. Otherwise its " IDENTITY_FILE
+                     " is damaged: correct the name there, or move the directory aside and let "
+                     "this node join again",
                      config->data_dir, files->identity.name, config->name);
     }
     return error;
@@ -142,8 +144,8 @@ enum error cluster_start_again(const struct config *config, struct cluster_files
     cluster_files_of(config, files);
     files->gives_up = true;
     if (start_by_joining(config, files, &inner) != OK) {
-        return fail(why, ERROR_CORRUPT, "%.300s; it could not join again: %s", damage->text,
-                    inner.text);
+        LOG_ERROR("this node could not join again: %s", inner.text);
+        return fail(why, ERROR_CORRUPT, "%s", damage->text);
     }
     files->gives_up = false;
     return OK;

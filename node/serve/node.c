@@ -12,6 +12,7 @@
 #include "node/access/directory/directories.h"
 #include "node/access/directory/library.h"
 #include "node/content/repair.h"
+#include "node/content/uploads_left.h"
 #include "node/core/config.h"
 #include "node/core/control/control.h"
 #include "node/core/self.h"
@@ -27,6 +28,7 @@
 #include "node/serve/state.h"
 #include "node/serve/stop_guard.h"
 #include "node/serve/take_over.h"
+#include "node/serve/transfer_wait.h"
 #include "node/serve/worker_life.h"
 #include "node/serve/workers.h"
 #include "raft/consensus.h"
@@ -39,7 +41,8 @@
 
 /* The running node and how it stops:
  *
- *   signal --> notice --> leave --> drain --> tasks --> close --> log --> done
+ *   signal --> notice --> leave --> transfers --> last call --> drain --> settle --> tasks
+ *          --> close --> log --> done
  *
  * The first two give load balancers and members time to notice; a single node skips them. Each
  * later step waits for all workers that take part. A second signal or a hung disk ends the process
@@ -50,6 +53,8 @@
 /* Turns of the log's timer until every member has heard from this one, and its workers know. If
  * nobody is busy, two are enough. */
 #define LEAVE_TURNS 10u
+/* The time between a member's question whether it may forward a request, and that request. */
+#define LAST_CALL_MS 1000u
 
 /* The time limit for the steps after the drain, on a slow disk. */
 #define STOP_SPARE_S 30u
@@ -59,10 +64,15 @@ enum stop_step {
     /* Clients are still served, but /readyz answers 503, so that load balancers use other nodes. */
     STOP_NOTICE,
     STOP_LEAVE, /* The other members learn to delay requests for uploads here. */
-    STOP_DRAIN, /* Leadership is handed over; running requests finish. */
-    STOP_TASKS, /* Repair, promoter and upload sessions end. */
-    STOP_CLOSE, /* Workers end their loops. */
-    STOP_LOG,   /* The log closes. */
+    /* Leadership is handed over, and uploads and downloads finish (node/serve/transfer_wait.h). */
+    STOP_TRANSFERS,
+    STOP_LAST_CALL, /* Requests that other members were told to forward arrive. */
+    STOP_DRAIN,     /* All ports are closed; running requests finish. */
+    STOP_DRAINED,   /* The wait for transfers is closed. */
+    STOP_SETTLE,    /* Handlers without a client finish, and so do copies. */
+    STOP_TASKS,     /* Repair, promoter and upload sessions end. */
+    STOP_CLOSE,     /* Workers end their loops. */
+    STOP_LOG,       /* The log closes. */
     STOP_DONE,
 };
 
@@ -70,13 +80,18 @@ static void stop_enter(struct node *node, enum stop_step step);
 
 /* --- the end of a step ------------------------------------------------------------------------ */
 
+static void stop_next(struct node *node)
+{
+    stop_enter(node, (enum stop_step)(node->stop_step + 1));
+}
+
 static void stop_worker_done(struct task *task)
 {
     struct node *node = container_of(task, struct stop_task, task)->node;
 
     CHECK(node->stop_waiting > 0);
     if (--node->stop_waiting == 0) {
-        stop_enter(node, (enum stop_step)(node->stop_step + 1));
+        stop_next(node);
     }
 }
 
@@ -99,9 +114,7 @@ static void stop_log_closed_cb(void *data)
 
 static void stop_waited_cb(uv_timer_t *notice)
 {
-    struct node *node = notice->data;
-
-    stop_enter(node, (enum stop_step)(node->stop_step + 1));
+    stop_next(notice->data);
 }
 
 /* --- the steps -------------------------------------------------------------------------------- */
@@ -125,34 +138,36 @@ static void stop_wait(struct node *node, uint64_t wait_ms)
     CHECK(uv_timer_start(&node->notice, stop_waited_cb, has_company(node) ? wait_ms : 0, 0) == 0);
 }
 
-static void stop_drain(struct node *node)
+static void stop_transfers(struct node *node)
 {
+    bool is_alone = !has_company(node);
     struct reason why = {""};
-    unsigned i;
 
-    node->self.is_draining = true;
-    repair_stop_proposing(node->repair);
-    renewal_stop(&node->renewal);
-    directories_stop(node->directories);
+    node->self.is_draining = !is_alone;
     /* Fails unless this node leads and another can take over; the stop continues either way. */
     if (consensus_transfer(node->consensus, 0, &why) == OK) {
         LOG_INFO("stopping: handing leadership over");
     }
-    control_wind_down(node->control, false);
+    transfer_wait_start(&node->transfer_wait, node, is_alone, stop_next);
+}
+
+static void stop_workers(struct node *node,
+                         void (*step)(struct worker *worker, void (*done_cb)(struct worker *)))
+{
     node->stop_waiting = node->n_workers;
-    for (i = 0; i < node->n_workers; i++) {
-        worker_drain(&node->workers[i], stop_done_cb);
+    for (unsigned i = 0; i < node->n_workers; i++) {
+        step(&node->workers[i], stop_done_cb);
     }
 }
 
-static void stop_close(struct node *node)
+static void stop_drain(struct node *node)
 {
-    unsigned i;
-
-    node->stop_waiting = node->n_workers;
-    for (i = 0; i < node->n_workers; i++) {
-        worker_close(&node->workers[i], stop_done_cb);
-    }
+    node->self.is_draining = true;
+    repair_stop_proposing(node->repair);
+    renewal_stop(&node->renewal);
+    directories_stop(node->directories);
+    control_wind_down(node->control, false);
+    stop_workers(node, worker_drain);
 }
 
 static void stop_finish(struct node *node)
@@ -179,8 +194,20 @@ static void stop_enter(struct node *node, enum stop_step step)
         consensus_say_leaving(node->consensus);
         stop_wait(node, (uint64_t)node->config->heartbeat_ms * LEAVE_TURNS);
         break;
+    case STOP_TRANSFERS:
+        stop_transfers(node);
+        break;
+    case STOP_LAST_CALL:
+        stop_wait(node, uploads_end_invitation(node->uploads) ? LAST_CALL_MS : 0);
+        break;
     case STOP_DRAIN:
         stop_drain(node);
+        break;
+    case STOP_DRAINED:
+        transfer_wait_close(&node->transfer_wait, stop_next);
+        break;
+    case STOP_SETTLE:
+        stop_workers(node, worker_settle);
         break;
     case STOP_TASKS:
         /* No client is waiting any more. */
@@ -189,7 +216,7 @@ static void stop_enter(struct node *node, enum stop_step step)
         node_tasks_close(node, stop_done_cb);
         break;
     case STOP_CLOSE:
-        stop_close(node);
+        stop_workers(node, worker_close);
         break;
     case STOP_LOG:
         node_workers_close(node);

@@ -12,6 +12,7 @@
 #include "node/serve/identity_keeper.h"
 #include "node/serve/reload.h"
 #include "node/serve/renewal.h"
+#include "node/serve/transfer_wait.h"
 
 /* The state of the running node, shared by node.c (start, stop, the control thread), state.c
  * (files, TLS, catalog, log) and workers.c (worker threads and their tasks). */
@@ -97,6 +98,7 @@ struct node {
     struct renewal renewal;
     struct identity_keeper identity_keeper;
     struct stop_guard *stop_guard;
+    struct transfer_wait transfer_wait;
     int stop_step;
     unsigned stop_waiting;
     struct stop_task stop_tasks[NODE_WORKERS_MAX];

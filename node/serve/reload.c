@@ -25,11 +25,10 @@
 
 /* One reload passes these threads:
  *
- *   control: reload_start -> pool: read files -> control: new values -> worker 0: rates of its
- *   tasks -> control: done
+ *   control: reload_start -> pool: settings -> the certificate's files -> pool: certificate ->
+ *   control: new values -> worker 0: rates of its tasks -> control: done
  *
- * A look at the certificate's files goes only to the pool and back. One of either is under way at a
- * time. */
+ * A look at the certificate has only the two steps for it. One of either is under way at a time. */
 
 #define WATCH_MS 1000u
 
@@ -37,22 +36,16 @@ static void reload_done(struct task *task);
 
 /* --- in the pool ------------------------------------------------------------------------------ */
 
-static void read_certificate(struct reload *reload, const struct config *config,
-                             enum client_tls_when when)
-{
-    struct node *node = reload->node;
-
-    if (client_tls_take(config, node->client_tls, &node->client_files, when, &reload->certificate,
-                        &reload->certificate_why) == OK) {
-        reload->certificate_why.text[0] = '\0';
-    }
-}
-
-static void look_work(uv_work_t *work)
+static void certificate_work(uv_work_t *work)
 {
     struct reload *reload = container_of(work, struct reload, work);
+    struct node *node = reload->node;
 
-    read_certificate(reload, reload->running, CLIENT_TLS_SETTLED);
+    if (client_tls_take(reload->source, &reload->pair, node->client_tls, &node->client_files,
+                        reload->when, &reload->certificate, &reload->certificate_why) == OK) {
+        reload->certificate_why.text[0] = '\0';
+    }
+    client_tls_pair_release(&reload->pair);
 }
 
 static void read_work(uv_work_t *work)
@@ -70,7 +63,7 @@ static void read_work(uv_work_t *work)
     if (traffic_use(reload->node->traffic, config, &reload->log_why) != OK) {
         CHECK(reload->log_why.text[0] != '\0');
     }
-    read_certificate(reload, config, CLIENT_TLS_NOW);
+    reload->source = config;
 }
 
 /* --- on worker 0 ------------------------------------------------------------------------------ */
@@ -132,7 +125,7 @@ static void use_settings(struct reload *reload)
     buffer_release(&names.others);
 }
 
-/* Use what read_certificate() found, on a node with TLS. cause: begins the log's lines. */
+/* Use what certificate_work() found, on a node with TLS. cause: begins the log's lines. */
 static void use_certificate(struct reload *reload, const char *cause)
 {
     struct node *node = reload->node;
@@ -178,15 +171,8 @@ static void reload_done(struct task *task)
     }
 }
 
-static void read_work_cb(uv_work_t *work, int status)
+static void use_all(struct reload *reload)
 {
-    struct reload *reload = container_of(work, struct reload, work);
-
-    CHECK(status == 0);
-    if (reload->node->stop_step != 0) { /* The workers may have ended. */
-        tls_context_release(reload->certificate);
-        return;
-    }
     if (reload->status == OK) {
         use_settings(reload);
     } else {
@@ -199,6 +185,83 @@ static void read_work_cb(uv_work_t *work, int status)
     use_certificate_on_signal(reload);
     reload->task.run = rates_run;
     mailbox_post(&reload->node->workers[0].mailbox, &reload->task);
+}
+
+static void certificate_work_cb(uv_work_t *work, int status)
+{
+    struct reload *reload = container_of(work, struct reload, work);
+
+    CHECK(status == 0);
+    if (reload->node->stop_step != 0) { /* The workers may have ended. */
+        tls_context_release(reload->certificate);
+    } else if (reload->when == CLIENT_TLS_NOW) {
+        use_all(reload);
+    } else {
+        use_certificate(reload, "files have changed");
+        reload_done(&reload->task);
+    }
+}
+
+static void open_certificate(struct reload *reload)
+{
+    CHECK(uv_queue_work(&reload->node->loop, &reload->work, certificate_work,
+                        certificate_work_cb) == 0);
+}
+
+static void read_pem(struct reload *reload, const char *path, file_read_cb cb)
+{
+    const struct operator_file file = {
+        .kind = FILE_TEXT, .name = path, .limit = CLIENT_TLS_PEM_MAX};
+
+    file_read_start(&reload->node->loop, &reload->read, &file, cb);
+}
+
+static void take_text(struct client_tls_pair *pair, struct file_copy *copy, struct buffer *out)
+{
+    pair->error = copy->error;
+    pair->why = copy->why;
+    *out = copy->text;
+    copy->text = (struct buffer){0};
+}
+
+static void key_cb(struct file_read *read, struct file_copy *copy)
+{
+    struct reload *reload = container_of(read, struct reload, read);
+
+    take_text(&reload->pair, copy, &reload->pair.key);
+    open_certificate(reload);
+}
+
+static void chain_cb(struct file_read *read, struct file_copy *copy)
+{
+    struct reload *reload = container_of(read, struct reload, read);
+
+    take_text(&reload->pair, copy, &reload->pair.certificate);
+    if (copy->error == OK) {
+        read_pem(reload, reload->source->tls_key, key_cb);
+    } else {
+        open_certificate(reload);
+    }
+}
+
+static void read_certificate(struct reload *reload, enum client_tls_when when)
+{
+    reload->when = when;
+    if (reload->source->tls_certificate[0] != '\0') {
+        read_pem(reload, reload->source->tls_certificate, chain_cb);
+    } else {
+        open_certificate(reload);
+    }
+}
+
+static void read_work_cb(uv_work_t *work, int status)
+{
+    struct reload *reload = container_of(work, struct reload, work);
+
+    CHECK(status == 0);
+    if (reload->node->stop_step == 0) {
+        read_certificate(reload, CLIENT_TLS_NOW);
+    }
 }
 
 void reload_start(struct node *node)
@@ -214,22 +277,14 @@ void reload_start(struct node *node)
     CHECK(uv_queue_work(&node->loop, &reload->work, read_work, read_work_cb) == 0);
 }
 
-static void look_work_cb(uv_work_t *work, int status)
-{
-    struct reload *reload = container_of(work, struct reload, work);
-
-    CHECK(status == 0);
-    use_certificate(reload, "files have changed");
-    reload_done(&reload->task);
-}
-
 static void watch_tick(struct periodic *job)
 {
     struct reload *reload = container_of(job, struct reload, watch);
 
     if (!reload->is_under_way && reload->running->tls_certificate[0] != '\0') {
         reload->is_under_way = true;
-        CHECK(uv_queue_work(&reload->node->loop, &reload->work, look_work, look_work_cb) == 0);
+        reload->source = reload->running;
+        read_certificate(reload, CLIENT_TLS_SETTLED);
     }
 }
 
@@ -261,11 +316,13 @@ static void stopped_cb(void *data)
 
 void reload_stop(struct reload *reload)
 {
+    file_read_cancel(&reload->read);
     periodic_close(&reload->watch, stopped_cb, NULL);
 }
 
 void reload_close(struct reload *reload)
 {
+    client_tls_pair_release(&reload->pair);
     free(reload->running);
     free(reload->fresh);
 }

@@ -3,7 +3,9 @@
 
 #include "base/error.h"
 #include "base/mailbox.h"
+#include "node/core/client_tls.h"
 #include "node/core/control/periodic.h"
+#include "node/core/files/operator_file.h"
 
 #include <stdbool.h>
 #include <uv.h>
@@ -28,6 +30,11 @@ struct reload {
     struct task task;
     struct config *running; /* In use; belongs to the control thread. */
     struct config *fresh;   /* Just read; belongs to the pool until its work is done. */
+    /* The reading of the certificate. */
+    const struct config *source; /* Names its files. */
+    enum client_tls_when when;
+    struct file_read read;
+    struct client_tls_pair pair;
     struct tls_context *certificate;
     enum error status;
     struct reason why, certificate_why, log_why;

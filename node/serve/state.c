@@ -94,14 +94,14 @@ static enum error open_tls(struct node *node, struct reason *why)
                                      &node->greet_tls, why);
     }
     if (error == OK) {
-        error = client_tls_take(node->config, NULL, &node->client_files, CLIENT_TLS_NOW,
-                                &node->client_tls, why);
+        error = client_tls_start(node->config, &node->client_files, &node->client_tls, why);
     }
     if (error == OK && node->client_tls == NULL) {
         error = ordered_open(node, why);
     }
     if (error == OK) {
         node->self.is_tls = node->client_tls != NULL;
+        node->self.client_tls = node->client_tls;
     }
     if (error == OK && client_tls_is_late(node->config, node->client_tls, &late)) {
         LOG_WARN("%s", late.text);
@@ -145,6 +145,7 @@ static enum error open_store(struct node *node, struct reason *why)
         uint64_t wanted = node->config->log_segment_size;
         uint64_t segment = wanted > 0 ? wanted : LOG_SEGMENT_DEFAULT;
 
+        node->self.follows_crash = catalog_applied_index(node->catalog) == 0;
         segment = segment > LOG_SEGMENT_LEAST ? segment : LOG_SEGMENT_LEAST;
         /* With a full disk, the log has room for about two segments; reserve as much for the
          * catalog. */

@@ -28,9 +28,12 @@ struct stop_guard {
 };
 
 /* The kernel cannot end a thread that waits for a hung disk, and the process keeps its sockets
- * until the last thread has ended. Clients would connect to a port where nobody answers. */
+ * until the last thread has ended. Clients would connect to a port where nobody answers. A client
+ * that is blocked in sending does not notice a shutdown, so TCP sockets are reset by a
+ * connect() to AF_UNSPEC. Both calls fail for everything but sockets. */
 static void shut_down_sockets(void)
 {
+    static const struct sockaddr nowhere = {.sa_family = AF_UNSPEC};
     DIR *descriptors = opendir("/proc/self/fd");
     const struct dirent *entry;
 
@@ -40,8 +43,8 @@ static void shut_down_sockets(void)
     while ((entry = readdir(descriptors)) != NULL) {
         int fd = (int)strtol(entry->d_name, NULL, 10);
 
-        if (fd > STDERR_FILENO) {
-            (void)shutdown(fd, SHUT_RDWR); /* Fails for everything but sockets. */
+        if (fd > STDERR_FILENO && connect(fd, &nowhere, sizeof nowhere) != 0) {
+            (void)shutdown(fd, SHUT_RDWR);
         }
     }
     closedir(descriptors);

@@ -11,6 +11,8 @@
 #include "node/cluster/survey_disk.h"
 #include "node/cluster/take_over.h"
 #include "node/cluster/take_over_plan.h"
+#include "node/content/content.h"
+#include "node/content/repair.h"
 #include "node/core/config.h"
 #include "node/core/control/site_link.h"
 #include "node/core/process.h"
@@ -36,6 +38,7 @@ struct step {
     struct node *node;
     const char *directory, *cluster;
     unsigned cluster_level;
+    bool lacks_blob_files;
     struct buffer text; /* The body. */
     json_t *body;       /* NULL if it is not JSON. */
 };
@@ -89,15 +92,29 @@ static enum error check_configuration(const struct config_reader *reader, struct
     return error;
 }
 
-static void add_readiness(const struct step *step, json_t *answer)
+static enum error check_identity(const struct self *self, struct reason *why)
+{
+    return self->lacks_identity_files ? fail(why, ERROR_NOT_FOUND,
+                                             "files of its identity are missing, and it cannot "
+                                             "write them again: read its log")
+                                      : OK;
+}
+
+static void add_readiness(const struct step *step, const struct consensus_status *log,
+                          json_t *answer)
 {
     char *directory = realpath(step->directory, NULL);
     struct survey_space space;
     struct reason obstacle;
 
     if (survey_disk_estimate(step->directory, &space, &obstacle) != OK ||
+        check_identity(&step->node->self, &obstacle) != OK ||
         check_configuration(step->node->reader, &obstacle) != OK) {
         json_object_set_new(answer, "obstacle", json_of_text(bytes_of_string(obstacle.text)));
+    }
+    json_object_set_new(answer, "lacks_blob_files", json_boolean(step->lacks_blob_files));
+    if (log->has_lost_files || log->has_damaged_snapshot) {
+        json_object_set_new(answer, "has_damaged_log", json_true());
     }
     json_object_update_new(
         answer,
@@ -122,7 +139,7 @@ static enum error survey(struct pool_answer *job)
                                 (int)(plan == NULL && hears_leader(&log)), "last_term",
                                 (json_int_t)log.last_term, "last_index",
                                 (json_int_t)log.progress.last_index, "plan", plan);
-        add_readiness(step, job->answer);
+        add_readiness(step, &log, job->answer);
     }
     return error;
 }
@@ -206,8 +223,14 @@ static void body_cb(struct exchange *exchange, struct bytes body)
 static void step_start(struct exchange *exchange, enum error (*run)(struct pool_answer *job))
 {
     struct step *step = memory_zero(sizeof *step);
+    struct repair *repair = exchange_worker(exchange)->content->repair;
+    struct repair_status status = {0};
     struct catalog_txn txn;
 
+    if (repair != NULL) {
+        repair_status(repair, &status);
+    }
+    step->lacks_blob_files = status.files.n_missing > 0;
     catalog_read(exchange_worker(exchange)->catalog, &txn);
     step->cluster_level = catalog_level(&txn);
     catalog_read_end(&txn);

@@ -13,16 +13,22 @@
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
 #include "node/http/listener.h"
+#include "node/http/transfers.h"
 #include "node/remotes/upstream/upstream.h"
 
-/* A worker ends in two steps, each begun by a message to its thread:
+/* A worker ends in steps, each begun by a message to its thread:
  *
- *   drain: close the listeners --> exchanges and copies end --> done_cb
- *   close: answers of the control thread arrive --> close upstream, outbound and peers --> done_cb
- *          --> free the rest
+ *   wait:   close the clients' ports --> transfers go on (node/serve/transfer_wait.h)
+ *   drain:  close the other ports --> all connections end --> done_cb
+ *   settle: exchanges and copies end --> done_cb
+ *   close:  answers of the control thread arrive --> close upstream, outbound and peers --> done_cb
+ *           --> free the rest
  *
- * After drain_ms the drain cancels requests to peers, which lets the remaining handlers end. */
+ * Settling cancels requests to peers at the deadline, which lets the remaining handlers end. It is
+ * a step of its own because transfers on any worker may depend on the first one's requests. */
 
+/* The least time for ordinary requests after a long wait for transfers. */
+#define LAST_REQUESTS_MS 2000u
 /* How often a closing worker checks whether all its work has ended. */
 #define SETTLE_TICK_MS 10
 
@@ -76,7 +82,107 @@ enum error worker_open_authorities(struct worker *worker, struct http_listener_o
     return http_listener_open(options, &worker->authorities, why);
 }
 
-/* --- drain ------------------------------------------------------------------------------------ */
+/* --- wait and drain --------------------------------------------------------------------------- */
+
+static void port_closed(struct worker *worker, struct http_listener **port)
+{
+    CHECK(worker->closing > 0);
+    *port = NULL;
+    /* The internal port closes only in the drain. */
+    if (--worker->closing == 0 && worker->internal == NULL) {
+        worker->done_cb(worker);
+    }
+}
+
+static void clients_closed_cb(void *data)
+{
+    port_closed(data, &((struct worker *)data)->clients);
+}
+
+static void mirror_closed_cb(void *data)
+{
+    port_closed(data, &((struct worker *)data)->mirror);
+}
+
+static void authorities_closed_cb(void *data)
+{
+    port_closed(data, &((struct worker *)data)->authorities);
+}
+
+static void internal_closed_cb(void *data)
+{
+    port_closed(data, &((struct worker *)data)->internal);
+}
+
+static void port_close(struct worker *worker, struct http_listener *port,
+                       void (*closed_cb)(void *data))
+{
+    if (port != NULL && !http_listener_is_closing(port)) {
+        worker->closing++;
+        http_listener_close(port, worker->drain_deadline_ms - uv_now(&worker->loop), closed_cb,
+                            worker);
+    }
+}
+
+static void close_client_ports(struct worker *worker)
+{
+    port_close(worker, worker->clients, clients_closed_cb);
+    port_close(worker, worker->mirror, mirror_closed_cb);
+    port_close(worker, worker->authorities, authorities_closed_cb);
+}
+
+/* Give requests other than transfers at least this much more time, within drain_ms. */
+static void allow_requests(struct worker *worker, uint64_t wanted_ms)
+{
+    uint64_t until_ms = uv_now(&worker->loop) +
+                        (wanted_ms < worker->drain_ms ? wanted_ms : worker->drain_ms);
+
+    if (until_ms > worker->drain_deadline_ms) {
+        worker->drain_deadline_ms = until_ms;
+    }
+}
+
+void worker_begin_wait(struct worker *worker, bool keeps_clients)
+{
+    struct http_listener *ports[] = {worker->clients, worker->mirror, worker->authorities,
+                                     worker->internal};
+
+    allow_requests(worker, TRANSFER_STALL_MS);
+    for (size_t i = 0; i < sizeof ports / sizeof ports[0]; i++) {
+        if (ports[i] != NULL) {
+            transfers_await(ports[i], worker->drain_ms);
+        }
+    }
+    if (!keeps_clients) {
+        close_client_ports(worker);
+    }
+}
+
+void worker_count_transfers(struct worker *worker, struct transfers *out)
+{
+    transfers_count(worker->clients, out);
+    transfers_count(worker->mirror, out);
+    transfers_count(worker->authorities, out);
+    transfers_count(worker->internal, out);
+}
+
+static void drain_run(struct task *task)
+{
+    struct worker *worker = container_of(task, struct worker, task);
+
+    allow_requests(worker, LAST_REQUESTS_MS);
+    close_client_ports(worker);
+    port_close(worker, worker->internal, internal_closed_cb);
+}
+
+void worker_drain(struct worker *worker, void (*done_cb)(struct worker *worker))
+{
+    worker->done_cb = done_cb;
+    worker->task.run = drain_run;
+    mailbox_post(&worker->mailbox, &worker->task);
+}
+
+/* --- settle ----------------------------------------------------------------------------------- */
 
 static void fail_requests(struct worker *worker)
 {
@@ -131,36 +237,17 @@ static void drain_settle_cb(uv_timer_t *timer)
     }
 }
 
-static void drained_cb(void *data)
-{
-    struct worker *worker = data;
-
-    CHECK(worker->closing > 0);
-    if (--worker->closing == 0) {
-        CHECK(uv_timer_start(&worker->settle_timer, drain_settle_cb, 0, SETTLE_TICK_MS) == 0);
-    }
-}
-
-static void drain_run(struct task *task)
+static void settle_run(struct task *task)
 {
     struct worker *worker = container_of(task, struct worker, task);
 
-    worker->closing = 2u + (worker->mirror != NULL) + (worker->authorities != NULL);
-    worker->drain_deadline_ms = uv_now(&worker->loop) + worker->drain_ms;
-    http_listener_close(worker->clients, worker->drain_ms, drained_cb, worker);
-    http_listener_close(worker->internal, worker->drain_ms, drained_cb, worker);
-    if (worker->mirror != NULL) {
-        http_listener_close(worker->mirror, worker->drain_ms, drained_cb, worker);
-    }
-    if (worker->authorities != NULL) {
-        http_listener_close(worker->authorities, worker->drain_ms, drained_cb, worker);
-    }
+    CHECK(uv_timer_start(&worker->settle_timer, drain_settle_cb, 0, SETTLE_TICK_MS) == 0);
 }
 
-void worker_drain(struct worker *worker, void (*done_cb)(struct worker *worker))
+void worker_settle(struct worker *worker, void (*done_cb)(struct worker *worker))
 {
     worker->done_cb = done_cb;
-    worker->task.run = drain_run;
+    worker->task.run = settle_run;
     mailbox_post(&worker->mailbox, &worker->task);
 }
 

@@ -3,11 +3,14 @@
 
 #include "base/error.h"
 
+#include <stdbool.h>
+
 /* How a worker's listeners and peers open, drain and close. Its loop and thread are in
  * node/core/worker.h. */
 
 struct http_listener_options;
 struct peers_options;
+struct transfers;
 struct worker;
 
 /* Open peers and the two listeners, before the thread starts. The caller sets the listeners'
@@ -23,12 +26,19 @@ enum error worker_open_mirror(struct worker *worker, struct http_listener_option
  * (node/api/certificates/challenge.c). */
 enum error worker_open_authorities(struct worker *worker, struct http_listener_options *options,
                                    struct reason *why) MUST_USE;
-/* Call these from another thread, drain before close. drain: accept no new connections, and let
- * running requests and copies finish. After drain_ms, connections are cut and requests to peers
- * canceled, but the step still waits until every handler has ended, so that the state they borrow
- * may be closed afterwards. close: end peers and the loop. done_cb is called on the worker's thread
- * when the step is complete. */
+/* Call these two on the worker's thread. The first begins a stop: transfers that are making
+ * progress have drain_ms from now on (node/http/transfers.h), and the clients' ports close unless
+ * keeps_clients is set. The second adds those transfers to *out. */
+void worker_begin_wait(struct worker *worker, bool keeps_clients);
+void worker_count_transfers(struct worker *worker, struct transfers *out);
+
+/* Call these from another thread, in this order, each when all workers have finished the one
+ * before. done_cb is called on the worker's thread. drain: close all ports, and let their
+ * connections end. settle: let handlers and copies end, and cancel their requests to peers if they
+ * take too long. It waits for every handler, so the state that they borrow may be closed
+ * afterwards. close: end peers and the loop. */
 void worker_drain(struct worker *worker, void (*done_cb)(struct worker *worker));
+void worker_settle(struct worker *worker, void (*done_cb)(struct worker *worker));
 void worker_close(struct worker *worker, void (*done_cb)(struct worker *worker));
 
 #endif

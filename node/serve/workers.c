@@ -49,6 +49,7 @@
 #include "node/http/exchange.h"
 #include "node/promoter/promoter.h"
 #include "node/registry/settle.h"
+#include "node/remotes/images/attestations.h"
 #include "node/remotes/mirrors/mirrors.h"
 #include "node/remotes/remotes.h"
 #include "node/scans/queue.h"
@@ -115,6 +116,7 @@ static void open_remotes(struct node *node)
                                             .free_min = node->config->free_space_mark};
 
     node->remotes = remotes_open(&options);
+    attestations_open(node->remotes);
     for (unsigned i = 0; i < node->n_workers; i++) {
         node->workers[i].remotes = node->remotes;
     }
@@ -330,6 +332,7 @@ static void forget_repair(struct content *first, void (*closed_cb)(void *data), 
     X(filer_close, filer)                                                                          \
     X(repair_close, repair)                                                                        \
     X(forget_repair, contents)                                                                     \
+    X(attestations_close, remotes)                                                                 \
     X(mirrors_close, mirrors)                                                                      \
     X(promoter_stop, promoter)                                                                     \
     X(acme_close, acme)                                                                            \
@@ -388,6 +391,7 @@ void node_workers_close(struct node *node)
         worker_join(&node->workers[i]);
     }
     if (node->remotes != NULL) { /* NULL if the start failed earlier. */
+        attestations_release(node->remotes);
         remotes_release(node->remotes);
     }
     if (node->bucket != NULL) {

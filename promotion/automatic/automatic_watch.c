@@ -7,7 +7,7 @@
 #include "base/memory.h"
 #include "promotion/automatic/automatic.h"
 #include "promotion/lifecycle/commands.h"
-#include "promotion/pipelines/pipeline_parse.h"
+#include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
 #include "promotion/policy/repository_map.h"
@@ -216,7 +216,7 @@ static void add_stages(struct automatic_watch *watch, const struct policy_record
     struct reason why;
     size_t n = watch->n_stages, i;
 
-    if (pipeline_parse(policy->document, policy->name, &pipeline, &why) != OK) {
+    if (policy_parse(policy, &pipeline, &why) != OK) {
         return;
     }
     for (i = 0; i < pipeline->n_stages; i++) {

@@ -2,7 +2,6 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
-#include "promotion/pipelines/pipeline_parse.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
@@ -246,7 +245,7 @@ void stage_rename_apply(const struct command_context *context, const struct pipe
 
     if (catalog_level(context->txn) < LEVEL_RELEASES ||
         policy_find_number(context->txn, name, number - 1, &record) != OK ||
-        pipeline_parse(record.document, name, &before, &why) != OK) {
+        policy_parse(&record, &before, &why) != OK) {
         return;
     }
     succession = find_succession(context->txn, before, pipeline);

@@ -5,7 +5,6 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "base/memory.h"
 #include "base/pack.h"
 #include "base/text/name.h"
 #include "promotion/pipelines/policy_load.h"
@@ -13,7 +12,6 @@
 #include "promotion/policy/policy.h"
 #include "promotion/policy/policy_change.h"
 #include "store/catalog/audit/trail.h"
-#include "store/catalog/bundle_memory.h"
 #include "store/catalog/command.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"
@@ -21,6 +19,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 /* TABLE_PIPELINES: "w" subject -> a policy_change, whose document is these packed values: the
  * command's kind, its body, and the name of each pipeline that it concerns. */
@@ -215,75 +214,37 @@ static void count_in(struct tally *tally, const struct pipeline *pipeline, uint6
     }
 }
 
-/* The pipelines that were parsed for a vote, in the order of POLICY_FOR_EACH. The changes in a
- * bundle share them. */
-struct parsed {
-    struct parsed_pipeline {
-        struct digest revision;
-        struct pipeline *pipeline; /* NULL if it needs no approval for changes. */
-    } *list;
-    size_t n;
-};
-
-static void parsed_release(void *memory)
+/* Each of the thousands of changes in a bundle visits all pipelines. Those without the member
+ * "changes" are not parsed, so that they need not fit into the cache. */
+static bool may_need_approval(const struct policy_record *policy)
 {
-    struct parsed *parsed = memory;
+    static const char member[] = "\"changes\":";
 
-    for (size_t i = 0; i < parsed->n; i++) {
-        pipeline_release(parsed->list[i].pipeline);
-    }
-    free(parsed->list);
-}
-
-static enum error parse_at(struct catalog_txn *txn, const struct policy_record *policy,
-                           struct parsed *parsed, size_t place, struct reason *why)
-{
-    struct pipeline *pipeline = NULL;
-    enum error error;
-
-    if (place == parsed->n) {
-        parsed->list = memory_resize(parsed->list, ++parsed->n * sizeof *parsed->list);
-        parsed->list[place] = (struct parsed_pipeline){.pipeline = NULL};
-    } else if (digest_equal(&parsed->list[place].revision, &policy->revision)) {
-        return OK;
-    }
-    error = policy_load(txn, policy->name, &pipeline, why);
-    if (error != OK) {
-        return error;
-    }
-    if (pipeline->changes.min == 0) {
-        pipeline_release(pipeline);
-        pipeline = NULL;
-    }
-    pipeline_release(parsed->list[place].pipeline);
-    parsed->list[place] = (struct parsed_pipeline){policy->revision, pipeline};
-    return OK;
+    return memmem(policy->document.data, policy->document.size, member, sizeof member - 1) != NULL;
 }
 
 /* Count the votes in every pipeline that the change concerns. */
 static enum error count_all(struct tally *tally, struct reason *why)
 {
-    static const struct bundle_memory_kind kind = {sizeof(struct parsed), parsed_release};
-    struct parsed own = {.n = 0}, *shared = bundle_memory(tally->txn, &kind);
-    struct parsed *parsed = shared != NULL ? shared : &own;
     struct policy_record policy;
-    enum error error = OK;
-    size_t place = 0;
 
     POLICY_FOR_EACH (policy, tally->txn) {
-        const struct pipeline *pipeline;
+        struct pipeline *pipeline;
+        enum error error;
 
-        error = parse_at(tally->txn, &policy, parsed, place, why);
-        if (error != OK) {
-            break;
+        if (!may_need_approval(&policy)) {
+            continue;
         }
-        pipeline = parsed->list[place++].pipeline;
-        if (pipeline != NULL && is_concerned(tally->pending, pipeline)) {
+        error = policy_parse(&policy, &pipeline, why);
+        if (error != OK) {
+            return error;
+        }
+        if (pipeline->changes.min > 0 && is_concerned(tally->pending, pipeline)) {
             count_in(tally, pipeline, policy.number);
         }
+        pipeline_release(pipeline);
     }
-    parsed_release(&own);
-    return error;
+    return OK;
 }
 
 /* Continue the vote on this very pending change, if it waits. Returns false for a new one. */

@@ -3,7 +3,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "promotion/evaluation/evidence_wanted.h"
-#include "promotion/pipelines/pipeline_parse.h"
+#include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
 #include "store/catalog/content/holders.h"
@@ -37,7 +37,7 @@ struct pipeline *keys_at_push(struct catalog_txn *txn, const char *pipeline,
 
     if (catalog_level(txn) < LEVEL_RELEASES || catalog_blob(txn, layer, &blob) != OK ||
         find_document(txn, bytes_of_string(pipeline), task, blob.created_ms, &record) != OK ||
-        pipeline_parse(record.document, record.name, &then, NULL) != OK) {
+        policy_parse(&record, &then, NULL) != OK) {
         return NULL;
     }
     if (then->trust == NULL) {

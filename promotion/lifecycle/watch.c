@@ -46,7 +46,7 @@ static const enum table idle[] = {
     TABLE_LEASES,        TABLE_REVISIONS,      TABLE_COMMITS,          TABLE_COMMIT_OF,
     TABLE_CONFIRMATIONS, TABLE_EVENTS,         TABLE_WEBHOOKS,         TABLE_WEBHOOK_STATES,
     TABLE_AWAITED,       TABLE_STAGE_RECEIPTS, TABLE_OBJECTS,          TABLE_UNFILED,
-    TABLE_TAG_END_ORDER, TABLE_DELETED};
+    TABLE_TAG_END_ORDER, TABLE_DELETED,        TABLE_FORMER_CAS,       TABLE_MEMBER_CERTIFICATES};
 
 #define SLOTS_N      ((size_t)CHANGES_KEPT * 2) /* A power of two; half full at most. */
 #define NEVER        UINT64_MAX
@@ -458,12 +458,19 @@ static void evaluate_one(struct catalog_txn *txn, struct watched *watched, struc
     }
 }
 
+static bool has_room(const struct watch_turn *turn, size_t n_evaluated)
+{
+    return n_evaluated < turn->evaluations_max && turn->n_due < turn->due_max &&
+           turn->n_unverified < turn->due_max &&
+           (n_evaluated == 0 || turn->has_time == NULL || turn->has_time(turn->data));
+}
+
 /* A turn that runs out of room is continued by the next one. If that began with the first promotion
  * again, constant changes of the first few would keep the others waiting for ever. */
 static void evaluate_due(struct promotion_watch *watch, struct catalog_txn *txn,
                          struct watch_turn *turn)
 {
-    size_t left = turn->evaluations_max, first = watch->next;
+    size_t n_evaluated = 0, first = watch->next;
 
     watch->next = 0;
     for (size_t k = 0; k < watch->n; k++) {
@@ -471,12 +478,12 @@ static void evaluate_due(struct promotion_watch *watch, struct catalog_txn *txn,
         struct watched *watched = &watch->list[i];
 
         if (watched->due_ms <= turn->now_ms) {
-            if (left == 0 || turn->n_due == turn->due_max || turn->n_unverified == turn->due_max) {
+            if (!has_room(turn, n_evaluated)) {
                 watch->next = i;
                 turn->next_ms = turn->now_ms;
                 return;
             }
-            left--;
+            n_evaluated++;
             watch->evaluations++;
             evaluate_one(txn, watched, turn);
         }

@@ -56,6 +56,9 @@ struct watch_turn {
     size_t n_awaited, awaited_max;
     /* Told that a promotion has waited ms more at a gate, "pipeline/stage/gate"; may be NULL. */
     void (*waited)(void *data, const char *gate, uint64_t ms);
+    /* Asked before each evaluation but the first. False leaves the rest to the next turn. May be
+     * NULL. */
+    bool (*has_time)(void *data);
     void *data;
     uint64_t next_ms; /* Time of the next turn unless something changes first; now_ms: at once. */
 };

@@ -4,7 +4,6 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "base/memory.h"
 #include "base/text/document.h"
 #include "base/text/field_name.h"
 #include "base/text/name.h"
@@ -505,14 +504,15 @@ enum error pipeline_parse_at(unsigned level, struct bytes json, struct bytes exp
     static const char *const allowed[] = {"pipeline", "groups", "changes", "stages", NULL};
     struct pipeline *pipeline;
     json_t *document;
+    size_t n_stages;
     struct buffer canonical;
     enum error error = json_parse(json, PIPELINE_SIZE_MAX, &document, why);
 
     if (error != OK) {
         return error;
     }
-    pipeline = memory_zero(sizeof *pipeline);
-    pipeline->document = document;
+    n_stages = json_array_size(json_object_get(document, "stages"));
+    pipeline = pipeline_new(document, n_stages <= STAGES_MAX ? n_stages : 0);
     pipeline->level = level;
     error = document_check_members(document, "pipeline", allowed, trust_members, why);
     if (error == OK) {

@@ -1,6 +1,9 @@
 #include "promotion/pipelines/policy_load.h"
 
+#include "base/assert.h"
 #include "base/bytes.h"
+#include "base/cache.h"
+#include "base/digest.h"
 #include "base/error.h"
 #include "base/text/field_name.h"
 #include "promotion/evidence/trust.h"
@@ -15,6 +18,56 @@
 #include "store/catalog/matching.h"
 #include "store/catalog/stage_rules.h"
 
+/* A parsed document takes about this many times the size of its text. */
+#define JSON_GROWTH 16
+
+static struct cache_kind pipelines = {.limit = 32 * CACHE_MIB,
+                                      .reserve = 16 * CACHE_MIB,
+                                      .idle_ms = (uint64_t)10 * 1000,
+                                      .n_buckets = 1024};
+
+/* A change of a shared pipeline would make apply differ between members. Builds with the address
+ * sanitizer therefore check each use. */
+static void check_unchanged(const struct pipeline *pipeline)
+{
+#ifdef CAISSON_ASAN
+    struct buffer canonical;
+    struct digest revision;
+
+    buffer_init(&canonical, PIPELINE_SIZE_MAX);
+    pipeline_write(pipeline, &canonical);
+    digest_of(DIGEST_SHA256, buffer_view(&canonical), &revision);
+    CHECK(digest_equal(&revision, &pipeline->revision));
+    buffer_release(&canonical);
+#else
+    (void)pipeline;
+#endif
+}
+
+/* The revision only finds the entry. It is used if the whole text and the name are the same, which
+ * are all that the parser sees. So it does not matter which catalog the record is from, or whether
+ * its transaction was committed. */
+enum error policy_parse(const struct policy_record *record, struct pipeline **out,
+                        struct reason *why)
+{
+    const struct cache_key key = {.name = bytes_of(record->revision.raw, record->revision.size),
+                                  .version = record->document};
+    struct pipeline *cached = cache_find(cache_shared(&pipelines), key);
+    enum error error;
+
+    if (cached != NULL && bytes_equal_string(record->name, cached->name)) {
+        check_unchanged(cached);
+        *out = cached;
+        return OK;
+    }
+    pipeline_release(cached);
+    error = pipeline_parse(record->document, record->name, out, why);
+    if (error == OK) {
+        cache_add(cache_shared(&pipelines), key, *out, JSON_GROWTH * record->document.size);
+    }
+    return error;
+}
+
 enum error policy_load(struct catalog_txn *txn, struct bytes name, struct pipeline **out,
                        struct reason *why)
 {
@@ -27,7 +80,7 @@ enum error policy_load(struct catalog_txn *txn, struct bytes name, struct pipeli
                     "`caisson pipeline apply -f FILE`",
                     name.size > 64 ? 64 : (int)name.size, (const char *)name.data);
     }
-    return pipeline_parse(record.document, name, out, why);
+    return policy_parse(&record, out, why);
 }
 
 static enum error check_apart(const struct pipeline *pipeline, const struct pipeline *other,

@@ -4,11 +4,17 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
-/* Stored pipelines (promotion/policy/policy.h), parsed. */
+/* Stored pipelines (promotion/policy/policy.h), parsed. A document is parsed once, and all threads
+ * then share the result through a cache (base/cache.h). Callers must therefore not change it. */
 
 struct catalog_txn;
 struct pipeline;
+struct policy_record;
 
+/* Returns the record's document, parsed; pipeline_release() it. The result and the errors are those
+ * of pipeline_parse() for the record's document and name, whatever the cache holds. */
+enum error policy_parse(const struct policy_record *record, struct pipeline **out,
+                        struct reason *why) MUST_USE;
 /* The document in force, parsed; pipeline_release() it. ERROR_NOT_FOUND with a sentence. */
 enum error policy_load(struct catalog_txn *txn, struct bytes name, struct pipeline **out,
                        struct reason *why) MUST_USE;

@@ -1,6 +1,7 @@
 #include "promotion/policy/pipeline.h"
 
 #include "base/bytes.h"
+#include "base/cache.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/json.h"
@@ -173,18 +174,31 @@ void gate_release(struct gate *gate)
     gate->settings = NULL;
 }
 
+static void release_members(void *value)
+{
+    struct pipeline *pipeline = value;
+    /* n_stages is not set if parsing has failed. */
+    size_t n = (cache_value_bytes(value).size - sizeof *pipeline) / sizeof *pipeline->stages;
+
+    for (size_t i = 0; i < n; i++) {
+        for (size_t k = 0; k < pipeline->stages[i].n_gates; k++) {
+            gate_release(&pipeline->stages[i].gates[k]);
+        }
+    }
+    json_decref(pipeline->trust);
+    json_decref(pipeline->document);
+}
+
+struct pipeline *pipeline_new(json_t *document, size_t n_stages)
+{
+    struct pipeline *pipeline =
+        cache_value_new(sizeof *pipeline + n_stages * sizeof *pipeline->stages, release_members);
+
+    pipeline->document = document;
+    return pipeline;
+}
+
 void pipeline_release(struct pipeline *pipeline)
 {
-    size_t i, k;
-
-    if (pipeline != NULL) {
-        for (i = 0; i < STAGES_MAX; i++) {
-            for (k = 0; k < pipeline->stages[i].n_gates; k++) {
-                gate_release(&pipeline->stages[i].gates[k]);
-            }
-        }
-        json_decref(pipeline->trust);
-        json_decref(pipeline->document);
-        free(pipeline);
-    }
+    cache_value_release(pipeline);
 }

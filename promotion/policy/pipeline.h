@@ -91,21 +91,26 @@ struct stage {
     const json_t *sync_gates; /* The ids of the gates for a sync, or NULL if not specified. */
 };
 
+/* Threads share a stored pipeline (promotion/pipelines/policy_load.h), so nothing in it may change
+ * after parsing. That includes its JSON values: copy them into an answer instead of referring to
+ * them, because answers are edited in place. */
 struct pipeline {
     const char *name;
     struct digest revision; /* The digest of the canonical document. */
     json_t *trust;          /* The trusted signers (promotion/evidence/trust.h), or NULL. */
     /* The digest of the canonical form of trust. Findings are valid while it stays the same. */
     struct digest trust_revision;
-    struct stage stages[STAGES_MAX];
-    size_t n_stages;
     /* The users who must approve a new document. If min is 0, no approval is needed. */
     struct people_rule changes;
     uint64_t changes_ms; /* How long a change waits for their approval. */
-    /* Private. */
-    json_t *document; /* Owns all strings. */
-    unsigned level;   /* The feature level whose rules were used to parse it. */
+    json_t *document;    /* Private. It owns all strings. */
+    unsigned level;      /* Private. The feature level whose rules were used to parse it. */
+    size_t n_stages;
+    struct stage stages[];
 };
+
+/* For the parser: returns a zeroed pipeline with room for n_stages, which takes the document. */
+struct pipeline *pipeline_new(json_t *document, size_t n_stages);
 
 /* Like document_duration(), for a field of a pipeline. Weeks are accepted from LEVEL_GUARANTEES
  * on. */
@@ -118,7 +123,8 @@ enum error pipeline_duration(unsigned level, const json_t *object, const char *p
 enum error pipeline_check_keys(const struct pipeline *pipeline, struct reason *why) MUST_USE;
 /* Free the gate's members, but not the gate itself. */
 void gate_release(struct gate *gate);
-void pipeline_release(struct pipeline *pipeline); /* Accepts NULL. */
+/* Gives up one reference, and frees the pipeline with the last one. Accepts NULL. */
+void pipeline_release(struct pipeline *pipeline);
 /* Append the canonical document. */
 void pipeline_write(const struct pipeline *pipeline, struct buffer *out);
 

@@ -15,10 +15,10 @@
 #include "base/failpoint.h"
 #include "base/list.h"
 #include "base/log.h"
+#include "base/lost_files.h"
 #include "base/mailbox.h"
 #include "base/random.h"
 #include "raft/disk/log_load.h"
-#include "raft/disk/lost_files.h"
 #include "raft/disk/segment.h"
 #include "raft/disk/segment_prepare.h"
 #include "raft/disk/segment_preparer.h"
@@ -553,8 +553,9 @@ static bool is_base_lost(struct log_thread *log, const struct log_base *base)
 static void check_files(struct log_thread *log, const struct log_base *base)
 {
     struct reason why;
-    bool needs_snapshot;
+    struct log_losses losses = {.base_index = base->index};
     size_t n_lost;
+    bool had_losses;
 
     while (lost_directory_restore(log->directory, log->device, &why) != OK ||
            lost_directory_restore(log->snapshot_directory, log->snapshot_device, &why) != OK ||
@@ -567,14 +568,20 @@ static void check_files(struct log_thread *log, const struct log_base *base)
     if (n_lost == log->segments.n && !try_roll(log)) {
         return;
     }
-    needs_snapshot = is_base_lost(log, base) ||
-                     (n_lost > 0 && log->segments.items[n_lost - 1].end_index > base->index + 1);
-    if (n_lost > 0 && !needs_snapshot) {
+    losses.is_base_lost = is_base_lost(log, base);
+    losses.needs_snapshot =
+        losses.is_base_lost ||
+        (n_lost > 0 && log->segments.items[n_lost - 1].end_index > base->index + 1);
+    if (n_lost > 0 && !losses.needs_snapshot) {
         trim(log, base->index + 1);
     }
     uv_mutex_lock(&log->lock);
-    log->losses = (struct log_losses){.needs_snapshot = needs_snapshot, .base_index = base->index};
+    had_losses = n_lost > 0 || log->losses.needs_snapshot;
+    log->losses = losses;
     uv_mutex_unlock(&log->lock);
+    if (had_losses && !losses.needs_snapshot) {
+        LOG_INFO("the files of this node's log are complete again");
+    }
 }
 
 static bool is_idle(const struct log_thread *log)

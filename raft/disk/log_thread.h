@@ -54,6 +54,7 @@ struct log_base {
 struct log_losses {
     bool needs_snapshot; /* The next start would fail, or lose entries, without a new snapshot. */
     uint64_t base_index; /* The snapshot for which that was found. */
+    bool is_base_lost;   /* That snapshot is one of the lost files. */
     bool is_blocked;     /* Lost files cannot be replaced, so nothing is stored. */
 };
 

@@ -245,22 +245,22 @@ static void end_job(struct storage_snapshot *request)
     storage_job_done(storage);
 }
 
-/* On the pool: rename a finished file in, durably, and remove all but the last two. */
-static void publish(struct storage_snapshot *request, const char *from)
+/* Renames a finished file into place durably, and removes all but the last two. It runs in the
+ * pool. Returns ERROR_NOT_FOUND if somebody deletes the files meanwhile, and stops the process for
+ * any other failure. */
+static enum error publish(struct storage_snapshot *request, const char *from)
 {
     const char *directory = request->storage->snapshot_directory;
-    struct reason why;
+    struct reason *why = &request->why;
     char to[PATH_MAX];
     uint64_t previous = 0;
     enum error error;
 
     snapshot_path(directory, "snapshot", request->about.index, request->about.term, to);
     FAILPOINT("snapshot.before_rename");
-    if (rename(from, to) != 0) {
-        fail_stop("rename %s to %s: %s", from, to, strerror(errno));
-    }
+    error = rename(from, to) == 0 ? OK : fail_errno(why, errno, "rename %s to %s", from, to);
     FAILPOINT("snapshot.after_rename");
-    error = durable_sync_directory(directory, &why);
+    error = error != OK ? error : durable_sync_directory(directory, why);
     FAILPOINT("snapshot.before_prune");
     if (error == OK && request->damaged_index != 0 &&
         request->damaged_index < request->about.index) {
@@ -268,14 +268,15 @@ static void publish(struct storage_snapshot *request, const char *from)
         snapshot_path(directory, "snapshot", request->damaged_index, request->damaged_term, to);
         (void)unlink(to);
     }
-    error = error != OK ? error : snapshot_list_prune(directory, SNAPSHOTS_KEPT, &previous, &why);
-    if (error != OK) {
-        fail_stop("%s", why.text);
+    error = error != OK ? error : snapshot_list_prune(directory, SNAPSHOTS_KEPT, &previous, why);
+    if (error != OK && error != ERROR_NOT_FOUND) {
+        fail_stop("%s", why->text);
     }
     /* Keep the entries that the previous snapshot needs to replace this one. */
     if (request->keep_from > previous + 1) {
         request->keep_from = previous + 1;
     }
+    return error;
 }
 
 /* Write the content to a new file; ends the writer either way. */
@@ -295,7 +296,7 @@ static enum error write_content(struct storage_snapshot *request, const char *pa
         error = snapshot_writer_finish(&writer, &request->about.content_size,
                                        &request->about.file_size, &request->why);
     }
-    if (error != OK && error != ERROR_FULL) {
+    if (error != OK && error != ERROR_FULL && error != ERROR_NOT_FOUND) {
         fail_stop("snapshot %s: %s", path, request->why.text);
     }
     return error;
@@ -310,7 +311,7 @@ static void put_work(uv_work_t *work)
                   request->about.term, path);
     request->status = write_content(request, path);
     if (request->status == OK) {
-        publish(request, path);
+        request->status = publish(request, path);
     } else {
         unlink(path);
     }
@@ -322,7 +323,8 @@ static void put_after(uv_work_t *work, int status)
     struct storage *storage = request->storage;
 
     CHECK(status == 0);
-    if (request->status == OK && request->about.index > storage->newest.index) {
+    if (request->status == OK && request->about.index >= storage->newest.index) {
+        storage->damaged_index = 0;
         about_move(&storage->newest, &request->about);
         storage_trim(storage, request->keep_from);
     }
@@ -401,6 +403,13 @@ bool storage_snapshot_is_damaged(const struct storage *storage)
     return storage->damaged_index != 0 && storage->damaged_index == storage->newest.index;
 }
 
+bool storage_snapshot_is_lost(struct storage *storage)
+{
+    struct log_losses losses = log_thread_losses(&storage->log);
+
+    return losses.is_base_lost && losses.base_index == storage->newest.index;
+}
+
 /* --- from a peer ----------------------------------------------------------------------------- */
 
 static void incoming_path(const struct storage *storage, char path[PATH_MAX])
@@ -430,6 +439,13 @@ void storage_incoming_drop(struct storage *storage)
     if (storage->incoming.state == INCOMING_CHECKING) {
         storage->incoming.is_dropped = true;
     } else if (storage->incoming.state != INCOMING_INSTALLING) {
+        storage_incoming_forget(storage);
+    }
+}
+
+void storage_incoming_drop_up_to(struct storage *storage, uint64_t index)
+{
+    if (storage->incoming.state == INCOMING_FINISHED && storage->incoming.index <= index) {
         storage_incoming_forget(storage);
     }
 }
@@ -542,7 +558,7 @@ static void install_work(uv_work_t *work)
     if (request->status == OK) {
         incoming_path(request->storage, path);
         FAILPOINT("install.before_publish");
-        publish(request, path);
+        request->status = publish(request, path);
         FAILPOINT("install.after_publish");
     }
 }

@@ -27,6 +27,8 @@ enum error storage_incoming_write(struct storage *storage, struct bytes piece,
 void storage_incoming_finish(struct storage *storage, struct storage_snapshot *request,
                              storage_snapshot_cb cb);
 void storage_incoming_drop(struct storage *storage);
+/* Drops a finished snapshot whose index is at most this one. */
+void storage_incoming_drop_up_to(struct storage *storage, uint64_t index);
 
 /* raft_io.snapshot_put for an InstallSnapshot (trailing 0): make the finished incoming snapshot of
  * snapshot->index and term the newest, durably, then restart the log after it. Appends continue at
@@ -51,6 +53,8 @@ void storage_snapshot_verify(struct storage *storage, struct storage_snapshot *r
                              bool checks_content, storage_snapshot_cb cb);
 /* True if that has found the newest snapshot to be damaged. */
 bool storage_snapshot_is_damaged(const struct storage *storage);
+/* Returns true if the last storage_check_files() found the newest snapshot deleted or truncated. */
+bool storage_snapshot_is_lost(struct storage *storage);
 /* For a snapshot that the machine has refused to restore. If a second reading confirms the damage,
  * the next storage_open() treats the file like one with a wrong checksum. This blocks. */
 void storage_snapshot_reject(struct storage *storage, uint64_t index, uint64_t term);

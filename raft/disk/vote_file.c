@@ -7,9 +7,9 @@
 #include "base/error.h"
 #include "base/failpoint.h"
 #include "base/log.h"
+#include "base/lost_files.h"
 #include "raft/disk/format_version.h"
 #include "raft/disk/little_endian.h"
-#include "raft/disk/lost_files.h"
 
 #include <errno.h>
 #include <fcntl.h>

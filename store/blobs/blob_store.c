@@ -9,6 +9,7 @@
 #include "base/durable.h"
 #include "base/error.h"
 #include "base/failpoint.h"
+#include "base/lost_files.h"
 #include "base/memory.h"
 #include "store/blobs/left.h"
 #include "store/blobs/marks.h"
@@ -125,6 +126,7 @@ enum error blob_store_open(const char *directory, struct blob_store **out, struc
     struct blob_store *store = memory_zero(sizeof *store);
     enum error error;
 
+    snprintf(store->directory, sizeof store->directory, "%s", directory);
     store->root = store->uploads = store->quarantine = store->trash = -1;
     store->blobs[0] = store->blobs[DIGEST_SHA256] = store->blobs[DIGEST_SHA512] = -1;
     CHECK(uv_mutex_init(&store->lock) == 0);
@@ -142,6 +144,7 @@ enum error blob_store_open(const char *directory, struct blob_store **out, struc
 static enum error directory_restore(struct blob_store *store, const char *name, int fd,
                                     struct reason *why)
 {
+    char path[PATH_MAX + 16];
     struct stat info;
     enum error error = OK;
     int fresh;
@@ -149,18 +152,22 @@ static enum error directory_restore(struct blob_store *store, const char *name, 
     if (fstat(fd, &info) != 0 || info.st_nlink > 0) {
         return OK;
     }
+    snprintf(path, sizeof path, "%s/%s", store->directory, name);
     if (strncmp(name, "blobs/", 6) == 0) {
-        (void)mkdirat(store->root, "blobs", 0700); /* A failure shows in the next step. */
+        char parent[sizeof path];
+
+        snprintf(parent, sizeof parent, "%s/blobs", store->directory);
+        error = lost_directory_restore(parent, info.st_dev, why);
     }
-    if (mkdirat(store->root, name, 0700) != 0 && errno != EEXIST) {
-        return fail_errno(why, errno, "create the directory %s", name);
+    error = error != OK ? error : lost_directory_restore(path, info.st_dev, why);
+    if (error != OK) {
+        return error;
     }
-    fresh = openat(store->root, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    fresh = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fresh < 0) {
         return fail_errno(why, errno, "open the directory %s", name);
     }
-    /* One call makes the names in all parent directories durable. */
-    if (syncfs(fresh) != 0 || dup3(fresh, fd, O_CLOEXEC) < 0) {
+    if (dup3(fresh, fd, O_CLOEXEC) < 0) {
         error = fail_errno(why, errno, "restore the directory %s", name);
     }
     close(fresh);

@@ -5,6 +5,7 @@
 #include "store/blobs/blob_store.h"
 #include "store/blobs/path.h"
 
+#include <limits.h>
 #include <stdatomic.h>
 
 /* The inside of a blob store, for the files of store/blobs/ only. */
@@ -13,6 +14,7 @@
 #define BLOB_MODE        0600
 
 struct blob_store {
+    char directory[PATH_MAX];
     int root, uploads, quarantine, trash;
     int blobs[DIGEST_SHA512 + 1]; /* blobs/<algorithm>, by enum digest_algorithm. */
     atomic_uint_fast64_t quarantined;

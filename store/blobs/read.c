@@ -102,6 +102,11 @@ bool blob_has_size(struct blob_store *store, const struct digest *digest, uint64
     return has_size_at(blob_directory(store, digest), path, size);
 }
 
+bool blob_file_has_size(const char *path, uint64_t size)
+{
+    return has_size_at(AT_FDCWD, path, size);
+}
+
 bool blob_has_size_in(const char *directory, const struct digest *digest, uint64_t size)
 {
     char path[PATH_MAX], name[BLOB_PATH_MAX];
@@ -110,7 +115,7 @@ bool blob_has_size_in(const char *directory, const struct digest *digest, uint64
     return snprintf(path, sizeof path, "%s/blobs/%s/%s", directory,
                     digest_algorithm_name((enum digest_algorithm)digest->algorithm),
                     name) < (int)sizeof path &&
-           has_size_at(AT_FDCWD, path, size);
+           blob_file_has_size(path, size);
 }
 
 enum error blob_hash_file(int fd, enum digest_algorithm algorithm, struct digest *out,

@@ -22,6 +22,8 @@ bool blob_exists(struct blob_store *store, const struct digest *digest);
 bool blob_has_size(struct blob_store *store, const struct digest *digest, uint64_t size);
 /* The same for a data directory whose store is not open. */
 bool blob_has_size_in(const char *directory, const struct digest *digest, uint64_t size);
+/* The same for the file at a path. */
+bool blob_file_has_size(const char *path, uint64_t size);
 /* Read a small blob into memory and check its digest; ERROR_CORRUPT: it was moved to
  * quarantine/. */
 enum error blob_load(struct blob_store *store, const struct digest *digest, size_t limit,

@@ -279,6 +279,12 @@ void upload_truncate(struct upload *upload, uv_loop_t *loop, uint64_t offset, up
     upload_start(upload, loop, UPLOAD_TRUNCATE, cb, data);
 }
 
+void upload_distrust(struct upload *upload)
+{
+    PRE(!upload->is_busy);
+    upload->hash_is_stale = true;
+}
+
 void upload_finish(struct upload *upload, uv_loop_t *loop, struct bytes last,
                    const struct digest *expected, upload_cb cb, void *data)
 {

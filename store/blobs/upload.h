@@ -22,6 +22,9 @@ void upload_append(struct upload *upload, uv_loop_t *loop, struct bytes bytes, u
 /* Remove everything past offset, after a request body that was cut short. */
 void upload_truncate(struct upload *upload, uv_loop_t *loop, uint64_t offset, upload_cb cb,
                      void *data);
+/* Lets the commit hash the file as it is on the disk, and not trust the bytes as they were
+ * appended. No operation may be in progress. */
+void upload_distrust(struct upload *upload);
 /* Make it a blob, in the commit order up to the synced directory: after OK this node holds the
  * blob. ERROR_DIGEST: the content has another digest. Whatever the outcome, the upload can then
  * only be discarded. An existing blob is verified, not trusted. */

@@ -1,6 +1,6 @@
 """The section `bucket` of scripts/bench: requests, times and memory with a Garage, beside docker-registry on the same
 one. Everything runs in Garage's network namespace, so that the proxy of the tests only counts, and plays a bucket
-that is down."""
+that is down. Garage has no TLS, so HAProxy adds it: server.https is that endpoint, and server.cas has its CA."""
 import concurrent.futures
 import contextlib
 import ctypes
@@ -17,13 +17,13 @@ import time
 import buckets
 import caisson
 import rivals
+from authorities import Authorities
 from buckets import must
 from distribution import REPOSITORY, Pusher, table
 
 SHARES = 80 / 126, 30 / 126, 12 / 126, 4 / 126  # Of the image's large layers. A fifth has 10 kB.
 CLIENTS = 50
 MIB = 1 << 20
-GARAGE = f"http://127.0.0.1:{buckets.PORT}"
 
 
 # --- servers --------------------------------------------------------------------------------------
@@ -46,8 +46,8 @@ def namespace_of(process):
 @contextlib.contextmanager
 def site(server, endpoint=None, nodes=3, extra="", store="bucket"):
     """A cluster with a prefix of its own, as (cluster, buckets.Bucket). Without an endpoint it uses the proxy."""
-    with buckets.Bucket(server) as bucket, \
-            contextlib.closing(caisson.Cluster(nodes, bucket.node_keys + extra, is_open=True)) as cluster:
+    with buckets.Bucket(server, server.cas.tls) as bucket, contextlib.closing(caisson.Cluster(
+            nodes, f"{bucket.node_keys}bucket_ca: {server.cas.bundle}\n{extra}", is_open=True)) as cluster:
         must(cluster, "bucket", "create", bucket.url, "--endpoint", endpoint or bucket.proxy.url, "--region",
              buckets.REGION)
         must(cluster, "replication", "update", "--store", store)
@@ -63,24 +63,27 @@ def registry(bucket, endpoint):
         "version": "0.1", "log": {"level": "error"}, "http": {"addr": f"127.0.0.1:{port}"},
         "storage": {"redirect": {"disable": True}, "cache": {"blobdescriptor": "inmemory"},
                     "s3": {"accesskey": buckets.KEY, "secretkey": buckets.SECRET, "region": buckets.REGION,
-                           "regionendpoint": endpoint, "secure": False, "bucket": buckets.NAME,
+                           "regionendpoint": endpoint, "secure": True, "bucket": buckets.NAME,
                            "rootdirectory": f"/{bucket.prefix}-{port}"}}}))
     with rivals.running([rivals.need("docker-registry", "docker-registry"), "serve", config], port,
-                        env={"AWS_EC2_METADATA_DISABLED": "true"}):
+                        env={"AWS_EC2_METADATA_DISABLED": "true", "SSL_CERT_FILE": str(bucket.server.cas.bundle)}):
         yield port
 
 
 @contextlib.contextmanager
-def far_away(server):
-    """HAProxy, which holds each request to Garage for 50 ms; the endpoint."""
-    port, config, script = rivals.free_port(), server.directory / "haproxy.cfg", server.directory / "late.lua"
-    script.write_text('core.register_action("late", {"http-req"}, function() core.msleep(50) end)\n')
-    config.write_text(f"global\n lua-load {script}\nlisten far\n mode http\n bind 127.0.0.1:{port}\n"
-                      " timeout connect 5s\n timeout client 5m\n timeout server 5m\n http-request lua.late\n"
-                      f" server garage 127.0.0.1:{buckets.PORT}\n")
+def in_front(server, delay_ms=0):
+    """HAProxy, which speaks HTTPS and holds each request to Garage for this time; the endpoint."""
+    port = rivals.free_port()
+    config, script, pem = (server.directory / f"haproxy-{port}.{end}" for end in ("cfg", "lua", "pem"))
+    pem.write_text("".join(file.read_text() for file in server.cas.tls))
+    script.write_text(f'core.register_action("late", {{"http-req"}}, function() core.msleep({delay_ms}) end)\n')
+    config.write_text(f"global\n lua-load {script}\nlisten front\n mode http\n bind 127.0.0.1:{port} ssl crt {pem}\n"
+                      " timeout connect 5s\n timeout client 5m\n timeout server 5m\n"
+                      + (" http-request lua.late\n" if delay_ms else "") + f" server garage 127.0.0.1:{buckets.PORT}\n")
     with rivals.running([rivals.need("haproxy", "haproxy"), "-db", "-f", config], port):
-        assert curl(f"http://127.0.0.1:{port}/", "--no-fail")[0] >= 0.045, "HAProxy does not wait"
-        yield f"http://127.0.0.1:{port}"
+        waited = curl(f"https://127.0.0.1:{port}/", "--no-fail", "--cacert", server.cas.tls[0])[0]
+        assert waited >= 0.9 * delay_ms / 1000, "HAProxy does not wait"
+        yield f"https://127.0.0.1:{port}"
 
 
 @contextlib.contextmanager
@@ -231,7 +234,7 @@ def by_turns(options, names, measure):
 
 def slow_or_down(options, server):
     """A turn ends when its layers are written, so that this work does not fall into the next one's time."""
-    with rivals.cluster(3) as plain, far_away(server) as endpoint, site(server, endpoint) as (far, _), \
+    with rivals.cluster(3) as plain, in_front(server, 50) as endpoint, site(server, endpoint) as (far, _), \
             site(server) as (down, bucket), registry(bucket, endpoint) as theirs:
         bucket.proxy.rule = lambda _: buckets.error(503, "ServiceUnavailable")
         clusters = {"plain": plain, "far": far, "down": down}
@@ -267,14 +270,15 @@ def slow_or_down(options, server):
 def cold_pulls(options, server):
     """Each pull finds its layer on no disk. One node, which the digest chooses, asks the bucket for all of them."""
     size, nodes = int(SHARES[0] * options.bucket_mb * 1e6), (1, 2, 3)
-    with site(server, GARAGE) as (cluster, bucket), registry(bucket, GARAGE) as theirs:
+    with site(server, server.https) as (cluster, bucket), registry(bucket, server.https) as theirs:
         digests = [cluster.push_blob(1, REPOSITORY, content(size)) for _ in range(options.turns + 1)]
         wait_written(cluster)
         key, = bucket.objects(digests[0])
         Pusher(theirs).blob(bucket.get(key), digests[0])
 
         def plain(*more):
-            return curl(f"{GARAGE}/{buckets.NAME}/{bucket.prefix}/{key}", "--aws-sigv4", f"aws:amz:{buckets.REGION}:s3",
+            return curl(f"{server.https}/{buckets.NAME}/{bucket.prefix}/{key}", "--aws-sigv4",
+                        f"aws:amz:{buckets.REGION}:s3", "--cacert", server.cas.tls[0], "--capath", os.devnull,
                         "--user", f"{buckets.KEY}:{buckets.SECRET}", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD",
                         *more)
 
@@ -322,7 +326,7 @@ def upkeep(options, server):
         return sum(map(int, re.findall(r"^caisson_bucket_requests_total\S* (\d+)",
                                        cluster.call(1, "/metrics").body.decode(), re.M)))
 
-    with site(server, GARAGE, nodes=1, extra="collect_interval_ms: 100\n") as (cluster, _):
+    with site(server, server.https, nodes=1, extra="collect_interval_ms: 100\n") as (cluster, _):
         with concurrent.futures.ThreadPoolExecutor(10) as pool:
             list(pool.map(lambda _: Image([70_000] * (options.objects // 10)).push(cluster.base_port + 1), range(10)))
         wait_written(cluster)
@@ -356,7 +360,7 @@ def memory(options, server):
             {"Content-Type": "application/octet-stream", "Content-Length": str(n * MIB)}, (201,))
 
     n = max(1, round(options.written_gb * 1e9 / 4 / MIB))
-    with site(server, GARAGE, nodes=1, store="disk") as (cluster, _):
+    with site(server, server.https, nodes=1, store="disk") as (cluster, _):
         with concurrent.futures.ThreadPoolExecutor(2) as pool:
             list(pool.map(push, [os.urandom(MIB) for _ in range(4)]))
         cluster.restart(1)  # Or it would use again what the pushes have left.
@@ -378,7 +382,10 @@ def bench_bucket(options, say):
         server = buckets.Garage()
     except buckets.conda_tool.CannotRun as why:
         raise rivals.Missing(str(why)) from why
-    with server, namespace_of(server.process), site(server, nodes=1) as (_, idle):
+    with server, namespace_of(server.process), contextlib.ExitStack() as stack:
+        server.cas = Authorities(server.directory)
+        server.https = stack.enter_context(in_front(server))
+        _, idle = stack.enter_context(site(server, nodes=1))
         lines = requests(options, server) + evictions(options, server)
         idle.proxy.seen.clear()
         begun = time.monotonic()
@@ -389,7 +396,8 @@ def bench_bucket(options, say):
     say()
     say(f"Three nodes with `--store bucket`, and docker-registry without redirects, on one Garage {server.tool[1]} "
         f"that shares their cores and disk. The image has five layers and {options.bucket_mb:g} MB; the cold layer is "
-        "its largest. A proxy counts the requests, without those for `owner.json` except in the last row. HAProxy "
+        f"its largest. All requests use HTTPS, and the nodes trust {server.cas.count} CAs. "
+        "A proxy counts the requests, without those for `owner.json` except in the last row. HAProxy "
         "holds each request for 50 ms, and `tc` limits what Garage sends. A plain GET is `curl` asking Garage. One "
         "node asks the bucket for a cold layer, so two of three pulls go through a second one. The last four rows are "
         f"of one node; its memory is the resident peak. Times are medians of {options.turns} runs by turns, with "

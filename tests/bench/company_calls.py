@@ -202,6 +202,7 @@ def settings():
             for i in range(90)]})),
         Story(Step("putException"), Step("deleteException"), exception="trial"),
         Story(Step("putSigningKey", {"key": "1" * 64}), Step("deleteSigningKey")),
+        Story(Step("prepareSigningKey"), Step("rotateSigningKey"), Step("forgetFormerSigningKeys")),
         Story(Step("putVirtual", {"members": ["other", "hub"]}), Step("deleteVirtual"), virtual="trial"),
         Story(Step("putWebhook", {"url": "{receiver}"}), Step("testWebhook"), Step("resendWebhook", {"after": "now"}),
               Step("deleteWebhook"), webhook="trial"),
@@ -263,6 +264,9 @@ def content():
               Step("putTag", {"tag": "more", "digest": "{digest}"}), Step("deleteTag"), Step("undelete", tag),
               Step("deleteImage"), Step("undeleteBatch", {"repository": "{repository}", "images": [
                   {"tag": "1.0.0", "digest": "{digest}"}]}), repository="trial/app{n}", name="trial/app{n}"),
+        Story(push_trial, Step("putLease", {"holder": "syncer", "for": "3d", "sync": True, **image}, note="of a sync"),
+              Step("finishLeaseSync", {"holder": "syncer", "started_ms": 1}),
+              Step("deleteLeaseHolder", holder="syncer"), repository="trial/synced{n}", name="trial/synced{n}"),
         Story(begin_upload, Step("cancelUpload")),
         Story(Step("createProof", image, keep=member("id")), Step("getProof")),
         Story(Step("signExport", {"images": [image]})),

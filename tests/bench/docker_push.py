@@ -13,15 +13,18 @@ WAIT = struct.pack("ll", 120, 0)  # Seconds that the kernel waits for the other 
 
 
 class Client:
-    """One kept connection to a registry that lets anybody write."""
+    """One kept connection to a registry that lets anybody write. trust: an ssl.SSLContext, if it speaks TLS."""
 
-    def __init__(self, address, repository="bench/app"):
-        self.address, self.repository = address, repository
+    def __init__(self, address, repository="bench/app", trust=None):
+        self.address, self.repository, self.has_tls = address, repository, trust is not None
         self.socket = socket.create_connection(address, 30)
+        self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        if trust:
+            self.socket = trust.wrap_socket(self.socket, server_hostname=address[0])
+            return
         self.socket.settimeout(None)
         self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVTIMEO, WAIT)
         self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_SNDTIMEO, WAIT)
-        self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
 
     def __enter__(self):
         return self
@@ -34,6 +37,9 @@ class Client:
                             "", ""]).encode()
 
     def _send(self, pieces):
+        if self.has_tls:
+            self.socket.sendall(b"".join(pieces))
+            return
         sent = self.socket.sendmsg(pieces)
         if sent != sum(len(piece) for piece in pieces):
             raise TimeoutError(f"{self.address}: takes nothing for {struct.unpack('ll', WAIT)[0]} s")
@@ -59,11 +65,14 @@ class Client:
         parts = urllib.parse.urlsplit(headers["location"])
         return f"{parts.path}?" + "&".join(part for part in (parts.query, query) if part)
 
-    def push(self, data, digest):
-        """Seconds from the first byte of the POST to the 201."""
-        begun = time.perf_counter()
+    def _begin_upload(self):
         self._send([self._head("POST", f"/v2/{self.repository}/blobs/uploads/", "Content-Length: 0")])
-        place = self._place(self._answer(202))
+        return self._place(self._answer(202))
+
+    def push(self, data, digest, post_at=None):
+        """Seconds from the first byte of the POST to the 201. post_at: another Client, which sends the POST."""
+        begun = time.perf_counter()
+        place = (post_at or self)._begin_upload()
         self._send([self._head("PATCH", place, "Transfer-Encoding: chunked",
                                "Content-Type: application/octet-stream")])
         view, pieces = memoryview(data), []

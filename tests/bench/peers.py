@@ -8,6 +8,7 @@ import re
 import shlex
 import shutil
 import signal
+import socket
 import ssl
 import subprocess
 import tempfile
@@ -102,6 +103,7 @@ class Server:
 
     def __init__(self, name, address, pids, settled=None, login=None):
         self.name, self.address, self.pids, self.login = name, address, pids, login
+        self.addresses = [address]  # Of all its nodes.
         self.settled = settled or (lambda: None)
         self.quiet_seconds = 0.04  # So long without work means that it has none left.
 
@@ -139,6 +141,7 @@ def nodes(binary=None, network=None, name="Caisson", count=3, at_leader=False, t
             caisson.wait_until(lambda: cluster.status()["under_replicated"] == 0, 60, "the third copies")
             server.address = asked()  # Another node may lead by now.
         server = Server(name, asked(), [cluster.pid(i) for i in cluster.all()], settled, cluster.admin)
+        server.addresses = [(cluster.host(node), cluster.base_port + node) for node in cluster.all()]
         yield server
     finally:
         cluster.close()
@@ -164,19 +167,19 @@ def _secure_follower(cluster, tls):
 
 
 @contextlib.contextmanager
-def command(words, network=None, name="the peer", configure=None, login=None):
-    """A registry by its command line, with {port}, {host} and {dir} filled in; on a network it is node 5. configure
-    writes its files, given the three."""
+def command(words, network=None, name="the peer", configure=None, login=None, machine=5):
+    """A server by its command line, with {port}, {host} and {dir} filled in; on a network it runs on that machine.
+    configure writes its files, given the three."""
     if network and "{host}" not in words and not configure:
         raise rivals.Missing("the peer's command has no {host}, so it listens on loopback only")
-    host = network.host(5) if network else "127.0.0.1"
+    host = network.host(machine) if network else "127.0.0.1"
     port = rivals.free_port()
     with tempfile.TemporaryDirectory(prefix="caisson-peer.") as at:
         if configure:
             configure(at, host, port)
         line = words.replace("{port}", str(port)).replace("{host}", host).replace("{dir}", at)
         with open(pathlib.Path(at) / "log", "w+b") as log, subprocess.Popen(
-                [*(network.inside(5) if network else []), *shlex.split(line)], stdin=subprocess.DEVNULL,
+                [*(network.inside(machine) if network else []), *shlex.split(line)], stdin=subprocess.DEVNULL,
                 stdout=log, stderr=log, start_new_session=True) as process:
             try:
                 _wait(process, host, port, log, line)
@@ -190,7 +193,8 @@ def _wait(process, host, port, log, line):
         if process.poll() is not None:
             log.seek(0)
             raise rivals.Missing(f"`{line}` ended: {log.read().decode(errors='replace')[-500:]}")
-        return caisson.request(f"http://{host}:{port}/v2/", timeout=2).status
+        socket.create_connection((host, port), 2).close()
+        return True
     caisson.wait_until(answers, 20, f"`{line}` answers on port {port}")
 
 

@@ -1,7 +1,6 @@
 """The questions of the benchmark pages (see report.py), one for each table. Each gets the options, a report.Answer for
 its rows, and enter(), which keeps a context open until the question has ended."""
 import concurrent.futures
-import contextlib
 import itertools
 import json
 import os
@@ -19,7 +18,7 @@ import crane_push
 import distribution
 import docker_push
 import etcd
-import network
+import links
 import peers
 import release
 import report
@@ -29,7 +28,7 @@ import sink
 import stages
 
 SECONDS, TURNS = 0.5, 5  # Unless given.
-EARLIER = "511c00c"  # The aims of `earlier` are relative to it.
+EARLIER = "511c00c"  # New manifests should be twice as fast as with it. Otherwise, the aim is the same speed.
 OURS = "Caisson"  # The contender that --profile watches.
 MB = beside.MB
 NODES = (3, 5, 9)
@@ -108,27 +107,6 @@ def ask_crane(options, answer, enter):
                      lambda: crane.prepare([*layers, docker_push.fresh(scaled(options, 2_500_000))]))
     answer.compared("push of a new top layer of 2.5 MB", found, OURS, syncing.name, 1,
                     limits=[two_copies.name, discards.name])
-
-
-def ask_links(options, answer, enter):
-    if lacks := network.lacks():
-        raise rivals.Missing(lacks)
-    net = enter(contextlib.closing(network.Network(5)))  # Three nodes, the client and the peer.
-    for machine in net.all():
-        net.link(machine, beside.LINK)
-    peer = enter(peers.registry(options.beside or "zot", net, syncs=True))
-    servers, blobs, link = [enter(peers.nodes(network=net)), peer], [], "the link alone"
-
-    def push(server):
-        with net.entered(4):
-            return beside.push_all(server, blobs)
-
-    def next_blob():
-        blobs[:] = [docker_push.fresh(scaled(options, 100 * MB))]
-    found = turns_of(options, servers, push, next_blob, {link: lambda: beside.send_bare(net, blobs[0][0])})
-    work = "push of 100 MB on links of 1 Gbit/s"
-    answer.compared(work, found, OURS, peer.name, limits=[link])
-    answer.compared(work, found, OURS, link, 0.83)
 
 
 def ask_tls(options, answer, enter):
@@ -215,9 +193,9 @@ def row_of_requests(options, answer, at, servers, work, clients, request, aim):
     """One client waits for syncs, and many for the CPU."""
     by_hand = {"the syncs alone": lambda count: sync_logs(at, count)} if clients == 1 else {}
     found, count = turns_of_requests(options, servers, clients, request, by_hand)
-    found["all cores busy"] = beside.Times(cpu / os.cpu_count() for cpu in found[OURS].cpu)
+    found[report.ALL_CORES] = beside.Times(cpu / os.cpu_count() for cpu in found[OURS].cpu)
     answer.compared(f"{work}, {clients_text(clients)}", found, OURS, servers[1].name, aim, count,
-                    list(by_hand) or ["all cores busy"])
+                    list(by_hand) or [report.ALL_CORES])
 
 
 def ask_earlier(options, answer, enter):
@@ -227,7 +205,7 @@ def ask_earlier(options, answer, enter):
     manifests = beside.Manifests(servers)
     for work, request, aims in (("reads by tag", manifests.read, {64: 1}),
                                 ("tag writes", manifests.tag, {1: 1, 16: 1, 64: 1}),
-                                ("new manifests", manifests.new, {16: 2})):
+                                ("new manifests", manifests.new, {16: 2 if wanted.startswith(EARLIER) else 1})):
         if request == manifests.new:
             servers[0].quiet_seconds = peers.FILING_SECONDS
         for clients, aim in aims.items():
@@ -361,7 +339,7 @@ def ask_many_tags(options, answer, enter):
 
 
 # In the order of the page, so that an interrupted run has measured what matters most.
-ALL = {"release": release.ask_release, "links": ask_links, "failover": ask_failover,
+ALL = {"release": release.ask_release, "links": links.ask_links, "failover": ask_failover,
        "company": company.ask_company,
        "crane": ask_crane, "tls": ask_tls, "get": ask_get, "etcd": ask_etcd, "memory": ask_memory,
        "many-nodes": ask_many_nodes, "many-tags": ask_many_tags, "stages": stages.ask_stages, "earlier": ask_earlier}

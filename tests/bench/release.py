@@ -12,6 +12,7 @@ import statistics
 import tempfile
 import time
 
+import balancer
 import beside
 import caisson
 import conda_tool
@@ -21,6 +22,7 @@ import docker_push
 import network
 import peers
 import release_site
+import report
 import rivals
 import signer
 from release_site import CLIENTS, PIPELINE, STAGES
@@ -29,12 +31,12 @@ SERVICES, PULLERS = 20, 50
 # Deployed machines usually have the base layers, but crane has no such cache. A small base keeps their share low.
 BASE_BYTES, TOP_BYTES = 1_000_000, 2_500_000
 SLOW_SYNC_US = 2000
-AIM = 2
+AIM, PUSH_AIM = 2, 1.1
 EXIT_BLOCKED = 2
 OURS = "Caisson"
 PUSH, PROMOTE, PULL, PULL_AT_ONE = "push", "promote", "pull", "pull at one node"
 
-# What a phase took, in seconds: elapsed, CPU time of the servers, and CPU time of the clients.
+# What a phase took, in seconds: elapsed, CPU time of the servers, and CPU time of the clients and HAProxy.
 Cost = collections.namedtuple("Cost", "seconds servers clients")
 
 
@@ -150,7 +152,8 @@ class Release:
 def cost_of(registry, phase):
     def clocks():
         clients = resource.getrusage(resource.RUSAGE_CHILDREN)
-        return time.perf_counter(), registry.cpu_seconds(), clients.ru_utime + clients.ru_stime
+        haproxy = registry.haproxy.cpu_seconds() if registry.haproxy else 0
+        return time.perf_counter(), registry.cpu_seconds(), clients.ru_utime + clients.ru_stime + haproxy
     before = clocks()
     phase(registry)
     return Cost(*(end - start for start, end in zip(before, clocks())))
@@ -171,7 +174,7 @@ def measure(options, release, registries, sync_us):
         assert not sync_us or registry.delayed_syncs() > syncs, f"no sync of {registry.name} was delayed"
         release.check_pulls()
         release.check_stages(registry)
-        if registry.name == OURS and not sync_us:
+        if registry.name == OURS and not sync_us and not registry.haproxy:
             time.sleep(peers.TRUST_SECONDS)
             phases[PULL_AT_ONE].append(cost_of(registry, lambda ours: release.pull(ours, ours.hosts[:1])))
             release.check_pulls()
@@ -190,7 +193,7 @@ def add_row(answer, work, ours, peer, theirs, link_seconds, aim=None):
     found = {OURS: beside.Times([cost.seconds for cost in ours], [cost.servers for cost in ours]),
              peer: beside.Times([cost.seconds for cost in theirs], [cost.servers for cost in theirs]),
              "the clients' CPU": beside.Times([cost.clients / cores for cost in ours]),
-             "all cores busy": beside.Times([(cost.clients + cost.servers) / cores for cost in ours])}
+             report.ALL_CORES: beside.Times([(cost.clients + cost.servers) / cores for cost in ours])}
     if link_seconds:
         found["the links alone"] = beside.Times([link_seconds] * len(ours))
     answer.compared(work, found, OURS, peer, aim, limits=list(found)[2:])
@@ -207,9 +210,9 @@ def add_rows(answer, release, costs, byte_seconds, suffix):
         return [Cost(*map(sum, zip(*parts))) for parts in zip(*(phases[name] for name in links))]
     add_row(answer, f"a release of {SERVICES} services{suffix}", whole(ours), peer, whole(theirs), sum(links.values()),
             AIM)
-    for name, work in ((PUSH, f"its {SERVICES} pushes"), (PROMOTE, "its promotion through two stages"),
-                       (PULL, f"its {PULLERS} pulls")):
-        add_row(answer, work + suffix, ours[name], peer, theirs[name], links[name])
+    for name, work, aim in ((PUSH, f"its {SERVICES} pushes", PUSH_AIM),
+                            (PROMOTE, "its promotion through two stages", None), (PULL, f"its {PULLERS} pulls", None)):
+        add_row(answer, work + suffix, ours[name], peer, theirs[name], links[name], aim)
     if PULL_AT_ONE in ours:
         add_row(answer, "the same pulls from only one node", ours[PULL_AT_ONE], peer, theirs[PULL], links[PULL] * nodes)
 
@@ -222,8 +225,13 @@ def ask_release(options, answer, enter):
     site.open()
     probe = bytes(20 * beside.MB)
     byte_seconds = statistics.median(beside.send_bare(site, probe) for _ in range(3)) / len(probe)
-    # A profile watches only one cluster.
-    for sync_us in (0,) if options.profile else (0, SLOW_SYNC_US):
-        with release_site.nodes(site, OURS, release.key.pem, sync_us) as ours, release_site.zot(site, sync_us) as peer:
-            add_rows(answer, release, measure(options, release, [ours, peer], sync_us), byte_seconds,
-                     f", with syncs of {sync_us // 1000} ms" if sync_us else "")
+    setups = {"": 0, balancer.BEHIND: 0, f", with syncs of {SLOW_SYNC_US // 1000} ms": SLOW_SYNC_US}
+    # A profile watches only one cluster. Each setup gets new registries, because zot slows down with more tags.
+    for suffix, sync_us in list(setups.items())[:1 if options.profile else None]:
+        with contextlib.ExitStack() as stack:
+            registries = [stack.enter_context(release_site.nodes(site, OURS, release.key.pem, sync_us)),
+                          stack.enter_context(release_site.zot(site, sync_us))]
+            if suffix == balancer.BEHIND:
+                for registry in registries:
+                    stack.enter_context(registry.behind_haproxy())
+            add_rows(answer, release, measure(options, release, registries, sync_us), byte_seconds, suffix)

@@ -1,24 +1,27 @@
 """The machines of `scripts/bench release`: three nodes of Caisson, zot and the clients, each in a network namespace
-with its own link. Both registries require TLS and a password."""
+with its own link, and optionally HAProxy. Both registries require TLS and a password."""
 import base64
 import concurrent.futures
 import contextlib
 import http.client
 import json
 import os
+import pathlib
 import ssl
 import subprocess
+import tempfile
 
 import accounts
+import balancer
 import beside
 import caisson
 import harness
 import network
 import peers
-import rivals
 
 SLOW_SYNCS = caisson.ROOT / "build" / "tests" / "bench_base_slow_syncs"
 NODES, ZOT, CLIENTS = (1, 2, 3), 5, (4, *range(6, 15))  # Numbers on the network, as in beside.py and peers.py.
+BALANCER = 15  # Its link is not limited, because it would otherwise set the speed of both registries.
 STAGES = ("dev", "test", "prod")
 PIPELINE = "shop"
 
@@ -28,12 +31,12 @@ class Site(network.Network):
 
     def __init__(self, directory):
         self.directory, self.launcher = directory, []
-        super().__init__(max(CLIENTS))
+        super().__init__(BALANCER)
 
     def open(self):
-        for machine in self.all():
+        for machine in (*NODES, ZOT, *CLIENTS):
             self.link(machine, beside.LINK)
-        self.tls = rivals.certificate(self.directory, [self.host(machine) for machine in (*NODES, ZOT)])
+        self.tls = balancer.certificate(self.directory, [self.host(machine) for machine in (*NODES, ZOT, BALANCER)])
         self.trust = ssl.create_default_context(cafile=self.tls[0])
         (self.directory / "no-certificates").mkdir()
 
@@ -55,11 +58,21 @@ class Registry(peers.Server):
 
     def __init__(self, site, name, hosts, pids, login, count_file):
         super().__init__(name, None, pids, login=login)
-        self.site, self.hosts, self.count_file = site, hosts, count_file
-        self.home = count_file.with_suffix(".home")
-        self.home.mkdir()
+        self.site, self.count_file, self.haproxy = site, count_file, None
+        self.home = pathlib.Path(tempfile.mkdtemp(dir=site.directory))
+        self.serve_at(hosts)
+
+    def serve_at(self, hosts):
+        self.hosts = hosts
         (self.home / "config.json").write_text(json.dumps({"auths": {
-            host: {"auth": self.basic(login)} for host in hosts}}))
+            host: {"auth": self.basic(self.login)} for host in hosts}}))
+
+    @contextlib.contextmanager
+    def behind_haproxy(self):
+        """From now on, clients know only HAProxy."""
+        with balancer.haproxy(self.site, BALANCER, self.site.tls, self.hosts, True) as self.haproxy:
+            self.serve_at(["{}:{}".format(*self.haproxy.address)])
+            yield
 
     @staticmethod
     def basic(login):

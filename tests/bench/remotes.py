@@ -1,19 +1,24 @@
 """The section `remotes` of scripts/bench: images of another registry through three nodes, beside nginx as a cache in
-front of the same registry. That is tests/lib/upstream.py, which sends 50 MB a second on each connection."""
+front of the same registry. That is tests/lib/upstream.py, which sends 50 MB a second on each connection,
+over HTTPS."""
 import concurrent.futures
 import contextlib
 import http.client
+import http.server
 import itertools
 import os
 import pathlib
 import random
 import socket
+import ssl
 import statistics
 import tempfile
+import threading
 import time
 
 import caisson
 import rivals
+from authorities import Authorities
 from distribution import load
 from upstream import Upstream
 
@@ -22,6 +27,7 @@ LAYER = 8_400_000
 RATE = 50_000_000
 REPOSITORY = "library/app"
 TURNS = 10  # Short ones, for each of --turns.
+CONNECTIONS = 20  # In one turn.
 numbers = itertools.count(1)
 
 
@@ -50,8 +56,8 @@ def nginx_cache(directory, upstream):
 class Registry:
     """The other registry, and the ways to it."""
 
-    def __init__(self, cluster, hub, cache):
-        self.cluster, self.hub, self.cache = cluster, hub, cache
+    def __init__(self, cluster, hub, cache, authorities):
+        self.cluster, self.hub, self.cache, self.authorities = cluster, hub, cache, authorities
         answer = cluster.call(1, "/api/v1/remotes/hub", "PUT", {"upstream": hub.url})
         assert answer.status == 200, answer
 
@@ -75,10 +81,11 @@ class Registry:
         return [self.cluster.base_port + node for node in (1, 2, 3)]
 
 
-def times_of(url, path):
-    """(until the first byte of the content, until the last) in ms, for one client."""
-    host, port = url.removeprefix("http://").split(":")
-    connection = http.client.HTTPConnection(host, int(port), timeout=60)
+def times_of(url, path, context=None):
+    """(until the first byte of the content, until the last) in ms, for one client. HTTPS needs a context."""
+    address = url.split("://")[1]
+    connection = (http.client.HTTPSConnection(address, timeout=60, context=context) if context
+                  else http.client.HTTPConnection(address, timeout=60))
     begun = time.perf_counter()
     connection.request("GET", path)
     answer = connection.getresponse()
@@ -111,10 +118,10 @@ def cold_for_many(options, registry, say):
 
 
 def cold_for_one(options, registry, say):
-    ours, direct = [], []
+    ours, direct, context = [], [], ssl.create_default_context(cafile=registry.authorities.bundle)
     for _ in range(options.turns + 1):
         digest = registry.new_layer()
-        direct.append(times_of(registry.hub.url, f"/v2/{REPOSITORY}/blobs/{digest}"))
+        direct.append(times_of(registry.hub.url, f"/v2/{REPOSITORY}/blobs/{digest}", context))
         ours.append(times_of(registry.cluster.url(1), f"/v2/hub/{REPOSITORY}/blobs/{digest}"))
     first, whole = (statistics.median(one[i] for one in ours[1:]) for i in (0, 1))
     first_there, whole_there = (statistics.median(one[i] for one in direct[1:]) for i in (0, 1))
@@ -182,22 +189,70 @@ def beside_a_hang(options, registry, say):
     row(say, "local tag while a registry hangs", "while none does", found, 2)
 
 
+class Closing(http.server.BaseHTTPRequestHandler):
+    """A registry that has nothing, and closes each connection after one answer."""
+
+    def do_GET(self):
+        self.server.n_requests += 1
+        self.send_error(404)
+
+    do_HEAD = do_GET
+
+    def log_message(self, *_):
+        pass
+
+
+def new_connections(options, registry, say):
+    """The CPU time is that of all threads of one node, with the pull that causes the connection."""
+    authorities = registry.authorities
+    trusted = authorities.bundle.with_name("trusted.pem")
+    trusted.write_text(authorities.bundle.read_text())
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(*authorities.tls)
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Closing) as server, contextlib.closing(caisson.Cluster(
+            1, is_open=True, extra=f"remote_networks: [127.0.0.1]\nremote_ca: {trusted}\n")) as cluster:
+        server.socket, server.n_requests = context.wrap_socket(server.socket, server_side=True), 0
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        cluster.call(1, "/api/v1/remotes/hub", "PUT", {"upstream": f"https://127.0.0.1:{server.server_port}"})
+        clock = ~cluster.pid(1) << 3 | 2  # As clock_getcpuclockid() makes it.
+
+        def pull():
+            assert cluster.call(1, f"/v2/hub/app-{next(numbers)}/manifests/1").status == 404
+
+        def cost_ms(file):
+            trusted.write_text(file.read_text())
+            pull()  # This one parses the file.
+            before, n = time.clock_gettime(clock), server.n_requests
+            for _ in range(CONNECTIONS):
+                pull()
+            return (time.clock_gettime(clock) - before) * 1000 / (server.n_requests - n)
+
+        turns = [(cost_ms(authorities.bundle), cost_ms(authorities.tls[0])) for _ in range(TURNS * options.turns)]
+        server.shutdown()
+    many, one = map(statistics.median, zip(*turns))
+    low, ratio, high = statistics.quantiles((a / b for a, b in turns), n=4)
+    say(f"| new connection with {authorities.count} CAs, ms of CPU | {many:.2f} | one CA: {one:.2f} | "
+        f"{ratio:.2f} (half of the turns: {low:.2f} to {high:.2f}) | 1.2 |")
+
+
 def bench_remotes(options, say):
     with contextlib.ExitStack() as stack:
         directory = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="caisson-bench.")))
-        hub = stack.enter_context(Upstream())
+        authorities = Authorities(directory)
+        hub = stack.enter_context(Upstream(tls=authorities.tls))
         hub.mood.rate = RATE
         cache = stack.enter_context(nginx_cache(directory, hub.url))
         cluster = stack.enter_context(contextlib.closing(
-            caisson.Cluster(3, is_open=True, extra="remote_networks: [127.0.0.1]\n")))
-        registry = Registry(cluster, hub, cache)
+            caisson.Cluster(3, is_open=True, extra=f"remote_networks: [127.0.0.1]\nremote_ca: {authorities.bundle}\n")))
+        registry = Registry(cluster, hub, cache, authorities)
         say("## Pull-through caches")
         say()
-        say(f"Layers of {LAYER / 1e6:.1f} MB that the registry sends at {RATE // 10**6} MB/s, through three nodes; "
-            f"{options.busy()}. nginx is a cache with `proxy_cache_lock`, which does not verify the content.")
+        say(f"Layers of {LAYER / 1e6:.1f} MB that the registry sends at {RATE // 10**6} MB/s over HTTPS, through "
+            f"three nodes that trust {authorities.count} CAs; {options.busy()}. nginx is a cache with "
+            "`proxy_cache_lock`, which verifies neither the content nor the certificate.")
         say()
         say("| | Caisson | beside | ratio | aim |")
         say("|---|---|---|---|---|")
-        for part in (cold_for_many, cold_for_one, warm, beside_a_hang):
+        for part in (cold_for_many, cold_for_one, warm, beside_a_hang, new_connections):
             part(options, registry, say)
         say()

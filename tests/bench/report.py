@@ -20,12 +20,15 @@ TARGETS = ["question", "benchmark", "compared with", "result", *DETAILS]
 OLDER = "tables from earlier runs"
 NOT_MEASURED = "not measured"
 # The README repeats the rows of PAGE that have these names.
-HEADLINES = ("a release of 20 services", "a release of 20 services, with syncs of 2 ms",
+HEADLINES = ("a release of 20 services", "a release of 20 services behind HAProxy",
+             "a release of 20 services, with syncs of 2 ms",
              "push of 100 MB on links of 1 Gbit/s", "the next write after the leader is killed",
              "the next write after the leader is paused", "push of 100 MB in five layers",
              "pull of 100 MB in five layers", "push of a new top layer of 2.5 MB", "tag writes, 16 clients",
              "memory of an idle node")
 RATE = "a second"
+ALL_CORES = "all cores busy"  # This limit rises when the nodes need less CPU time, so it lowers no aim.
+SHARE_OF_LIMIT = 0.9  # Replaces an aim that lies above a limit.
 
 
 def figure(values, unit):
@@ -50,6 +53,18 @@ def verdict(aim, is_met):
     return f"{aim}: " + ("met" if is_met else "**missed**")
 
 
+def within_limits(row):
+    """Returns the row, in which an aim above its lowest limit has become a share of that limit. It reads the cells, so
+    that it also applies to the rows that a page keeps from earlier runs."""
+    aim = re.fullmatch(r"([\d.]+): \S+", row.get("aim", ""))
+    named = (part.rpartition(" ") for part in row.get("limits", "").split(", ") if part)
+    limits = [(float(value), name) for name, _, value in named if name != ALL_CORES]
+    if not aim or not limits or float(aim[1]) <= min(limits)[0]:
+        return row
+    (limit, name), result = min(limits), float((row.get("ratio") or row["result"]).split()[0])
+    return {**row, "aim": verdict(f"{SHARE_OF_LIMIT} of {name}, instead of {aim[1]}", result >= SHARE_OF_LIMIT * limit)}
+
+
 def line(cells):
     return "| " + " | ".join(cells) + " |"
 
@@ -65,6 +80,7 @@ class Answer:
         self.say, self.head, self.rows, self.is_whole = say, None, [], False
 
     def _add(self, head, cells, **more):
+        cells = list(within_limits(dict(zip(head, cells))).values())
         self.say(line(cells) if self.rows else table(head, [cells]).rstrip())
         self.head = head
         self.rows.append({"cells": cells, **more})
@@ -173,7 +189,8 @@ class Report:
     def write(self):
         """A question without an answer keeps its table, and the facts name the commit of that table."""
         files, answers = dict(self.files), self._answers()
-        targets = [row for row in read_table(files[TARGETS_PAGE], RUN_MARK) if row["question"] not in answers]
+        targets = [within_limits(row) for row in read_table(files[TARGETS_PAGE], RUN_MARK)
+                   if row["question"] not in answers]
         for name, answer in answers.items():
             rows = [dict(zip(answer["head"], row["cells"])) for row in answer["rows"]]
             files[page_of(name)] = replace_table(files[page_of(name)], mark_of(name),

@@ -42,9 +42,9 @@ def free_port():
     return caisson.free_base_port(1) + 1
 
 
-def certificate(directory, addresses=("127.0.0.1",)):
-    """(certificate, key) for these IP addresses, signed by itself."""
-    names = ",".join(f"IP:{address}" for address in addresses)
+def certificate(directory, addresses=("127.0.0.1",), hosts=()):
+    """(certificate, key) for these IP addresses and host names, signed by itself."""
+    names = ",".join([*(f"IP:{address}" for address in addresses), *(f"DNS:{host}" for host in hosts)])
     pair = directory / "tls.crt", directory / "tls.key"
     if not pair[0].exists():
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",

@@ -20,6 +20,8 @@ STEADY_LAYER, STEADY_PAUSE = 4_000_000, 0.2
 SMALL_LAYER = 100_000  # Still too large for the log.
 SLOW = "10mbit"
 PIECE = 10_000_000
+BACKLOG, BACKLOG_LAYER, BACKLOG_RATE = 4, 15_000_000, "80mbit"
+OUTAGE_SECONDS = 15  # Longer than a fetch tries all holders.
 
 
 def at_most(what, value, limit, unit=""):
@@ -67,6 +69,34 @@ def steady_pushes(cluster, options):
     yield at_most("bytes over the link for each byte pushed", carried / sum(image.size for image in images), 1.15)
     yield at_most("highest reported lag under steady pushes", max(lags), 2, " s")
     yield at_most("longest time from a 201 until the layer is on a standby disk", max(delays), 2, " s")
+
+
+def outages(cluster, options):
+    """A backlog builds up while the link is down, and the link fails again when half of it has crossed."""
+    link = cluster.link
+
+    def cost():
+        before = link.bytes_carried()
+        link.go_down()
+        images = [push(cluster, MAIN[i % len(MAIN)], "bench/outages", os.urandom(8).hex(), BACKLOG_LAYER)
+                  for i in range(BACKLOG)]
+        pushed = sum(image.size for image in images)
+        time.sleep(OUTAGE_SECONDS / 3)
+        link.come_up(BACKLOG_RATE)
+        caisson.wait_until(lambda: link.bytes_carried() - before > pushed / 2, 60, "half of the backlog crosses")
+        link.go_down()
+        time.sleep(OUTAGE_SECONDS)
+        link.come_up(BACKLOG_RATE)
+        caisson.wait_until(lambda: all(cluster.on_disks(image.layer) >= set(STANDBY) for image in images), 120,
+                           "the standby site has all copies")
+        cluster.wait_in_step()
+        return (link.bytes_carried() - before) / pushed
+
+    costs = [cost() for _ in range(options.turns)]
+    link.come_up()
+    median = statistics.median(costs)
+    yield ("bytes over the link for each byte pushed, with outages",
+           f"{median:.2f} ({min(costs):.2f} to {max(costs):.2f})", "at most 1.15", median <= 1.15)
 
 
 def push_large(cluster, size):
@@ -224,7 +254,7 @@ def take_over_and_failback(cluster, options):
                   100 * (cluster.link.bytes_carried() - before) / kept, 5, " %")
 
 
-PARTS = [steady_pushes, large_layer, pushes_beside_one_site, switch_overs, take_over_and_failback]
+PARTS = [steady_pushes, outages, large_layer, pushes_beside_one_site, switch_overs, take_over_and_failback]
 
 
 def bench_sites(options, say):

@@ -9,15 +9,12 @@ export PORT=443
 served=/tmp/cli/caisson-linux-$(dpkg --print-architecture)
 install -D "${CAISSON_STATIC:-$(command -v caisson)}" "$served"
 settings+=$'\ncli_dir: /tmp/cli'
-job_path=$(tr : '\n' <<<"$PATH" | while read -r place; do [[ -e $place/caisson ]] || echo "$place"; done | paste -sd:)
 # shellcheck source=tests/cluster/machines.sh
 . tests/cluster/machines.sh
 machines=$PWD
 printf '10.0.0.%d registry.example\n' 1 2 3 >hosts
 mount --bind hosts /etc/hosts
 export SSL_CERT_FILE=$CAISSON_CA_FILE CURL_CA_BUNDLE=$CAISSON_CA_FILE
-export BUILDAH_ISOLATION=chroot CONTAINERS_STORAGE_CONF=$PWD/storage.conf
-printf '[storage]\ndriver = "vfs"\ngraphroot = "%s/root"\nrunroot = "%s/run"\n' "$PWD" "$PWD" >storage.conf
 
 for user in ci alice; do
     openssl rand -hex 12 >"$user.pw"
@@ -46,12 +43,8 @@ stages:
   - {id: release, type: approvals, rules: [{users: [alice], min: 1}]}
 END
 
-mkdir -p work
-cd work || exit
-printf 'FROM scratch\nCOPY release /\n' >Containerfile
-echo first >release
-printf '#!/bin/sh\n! grep -q broken release\n' >run-e2e
-chmod +x run-e2e
+# shellcheck source=tests/cluster/runner.sh
+. "$checkout/tests/cluster/runner.sh"
 
 # The CI system signs a token for each job with the key in jwks.json.
 sign_tokens() { # ISSUER CLAIM=VALUE...
@@ -77,22 +70,6 @@ own_keys() {
         [[ "$1 ${2:-}" != "issuer create" || $* == *--jwks-file* ]] || set -- "$@" --jwks-file jwks.json
         command caisson "$@"
     }
-}
-
-# All jobs run as one user of one runner. However a job ends, it must leave no login behind. Recipes do not clean the
-# user's directories, so this also shows that a parallel job would have found no login there.
-runner=$machines/runner
-mkdir -p "$runner"/{home,run,tmp}
-ci() {
-    local code=0
-    env -u REGISTRY_AUTH_FILE -u DOCKER_CONFIG -u XDG_STATE_HOME CAISSON_USER= CAISSON_PASSWORD= CAISSON_URL= \
-        HOME="$runner/home" XDG_RUNTIME_DIR="$runner/run" TMPDIR="$runner/tmp" PATH="$job_path" \
-        /usr/bin/python3 "$checkout/tests/cluster/jobs.py" "$@" || code=$?
-    if grep -rlE --include='*.json' '"(auth|password)"' "$machines" ${JOBS_ROOT:+"$JOBS_ROOT"}; then
-        echo "the job left its login in these files"
-        return 99
-    fi
-    return "$code"
 }
 
 # If the nodes lack the command line, the job must fail with curl's code, and install nothing. Call it before other jobs.

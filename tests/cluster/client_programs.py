@@ -10,9 +10,17 @@ import pytest
 import caisson
 import rights
 import conda_tool
+import debian_tool
 import go_tool
+import npm_tool
 from accounts import new_user
 from clients import need
+
+# Other releases than those of Debian 12 and of the usual pins.
+RELEASES = {"docker-28": (debian_tool, debian_tool.DOCKERD, debian_tool.DOCKER, debian_tool.CONTAINERD),
+            "containerd-2": (debian_tool, debian_tool.CONTAINERD),
+            "podman-5": (conda_tool, conda_tool.PODMAN_5),
+            "helm-3": (conda_tool, conda_tool.HELM_3)}
 
 
 class Person:
@@ -56,8 +64,28 @@ def _person(cluster):
 def tool(install, module):
     try:
         return install(*module)
-    except (go_tool.CannotRun, conda_tool.CannotRun) as why:
+    except (go_tool.CannotRun, conda_tool.CannotRun, npm_tool.CannotRun) as why:
         pytest.skip(str(why))
+
+
+def use(release, monkeypatch):
+    """Puts the programs of one of the RELEASES first on the PATH."""
+    installer, *packages = RELEASES[release]
+    for package in packages:
+        monkeypatch.setenv("PATH", str(tool(installer.install, package).parent), prepend=os.pathsep)
+
+
+@pytest.fixture(name="release", autouse=True)
+def _release(request, monkeypatch):
+    if name := getattr(request, "param", None):
+        use(name, monkeypatch)
+    return name
+
+
+def also_with(release, marks):
+    """A decorator that runs the test a second time, with one of the RELEASES. The file must import _release."""
+    return pytest.mark.parametrize("release", [pytest.param(None, id="usual"), pytest.param(release, marks=marks)],
+                                   indirect=True)
 
 
 @pytest.fixture(name="place")
@@ -92,7 +120,11 @@ class Containerd:
         config = place / "containerd.toml"
         config.write_text(f'version = 2\nroot = "{place}/root"\nstate = "{place}/state"\n'
                           'disabled_plugins = ["io.containerd.grpc.v1.cri", '
-                          '"io.containerd.internal.v1.opt"]\n'
+                          '"io.containerd.cri.v1.images", "io.containerd.cri.v1.runtime", '
+                          '"io.containerd.nri.v1.nri", "io.containerd.internal.v1.opt"]\n'
+                          # containerd 2 unpacks only for the snapshotters that are listed here.
+                          '[[plugins."io.containerd.transfer.v1.local".unpack_config]]\n'
+                          '  platform = "linux"\n  snapshotter = "native"\n'
                           f'[grpc]\n  address = "{place}/s"\n'
                           f'[ttrpc]\n  address = "{place}/t"\n')
         self.log = (place / "containerd.log").open("w")
@@ -128,15 +160,15 @@ class Containerd:
 
 
 class Docker:
-    """A daemon with its own directory, which changes no network settings."""
+    """A daemon with its own directory, which changes no network settings. options: more for dockerd."""
 
-    def __init__(self, place, settings):
+    def __init__(self, place, settings, *options):
         rights.need_namespaces()
-        self.socket, self.program = f"unix://{place}/s", need("docker")
+        self.place, self.socket, self.program = place, f"unix://{place}/s", need("docker")
         (place / "daemon.json").write_text(settings)
         command = [need("dockerd"), "--config-file", place / "daemon.json", "--data-root", place / "data",
                    "--exec-root", place / "exec", "--pidfile", place / "pid", "-H", self.socket, "--bridge=none",
-                   "--iptables=false", "--ip6tables=false", "--storage-driver=vfs"]
+                   "--iptables=false", "--ip6tables=false", "--ip-forward=false", "--storage-driver=vfs", *options]
         with (place / "log").open("w") as log:
             self.daemon = subprocess.Popen(list(map(str, command)), stdout=log, stderr=log)
         try:
@@ -145,9 +177,8 @@ class Docker:
             self.close()
             raise
 
-    def call(self, *arguments):
-        return subprocess.run([self.program, "-H", self.socket, *arguments], capture_output=True, text=True,
-                              timeout=120, check=False)
+    def call(self, *arguments, **more):
+        return call(self.program, "-H", self.socket, *arguments, home=self.place, **more)
 
     def close(self):
         self.daemon.terminate()

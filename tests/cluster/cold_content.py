@@ -20,11 +20,14 @@ def record(cluster, digest, node=1):
 
 
 def files(cluster, digest):
-    return list(cluster.dir.glob(f"node-*/**/blobs/sha256/{digest[7:9]}/{digest[7:]}"))
+    algorithm, digits = digest.split(":")
+    return list(cluster.dir.glob(f"node-*/**/blobs/{algorithm}/{digits[:2]}/{digits}"))
 
 
-def wait_cold(cluster, digest):
-    caisson.wait_until(lambda: not record(cluster, digest)["holders"], 30, f"no disk has {digest}")
+def wait_cold(cluster, *digests):
+    """A node deletes its file a moment after the log has released the copy, and serves it until then."""
+    caisson.wait_until(lambda: not any(record(cluster, one)["holders"] or files(cluster, one) for one in digests), 120,
+                       f"no disk has {' or '.join(digests)}")
 
 
 def pull(cluster, node, repository, digest):

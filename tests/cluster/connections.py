@@ -46,6 +46,13 @@ def silent():
             one.close()
 
 
+@contextlib.contextmanager
+def dead(port):
+    """A port that drops packets, as the kernel does while the queue of a listener is full."""
+    with socket.create_server(("127.0.0.1", port), backlog=0), socket.create_connection(("127.0.0.1", port)):
+        yield
+
+
 class Client:
     """A connection that sends head and body separately, and reads answers."""
 

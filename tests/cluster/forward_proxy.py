@@ -5,15 +5,16 @@ import http.client
 import http.server
 import select
 import socket
+import ssl
 import threading
 import urllib.parse
 
 
 class ForwardProxy:
     """names: host -> (address, port); requests for other hosts get 502. login: the required "user:password". seen:
-    (method, target, headers) of each request."""
+    (method, target, headers) of each request. With tls, the files of a certificate and its key, it speaks HTTPS."""
 
-    def __init__(self, names, login=None):
+    def __init__(self, names, login=None, tls=None):
         self.names, self.login, self.seen = names, login, []
         proxy = self
 
@@ -84,6 +85,10 @@ class ForwardProxy:
 
         self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
         self.server.daemon_threads = True
+        if tls:
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            context.load_cert_chain(*tls)
+            self.server.socket = context.wrap_socket(self.server.socket, server_side=True)
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
         self.address = f"127.0.0.1:{self.server.server_address[1]}"
 

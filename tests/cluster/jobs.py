@@ -6,9 +6,16 @@
     jobs.py circleci FILE
     jobs.py buildkite FILE
 
+Two real runners can take the place of this imitation. $ACT and $GITLAB_CI_LOCAL name their programs:
+
+    jobs.py act FILE NAME=VALUE...                  a NAME such as GITHUB_RUN_ID
+    jobs.py gitlab-ci-local FILE MANUAL_JOB...      the whole pipeline, with these manual jobs
+
 If JOBS_ROOT names a directory, the steps run in that root, by its sh.
 
 Ends with the exit code of the step that failed. A recipe uses few of a system's words, and this knows no others."""
+import http.server
+import json
 import os
 import pathlib
 import re
@@ -16,6 +23,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import threading
 
 sys.path[:0] = [path for path in os.environ.get("JOBS_PATH", "").split(":") if path]
 
@@ -164,10 +172,53 @@ def buildkite(path, context, _):
     return first_failure(bash(script.replace("$$", "$"), context, "-e") for script in scripts)
 
 
+# --- real runners ---------------------------------------------------------------------------------
+
+def commit():
+    """Both runners need a Git repository."""
+    git = "git -c user.name=ci -c user.email=ci@example.com"
+    subprocess.run(f"git init -q -b main && git config remote.origin.url https://git.example/shop/web.git && "
+                   f"git add . && {git} commit -q --allow-empty -m change", shell=True, check=True)
+
+
+def act(path, context, _):
+    """act has no OIDC tokens, so the job gets its token from a mock of GitHub's endpoint."""
+    token = os.environ.pop("CAISSON_ID_TOKEN")
+
+    class Tokens(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            self.send_response(200 if self.headers["Authorization"] == "Bearer of-the-job" else 401)
+            self.end_headers()
+            self.wfile.write(json.dumps({"value": token}).encode())
+
+    commit()
+    with http.server.HTTPServer(("127.0.0.1", 0), Tokens) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        variables = {**context, "ACTIONS_ID_TOKEN_REQUEST_TOKEN": "of-the-job",
+                     "ACTIONS_ID_TOKEN_REQUEST_URL": f"http://127.0.0.1:{server.server_port}/token?api-version=2.0"}
+        return subprocess.run(
+            [os.environ["ACT"], "push", "--workflows", path, "--platform", "self-hosted=-self-hosted",
+             "--rm", "--action-offline-mode", "--no-cache-server", "--artifact-server-addr=127.0.0.1",
+             *(f"--env={name}={value}" for name, value in variables.items())],
+            env={**os.environ, "ACT_DISABLE_VERSION_CHECK": "1", "DOCKER_HOST": "unix:///nowhere"},
+            check=False).returncode
+
+
+def gitlab_ci_local(path, _, names):
+    """It ignores id_tokens, so the jobs get the token as a variable. All jobs run in this directory: with
+    --shell-isolation, it would delete the files of a job before its after_script, which GitLab does not do."""
+    token = os.environ.pop("CAISSON_ID_TOKEN")
+    commit()
+    return subprocess.run([os.environ["GITLAB_CI_LOCAL"], "--file", path, "--no-color",
+                           f"--variable=CAISSON_ID_TOKEN={token}", *(f"--manual={name}" for name in names)],
+                          check=False).returncode
+
+
 def main():
     system, path, *words = sys.argv[1:]
     context = dict(word.split("=", 1) for word in words if "=" in word)
-    systems = {"github": github, "gitlab": gitlab, "jenkins": jenkins, "circleci": circleci, "buildkite": buildkite}
+    systems = {"github": github, "gitlab": gitlab, "jenkins": jenkins, "circleci": circleci, "buildkite": buildkite,
+               "act": act, "gitlab-ci-local": gitlab_ci_local}
     sys.exit(systems[system](path, context, [word for word in words if "=" not in word]))
 
 

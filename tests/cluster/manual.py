@@ -12,22 +12,25 @@ say something about the one block that contains TEXT, or with `TEXT #2` about th
     #@ output TEXT            the commands before it printed these lines; `...` stands for any text
     #@ terminal 120 TEXT      its `caisson` commands print to a terminal with this many columns, instead of a pipe
     #@ service TEXT           `caisson serve ...`: it goes on running, and the next block begins when it serves
+    #@ on 1,2 TEXT            root runs it on these machines of the production cluster, one after the other
     #@ skip TEXT              it cannot run here; a comment below says why
 
 A word in capitals, such as ID, stands for the shell variable of that name, if the steps set it.
 
 The shell has a network, a /tmp and a home of its own, and sees this checkout as it is; what it writes there
-vanishes. Images of docker.io come from a registry in the same network."""
+vanishes. Images of docker.io come from a registry in the same network.
+
+The pages in PRODUCTION share one such place, with the cluster that the first of them builds: see test_production.py."""
 import dataclasses
 import gzip
 import hashlib
 import io
 import json
-import os
 import pathlib
 import re
 import shlex
 import subprocess
+import sys
 import tarfile
 import textwrap
 
@@ -37,6 +40,9 @@ import crashes
 HUB = "127.0.0.1:4999"
 FENCE = re.compile(r"^( *)```(\w*)\n(.*?)^\1```$", re.M | re.S)
 STEPS = caisson.ROOT / "tests" / "manual"
+# In the order in which they run. Each leaves a healthy cluster on the machines 1 to 3.
+PRODUCTION = ("docs/install/checklist.md", "docs/operate/monitoring.md", "docs/ci/jenkins.md", "docs/operate/drills.md",
+              "docs/operate/backup.md", "docs/operate/nodes.md", "docs/operate/standby.md", "docs/operate/upgrades.md")
 SANDBOX = r"""
 set -euo pipefail
 exec 3>&2 2>&1 # The standard error is kept for the report of crashes.
@@ -104,11 +110,11 @@ exit "$code"
 # With its own mounts, because the page may continue on another machine, which has other files in the same places.
 SERVE = r"""
 serve() {
-    local log pid
+    local log
     log=$(mktemp /tmp/service.XXXXXX)
-    pid=$(start_node "$log" unshare --mount bash -c "$1")
+    service_pid=$(start_node "$log" unshare --mount bash -c "$1")
     until grep -q "serving clients" "$log"; do
-        kill -0 "$pid" || { cat "$log"; return 1; }
+        kill -0 "$service_pid" || { cat "$log"; return 1; }
         sleep 0.1
     done
 }
@@ -168,8 +174,8 @@ def with_steps(page):
             placed += [(line - 0.25, Block(step, "hidden", "", TERMINAL.replace("WIDTH", width))),
                        (line + 0.25, Block(step, "hidden", "", 'unset -f caisson; eval "$earlier_caisson"\n'))]
         else:
-            assert verb in ("exit", "file", "output", "service", "skip"), match[0]
-            argument, words = rest.split(" ", 1) if verb in ("exit", "file") else ("", rest)
+            assert verb in ("exit", "file", "on", "output", "service", "skip"), match[0]
+            argument, words = rest.split(" ", 1) if verb in ("exit", "file", "on") else ("", rest)
             block = find(shown, words)
             block.kind, block.argument = verb, argument
     return [block for _, block in sorted(placed, key=lambda pair: pair[0])], images
@@ -208,7 +214,7 @@ def script(parts):
             sourced = [(caisson.ROOT / name).read_text() for name in re.findall(r"^\. (tests\S+)", part.text, re.M)]
             known |= set(re.findall(r"^([A-Z]+)=", "\n".join([part.text, *sourced]), re.M))
         text = re.sub(r"(?<![\w$-])([A-Z]+)(?![\w=-])", lambda word: f"${word[1]}" if word[1] in known else word[0],
-                      part.text) if part.kind in ("sh", "exit") else part.text
+                      part.text) if part.kind in ("sh", "exit", "on") else part.text
         lines.append(f"echo '@@ {part.line}'")
         if part.kind in ("sh", "hidden"):
             lines.append(text)
@@ -216,6 +222,9 @@ def script(parts):
             lines += ["set +e; trap - ERR", text, f"code=$?; ((code == {part.argument})) || "
                       f"{{ echo \"@@ failed with $code, not {part.argument}\"; exit 1; }}",
                       "set -e; trap 'echo \"@@ failed with $?\"' ERR"]
+        elif part.kind == "on":
+            variables = "".join(f' {name}="${name}"' for name in sorted(known) if f"${name}" in text)
+            lines += [f"on {number} {shlex.quote(text)}{variables}" for number in part.argument.split(",")]
         elif part.kind == "service":
             lines.append(f"serve {shlex.quote(part.text)}")
         elif part.kind == "file":
@@ -238,21 +247,29 @@ def check_output(parts, printed):
             assert any(re.search(wanted, one) for one in said), f"line {part.line}: no {line!r} in\n{before}"
 
 
-def run(page, place):
-    """Runs a page. place: an empty directory."""
-    parts, images = with_steps(page)
+def sandbox(place, images, commands):
+    """Returns the command that runs a shell script in a place of its own. place: an empty directory."""
     files = pathlib.Path(f"{place}.files")
     files.mkdir()
     for image in images:
         layout(files / "oci" / image.replace(":", "="), image)
-    (files / "page.sh").write_text(script(parts))
+    (files / "page.sh").write_text(commands)
     (files / "bin").mkdir()
     (files / "bin" / "caisson").write_text(WRAPPER)
     (files / "bin" / "caisson").chmod(0o755)
-    done = subprocess.run(["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc", "bash",
-                           "-c", SANDBOX, "manual", str(caisson.ROOT), str(place), HUB, str(crashes.KEPT_LOGS),
-                           str(caisson.BINARY)],
-                          capture_output=True, text=True, timeout=300, env={**os.environ, "TMPDIR": "/tmp"})
+    return ["env", "TMPDIR=/tmp", "unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc",
+            "bash", "-c", SANDBOX, "manual", str(caisson.ROOT), str(place), HUB, str(crashes.KEPT_LOGS),
+            str(caisson.BINARY)]
+
+
+def run(page, place):
+    """Runs a page. place: an empty directory."""
+    parts, images = with_steps(page)
+    done = subprocess.run(sandbox(place, images, script(parts)), capture_output=True, text=True, timeout=300)
     assert done.returncode == 0, f"{page.name}: {done.stderr}{done.stdout[-4000:]}"
     check_output(parts, done.stdout)
     return done.stdout
+
+
+if __name__ == "__main__":  # manual.py PAGE TEXT prints that block, for steps that need it more than once.
+    print(find(blocks(caisson.ROOT / sys.argv[1]), sys.argv[2]).text, end="")

@@ -1,8 +1,20 @@
 """The routes of the OpenAPI document, and a valid body for each."""
 import re
+import urllib.parse
 
 DIGEST = "sha256:" + "0" * 64
 PEM = "-----BEGIN CERTIFICATE-----"  # Of the right type: the content is checked later.
+# A certificate whose key was thrown away.
+ISSUER_CA = """-----BEGIN CERTIFICATE-----
+MIIBSDCB+6ADAgECAhQ+TeVNkETC6cjUG1ffWGDjoMJ+GTAFBgMrZXAwGTEXMBUG
+A1UEAwwOaXNzdWVyLmV4YW1wbGUwIBcNMjcwMTAxMDIyMjExWhgPMjEyNjEyMDgw
+MjIyMTFaMBkxFzAVBgNVBAMMDmlzc3Vlci5leGFtcGxlMCowBQYDK2VwAyEAuH3f
+/aMgB66Lh3VEJGpyHJgp5eNGQPSSS0U1Gg/R86CjUzBRMB0GA1UdDgQWBBSuoXnY
+U/TPMh6+N+/WW8f/omviyTAfBgNVHSMEGDAWgBSuoXnYU/TPMh6+N+/WW8f/omvi
+yTAPBgNVHRMBAf8EBTADAQH/MAUGAytlcANBAMuNXFHJs22pTfzUP6sti4Dm2RLy
+/AoEl06mfKPU1O5HRWbvwr7jPXpN9L2v8TWxZJIjG0vcjxo7uqmX0GtaCQ8=
+-----END CERTIFICATE-----
+"""
 PLACES = {"user": "somebody", "id": "0" * 26, "gate": "hook", "pipeline": "shop", "group": "web",
           "subject": "somebody", "robot": "ci", "directory": "corp", "source": "corp", "issuer": "github",
           "rule": "web", "remote": "hub", "cluster": "hq", "backup": "nightly", "virtual": "all", "mirror": "nightly",
@@ -74,7 +86,7 @@ GOOD = {
     "beginSession": {"name": "somebody", "password": "long enough"},
     "putIssuer": {"url": "https://issuer.example", "preset": "keycloak", "client_id": "x", "client_secret": "x",
                   "client_auth": "post", "device_client_id": "x", "device_client_secret": "x", "name_claim": "x",
-                  "groups_claim": "x", "audience": "x", "ca": PEM, "jwks": {"keys": []}},
+                  "groups_claim": "x", "audience": "x", "ca": ISSUER_CA, "jwks": {"keys": []}},
     "testIssuer": {"id_token": "x", "access_token": "x", "callback": "x"},
     "testTrust": {"token": "x"},
     "putRetention": RULE,
@@ -127,6 +139,11 @@ def with_nulls(schema):
     if schema.pop("nullable", False) is True:
         return {"anyOf": [schema, {"type": "null"}]}
     return schema
+
+
+def fill(pattern, places):
+    """Returns the path as a generated client sends it, with every parameter percent-encoded."""
+    return re.sub(r"\{(\w+)\}", lambda match: urllib.parse.quote(str(places[match[1]]), safe=""), pattern)
 
 
 def operations(document):

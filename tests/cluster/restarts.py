@@ -77,3 +77,10 @@ def hands_over(cluster, node, since):
     before, _, _ = cluster.log(node).rpartition("log closed at")
     roles = re.findall(r"term \d+: (this node is the leader|following|no leader)", before)
     return "transferring leadership" in before[since:] or roles[-1] != "this node is the leader"
+
+
+def default_stop_seconds():
+    """Returns the sum of the defaults of notice_seconds and drain_seconds."""
+    keys = (caisson.ROOT / "node/core/config_keys.def").read_text()
+    return sum(int(re.search(rf'KEY\("{key}".*initial = "(\d+)"', keys)[1])
+               for key in ("notice_seconds", "drain_seconds"))

@@ -12,6 +12,7 @@ import pytest
 
 import caisson
 import clients
+from client_programs import Person
 from tls_node import make_certificate
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
@@ -144,8 +145,16 @@ def certified(binary, pebble, place):
 
 
 def test_all_nodes_show_one_certificate(binary, tmp_path):
-    with certified(binary, clients.need("pebble"), tmp_path) as (nodes, _, _):
+    with certified(binary, clients.need("pebble"), tmp_path) as (nodes, root, _):
         assert "PRIVATE KEY" not in logs(nodes)
+        # Commands on a node reach it by its address, which the certificate does not have.
+        person = Person(tmp_path, None)
+        (tmp_path / "root.pem").write_text(root)
+        person.must(binary, "health", "--config", nodes[1].config, "--wait", "60s")
+        for options, is_trusted in (((), True), (("--ca-file", tmp_path / "root.pem"), True),
+                                    (("--ca-file", tmp_path / "authority" / "certificate.pem"), False)):
+            said = person.call(binary, "doctor", "--config", nodes[1].config, *options).stdout
+            assert "configuration" in said and ("does not respond" not in said) == is_trusted, (options, said)
 
 
 @pytest.fixture(name="pebble")

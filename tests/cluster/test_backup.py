@@ -297,6 +297,18 @@ def test_the_leader_dies_meanwhile(fresh, at, tmp_path):
 
 
 @pytest.mark.long
+def test_a_backup_waits_for_a_node_that_is_starting(fresh, at, tmp_path):
+    cluster = fresh(nodes=1)
+    cluster.kill(1)
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        backup = pool.submit(at, cluster, "backup", "create", tmp_path / "place")
+        caisson.let_pass(0.5)
+        cluster.restart(1)
+        backup.result()
+    at(cluster, "backup", "verify", tmp_path / "place")
+
+
+@pytest.mark.long
 def test_a_dead_node_costs_its_time_once(fresh, at, tmp_path):
     """Once, not once for each item that only it has."""
     cluster, place = fresh(), tmp_path / "place"

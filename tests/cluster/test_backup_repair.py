@@ -6,6 +6,7 @@ import pytest
 
 from buckets import error, must, run
 from caisson import digest_of, expect, wait_until
+from cold_content import wait_cold
 from restores import _restored  # noqa: F401 (a fixture)
 from restores import blob_file
 from small_disk import small_disk
@@ -31,7 +32,7 @@ def record(cluster, content):
 
 def push_cold(cluster, repository, seed):
     layer = push(cluster, repository, seed)[1]
-    wait_until(lambda: not record(cluster, layer)["holders"], 60, "the layer is only in the bucket")
+    wait_cold(cluster, digest_of(layer))
     return layer
 
 
@@ -144,7 +145,7 @@ def test_the_catalog_is_not_believed_about_the_bucket(node, bucket, tmp_path):
             bucket.delete(key)
         must(node, *command)
         assert pull(node, "app", layer) == layer
-        wait_until(lambda: not record(node, layer)["holders"], 60, "the layer is in the bucket again")
+        wait_cold(node, digest_of(layer))
     bucket.proxy.rule = lambda request: error(403, "AccessDenied") if "list-type" in request.query else None
     for command in commands:
         done = run(node, *command)

@@ -1,5 +1,6 @@
 """Malformed input gets a clear error, loses nothing and crashes nothing. After every test, all nodes must be alive
 and the cluster must accept a write."""
+import concurrent.futures
 import json
 import pathlib
 import random
@@ -298,7 +299,8 @@ def test_guesses_at_the_token_cost_the_cluster_nothing(cluster):
     ask = (b"POST /internal/v1/join HTTP/1.1\r\nHost: a\r\nContent-Length: "
            + str(len(body)).encode() + b"\r\n\r\n" + body)
     before = entries_once_still(cluster)
-    statuses = [shake_hands(cluster.base_port + 202, ask=ask)[9:12] for _ in range(30)]
+    with concurrent.futures.ThreadPoolExecutor(30) as pool:  # One at a time, a busy machine stays below the limit.
+        statuses = list(pool.map(lambda _: shake_hands(cluster.base_port + 202, ask=ask)[9:12], range(30)))
     assert set(statuses) == {b"403", b"429"}, statuses
     assert cluster.status(1)["node"]["last_index"] - before < 10
 

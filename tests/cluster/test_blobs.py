@@ -37,13 +37,6 @@ def finish(cluster, node, location, digest, data=b"", timeout=60):
     return cluster.call(node, f"{location}?digest={digest}", "PUT", data, OCTETS, timeout=timeout)
 
 
-def stands_at(cluster, node, location):
-    """Returns the number of bytes that the upload has, according to a node."""
-    answer = cluster.call(node, location)
-    assert answer.status == 204, answer
-    return int(answer.headers["Range"].split("-")[1]) + 1
-
-
 def read(cluster, node, repository, digest, method="GET", **headers):
     return cluster.call(node, f"/v2/{repository}/blobs/{digest}", method,
                         headers={key.replace("_", "-"): value for key, value in headers.items()})
@@ -60,40 +53,6 @@ def files(cluster, node):
 
 
 # --- uploads --------------------------------------------------------------------------------------
-
-def test_an_upload_goes_on_at_any_node(cluster):
-    data = content("wander")
-    third = len(data) // 3
-    location = start_upload(cluster, 1, "blobs/wander")
-    for turn, node in enumerate((2, 3, 1)):
-        piece = data[turn * third:(turn + 1) * third]
-        answer = patch(cluster, node, location, piece, turn * third)
-        assert answer.status == 202, answer
-        location = answer.headers["Location"]
-        assert stands_at(cluster, node % 3 + 1, location) == (turn + 1) * third
-    answer = finish(cluster, 2, location, caisson.digest_of(data))
-    assert answer.status == 201, answer
-    assert answer.headers["Docker-Content-Digest"] == caisson.digest_of(data)
-    assert_everywhere(cluster, "blobs/wander", data)
-
-
-def test_out_of_order_is_416_and_the_session_stays(cluster):
-    data = content("order", 3000)
-    location = start_upload(cluster, 1, "blobs/order")
-    assert patch(cluster, 1, location, data[:1000], 0).status == 202
-    for node in (1, 2, 3):
-        for first in (0, 500, 2000):
-            answer = patch(cluster, node, location, data[:1000], first)
-            assert answer.status == 416 and answer.headers["Range"] == "0-999", answer
-        digest = caisson.digest_of(data)
-        answer = cluster.call(node, f"{location}?digest={digest}", "PUT", data[2000:],
-                              {**OCTETS, "Content-Range": "2000-2999"})
-        assert answer.status == 416, answer
-        assert stands_at(cluster, node, location) == 1000
-    assert patch(cluster, 3, location, data[1000:2000], 1000).status == 202
-    assert finish(cluster, 2, location, caisson.digest_of(data), data[2000:]).status == 201
-    assert_everywhere(cluster, "blobs/order", data)
-
 
 @pytest.mark.parametrize("through", [1, 2])
 def test_a_body_that_was_cut_is_sent_again(cluster, through):

@@ -179,7 +179,7 @@ def test_an_object_is_read_whole_only_for_its_first_eviction(bucket, fresh_clust
             ranges.append(request.headers["Range"])
     bucket.proxy.rule = note_range
     caisson.expect(cluster.call(1, f"/v2/app/blobs/uploads/?digest=sha512:{digits}", "POST", data), 201)
-    caisson.wait_until(lambda: not record(cluster, f"sha512:{digits}")["holders"], 30, "it is evicted")
+    wait_cold(cluster, f"sha512:{digits}")
     assert ranges == [f"bytes=0-{len(data) - 1}"]
     assert cluster.call(1, f"/v2/app/blobs/sha512:{digits}").body == data
     caisson.wait_until(lambda: len(ranges) >= 3, 30, "it is evicted again")

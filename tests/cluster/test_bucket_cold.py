@@ -11,7 +11,7 @@ import pytest
 import buckets
 import caisson
 from api import NODES
-from cold_content import Blob, Site
+from cold_content import Blob, Site, wait_cold
 from connections import make_server_certificate
 
 pytestmark = pytest.mark.long
@@ -279,6 +279,6 @@ def test_https_with_the_bucket_in_the_host_name(garage, fresh_cluster, tmp_path)
         bucket.arguments += ["--path-style", "no"]
         site = Site(node, bucket)
         blob = site.push("https", 2 * MIB)
-        caisson.wait_until(lambda: not site.record(blob)["holders"], 60, "no disk has it")
+        wait_cold(node, blob.digest)
         assert blob.pulls() and blob.pulls(1, 900, 1100) and blob.gets() > 0
         buckets.must(node, "bucket", "verify", "--content")

@@ -10,6 +10,7 @@ import buckets
 import caisson
 from buckets import must, run
 from caisson import wait_until
+from cold_content import wait_cold
 from restores import _restored  # noqa: F401 (a fixture)
 
 pytestmark = pytest.mark.long
@@ -26,11 +27,6 @@ def push(cluster, seed):
 
 def count(cluster, what):
     return cluster.call(1, "/api/v1/bucket").json()["state"][what]["objects"]
-
-
-def wait_cold(cluster, *digests):
-    wait_until(lambda: not any(cluster.call(1, f"/api/v1/blobs/{one}").json()["holders"] for one in digests), 120,
-               "the content is only in the bucket")
 
 
 def pull(cluster, digest, node=1):

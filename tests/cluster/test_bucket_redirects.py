@@ -13,6 +13,7 @@ import caisson
 import go_tool
 from client_programs import Containerd, Docker, must, tool
 from clients import Client, host, tar_of
+from cold_content import wait_cold
 
 pytestmark = pytest.mark.long
 
@@ -44,8 +45,7 @@ class Cold:
 
     def push(self, content):
         digest = self.cluster.push_blob(1, "cold/app", content)
-        caisson.wait_until(lambda: not self.cluster.call(1, f"/api/v1/blobs/{digest}").json()["holders"], 180,
-                           "the eviction")
+        wait_cold(self.cluster, digest)
         return f"/v2/cold/app/blobs/{digest}"
 
 

@@ -8,7 +8,8 @@ import pytest
 import buckets
 import caisson
 from buckets import must, run
-from caisson import Answer, wait_until
+from caisson import Answer
+from cold_content import wait_cold
 
 pytestmark = pytest.mark.long
 
@@ -155,7 +156,7 @@ def test_the_manuals_policy_is_enough_also_with_encryption(minio, fresh_cluster,
     must(node, "replication", "update", "--store", "bucket")
     data = os.urandom(100_000)
     digest = node.push_blob(1, "app", data)
-    wait_until(lambda: not node.call(1, f"/api/v1/blobs/{digest}").json()["holders"], 120, "the layer is cold")
+    wait_cold(node, digest)
     assert node.call(1, f"/v2/app/blobs/{digest}").body == data
     assert "Verified" in must(node, "bucket", "verify", "--content")
     stored = minio.server.call("HEAD", f"{minio.prefix}/{minio.objects(digest)[0]}")

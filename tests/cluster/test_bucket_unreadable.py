@@ -13,7 +13,7 @@ import caisson
 import versions
 from buckets import must, run
 from caisson import wait_until
-from cold_content import files, record, wait_cold
+from cold_content import record, wait_cold
 
 pytestmark = pytest.mark.long
 
@@ -35,7 +35,6 @@ def cold_image(node, bucket, name):
         node.push_blob(1, name, data)
     caisson.expect(node.put_manifest(1, name, "1", manifest), 201)
     wait_cold(node, caisson.digest_of(layer))
-    wait_until(lambda: not files(node, caisson.digest_of(layer)), 30, "the files are deleted")  # They are still served.
     key, = bucket.objects(caisson.digest_of(layer))
     return layer, key
 

@@ -8,6 +8,7 @@ import sys
 import pytest
 
 import caisson
+import restarts
 from helm_chart import CHART, EVERYTHING, ID, TEXT, call, config_of, must, parse, pod_of, render, template, tools
 from helm_chart import _tools  # noqa: F401 (a fixture)
 
@@ -82,7 +83,7 @@ def test_chart__values_arrive_as_they_were_given():
     assert [nginx[f"nginx.ingress.kubernetes.io/{key}"] for key in ("proxy-body-size", "proxy-read-timeout")] == [
         "0", "3600"]
     assert pod["spec"]["terminationGracePeriodSeconds"] == 5 + 90 + 20
-    assert pod_of(render({}))["spec"]["terminationGracePeriodSeconds"] == 2 + 8 + 20
+    assert pod_of(render({}))["spec"]["terminationGracePeriodSeconds"] == restarts.default_stop_seconds() + 20
     assert not {"runAsUser", "runAsGroup", "fsGroup"} & set(pod_of(render(OPENSHIFT))["spec"]["securityContext"])
 
 

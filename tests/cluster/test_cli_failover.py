@@ -5,21 +5,26 @@ import hmac
 import http.server
 import json
 import pathlib
+import re
 import shutil
 import ssl
+import subprocess
 import tempfile
 import threading
+import time
 
 import pytest
 
 import caisson
 from accounts import new_key
 from client_programs import Person
+from connections import dead
 from restores import _restored  # noqa: F401 (a fixture)
 from tls_node import make_certificate
 from versions import wait_announced
 
 PROOF = "/api/v1/cluster/proof"
+NAME = "registry.localhost"  # libcurl resolves it to this machine.
 
 
 @pytest.fixture(name="log_in")
@@ -36,14 +41,16 @@ def _log_in():
 
 
 @contextlib.contextmanager
-def stand_in(port, answer, certificates=None):
+def stand_in(port, answer, certificates=None, hosts=None):
     """Serves answer(method, path, headers, body) -> (status, body), or None to hang up. Yields its port, and the
-    requests as (method, path, Authorization)."""
+    requests as (method, path, Authorization). Their Host headers are appended to hosts."""
     seen = []
 
     class Handler(http.server.BaseHTTPRequestHandler):
         def serve(self):
             seen.append((self.command, self.path, self.headers["Authorization"]))
+            if hosts is not None:
+                hosts.append(self.headers["Host"])
             body = self.rfile.read(int(self.headers["Content-Length"] or 0))
             headers = {name: self.headers[name] for name in ("Authorization", "Content-Type") if self.headers[name]}
             if given := answer(self.command, self.path, headers, body):
@@ -193,6 +200,146 @@ def test_no_downgrade_from_https(cluster, log_in, tmp_path):
     assert cluster.url(2).removeprefix("http://") in next(person.home.rglob("login.json")).read_text()
     assert person.call(caisson.BINARY, "user", "list").returncode == 5
     assert "401" in person.call(caisson.BINARY, "user", "list", "--server", cluster.url(2)).stderr
+
+
+@pytest.mark.parametrize("valid_for, is_member, is_trusted, is_accepted", [
+    (f"DNS:{NAME}", True, True, True),
+    ("IP:127.0.0.1", True, True, True),
+    (f"DNS:{NAME}", False, True, False),
+    (f"DNS:{NAME}", True, False, False),
+    ("DNS:other.localhost", True, True, False)])
+def test_certificate_of_a_node(tmp_path, valid_for, is_member, is_trusted, is_accepted):
+    """The login's key has expired, so the command sends a password."""
+    person, hosts = Person(tmp_path, None), []
+    for folder in (tmp_path, tmp_path / "run"):
+        make_certificate(folder, "node", valid_for)
+
+    def answer(*_):
+        return 200, b'{"users": []}'
+
+    with stand_in(0, answer, tmp_path, hosts) as (port, seen):
+        login = {"server": f"https://{NAME}:1", "members": [f"127.0.0.1:{port if is_member else 1}"],
+                 "ca_file": str(tmp_path / ("" if is_trusted else "run") / "certificate.pem")}
+        (tmp_path / "caisson").mkdir()
+        (tmp_path / "caisson" / "login.json").write_text(json.dumps({"hosts": {f"{NAME}:1": login}}))
+        done = person.call(caisson.BINARY, "user", "list", "--server", f"https://127.0.0.1:{port}", "--user", "admin",
+                           *(() if is_member else ("--ca-file", login["ca_file"])),
+                           CAISSON_PASSWORD="secret", XDG_STATE_HOME=str(tmp_path))
+    assert (done.returncode == 0, len(seen)) == (is_accepted, int(is_accepted)), done
+    assert hosts == [f"127.0.0.1:{port}"] * is_accepted and (is_accepted or "certificate" in done.stderr)
+
+
+def test_ca_file_as_windows_saves_it(run, tmp_path):
+    make_certificate(tmp_path, "node", "IP:127.0.0.1")
+    text, saved = (tmp_path / "certificate.pem").read_text().replace("\n", "\r\n"), tmp_path / "saved.pem"
+    with stand_in(0, lambda *_: (200, b'{"users": []}'), tmp_path) as (port, _):
+        for content, is_whole in ((text.encode("utf-8-sig"), True), (text.encode("utf-16"), True),
+                                  (text.encode("utf-16")[:-1], False)):
+            saved.write_bytes(content)
+            done = run("user", "list", "--server", f"https://127.0.0.1:{port}", "--ca-file", saved)
+            assert done.returncode == (0 if is_whole else 64), done
+            assert is_whole or f"CAs cannot be read: {saved} is damaged" in done.stderr, done
+
+
+@contextlib.contextmanager
+def nodes_with_one_name(folder, password):
+    """Three nodes whose certificate has only NAME. Yields their processes and client ports."""
+    base, nodes, token = caisson.free_base_port(3), [], None
+    make_certificate(folder, NAME, f"DNS:{NAME}")
+    (folder / "password").write_text(password)
+    try:
+        for i in (1, 2, 3):
+            keys = {"name": f"node-{i}", "data_dir": folder / f"node-{i}", "listen": f"127.0.0.1:{base + i}",
+                    "raft_listen": f"127.0.0.1:{base + 100 + i}", "data_listen": f"127.0.0.1:{base + 200 + i}"}
+            how = (("join", "--peer", f"127.0.0.1:{base + 201}", "--token", token) if token else
+                   ("init", "--admin-password-file", folder / "password"))
+            said = subprocess.check_output([caisson.BINARY, "cluster", *how, *(
+                word for key, value in keys.items() for word in ("--" + key.replace("_", "-"), value))], text=True)
+            token = token or re.search(r"caisson-join-\S+", said)[0]
+            keys.update(tls=f"{{certificate: {folder}/certificate.pem, key: {folder}/key.pem}}",
+                        log_segment_size="1MiB", notice_seconds=0)
+            (folder / f"{i}.yaml").write_text("".join(f"{key}: {value}\n" for key, value in keys.items()))
+            nodes.append(subprocess.Popen([caisson.BINARY, "serve", "--config", folder / f"{i}.yaml"]))
+            subprocess.run([caisson.BINARY, "health", "--config", folder / f"{i}.yaml", "--wait", "60s"], check=True)
+        yield nodes, [base + i for i in (1, 2, 3)]
+    finally:
+        for node in nodes:
+            node.kill()
+            node.wait()
+
+
+@pytest.mark.slow
+def test_nodes_with_one_name_and_one_certificate(cluster, tmp_path):
+    person, program = Person(tmp_path, ("admin", "password-of-admin")), caisson.BINARY
+    cluster.push_image(1, "one-name", "1", "one")
+    source = {"CAISSON_URL": cluster.url(1), "CAISSON_USER": cluster.admin[0], "CAISSON_PASSWORD": cluster.admin[1]}
+    person.must(program, "image", "export", "one-name:1", "--to", tmp_path / "image", **source)
+    (tmp_path / "signer").write_text(person.must(program, "signing-key", "show", "--all", **source))
+    with nodes_with_one_name(tmp_path, person.login[1]) as (nodes, ports):
+        person.log_in(f"https://{NAME}:{ports[0]}", "--ca-file", tmp_path / "certificate.pem")
+        third = ("--server", f"https://127.0.0.1:{ports[2]}")
+        assert "PASSED" in person.must(program, "drill", "run", "--hold", "1s", "--calm", "500ms", *third)
+        said = person.call(program, "doctor", "--config", tmp_path / "2.yaml", "--user", "admin",
+                           "--password-file", tmp_path / "password").stdout
+        assert "configuration" in said and "does not respond" not in said, said
+        nodes[0].kill()
+        done = person.call(program, "image", "import", tmp_path / "image", "--trust", tmp_path / "signer")
+        assert done.returncode == 0 and "using https://127.0.0.1:" in done.stderr, done
+        person.must(program, "backup", "create", tmp_path / "backup", *third)
+
+        def restart(i):
+            nodes[i - 1].kill()
+            nodes[i - 1].wait()
+            nodes[i - 1] = subprocess.Popen([program, "serve", "--config", tmp_path / f"{i}.yaml"])
+
+        by_name = ("--server", f"https://{NAME}:{ports[2]}", "--ca-file", tmp_path / "certificate.pem")
+        without_tls = re.sub(r"tls: .*\n", "", (tmp_path / "1.yaml").read_text())
+        other = tmp_path / "other"
+        other.mkdir()
+        make_certificate(other, "other", "DNS:other")
+        for tls, warning in ((f"tls: {{certificate: {other}/certificate.pem, key: {other}/key.pem}}\n",
+                              f"Warning: clients of {by_name[1]} cannot use node-1"),
+                             ("", "Warning: node-1 has no TLS certificate")):
+            (tmp_path / "1.yaml").write_text(without_tls + tls)
+            restart(1)
+            caisson.wait_until(lambda text=warning: (status := person.call(program, "status", *by_name)).returncode == 0
+                               and status.stdout.startswith(text), 60, warning)
+        said = person.call(program, "doctor", *by_name).stdout
+        assert re.findall(r"cannot use (\S+):", said) == ["node-1"], said
+        with subprocess.Popen([program, "drill", "run", *third], env=person.environment, stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT, text=True) as drill:
+            said = next((line for line in drill.stdout if "node-1 does not list" in line), "")
+            drill.kill()  # It would wait for half a minute.
+        assert "the same certificate as the others" in said, said
+        done = person.call(program, "user", "list", *third, XDG_RUNTIME_DIR=str(tmp_path))  # The key is gone.
+        assert f"run: caisson login https://{NAME}:{ports[0]}" in done.stderr, done
+
+        for node in nodes[:2]:
+            node.kill()
+            node.wait()
+        admin = (*third, "--user", "admin", "--password-file", tmp_path / "password")
+        caisson.wait_until(lambda: "and join again" in person.call(program, "status", *admin).stdout, 30, "no quorum")
+
+        # The cluster is restored on the first machine, and the third one starts with its old data.
+        shutil.rmtree(tmp_path / "node-1")
+        person.must(program, "backup", "restore", tmp_path / "backup", "--data-dir", tmp_path / "node-1", "--name",
+                    "node-1", *(word for offset, option in enumerate(("--listen", "--raft-listen", "--data-listen"))
+                                for word in (option, f"127.0.0.1:{ports[0] + 100 * offset}")))
+        restart(1)
+        restart(3)
+        advice = "another cluster runs at the address of node-1: if the cluster was restored"
+        caisson.wait_until(lambda: advice in person.call(program, "health", "--config", tmp_path / "3.yaml").stderr, 60,
+                           "the old node says why it is not ready")
+        caisson.wait_until(lambda: f"WARNING: {advice}" in person.call(program, "status", *admin).stdout, 60, advice)
+        said = person.call(program, "doctor", *admin).stdout
+        assert re.findall(r"^(\w+) .* not checked", said, re.M) == ["skip"] * 3, said
+    with dead(ports[0]), dead(ports[1]), dead(ports[2]):
+        began = time.monotonic()
+        done = person.call(program, "status")
+        # The search waits in case the link is slow. The limit is 6 seconds, and one more for a busy machine.
+        assert done.returncode == 5 and 5.5 < time.monotonic() - began < 7, done
+        done = person.call(program, "backup", "create", tmp_path / "backup", *admin)
+        assert done.returncode == 5 and "does not respond" in done.stderr and time.monotonic() - began < 14, done
 
 
 def test_proof_needs_a_key(cluster):

@@ -9,8 +9,8 @@ import pytest
 
 import caisson
 from accounts import new_user
-from client_programs import Containerd, must
-from client_programs import _short_place  # noqa: F401 (a fixture)
+from client_programs import Containerd, also_with, must, tool
+from client_programs import _release, _short_place  # noqa: F401 (fixtures)
 from clients import BUSYBOX, PAIRS, Client, ImageLayout, Layout, fresh_repository, host, need, pulled_digest, tar_of
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
@@ -18,6 +18,7 @@ import conda_tool  # noqa: E402
 import go_tool  # noqa: E402
 
 pytestmark = pytest.mark.long
+also_with_helm_3 = also_with("helm-3", pytest.mark.interop)
 
 
 def skopeo_client(cluster, place):
@@ -39,6 +40,7 @@ def containerd(cluster, place):
     made.close()
 
 
+@also_with("containerd-2", pytest.mark.interop)
 def test_ctr_pushes_and_pulls(cluster, place, containerd):
     layout = Layout(place / "layout")
     archive = place / "layout.tar"
@@ -152,12 +154,14 @@ def test_oras_pushes_attaches_discovers_and_pulls(cluster, place, oras):
         assert cluster.call(pull, f"/v2/{repository}/manifests/v1").status == 404
 
 
+@pytest.fixture(name="program")
+def _helm(release):
+    return need("helm") if release else tool(conda_tool.install, conda_tool.HELM)
+
+
 @pytest.mark.parametrize("version", ["0.1.0", "1.2.3+build.5"])  # Tags cannot contain "+": helm writes "_".
-def test_helm_pushes_and_pulls_charts(cluster, place, version):
-    try:
-        program = conda_tool.install(*conda_tool.HELM)
-    except conda_tool.CannotRun as why:
-        pytest.skip(str(why))
+@also_with_helm_3
+def test_helm_pushes_and_pulls_charts(cluster, place, program, version):
     must(program, "create", place / "shop", home=place)
     must(program, "package", place / "shop", "--version", version, "--destination", place, home=place)
     chart = place / f"shop-{version}.tgz"
@@ -177,12 +181,9 @@ def test_helm_pushes_and_pulls_charts(cluster, place, version):
         assert (out / chart.name).read_bytes() == chart.read_bytes()
 
 
-def test_helm_finds_charts(cluster, place):
+@also_with_helm_3
+def test_helm_finds_charts(cluster, place, program):
     """Through the index that a node generates, with the commands of the manual."""
-    try:
-        program = conda_tool.install(*conda_tool.HELM)
-    except conda_tool.CannotRun as why:
-        pytest.skip(str(why))
     must(program, "create", place / "shop", home=place)
     repository = fresh_repository("helm")
     must(program, "registry", "login", "--plain-http", "--username", cluster.admin[0], "--password-stdin",
@@ -203,11 +204,8 @@ def test_helm_finds_charts(cluster, place):
     assert (out / "shop-1.2.3.tgz").read_bytes() == (place / "shop-1.2.3.tgz").read_bytes()
 
 
-def test_helm_finds_short_versions_in_a_virtual_repository(cluster, place):
-    try:
-        program = conda_tool.install(*conda_tool.HELM)
-    except conda_tool.CannotRun as why:
-        pytest.skip(str(why))
+@also_with_helm_3
+def test_helm_finds_short_versions_in_a_virtual_repository(cluster, place, program):
     member = fresh_repository("helm").replace("/", "-")
     virtual, versions = f"all-{member}", ["v2", "1.10", "1.9.1", "1.9-rc.1+b5"]
     assert cluster.call(1, f"/api/v1/virtuals/{virtual}", "PUT", {"members": [member]}).status == 200

@@ -10,6 +10,8 @@ import tempfile
 import pytest
 
 import caisson
+from client_programs import also_with
+from client_programs import _release  # noqa: F401 (a fixture)
 from clients import BUSYBOX, DOCKER, PAIRS, Client, Layout, fresh_repository, host, pulled_digest
 
 
@@ -156,6 +158,7 @@ def test_buildah_builds_from_scratch_and_podman_pulls_it(place, client):
 
 
 @pytest.mark.long
+@also_with("podman-5", pytest.mark.interop)
 def test_podman_pushes_and_pulls(place, client, layout):
     cluster, login = place
     podman = client("podman")

@@ -103,10 +103,12 @@ def test_a_cache_evicts_nothing_for_a_blob_that_its_leases_leave_no_room_for(nod
 
 
 def test_a_cache_that_lost_a_manifest_has_it_pushed_again(nodes, name):
-    run(nodes, "cache", "create", f"{name}/**", "--bytes", "1GB")
     repository = f"{name}/layers"
     digest = nodes.push_image(1, repository, "main", name)
     files = [nodes.data_dir(node) / "blobs/sha256" / digest[7:9] / digest[7:] for node in NODES]
+    # A manifest's files are written after its push, so one file could also be the first of several.
+    wait_until(lambda: len(nodes.call(1, f"/api/v1/blobs/{digest}").json()["holders"]) == 3, 60, "all copies")
+    run(nodes, "cache", "create", f"{name}/**", "--bytes", "1GB", "--force")
     wait_until(lambda: sum(file.exists() for file in files) == 1, 60, "one copy")
     for file in files:
         file.unlink(missing_ok=True)

@@ -3,7 +3,6 @@ and in files of sums, under load. Damage on one or two nodes is repaired, and no
 answer; damage on all nodes is reported. I-5 and I-6 of the design's promises; I-3 is about disks that come back
 empty."""
 import http.client
-import itertools
 import os
 import random
 import threading
@@ -327,24 +326,40 @@ def test_repair_keeps_its_rate(fresh_cluster, size, count):
 
 @pytest.mark.long
 def test_a_repair_goes_on_where_its_transfer_broke_off(fresh_cluster):
-    """Holders die so often that none of them sends all of it."""
-    cluster = fresh_cluster(extra=f"repair_rate: {2 * MIB}\n")
+    """Both holders die. Meanwhile the part of one blob is damaged, and another blob is lost."""
+    cluster = fresh_cluster(extra=f"repair_rate: {8 * MIB}\ncollect_interval_ms: 100\n")
     cluster.kill(3)
-    data = content("broken off", 24 * MIB)
-    digest = cluster.push_blob(1, "damage/rate", data)
+    blobs = {name: content(name, 24 * MIB) for name in ("intact", "damaged", "lost")}
+    digests = {name: cluster.push_blob(1, "damage/rate", data) for name, data in blobs.items()}
     cluster.restart(3)
-    caisson.wait_until(lambda: cluster.status(3)["repair"]["missing_blobs"] == 1, 30, "it is missed")
-    holders = itertools.cycle((1, 2))
 
-    def is_back():
-        holder = next(holders)
-        caisson.let_pass(2)
-        cluster.kill(holder)
-        cluster.restart(holder)
-        cluster.wait_ready([holder])
-        return file_of(cluster, 3, digest).exists()
-    caisson.wait_until(is_back, 60, "it is back")
-    assert file_of(cluster, 3, digest).read_bytes() == data
+    def parts(least):
+        found = {}
+        for path in (cluster.data_dir(3) / "uploads").iterdir():
+            with path.open("rb") as file:
+                start = file.read(least)
+            found.update({name: path for name, data in blobs.items() if start == data[:least]})
+        return len(found) == len(blobs) and found
+
+    begun = caisson.wait_until(lambda: parts(MIB), 30, "the transfers are under way")
+    cluster.kill(1)
+    cluster.kill(2)
+    caisson.wait_until(lambda: cluster.log(3).count("could not be fetched") >= len(blobs), 30, "the fetches end")
+    assert parts(MIB) == begun
+    with begun["intact"].open("rb") as kept:
+        with begun["damaged"].open("r+b") as file:
+            file.write(b"wrong")
+        for holder in (1, 2):
+            file_of(cluster, holder, digests["lost"]).unlink()
+            cluster.restart(holder)
+        for name in ("intact", "damaged"):
+            copy = file_of(cluster, 3, digests[name])
+            caisson.wait_until(copy.exists, 60, f"the {name} one is back")
+            assert copy.read_bytes() == blobs[name]
+        assert kept.read() == blobs["intact"], "the same file was continued"
+    caisson.expect(cluster.call(1, "/api/v1/gc/settings", "PUT", {"lease": "1s", "force": True}), 200)
+    caisson.expect(cluster.call(1, f"/v2/damage/rate/blobs/{digests['lost']}", "DELETE"), 202)
+    caisson.wait_until(lambda: not begun["lost"].exists(), 30, "the part of an unwanted blob is removed")
 
 
 # --- scrub ----------------------------------------------------------------------------------------

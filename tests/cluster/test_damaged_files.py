@@ -46,8 +46,9 @@ KINDS = {
 }
 # Without one of these, a member may have lost what it promised, and then joins again as a new member.
 VITAL = {"segment", "vote", "newest snapshot", "identity", "key", "certificate", "CA"}
-# A member does not read these: the output that scripts/cluster collects, and what the node has put aside.
-UNUSED = r"caisson\.log|quarantine/.*|trash/.*"
+# A member does not read these: the output that scripts/cluster collects, what the node has put aside, and the temporary
+# file of a write that a crash has interrupted.
+UNUSED = r"caisson\.log|quarantine/.*|trash/.*|(.*/)?\.[a-z.]+\.[0-9a-f]{16}"
 # These exist only on a standby node, or during or after a join, a restore, a recovery or a take-over.
 OF_OTHER_STATES = {"standby.json", "zone", "joining.json", "preparing.json", "bootstrap.msgpack", "restoring",
                    "given-up.json", "take-over.json", "fenced.json", "fork-summary.json"}
@@ -118,6 +119,10 @@ class Registry(caisson.Cluster):
         folder = self.data_dir(node)
         return sorted(os.path.relpath(os.path.join(path, name), folder)
                       for path, _, names in os.walk(folder) for name in names)
+
+    def unknown_files(self, node):
+        patterns = [UNUSED, *(pattern for pattern, _ in KINDS.values())]
+        return [name for name in self.files(node) if not any(re.fullmatch(pattern, name) for pattern in patterns)]
 
     def find(self, node, kind):
         """Returns the path of a file of that kind, or None if there is none yet."""
@@ -222,14 +227,13 @@ def run_case(cluster, kind, way, role, state):
     if state == "stopped":
         cluster.signal(node, signal.SIGTERM)
         cluster.wait_exit(node)
-    unknown = [name for name in cluster.files(node)
-               if not any(re.fullmatch(pattern, name) for pattern in [UNUSED, *(one for one, _ in KINDS.values())])]
-    assert not [name for name in unknown if (cluster.data_dir(node) / name).exists()], "add these to KINDS"
+    caisson.wait_until(lambda: not cluster.unknown_files(node), 10,
+                       f"{cluster.unknown_files(node)} are temporary, or have been added to KINDS")
 
     cluster.expect_exit(node)
     if kind == "catalog":  # The file is mapped into memory, and LMDB trusts its pages.
         cluster.watched()[node].expected_codes |= {-signal.SIGBUS, -signal.SIGSEGV, -signal.SIGABRT}
-    damage(cluster.find(node, kind), way, chance)
+    damage(caisson.wait_until(lambda: cluster.find(node, kind), 5, f"node {node} has a {kind}"), way, chance)
     was_advised = state == "stopped" and bring_back(cluster, node)
     cluster.serves(node)
     cluster.tries_push(node)

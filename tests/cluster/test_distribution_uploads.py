@@ -3,22 +3,44 @@ import concurrent.futures
 import http.client
 import itertools
 import socket
+import time
 
 import pytest
 
 import caisson
+from accounts import new_user
 from place import NODES, NOWHERE, OCTETS
+from upload_model import Model
 
 
-def test_an_upload_that_was_canceled_is_gone_at_every_node(place):
-    for first, second in itertools.permutations(NODES, 2):
-        location = place.ask("POST", "blobs/uploads/", b"", node=first).headers["Location"]
-        assert place.ask("PATCH", location, b"half", OCTETS, node=second).status == 202
-        assert place.ask("DELETE", location, node=second).status == 204
-        for method, node in itertools.product(("GET", "PATCH", "PUT", "DELETE"), NODES):
-            target = location + (f"?digest={NOWHERE}" if method == "PUT" else "")
-            got = place.ask(method, target, b"x" if method in ("PATCH", "PUT") else None, node=node)
-            assert got.status == 404 and got.error()[0] == "BLOB_UPLOAD_UNKNOWN", (method, got)
+def stranger_in(cluster, name):
+    return new_user(cluster, name.replace("/", "-"), ["pull", "push"], name, f"{name}/**")
+
+
+def test_generated_requests_agree_with_the_model(place):
+    Model(place.cluster, place.name, seed=1).run(150, stranger_in(place.cluster, place.name))
+
+
+@pytest.mark.slow
+def test_generated_requests_agree_with_the_model_while_nodes_stop(fresh_cluster):
+    cluster = fresh_cluster()
+    model, stranger = Model(cluster, "model", seed=2), stranger_in(cluster, "model")
+    copied = cluster.call(1, "/v2/copied/blobs/uploads/", "POST", b"").headers["Location"]
+    assert cluster.call(1, copied, "PATCH", bytes(2_000_000), OCTETS).status == 202
+    model.run(60, stranger)
+    model.kill(1)
+    asked = time.monotonic()
+    assert cluster.call(2, copied, "PATCH", b"more", OCTETS).status == 404, "its copy shows that it was not empty"
+    assert time.monotonic() - asked < 10, "nobody waits for a node that has failed"
+    model.run(100, stranger)
+    model.revive()
+    answer = cluster.call(1, copied, "PATCH", b"more", OCTETS)
+    assert answer.status == 404 and "upload the blob again" in answer.error()[1], answer
+    assert not list((cluster.data_dir(1) / "uploads").iterdir()), "its bytes are gone"
+    model.send_to_orphans()
+    model.run(60, stranger)
+    model.restart(2)
+    model.run(60, stranger)
 
 
 def test_a_target_may_name_the_host(place):
@@ -33,22 +55,14 @@ def test_a_target_may_name_the_host(place):
         asked.close()
 
 
-def test_a_finished_upload_repeats_its_answer(place):
-    data = b"said twice"
-    location = place.ask("POST", "blobs/uploads/", b"").headers["Location"]
-    for node in NODES + NODES:
-        done = place.ask("PUT", f"{location}?digest={caisson.digest_of(data)}", data, OCTETS, node)
-        assert done.status == 201, done
-        assert done.headers["Location"] == f"/v2/{place.name}/blobs/{caisson.digest_of(data)}"
-    assert place.ask("GET", location).status == 404
-
-
 @pytest.mark.parametrize("through", NODES)
 def test_a_range_and_its_body_must_agree(place, through):
     """Also without Content-Length, if only the end of the body shows the length."""
     data = bytes(range(200))
     location = place.ask("POST", "blobs/uploads/", b"", node=1).headers["Location"]
-    assert place.ask("PATCH", location, data[:100], OCTETS, through).status == 202
+    got = place.ask("PATCH", location, data[:100], OCTETS, 1)
+    assert got.status == 202, got
+    location = got.headers["Location"]
     for length in (1, 99, 101, 0):
         for body in (bytes(length), iter([bytes(length)] if length else [])):
             got = place.ask("PATCH", location, body, {**OCTETS, "Content-Range": "100-199"},

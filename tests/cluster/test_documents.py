@@ -7,7 +7,7 @@ import pathlib
 import pytest
 
 from api import put_json
-from openapi import DIGEST, GOOD, PLACES
+from openapi import DIGEST, GOOD, PLACES, fill
 from pipelines import ask, new_pipeline
 
 API = "/api/v1"
@@ -76,7 +76,7 @@ def test_members_of_the_wrong_type_are_refused_by_name(cluster):
                 continue
             seen.add(call["operationId"])
             for name, body in bad_bodies(document, schema, GOOD[call["operationId"]]):
-                answer = cluster.call(1 + len(wrong) % 3, pattern.format(**PLACES), method.upper(), body)
+                answer = cluster.call(1 + len(wrong) % 3, fill(pattern, PLACES), method.upper(), body)
                 if answer.status != 400 or name not in answer.error()[1]:
                     wrong.append((call["operationId"], name, json.dumps(body), answer))
     assert not wrong, "\n".join(map(str, wrong))

@@ -8,7 +8,7 @@ import pytest
 import caisson
 import tokens
 from api import put_json
-from openapi import GOOD, PLACES, with_nulls
+from openapi import GOOD, PLACES, fill, with_nulls
 from pipelines import ask, new_approver, stages
 
 API = "/api/v1"
@@ -72,7 +72,7 @@ def test_no_route_acts(node):
         for method in {"post", "put", "patch", "delete"} & methods.keys() if pattern.startswith(API) else ():
             name = methods[method]["operationId"]
             body = json.loads(json.dumps(GOOD.get(name)).replace("sha256:" + "0" * 64, node.digest))
-            answer = dry(node, method.upper(), pattern.format_map(places).removeprefix(API + "/"), body)
+            answer = dry(node, method.upper(), fill(pattern, places).removeprefix(API + "/"), body)
             assert answer.status == 200 or 400 <= answer.status < 500, (name, answer)
             if answer.status == 200:
                 schema.validate(answer.json())

@@ -1,4 +1,4 @@
-"""How `doctor` and `drill show` present the responses of a mock node."""
+"""How `doctor`, `status` and `drill show` present the responses of a mock node."""
 import http.server
 import json
 import os
@@ -21,9 +21,11 @@ ANSWERS = {
 class Node(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        self.send_response(200 if self.path in ANSWERS else 404)
+        answer = ANSWERS.get(self.path.partition("?")[0], {"status": 404})
+        self.send_response(answer.get("status", 200))
+        self.send_header("Content-Type", "text/plain" if self.path.startswith("/cli/") else "application/json")
         self.end_headers()
-        self.wfile.write(json.dumps(ANSWERS.get(self.path, {})).encode())
+        self.wfile.write(json.dumps(answer).encode())
 
     do_POST = do_GET
 
@@ -54,6 +56,62 @@ def test_doctor_shows_warning_at_a_terminal_and_the_released_level_to_programs(r
     assert "\nsoon  logins: " in run("doctor", env=env).stdout
     findings = json.loads(run("doctor", "-o", "json", env=env).stdout)["findings"]
     assert {finding["level"] for finding in findings if finding["about"] == "logins"} == {"soon"}
+
+
+def test_doctor_does_not_call_healthy_what_it_may_not_see(run, env, monkeypatch):
+    monkeypatch.delitem(ANSWERS, "/api/v1/access/failures")
+    assert run("doctor", env=env).stdout.startswith("Healthy.")
+    monkeypatch.setitem(ANSWERS, "/api/v1/directories", {"status": 403})
+    done = run("doctor", env=env)
+    assert done.returncode == 0 and done.stdout.startswith("Incomplete: directories and remotes were not"), done
+    assert json.loads(run("doctor", "-o", "json", env=env).stdout)["is_complete"] is False
+    monkeypatch.setitem(ANSWERS, "/api/v1/cluster", {"members": [{"name": "node-1", "reachable": False}]})
+    assert run("doctor", env=env).stdout.startswith("UNHEALTHY: node-1 is not reachable\n")
+
+
+@pytest.mark.parametrize("path, answer, steps", [
+    ("/api/v1/users", {"users": [{}, {}]}, {"users"}), ("/api/v1/directories", {"directories": [{}]}, {"users"}),
+    ("/api/v1/issuers", {"issuers": [{}]}, {"users"}), ("/api/v1/pipelines", {"pipelines": [{}]}, {"pipelines"}),
+    ("/api/v1/drills", {"drills": [{}]}, {"drill"}), ("/cli/linux-amd64.sha256", {}, {"download"}),
+    ("/api/v1/users", {"status": 403}, {"users", "pipelines", "drill"})])
+def test_doctor_drops_the_notes_of_steps_that_are_done_or_hidden(run, env, monkeypatch, path, answer, steps):
+    def notes():
+        findings = json.loads(run("doctor", "-o", "json", env=env).stdout)["findings"]
+        return {one["about"] for one in findings if one.get("is_note")}
+
+    monkeypatch.setitem(ANSWERS, "/api/v1/cluster", {"members": [{"name": "node-1", "address": "node-1:5000"}]})
+    for name in ("users", "directories", "issuers", "pipelines", "drills"):
+        monkeypatch.setitem(ANSWERS, f"/api/v1/{name}", {name: []})
+    before = notes()
+    monkeypatch.setitem(ANSWERS, path, answer)
+    assert before - notes() == steps
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("leader, members, code", [
+    (None, [], 5), ("1", [{"id": "1", "name": "node-1", "reachable": True}], 1)])
+def test_a_node_that_is_joining_does_not_advise_a_recovery(run, env, monkeypatch, leader, members, code):
+    """It has applied none of the log, or only the part before its own join."""
+    monkeypatch.setitem(ANSWERS, "/api/v1/cluster", {
+        "leader": leader, "has_quorum": leader is not None, "members": members, "node": {"id": "2", "name": "node-2"}})
+    done = run("status", env=env)
+    assert done.stdout.startswith("Warning: node-2 is still joining the cluster"), done
+    assert done.returncode == code and "recover" not in done.stdout and "quorum" not in done.stdout, done
+
+
+@pytest.mark.parametrize("reports, first_line", [
+    (({"clients": "2030"}, {}), "Warning: node-2 has no TLS certificate for clients, although node-1 has one"),
+    (({}, {"clients": "2030"}), "Warning: node-1 has no TLS certificate for clients, although node-2 has one"),
+    (({"clients": "2030"}, {"clients": "2031"}), "Healthy."), (({"clients": "2030"}, None), "Healthy."),
+    (({}, {}), "Healthy.")])
+def test_status_warns_of_a_node_without_a_certificate_and_keeps_its_exit_code(run, env, monkeypatch, reports,
+                                                                              first_line):
+    members = [{"name": f"node-{i}", "reachable": True, **({} if report is None else {"certificates": report})}
+               for i, report in enumerate(reports, 1)]
+    monkeypatch.setitem(ANSWERS, "/api/v1/cluster", {
+        "leader": "node-1", "members": members, "problems": [], "can_lose_a_node": {"yes": True}})
+    done = run("status", env=env)
+    assert done.returncode == 0 and done.stdout.startswith(first_line), done
 
 
 def test_the_reason_of_a_drill_is_reworded_only_for_display(run, env):

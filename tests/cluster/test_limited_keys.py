@@ -1,4 +1,5 @@
 """A limited key does what a user with only those permissions could do, and nothing in the name of its owner."""
+import collections
 import json
 import re
 import types
@@ -7,7 +8,7 @@ import pytest
 
 from accounts import KEYS, new_key, new_user
 from command import run
-from openapi import GOOD, PLACES
+from openapi import GOOD, PLACES, fill
 from pipelines import Guarded, ask, new_pipeline
 
 # These act in the name of the account, or show its data. A plain user gets further than a limited key.
@@ -54,7 +55,7 @@ def calls(cluster, world, name):
             operation, title = methods[method], f"{method.upper()} {pattern}"
             if operation["x-caisson-right"] == "none" or title in STREAMS:
                 continue
-            path = re.sub(r"\{(\w+)\}", lambda match: places.get(match[1], "x"), pattern)
+            path = fill(pattern, collections.defaultdict(lambda: "x", places))
             query = "&".join(f"{one['name']}={values[one['name']]}" for one in operation.get("parameters", ())
                              if one.get("required") and one.get("name") in values)
             text = json.dumps({key: value for key, value in GOOD.get(operation["operationId"], {}).items()

@@ -3,6 +3,8 @@ import json
 import re
 import subprocess
 
+import pytest
+
 import caisson
 from command import admin_env
 from connections import on_peer_port
@@ -40,13 +42,32 @@ def test_metrics_can_need_a_login(fresh_cluster, run):
         assert answer.startswith(b"HTTP/1.1 403"), answer[:300]
     assert [cluster.call(1, path, auth=None).status for path in ("/healthz", "/readyz")] == [200] * 2
     assert "node-1" in run("cluster", "status", env=admin_env(cluster, 1)).stdout
-    assert "Log in with --user" in run("doctor", "--server", cluster.url(1)).stdout
+    done = run("doctor", "--server", cluster.url(1))
+    assert done.stdout.startswith(f"Incomplete: the cluster at {cluster.url(1)} was not checked"), done
+    assert done.returncode == 1 and "Log in with --user" in done.stdout and "\nskip  node:" in done.stdout, done
     assert "metrics_login" not in run("doctor", env=admin_env(cluster, 1)).stdout
 
 
-def test_doctor_mentions_public_metrics(cluster, run):
-    findings = json.loads(run("doctor", "-o", "json", env=admin_env(cluster, 1)).stdout)["findings"]
-    assert [one["level"] for one in findings if "metrics_login" in one["what"]] == ["good"]
+@pytest.mark.slow
+def test_doctor_notes_the_open_steps_of_the_checklist(fresh_cluster, run, tmp_path):
+    cluster = fresh_cluster(nodes=3, extra=f"cli_dir: {tmp_path}\n")
+    admin = admin_env(cluster, 1)
+
+    def notes(*options, **named):
+        findings = json.loads(run("doctor", "-o", "json", *options, **named).stdout)["findings"]
+        assert {one["level"] for one in findings if one.get("is_note")} == {"good"}
+        return {one["about"] for one in findings if one.get("is_note")}
+
+    public = {"tls", "metrics", "backup", "download"}
+    assert notes("--server", cluster.url(1)) == public
+    assert notes(env=admin) == public | {"users", "pipelines", "retention", "drill"}
+    assert re.search(r"^note +retention: ", run("doctor", env=admin).stdout, re.M)
+    assert "retention" not in run("doctor", "-q", env=admin).stdout
+
+    (tmp_path / "caisson-linux-arm64").write_text("a program")
+    assert run("retention", "create", "builds", "--repositories", "dev/**", "--keep-newest", "5",
+               env=admin).returncode == 0
+    assert notes(env=admin) == {"tls", "metrics", "backup", "users", "pipelines", "drill"}
 
 
 def test_metrics_name_the_build(cluster, run):

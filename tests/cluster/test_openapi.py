@@ -4,6 +4,7 @@ import json
 import answer_check
 import caisson
 from api import put_json
+from openapi import fill, operations
 from pipelines import ask, new_pipeline
 
 API = "/api/v1"
@@ -45,6 +46,27 @@ def test_answers_fit_the_description(cluster):
             f"untagged?repository=dev/{name}/web", "config", "read-only", f"audit/entries?pipeline={name}"):
         assert cluster.call(1, f"{API}/{path}").status < 500, path
     assert not answer_check.problems
+
+
+def test_a_generated_client_can_name_any_repository(cluster):
+    """It escapes the slashes, so even a name that looks like the rest of another route is unambiguous."""
+    document = cluster.call(1, f"{API}/openapi.json").json()
+    paths = [path for method, path, _ in operations(document).values() if method == "GET" and "{name}" in path]
+
+    def statuses(name):
+        places = {"name": name, "digest": cluster.push_image(1, name, "tags", "escaped"), "attachment": "none"}
+        return {path: cluster.call(2, fill(path, places)).status for path in paths}
+    plain = statuses("escaped")
+    assert 200 in plain.values() and 400 not in plain.values()
+    for name in ("escaped/shop/web", "escaped/images", "escaped/images/a/attachments"):
+        assert statuses(name) == plain, name
+        assert cluster.call(2, fill(API + "/repositories/{name}/images/tags", {"name": name})).status == 200
+    assert cluster.call(1, f"{API}/repositories/escaped%2Fshop%2Fweb/tags", auth=None).status == 401
+    for path in ("/api/v1%2Fusers", f"{API}/users%2Fadmin", f"{API}/repositories%2Fescaped/tags",
+                 f"{API}/repositories/escaped%2Ftags", f"{API}/repositories/escaped%2Fshop/web/tags",
+                 f"{API}/repositories/a%2Fb/c%2Fd/tags", f"{API}/repositories/a%2F..%2Fescaped/tags",
+                 f"{API}/dry-run%2Fusers/a", "/v2%2Fescaped/tags/list"):
+        assert cluster.call(1, path).status == 400, path
 
 
 def test_a_wrong_answer_is_noticed():

@@ -12,7 +12,7 @@ import caisson
 import command
 from accounts import grant, new_key, new_user
 from api import API, change
-from openapi import GOOD, PLACES, operations
+from openapi import GOOD, PLACES, fill, operations
 from pipelines import PROMOTIONS, new_name, put_pipeline, two_stages
 from signer import DSSE, Attacher, Signer
 from terminal import Terminal
@@ -183,7 +183,7 @@ def test_other_operations_lift_nothing(node, tmp_path):
     places = collections.defaultdict(lambda: "1", PLACES, digest=team.digests["held"], user=f"user{team.name}")
     for operation in sorted(OTHERS, reverse=True):  # A key is replaced before the former ones are forgotten.
         method, path, _ = OPERATIONS[operation]
-        answer = node.call(1, f"{path.format_map(places)}?repositories=dev/{team.name}/*", method, GOOD.get(operation))
+        answer = node.call(1, f"{fill(path, places)}?repositories=dev/{team.name}/*", method, GOOD.get(operation))
         assert answer.status < 500, (operation, answer)
     assert team.allowed() == set()
 

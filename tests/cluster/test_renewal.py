@@ -40,6 +40,8 @@ def test_the_ca_is_replaced_while_a_node_is_off(fresh_cluster, binary, tmp_path)
     assert forget(cluster).status == 404
     cluster.kill(3)
     cluster.wait_ready([1, 2])
+    moved = cluster.call(1, "/v2/renewal/app/blobs/uploads/", "POST", b"").headers["Location"]
+    assert cluster.call(2, moved, "PATCH", b"ab", {"Content-Type": "application/octet-stream"}).status == 202
     for count in (2, 3):  # Node 3 misses two changes, and knows neither of the later CAs.
         answer = command.run(cluster, "ca", "rotate")
         assert "new CA" in answer, answer
@@ -59,6 +61,8 @@ def test_the_ca_is_replaced_while_a_node_is_off(fresh_cluster, binary, tmp_path)
     caisson.wait_until(lambda: forget(cluster).status == 204, 60, f"all have told\n{cluster.logs()}")
     wait_trusted(cluster, (1, 2, 3), 1)
     push_everywhere(cluster, (1, 2, 3), "one")
+    finished = cluster.call(3, f"{moved}?digest={caisson.digest_of(b'ab')}", "PUT", b"")
+    assert finished.status == 201, f"the key of its first Location is forgotten, but the upload is open: {finished}"
     late = joining.command(tmp_path / "late", f"127.0.0.1:{cluster.base_port + 202}")
     refused = subprocess.run([*late, "--timeout", "2s"], capture_output=True, text=True, timeout=60, check=False)
     assert refused.returncode == 5 and "does not match the CA in the token" in refused.stderr, refused

@@ -1,14 +1,18 @@
 """Requests whose bodies are still being sent, over real sockets: 100-continue, refusals before
-the body was read, and a stop during a download and an upload."""
+the body was read, and a stop during downloads and uploads."""
+import concurrent.futures
 import http.client
 import os
+import re
 import signal
 import socket
+import time
 
 import pytest
 
 import caisson
 import restarts
+from artifacts import file_of
 from connections import Client
 
 NOWHERE = "sha256:" + "0" * 64
@@ -118,43 +122,119 @@ def leads_elsewhere(cluster, node):
     return status["leader"] and names[status["leader"]] != f"node-{node}"
 
 
+def begin_put(client, location, data):
+    client.head("PUT", f"{location}?digest={caisson.digest_of(data)}", Expect="100-continue",
+                Content_Length=len(data))
+    assert client.interim().startswith(b"HTTP/1.1 100 ")
+
+
+def send_slowly(client, data, seconds):
+    """Returns the answer, or None if the node cut the connection."""
+    size = len(data) // (seconds * 10) + 1
+    for start in range(0, len(data), size):
+        if not client.send(data[start:start + size]):
+            return None
+        time.sleep(0.1)
+    return client.answer()
+
+
+def begin_get(client, digest):
+    client.head("GET", f"/v2/way/stop/blobs/{digest}")
+    response = http.client.HTTPResponse(client.sock, method="GET")
+    response.begin()
+    return response
+
+
+def read_slowly(response, seconds):
+    pieces, size = [], response.length // (seconds * 10) + 1
+    while piece := response.read(size):
+        pieces.append(piece)
+        time.sleep(0.1)
+    return b"".join(pieces)
+
+
+def push_in_chunks(cluster, node, location, data, seconds):
+    """Each chunk is a request of its own. Returns the last answer, and the longest wait for one."""
+    size, longest = len(data) // (seconds * 4) + 1, 0
+    for start in range(0, len(data), size):
+        began = time.monotonic()
+        answer = cluster.call(node, location, "PATCH", data[start:start + size])
+        assert answer.status == 202, answer
+        longest = max(longest, time.monotonic() - began)
+        time.sleep(0.25)
+    return cluster.call(node, f"{location}?digest={caisson.digest_of(data)}", "PUT", b""), longest
+
+
 @pytest.mark.slow
-def test_what_is_in_flight_ends_well_when_the_leader_stops(fresh_cluster):
-    """A download in progress and an upload with half of its body, both on the leader."""
-    cluster = fresh_cluster(extra="drain_seconds: 120\n")
-    large, data = os.urandom(24_000_000), os.urandom(400_000)
+def test_what_makes_progress_ends_well_when_the_leader_stops(fresh_cluster):
+    """The transfers last longer than the 8 seconds that a stalled client gets. The upload in
+    chunks is the last, so that the node stays for it alone. Another node fetches the blob of
+    one download from the node that stops."""
+    cluster = fresh_cluster()
+    large, blobs = os.urandom(24_000_000), [os.urandom(2_000_000) for _ in range(4)]
     node = cluster.leader()
+    other = node % 3 + 1
     digest = cluster.push_blob(node, "way/stop", large)
-    location = upload_of(cluster, node, "way/stop")
-    with Client(cluster, node, 65536) as down, Client(cluster, node) as up, \
-            Client(cluster, node) as idle:
+    copies = [file_of(cluster, n, digest) for n in (1, 2, 3) if n != node]
+    caisson.wait_until(lambda: all(copy.exists() for copy in copies), 30, "three copies")
+    with Client(cluster, node, 65536) as down, Client(cluster, node) as direct, \
+            Client(cluster, other) as inward, Client(cluster, node) as outward, \
+            Client(cluster, node) as stalled, Client(cluster, node) as idle, \
+            Client(cluster, other, 65536) as fetched, concurrent.futures.ThreadPoolExecutor(6) as pool:
         idle.head("GET", "/v2/")
         assert idle.answer("GET").status == 200
-        up.head("PUT", f"{location}?digest={caisson.digest_of(data)}", Expect="100-continue",
-                Content_Length=len(data))
-        assert up.interim().startswith(b"HTTP/1.1 100 ")
-        up.send(data[:200_000])
-        down.head("GET", f"/v2/way/stop/blobs/{digest}")
-        download = http.client.HTTPResponse(down.sock, method="GET")
-        download.begin()
-        got = download.read(100_000)
+        begin_put(stalled, upload_of(cluster, node, "way/stop"), large)
+        puts = []
+        for client, owner, data in zip((direct, inward, outward), (node, node, other), blobs):
+            begin_put(client, upload_of(cluster, owner, "way/stop"), data)
+            puts.append(pool.submit(send_slowly, client, data, 13))
+        chunks = pool.submit(push_in_chunks, cluster, other, upload_of(cluster, node, "way/stop"), blobs[3], 14)
+        for copy in copies:
+            copy.unlink()
+        downloads = [pool.submit(read_slowly, begin_get(client, digest), 13) for client in (down, fetched)]
         cluster.signal(node, signal.SIGTERM)
-        # Leadership has moved, and new clients are refused, while both are still in progress.
+        # Leadership has moved, and new clients are refused, while all are still in progress.
         caisson.wait_until(lambda: is_refused(cluster, node), 60, "no new connections")
         caisson.wait_until(lambda: leads_elsewhere(cluster, node), 60,
                            f"another node leads\n{cluster.logs()}")
         assert idle.is_at_end()
         assert cluster.is_running(node)
-        up.send(data[200_000:])
-        answer = up.answer()
-        assert answer.status == 201, answer
-        assert answer.headers["Connection"] == "close" and up.is_at_end()
-        assert cluster.is_running(node), "the download is not over"
-        while piece := download.read(1 << 20):
-            got += piece
-        assert got == large and down.is_at_end()
-    assert cluster.wait_exit(node) == 0, cluster.logs()
+        assert [put.result() and put.result().status for put in puts] == [201] * 3, cluster.logs()
+        assert puts[0].result().headers["Connection"] == "close" and direct.is_at_end()
+        assert all(download.result() == large for download in downloads) and down.is_at_end()
+        answer, longest = chunks.result()
+        assert answer.status == 201 and longest < 8, (answer, longest)
+        assert cluster.wait_exit(node, 10) == 0, cluster.logs()
+    log = cluster.log(node)
+    assert re.search(r"stopping: waiting up to 29\d s for transfers in progress \(uploads: \d, downloads: 2\)", log)
+    assert re.search("interrupting PUT /v2/way/stop/blobs/uploads/.* because it makes no progress", log)
+    assert "requesting the rest" not in cluster.log(other)
     assert restarts.hands_over(cluster, node, 0)
-    for other in (n for n in (1, 2, 3) if n != node):
-        back = cluster.call(other, f"/v2/way/stop/blobs/{caisson.digest_of(data)}")
-        assert back.status == 200 and back.body == data
+    for remaining in (n for n in (1, 2, 3) if n != node):
+        for data in blobs:
+            back = cluster.call(remaining, f"/v2/way/stop/blobs/{caisson.digest_of(data)}")
+            assert back.status == 200 and back.body == data
+
+
+@pytest.mark.slow
+def test_a_single_node_serves_while_it_waits_but_not_beyond_the_limit(fresh_cluster):
+    cluster = fresh_cluster(nodes=1, extra="drain_seconds: 3\n")
+    data = os.urandom(4_000_000)
+    with Client(cluster, 1) as endless, concurrent.futures.ThreadPoolExecutor(1) as pool:
+        begin_put(endless, upload_of(cluster, 1, "way/limit"), data)
+        put = pool.submit(send_slowly, endless, data, 60)
+        cluster.signal(1, signal.SIGTERM)
+        caisson.wait_until(lambda: "stopping: waiting" in cluster.log(1), 60, "the wait for the upload")
+        cluster.push_blob(1, "way/limit", b"a push that begins during the wait")
+        assert cluster.wait_exit(1, 15) == 0, cluster.logs()
+        assert put.result() is None
+    assert "because it takes longer than drain_seconds" in cluster.log(1)
+
+
+@pytest.mark.parametrize("path, setting", [
+    ("scripts/packaging/compose/compose.yaml", "stop_grace_period:"),
+    ("scripts/packaging/kubernetes/caisson.yaml", "terminationGracePeriodSeconds:"),
+    ("docs/install/container.md", "--stop-timeout")])
+def test_containers_get_the_time_that_a_stop_may_take(path, setting):
+    [seconds] = re.findall(rf"{setting} (\d+)", (caisson.ROOT / path).read_text())
+    assert int(seconds) >= restarts.default_stop_seconds() + 20

@@ -53,12 +53,6 @@ def test_a_password_that_cannot_be_read_names_the_cause(ask, tmp_path, name, con
     assert ask("user", "delete", f"bad-{name}").returncode != 0, "the user was made"
 
 
-def test_a_ca_file_that_openssl_would_pass_over_is_refused(run, tmp_path):
-    (tmp_path / "ca.pem").write_text("-----BEGIN CERTIFICATE-----\n", encoding="utf-16")
-    refused = run("cluster", "status", "--server", "https://127.0.0.1:1", "--ca-file", tmp_path / "ca.pem")
-    assert refused.returncode == 64 and "UTF-16" in refused.stderr, refused.stderr
-
-
 def planned(ask, folder, *more):
     """Returns the groups that the folder would add, and the result. Nothing is applied."""
     result = ask("config", "diff", "-f", folder, *more)

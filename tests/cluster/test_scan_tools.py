@@ -1,4 +1,4 @@
-"""What workers make of databases and of odd images: with the stand-in, and in the long run with Trivy and Grype."""
+"""What workers make of databases and of odd images: with the stand-in, and in --interop with Trivy and Grype."""
 import contextlib
 import gzip
 import io
@@ -19,7 +19,7 @@ NO_PACKAGES = {"etc/os-release": f'ID=debian\nVERSION_ID="{scanning.DEBIAN}"\n'.
                "etc/debian_version": f"{scanning.DEBIAN}.1\n".encode(),
                "var/lib/dpkg/status": b""}
 OF_JAVA = scanning.OF_PROBES["Java"]
-REAL = [pytest.param(tool, marks=pytest.mark.long) for tool in scanning.TOOLS]
+REAL = [pytest.param(tool, marks=pytest.mark.interop) for tool in scanning.TOOLS]
 
 
 @pytest.fixture(scope="module")

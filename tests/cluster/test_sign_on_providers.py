@@ -109,6 +109,16 @@ def test_how_the_secret_is_sent(sso, listed, settings, ways):
     assert seen == [(way, "caisson", None if way == "none" else SECRET) for way in ways]
 
 
+@pytest.mark.parametrize("description, body, works", [
+    ("client is not authorized", {}, True), ("unexpected redirect URI", {}, True), ("invalid client secret", {}, False),
+    ("unexpected redirect URI", {"callback": "https://other.example/"}, False)])
+def test_gitea_has_one_error_code_for_the_secret_and_the_code(cluster, sso, description, body, works):
+    sso.answers["/token"] = (400, {"error": "unauthorized_client", "error_description": description})
+    trial = cluster.call(1, f"/api/v1/issuers/{sso.name}/test", "POST", body).json()
+    result = next(step["result"] for step in trial["steps"] if step["step"] == "client")
+    assert trial["works"] == works and result.startswith("not tested" if works else "failed"), trial
+
+
 def test_a_second_client_for_devices(sso):
     tokens = sso.tokens(aud="tv")
     sso.put(device_client_id="tv", device_client_secret="of the tv")

@@ -191,7 +191,8 @@ def test_evidence_is_verified_again_after_a_key_is_removed_and_after_a_failover(
 
     first = cluster.leader()
     second = first % 3 + 1
-    assert f"evidence {signatures['api']} in test/{name}/api was not verified" in cluster.log(first)
+    caisson.wait_until(lambda: f"evidence {signatures['api']} in test/{name}/api was not verified"
+                       in cluster.log(first), 20, "the leader's attempt")
     caisson.wait_until(lambda: gauges_of(cluster, first, name, "test").get("failing_images") == 1, 20, "the gauges")
     cluster.make_leader(second)
     caisson.wait_until(lambda: signatures["api"] + " in test/" in cluster.log(second), 20, "the new leader's attempt")

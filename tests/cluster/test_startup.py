@@ -11,6 +11,7 @@ import urllib.request
 import pytest
 
 import caisson
+import restarts
 
 needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
 
@@ -184,7 +185,8 @@ def test_the_service_manager_hears_when_clients_are_served(tmp_path, binary, mon
         with lone.runs():
             assert manager.recv(100) == b"READY=1"
             assert caisson.request(lone.url + "/healthz").status == 200
-        assert manager.recv(100).startswith(b"STOPPING=1\nEXTEND_TIMEOUT_USEC=")
+        most_seconds = restarts.default_stop_seconds() + 30
+        assert manager.recv(100) == b"STOPPING=1\nEXTEND_TIMEOUT_USEC=%d000000" % most_seconds
 
 
 @pytest.mark.slow

@@ -268,8 +268,9 @@ def test_both_commands_name_the_survivor_with_more_and_its_recovery_fences_the_s
     assert "node-1 could not be asked" in refusals[0].stdout, refusals[0]
     forced = recover(sites, 4, "--dry-run", "--force")
     assert forced.returncode == 0 and "WARNING: node-3 has newer changes" in forced.stdout, forced
-    end = json.loads(recover(sites, 4, "--dry-run", "-o", "json").stdout)["report"]["last_index"]
-    assert recover(sites, 4, "--dry-run", "--before", str(end + 1)).returncode == 0
+    report = json.loads(recover(sites, 4, "--dry-run", "-o", "json").stdout)["report"]
+    end = report["last_index"]
+    assert recover(sites, 4, "--dry-run", "--before", str(report["committed_index"] + 1)).returncode == 0
     assert f"--before {end + 2}` there" in recover(sites, 4, "--before", str(end + 2)).stderr
 
     sites.restart(4)
@@ -313,6 +314,25 @@ def test_a_forced_take_over_says_what_it_gives_up(make):
 
 
 @pytest.mark.long
+def test_a_take_over_names_a_tag_whose_files_have_vanished_from_all_its_nodes(make):
+    sites = make(2)
+    _, layer = sites.push(1, "shop/web", "gone")
+    caisson.wait_until(lambda: all(sites.blob_file(node, layer).exists() for node in (2, 3)), 30, "both have it")
+    sites.wait_in_step()
+    for node in (1, 2, 3):
+        sites.kill(node)
+        sites.blob_file(node, layer).unlink()
+    sites.script("restart", "--site", "main")
+    sites.script("restart", "--site", "standby")
+    caisson.wait_until(lambda: "blob files are missing" in sites.log(2), 30, "node 2 has looked")
+    sites.kill(1)
+    sites.wait_cut_off(2, 3)
+    done = sites.take_over(2)
+    assert done.returncode == 1 and "shop/web:gone" in done.stdout, done
+    assert "Blob files are missing on these nodes" in done.stderr, done
+
+
+@pytest.mark.long
 def test_a_recovery_beside_a_working_cluster_needs_force_and_fences_nothing(make):
     sites = make(1)
     sites.wait_in_step()
@@ -331,11 +351,13 @@ def test_a_recovery_beside_a_working_cluster_needs_force_and_fences_nothing(make
 def test_the_notice_of_a_recovery_names_no_lost_node_and_no_node_applies_what_was_given_up(make):
     sites = make(1)
     old, before = sites.identity(1)["cluster"], sites.status(1)["node"]["applied_index"] + 1
-    sites.push(1, "shop/web", "poison")
+    digest, _ = sites.push(1, "shop/web", "poison")
+    assert sites.call(1, "/api/v1/quarantines", "POST", {"digest": digest, "reason": "leaked key"}).status < 300
     sites.wait_in_step()
     sites.kill(1)
     sites.kill(2)
-    assert recover(sites, 1, "--before", str(before)).returncode == 0
+    done = recover(sites, 1, "--before", str(before))
+    assert done.returncode == 0 and f"quarantine of {digest}: leaked key" in done.stdout, done
     sites.restart(1)
     sites.wait_ready([1])
     _, notice = sites.at_data_port(1, f"/internal/v1/fence/{old}")
@@ -460,7 +482,7 @@ def test_a_second_take_over_still_fences_the_nodes_of_the_first_cluster(make):
     assert done.returncode == 0, (done, sites.logs())
 
     assert [node["name"] for node in sites.status(2)["unfenced"]] == ["node-1", "node-3"]
-    assert sites.status(2)["warning_codes"] == ["fence", "fence"]
+    caisson.wait_until(lambda: sites.status(2)["warning_codes"] == ["fence", "fence"], 30, "node 2 has reported")
     assert sites.at_data_port(2, f"/internal/v1/fence/{first}")[0] == 200
     for node in (3, 1):
         sites.restart(node)
@@ -526,6 +548,8 @@ def test_two_old_nodes_share_one_report_and_their_images_complete_each_other(mak
     for node, layer in ((1, first), (2, second), (1, base), (2, base)):
         sites.blob_file(node, caisson.digest_of(layer)).unlink()
     reused, _ = sites.push(3, "other/web", "1.0")
+    refused = recover(sites, 1)
+    assert refused.returncode == 4 and "has already replaced the cluster" in refused.stderr, refused
     for node in (1, 2):
         sites.restart(node)
     wait_for_reports(sites, 3, [("reported", 2)])
@@ -574,6 +598,7 @@ def test_a_node_that_cannot_report_leaves_a_warning_until_it_can(make):
     sites.kill(1)
     for part in ("log", "snapshots", "meta"):
         shutil.move(sites.dir / part, sites.data_dir(1) / part)
+    (sites.data_dir(1) / "recovery").mkdir()  # As after a stop during the report.
     sites.restart(1)
     wait_for_reports(sites, 2, [])
 
@@ -585,6 +610,7 @@ def test_a_node_that_was_never_fenced_reports_when_it_has_joined(make):
     sites.script("kill", "--site", "standby")
     new_user(sites, "late", ["pull"], "**")
     lose_main(sites, 2)
+    assert "has already replaced the cluster" in recover(sites, 1).stderr
     assert sites.cli(2, "site", "forget", "node-1").returncode == 0
     assert sites.join_again(1, 2).returncode == 0
     sites.restart(1)

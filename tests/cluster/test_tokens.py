@@ -167,6 +167,28 @@ def test_what_stays_the_same_ends_no_token(cluster):
         assert post(cluster, node, grant_type="refresh_token", refresh_token=refresh).status == 401
 
 
+def test_docker_is_asked_for_a_token_while_there_are_public_images(cluster, place):
+    def scheme(path="/v2/", auth=None, **headers):
+        headers = {name.replace("_", "-"): value for name, value in headers.items()}
+        return cluster.call(1, path, headers=headers, auth=auth).headers["WWW-Authenticate"].split()[0]
+
+    def change(kind):
+        rule = {kind: [{"repositories": "tokens/app", "actions": ["pull"]}]}
+        assert cluster.call(1, "/api/v1/access/subjects/anonymous", "POST", rule).status == 200
+    change("grant")
+    try:
+        assert scheme() == scheme(Host="registry.example", X_Forwarded_Proto="https") == "Bearer"
+        token = token_of(cluster, 2, None, "repository:tokens/app:pull")
+        assert ask_by_token(cluster, 3, token, "/v2/tokens/app/manifests/1.0").status == 200
+        # Other clients go on as before, and so do all if a proxy may have hidden the registry's address.
+        assert scheme("/v2/tokens/other/tags/list") == scheme(auth=(place[0], "wrong")) == "Basic"
+        assert scheme(Host="registry.example") == scheme(X_Forwarded_Proto="https") == "Basic"
+        login = cluster.call(1, "/token?client_id=docker&offline_token=true", auth=place).json()
+        assert "token" in login and "refresh_token" not in login, "Docker would forget its password"
+    finally:
+        change("revoke")
+
+
 def test_clients_that_are_asked_for_tokens(fresh_cluster, tmp_path):
     cluster = fresh_cluster(extra="token_login: true\n")
     challenge = cluster.call(1, "/v2/", auth=None)

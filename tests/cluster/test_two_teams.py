@@ -10,7 +10,7 @@ import pytest
 import answer_check
 from accounts import new_user
 from api import API, change
-from openapi import GOOD, PLACES, operations
+from openapi import GOOD, PLACES, fill, operations
 from pipelines import PROMOTIONS, put_pipeline, two_stages
 from signer import Attacher, Signer
 
@@ -47,7 +47,7 @@ class Team:
     def targets(self, name):
         """Returns the operation's path with the required parameters, and also with all that the team has values for."""
         _, pattern, operation = OPERATIONS[name]
-        path = pattern.format_map(collections.defaultdict(lambda: "1", PLACES | self.values, name=self.repository))
+        path = fill(pattern, collections.defaultdict(lambda: "1", PLACES | self.values, name=self.repository))
         parameters = [one for one in operation.get("parameters", ()) if one.get("name") in self.values]
         return sorted({path + "?" + urllib.parse.urlencode(
             {one["name"]: self.values[one["name"]] for one in parameters if is_all or one.get("required")})

@@ -294,19 +294,3 @@ def test_a_node_that_is_stopped_says_so_first_and_its_uploads_go_on(fresh_cluste
     for reader in (1, 2, 3):
         got = cluster.call(reader, f"/v2/{REPOSITORY}/blobs/{caisson.digest_of(data)}")
         assert got.status == 200 and got.body == data, (reader, got.status)
-
-
-@pytest.mark.alone
-def test_after_a_crash_an_upload_begins_anew(fresh_cluster):
-    cluster = fresh_cluster()
-    begun = cluster.call(1, f"/v2/{REPOSITORY}/blobs/uploads/", "POST", b"").headers
-    assert cluster.call(1, begun["Location"], "PATCH", b"x" * 2_000_000, DATA).status == 202
-    cluster.kill(1)
-    asked = time.monotonic()
-    assert cluster.call(2, begun["Location"], "PATCH", b"more", DATA).status == 404
-    assert time.monotonic() - asked < 10, "nobody waits for a node that has failed"
-    cluster.restart(1)
-    cluster.wait_ready()
-    answer = cluster.call(1, begun["Location"], "PATCH", b"more", DATA)
-    assert answer.status == 404 and "upload the blob again" in answer.error()[1], answer
-    assert not list((cluster.data_dir(1) / "uploads").iterdir()), "its bytes are gone"

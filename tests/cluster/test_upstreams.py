@@ -94,6 +94,17 @@ def test_a_corrected_password_counts_at_once(site, hub, kind):
     assert PASSWORD not in site.cluster.log(1)
 
 
+@pytest.mark.parametrize("kind", ["basic", "token"])
+def test_remote_test_uses_the_present_credentials(site, hub, kind):
+    hub.mood.login, hub.mood.user = kind, f"me:{PASSWORD}"
+    login = site.logins / site.log_in(f"me:{PASSWORD}")
+    name = site.remote(hub.url, credentials=login.name)
+    for change, code in ((login.touch, 0), (lambda: login.write_text("me:wrong"), 1),
+                         (lambda: login.write_text(f"me:{PASSWORD}"), 0), (login.unlink, 1)):
+        change()
+        command.run(site.cluster, "remote", "test", f"{name}/library/app:1.0", code=code, node=1)
+
+
 def test_a_program_prints_the_login(site, hub):
     hub.mood.login, hub.mood.user = "basic", f"AWS:{hub.url}"
     name = site.remote(hub.url, credentials=site.log_in('#!/bin/sh\necho "AWS:$1"\n', 0o700))

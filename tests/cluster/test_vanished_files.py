@@ -59,6 +59,19 @@ def test_a_node_is_safe_only_with_its_files(fresh_cluster):
 
 
 @pytest.mark.slow
+def test_a_client_is_told_to_push_a_blob_again_only_if_no_node_has_its_file(fresh_cluster):
+    cluster = fresh_cluster()
+    blobs = push_to_all(cluster, 2)
+    kept, lost = blobs
+    for node, digest in [(1, kept), *((node, lost) for node in NODES)]:
+        file_of(cluster, node, digest).unlink()
+    assert [cluster.call(1, f"/v2/app/blobs/{digest}", "HEAD").status for digest in blobs] == [200, 404]
+    cluster.push_blob(1, "app", blobs[lost])
+    assert cluster.call(2, f"/v2/app/blobs/{lost}").body == blobs[lost]
+    caisson.wait_until(lambda: all(has_all(cluster, node, blobs) for node in NODES), 30, "all have them again")
+
+
+@pytest.mark.slow
 def test_last_copies_on_disks_that_are_not_mounted_are_not_forgotten(fresh_cluster):
     cluster = fresh_cluster()
     blobs = push_to_all(cluster, 3)
@@ -139,7 +152,13 @@ def test_running_nodes_replace_the_files_of_their_log_and_identity(fresh_cluster
                 for path in [cluster.data_dir(node) / "node.json", *cluster.data_dir(node).glob("tls/*")]}
     for path in [path for node in NODES for pattern in patterns for path in cluster.data_dir(node).glob(pattern)]:
         harm(path)
-    caisson.wait_until(lambda: all("log are complete again" in cluster.log(node) for node in NODES), 30, "the logs")
+
+    def is_complete(node):
+        if patterns[0] == "snapshots/snapshot-*":
+            # A regular snapshot can replace the lost one before the node has missed it.
+            return all(list(cluster.data_dir(node).glob(pattern)) for pattern in patterns)
+        return "log are complete again" in cluster.log(node)
+    caisson.wait_until(lambda: all(map(is_complete, NODES)), 30, "the logs")
     caisson.wait_until(lambda: all(path.exists() and path.read_bytes() == data for path, data in identity.items()),
                        10, "the identities")
     wait_well(cluster)
@@ -150,6 +169,23 @@ def test_running_nodes_replace_the_files_of_their_log_and_identity(fresh_cluster
         cluster.restart(node)
     cluster.wait_ready()
     assert cluster.call(2, "/v2/app/tags/list").json()["tags"] == sorted(tags + ["after"])
+
+
+@pytest.mark.slow
+def test_the_last_node_saves_its_state_without_a_quorum(fresh_cluster, run):
+    cluster = fresh_cluster()
+    cluster.push_image(1, "app", "kept", "kept")
+    cluster.wait_same_state()
+    cluster.kill(1)
+    cluster.kill(2)
+    for name in ("log", "snapshots"):
+        delete(cluster.data_dir(3) / name)
+    caisson.wait_until(lambda: list(cluster.data_dir(3).glob("snapshots/snapshot-*")), 30, "there is a snapshot")
+    cluster.kill(3)
+    recovered = run("cluster", "recover", "--data-dir", str(cluster.data_dir(3)))
+    cluster.restart(3)
+    cluster.wait_ready([3])
+    assert cluster.call(3, "/v2/app/tags/list").json()["tags"] == ["kept"], recovered
 
 
 @pytest.mark.slow

@@ -8,11 +8,11 @@ import subprocess
 import caisson
 
 
-def make_certificate(directory, name):
+def make_certificate(directory, name, valid_for="IP:127.0.0.1"):
     """Creates the pair of files in directory; returns the DER of the certificate."""
     subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
                     "ec_paramgen_curve:P-256", "-nodes", "-days", "2", "-subj", f"/CN={name}",
-                    "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", directory / "key.pem",
+                    "-addext", f"subjectAltName={valid_for}", "-keyout", directory / "key.pem",
                     "-out", directory / "certificate.pem"], check=True, capture_output=True)
     return ssl.PEM_cert_to_DER_cert((directory / "certificate.pem").read_text())
 

@@ -1,7 +1,7 @@
 """Programs from conda-forge for tests: pinned versions, installed once into build/tools. Raises CannotRun if there
 is no micromamba, or if conda-forge does not answer.
 
-Run as a program, it installs all of them: scripts/setup --long does this."""
+Run as a program, it installs those of scripts/test --long: scripts/setup --long does this."""
 import fcntl
 import pathlib
 import shutil
@@ -20,6 +20,12 @@ MINIO = ("minio-server", "2025.01.20.14.49.07", "minio")
 KUBERNETES = ("kubernetes-server", "1.34.3", "kube-apiserver")  # With the kubelet and kube-proxy.
 KUBECTL = ("kubernetes-client", "1.34.3", "kubectl")
 COREDNS = ("coredns", "1.8.4", "coredns")
+# For scripts/test --interop, which installs each when a test first needs it.
+HELM_3 = ("kubernetes-helm", "3.19.0", "helm")
+PODMAN_5 = ("podman", "5.8.2", "podman")
+ACT = ("act", "0.2.87", "act")
+NODE = ("nodejs", "24.16.0", "node")
+RSYNC = ("rsync", "3.4.1", "rsync")
 
 
 class CannotRun(Exception):

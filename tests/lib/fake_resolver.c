@@ -30,12 +30,13 @@ unsigned fake_times_asked(void)
     return asked;
 }
 
-static struct addrinfo *fake_answer(const char *text, struct addrinfo *next)
+static struct addrinfo *fake_answer(const char *text, const char *port, struct addrinfo *next)
 {
     struct addrinfo *answer = memory_zero(sizeof *answer);
     struct sockaddr_in *address = memory_zero(sizeof *address);
 
     address->sin_family = AF_INET;
+    address->sin_port = htons((uint16_t)(port != NULL ? strtoul(port, NULL, 10) : 0));
     if (inet_pton(AF_INET, text, &address->sin_addr) != 1) {
         abort();
     }
@@ -52,7 +53,7 @@ int getaddrinfo(const char *host, const char *service, const struct addrinfo *hi
     struct addrinfo *list = NULL;
     bool hangs;
 
-    (void)host, (void)service, (void)hints;
+    (void)host, (void)hints;
     pthread_mutex_lock(&fake_lock);
     fake_asked++;
     do {
@@ -65,12 +66,27 @@ int getaddrinfo(const char *host, const char *service, const struct addrinfo *hi
     } while (hangs);
     for (int i = 1; i >= 0; i--) {
         if (fake_addresses[i][0] != '\0') {
-            list = fake_answer(fake_addresses[i], list);
+            list = fake_answer(fake_addresses[i], service, list);
         }
     }
     pthread_mutex_unlock(&fake_lock);
     *out = list;
     return list != NULL ? 0 : EAI_NONAME;
+}
+
+/* The C library's own would not call the function above. These lookups end at once. */
+int getaddrinfo_a(int mode, struct gaicb *list[], int n, struct sigevent *event)
+{
+    (void)mode, (void)event;
+    for (int i = 0; i < n; i++) {
+        (void)getaddrinfo(list[i]->ar_name, list[i]->ar_service, NULL, &list[i]->ar_result);
+    }
+    return 0;
+}
+
+int gai_error(struct gaicb *request)
+{
+    return request->ar_result != NULL ? 0 : EAI_NONAME;
 }
 
 void freeaddrinfo(struct addrinfo *list)

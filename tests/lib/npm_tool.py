@@ -14,6 +14,7 @@ OIDC_PROVIDER = ("oidc-provider", "9.16.1")
 AXE_CORE = ("axe-core", "4.14.1")
 ESLINT = ("eslint", "9.39.1")
 TYPESCRIPT = ("typescript", "5.9.3")
+GITLAB_CI_LOCAL = ("gitlab-ci-local", "4.75.1")  # Installed only when a test of scripts/test --interop needs it.
 
 
 class CannotRun(Exception):

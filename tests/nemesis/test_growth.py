@@ -1,11 +1,13 @@
 """From one machine to three: a registry that was installed for one machine gets two more, and keeps what it has."""
 import contextlib
+import json
 import re
 
 import pytest
 
 import caisson
 import harness
+import ldap_server
 import machines
 
 pytestmark = pytest.mark.skipif(bool(machines.lacks()), reason=machines.lacks() or "-")
@@ -97,6 +99,75 @@ def test_growth__one_machine_becomes_three(made):
     caisson.wait_until(them.is_whole, 60, f"three voters\n{them.logs()}")
     caisson.wait_until(lambda: them.host(2) not in str(them.status(1)["members"]), 30, "its new address everywhere")
     check_all(them, 2, digests)
+
+
+def open_steps(them, node, options=""):
+    done = them.run(node, f"caisson doctor -o json {options}", check=False)
+    return {one["about"] for one in json.loads(done.stdout)["findings"] if one.get("is_note")}
+
+
+@pytest.mark.long
+def test_growth__with_a_certificate(made):
+    them = made(4)
+    ldap_server.make_certificates(them.dir, "DNS:registry.example")
+    assert open_steps(them, 1) == set(), "a single node on loopback is only a trial"
+
+    before = them.pid(1), them.config(1).read_text()
+    init = f"cd {them.dir} && caisson cluster init --tls-certificate server.pem"
+    for rest, code, text in (("", 64, "together"), ("--tls-key ca.key", 1, "ca.key"), ("--tls-key lost", 1, "lost"),
+                             ("--tls-key server.key --data-dir new --name new", 64, "installed node"),
+                             ("--tls-key server.key --dry-run", 0, "would serve HTTPS")):
+        done = them.run(1, f"{init} {rest}", check=False)
+        assert done.returncode == code and text in done.stderr, done
+    of_ca = them.run(1, f"{init.replace('server.pem', 'ca.pem')} --tls-key ca.key", check=False)
+    assert of_ca.returncode == 1 and "not valid for any host name" in of_ca.stderr, of_ca
+    assert (them.pid(1), them.config(1).read_text()) == before
+
+    them.run(1, f"{init} --tls-key server.key")
+    line = join_line(them.run(1, f"umask 077 && {init} --tls-key server.key").stdout)  # It can be repeated.
+    assert "nodes" in open_steps(them, 1)
+    assert "server.pem" in them.run(2, f"cd / && {line}", check=False).stderr, "no join without the files"
+    (them.dir / "other").mkdir()
+    ldap_server.make_certificates(them.dir / "other", "DNS:other.example")
+    assert "warning" not in them.run(2, f"cd {them.dir} && {line}").stderr
+    for node, command, cause in ((3, line.partition(" --tls-certificate")[0], "it has no certificate"),
+                                 (4, line, "its certificate is for other.example")):
+        said = them.run(node, f"cd {them.dir}/other && {command}").stderr
+        assert f"warning: clients of https://registry.example cannot use host-{node}: {cause}" in said, said
+        them.run(node, f"cd {them.dir} && {line}")  # As the warning advises.
+    for node in them.all():
+        key = (them.config(node).parent / "tls.key").stat()
+        assert (key.st_uid, key.st_gid, key.st_mode & 0o777) == (0, machines.USER, 0o640)
+        assert "metrics_login: true\n" in them.config(node).read_text()
+        assert them.run(node, "caisson health --wait 60s").stdout == "https://127.0.0.1:5000 is ready\n"
+    assert open_steps(them, 2) >= {"users", "pipelines", "retention", "backup", "drill"}
+    assert not open_steps(them, 2) & {"tls", "metrics", "nodes"}
+
+    # Commands find the node of their machine, also at another port, and know it by its certificate file.
+    them.run(1, "sed -i 's/0.0.0.0:5000/0.0.0.0:8443/' /etc/caisson/caisson.yaml && systemctl stop && systemctl start")
+    them.run(1, "caisson health --wait 60s")
+    assert f"clients reach this node as {them.host(1)}:8443" in them.run(1, "caisson doctor", check=False).stdout
+    login = "--user admin --password-file /etc/caisson/admin-password"
+    them.run(1, f"caisson user create alice --new-password-file /etc/caisson/admin-password {login}")
+    them.run(1, f"caisson backup create {them.dir}/backups")
+    caisson.wait_until(lambda: not open_steps(them, 1, login) & {"users", "backup"}, 10, "two steps are done")
+    for server in ("", "localhost:8443", f"{them.host(1)}:8443"):
+        assert "caisson login registry.example:8443\n" in them.run(1, f"caisson login {server}", check=False).stderr
+
+    # A user who may read none of the node's files, and then only its configuration and its certificate.
+    doctor = "setpriv --reuid=1234 --regid=1234 --clear-groups caisson doctor"
+    said = them.run(1, f"{doctor} --config /etc/caisson/caisson.yaml", check=False)
+    assert said.returncode == 1 and said.stdout.startswith("Incomplete: this machine was not checked"), said
+    them.config(1).chmod(0o644)
+    said = them.run(1, doctor, check=False)
+    assert said.returncode == 1 and not said.stdout.startswith(("Healthy", "UNHEALTHY")), said
+    for part in ("the data directory was not checked", "key was not checked", "tls.crt is valid", "all reachable"):
+        assert part in said.stdout, said
+
+    ldap_server.make_certificates(them.dir / "other", "DNS:registry.example")
+    them.run(1, f"cp {them.dir}/other/server.pem /etc/caisson/tls.crt")  # Without its key, the node keeps the old one.
+    refused = them.run(1, f"caisson user list {login}", check=False)
+    assert refused.returncode == 1 and "certificate" in refused.stderr, refused
 
 
 @pytest.mark.long

@@ -14,6 +14,7 @@ import urllib.parse
 
 import pytest
 
+import api
 import buckets
 import caisson
 import command
@@ -88,6 +89,23 @@ def test_a_disk_hangs_in_an_idle_cluster(cluster, is_leader, calls):
     check_that_it_returns(cluster, sick, *pushed)
 
 
+def test_the_leaders_first_worker_hangs(nodes):
+    cluster = nodes(3, binary=harness.DEBUG)
+    sick = cluster.leader()
+    healthy = others(sick)[0]
+    cluster.arm(sick, "api.lookout errors")
+
+    def has_stepped_down():
+        member = cluster.status(healthy)["members"][sick - 1]
+        return member["health"] == "worker_hangs" and member["role"] != "leader"
+    caisson.wait_until(has_stepped_down, 30, "another leader")
+    refused = cluster.call(healthy, "/api/v1/cluster/leader", "POST", {"member": f"node-{sick}"})
+    assert refused.status == 503, refused
+    cluster.arm(sick)
+    cluster.wait_ready()
+    wait_for_push(cluster, sick, "again")
+
+
 def test_the_leaders_file_system_is_frozen():
     if disks.lacks():
         pytest.skip(disks.lacks())
@@ -116,6 +134,28 @@ def threads_that_take(pid, number):
     return [thread for thread, mask in masks.items() if not mask >> (number - 1) & 1]
 
 
+def begin_upload(cluster, node):
+    """Returns a connection on which the node expects a layer of 1 GB."""
+    address = urllib.parse.urlsplit(cluster.url(node))
+    login = api.basic(cluster.admin)["Authorization"]
+    client = socket.create_connection((address.hostname, address.port))
+    client.sendall(f"POST /v2/app/blobs/uploads/?digest=sha256:{'0' * 64} HTTP/1.1\r\nHost: {address.netloc}\r\n"
+                   f"Authorization: {login}\r\nContent-Length: {10**9}\r\n\r\n".encode() + bytes(LAYER))
+    client.setblocking(False)
+    return client
+
+
+def is_reset(client):
+    """Sends as much as the connection takes."""
+    try:
+        while True:
+            client.send(bytes(LAYER))
+    except BlockingIOError:
+        return False
+    except ConnectionError:
+        return True
+
+
 def test_a_node_with_a_frozen_file_system_answers_and_can_be_stopped():
     """Its control thread waits in a commit, and the kernel cannot end that thread before the thaw."""
     if disks.lacks():
@@ -124,14 +164,16 @@ def test_a_node_with_a_frozen_file_system_answers_and_can_be_stopped():
             extra="log_segment_size: 4MiB\nfree_space_mark: 1MiB\n", places={1: disk.path})) as cluster:
         digest, layer = wait_for_push(cluster, 1, "before")
         cluster.expect_exit(1)
-        with disk.frozen():
+        with begin_upload(cluster, 1) as uploading, disk.frozen():
             wait_for_push(cluster, 2, "meanwhile")
+            assert not is_reset(uploading)
             caisson.wait_until(lambda: "disk hangs" in readiness(cluster, 1), 30, "node 1 is not ready")
             taking = threads_that_take(cluster.processes[1].pid, signal.SIGTERM)
             assert len(taking) == 1 and cluster.processes[1].pid not in taking, "a thread that hangs may get the signal"
             cluster.processes[1].terminate()
             caisson.wait_until(lambda: refuses_connections(cluster, 1), 30, "its port is closed")
             caisson.wait_until(lambda: "cannot stop cleanly" in cluster.log(1), 30, "it gives up")
+            caisson.wait_until(lambda: is_reset(uploading), 5, "a client that is still sending is told")
         assert cluster.wait_exit(1) == harness.EXIT_FAIL_STOP
         cluster.launch(1)
         check_that_it_returns(cluster, 1, digest, layer)
@@ -163,7 +205,7 @@ def test_an_upload_through_a_healthy_node_does_not_wait_for_a_hung_one(cluster):
     faults(cluster, sick).sync_us = faults(cluster, sick).pread_us = fault_io.FOREVER
     layer = os.urandom(LAYER)
     answer = cluster.call(other, f"{location}?digest={caisson.digest_of(layer)}", "PUT", layer, timeout=25)
-    assert answer.status in (201, 404, 503), answer
+    assert answer.status == 201, answer
 
 
 def test_the_others_write_to_the_bucket_for_a_node_whose_disk_hangs(nodes, tmp_path):

@@ -69,11 +69,11 @@ class Link(network.Network):
         for router in self.routers:
             self._rule(router, "-I", "FORWARD", "-j", "DROP")
 
-    def come_up(self):
-        """Also lifts the limit. The link may be up already."""
+    def come_up(self, rate=UNLIMITED):
+        """Also sets the limit. The link may be up already."""
+        self.set_rate(rate)
         for router in self.routers:
             self._in(router, "iptables", "-w", "-D", "FORWARD", "-j", "DROP", check=False)
-        self.set_rate(UNLIMITED)
 
     def bytes_carried(self):
         """The bytes of both directions so far, with the headers of all packets."""

@@ -2,6 +2,7 @@
 
 #include "cli/doctor/cluster.h"
 #include "cli/doctor/findings.h"
+#include "cli/doctor/member_tls.h"
 #include "cli/doctor/webhooks.h"
 #include "tests/lib/test.h"
 
@@ -332,6 +333,40 @@ static void test_webhooks__are_bad_once_they_fail_for_long(void **state)
     }
 }
 
+static void test_member_tls__one_common_host_is_enough(void **state)
+{
+    static const struct {
+        const char *cluster, *member, *cause;
+    } cases[] = {
+        {"", "", NULL},
+        {"", "a.example", NULL},
+        {"a.example", "", "no certificate"},
+        {"a.example", "A.Example", NULL},
+        {"a.example", "a.example.org", "is for a.example.org"},
+        {"n1.example a.example", "n2.example a.example", NULL},
+        {"*.example.org", "a.example.org", NULL},
+        {"a.example.org", "*.example.org", NULL},
+        {"*.example.org", "*.example.org", NULL},
+        {"a.b.example.org", "*.example.org", "is for *.example.org"},
+        {"a.example", "*.example", "is for *.example"}, /* libcurl refuses it, too. */
+        {"a.example [fd00::1]", "[fd00::1]", NULL},
+        {"a.example 10.0.0.1", "10.0.0.1", NULL},
+        {"a.example localhost [::1]", "b.example localhost [::1]", "is for b.example"},
+        {"localhost", "localhost", NULL},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct findings *found = calloc(1, sizeof *found);
+
+        assert_non_null(found);
+        member_tls_compare(cases[i].cluster, "n2", cases[i].member, found);
+        assert_int_equal(found->n, cases[i].cause != NULL);
+        assert_true(found->n == 0 || strstr(found->list[0].what, cases[i].cause) != NULL);
+        free(found);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -348,6 +383,7 @@ int main(void)
         cmocka_unit_test(test_cluster__the_verdict_decides),
         cmocka_unit_test(test_cluster__one_node_alone_is_no_fault),
         cmocka_unit_test(test_others__what_does_not_answer_is_named),
+        cmocka_unit_test(test_member_tls__one_common_host_is_enough),
         cmocka_unit_test(test_webhooks__are_bad_once_they_fail_for_long),
     };
 

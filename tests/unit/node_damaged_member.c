@@ -72,11 +72,14 @@ static int give_up_in_namespace(const char *directory)
         is_there(directory, "log/deep")) {
         return 3;
     }
-    return is_there(directory, "quarantine/member/meta/data") ? 0 : 4;
+    return is_there(directory, "quarantine/member/meta/data") &&
+                   is_there(directory, "quarantine/member/log/vote")
+               ? 0
+               : 4;
 }
 
 /* The cluster has taken the new member by then: a failure would cost a token at each start. */
-static void test_given_up__a_log_on_a_mount_of_its_own_is_emptied(void **state)
+static void test_given_up__a_log_on_a_mount_of_its_own_is_copied_and_emptied(void **state)
 {
     struct test_directory directory;
     pid_t child;
@@ -103,7 +106,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_given_up__old_files_go_aside),
-        cmocka_unit_test(test_given_up__a_log_on_a_mount_of_its_own_is_emptied),
+        cmocka_unit_test(test_given_up__a_log_on_a_mount_of_its_own_is_copied_and_emptied),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

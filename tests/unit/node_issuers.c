@@ -360,6 +360,8 @@ static void test_issuer__needs_a_url_and_a_name_for_us(void **state)
         {"corp", "{\"client_id\":\"us\",\"url\":\"https://login.example/a\"}", OK},
         {"corp", "{\"client_id\":\"us\",\"url\":\"http://login.example\"}", ERROR_INVALID},
         {"corp", "{\"audience\":\"us\",\"url\":\"http://127.0.0.1:8080\"}", OK},
+        {"corp", "{\"client_id\":\"us\",\"url\":\"https://a.example\",\"ca\":\"junk\"}",
+         ERROR_INVALID},
         {"corp", "{\"client_id\":\"us\",\"url\":\"ftp://login.example\"}", ERROR_INVALID},
         {"corp", "{\"client_id\":\"us\",\"preset\":\"gitea\",\"url\":\"https://a.example\"}",
          ERROR_INVALID},

@@ -171,6 +171,7 @@ static void test_survey__only_entries_before_the_index_count(void **state)
     (void)state;
     for (unsigned round = 0; round < SEEDS_OF(20000u); round++) {
         struct model_log own, other;
+        struct log_end own_end, other_end;
         struct history history;
         uint64_t before;
         bool is_newer;
@@ -180,12 +181,12 @@ static void test_survey__only_entries_before_the_index_count(void **state)
         own = history.logs[draw(N_LOGS)];
         other = history.logs[draw(N_LOGS)];
         before = 2 + draw(history.acknowledged.n + 1);
-        own.n = own.n < before ? own.n : before - 1;
-        own.committed = own.committed < own.n ? own.committed : own.n;
-        is_newer = survey_is_newer(&(struct log_end){other.terms[other.n], other.n, 0},
-                                   &(struct log_end){own.terms[own.n], own.n, own.committed},
-                                   before);
-        if (own.n == before - 1) {
+        own_end = (struct log_end){own.terms[own.n], own.n, own.committed};
+        other_end = (struct log_end){other.terms[other.n], other.n, other.committed};
+        is_newer = survey_is_newer(&other_end, &own_end, before);
+        /* Two members never send the operator to each other. */
+        assert_false(is_newer && survey_is_newer(&own_end, &other_end, before));
+        if (own.committed >= before - 1) {
             assert_false(is_newer);
         } else if (count_kept(&history, &other, before) > count_kept(&history, &own, before)) {
             assert_true(is_newer);
@@ -236,6 +237,21 @@ static void test_survey__the_refusal_has_a_command_that_can_be_pasted(void **sta
         assert_non_null(strstr(why.text, "use --force"));
         member_calls_release(&newer, 1);
     }
+}
+
+static void test_survey__a_member_with_a_damaged_log_is_never_the_founder(void **state)
+{
+    struct member_call calls[] = {member("a", "{\"last_index\": 9, \"has_damaged_log\": true}"),
+                                  member("b", "{\"last_index\": 8}"),
+                                  member("c", "{\"last_index\": 9}")};
+    struct reason why;
+
+    (void)state;
+    assert_ptr_equal(survey_find_newest(calls, 3), &calls[2]);
+    assert_int_equal(survey_check_ready(&calls[0], &calls[2], &why), OK);
+    assert_ptr_equal(survey_find_newest(calls, 2), &calls[0]);
+    assert_int_equal(survey_check_ready(&calls[0], &calls[0], &why), ERROR_CONFLICT);
+    member_calls_release(calls, 3);
 }
 
 #define READY(level, free, needed)                                                                 \
@@ -309,6 +325,7 @@ int main(void)
         cmocka_unit_test(test_survey__only_entries_before_the_index_count),
         cmocka_unit_test(test_survey__a_state_of_unknown_term_is_not_behind_its_own_entries),
         cmocka_unit_test(test_survey__the_refusal_has_a_command_that_can_be_pasted),
+        cmocka_unit_test(test_survey__a_member_with_a_damaged_log_is_never_the_founder),
         cmocka_unit_test(test_survey__every_member_must_fit_the_state_of_the_founder),
         cmocka_unit_test(test_survey__needs_a_catalog_a_snapshot_and_two_segments),
     };

@@ -83,6 +83,10 @@ static void test_verdict__three_healthy_nodes_are_needed(void **state)
     check(VERDICT_YES, 0, "all 3 voters are healthy");
     view.log.has_quorum = false;
     check(VERDICT_NO, 1, "no quorum now");
+    view.log.id = 4;
+    check(VERDICT_NO, 1, "is still joining");
+    view.log.has_quorum = true;
+    check(VERDICT_NO, 1, "is still joining");
     begin(2);
     check(VERDICT_NO, 0, "2 voting nodes");
     begin(3);
@@ -155,7 +159,7 @@ static void test_verdict__absent_and_sick_nodes_have_no_broken_links(void **stat
     cut(2, 3);
     check(VERDICT_NO, 1, "n3 is not reachable at host:5100");
     view.members[2].role = "learner";
-    check(VERDICT_NO, 1, "caisson node delete n3");
+    check(VERDICT_NO, 1, "n3 has joined, but has not started yet");
     begin(3);
     told(3)->health = HEALTH_DISK_HANGS;
     told(1)->reaches &= ~bit(3);
@@ -331,10 +335,12 @@ static void test_verdict__a_storage_node_is_judged_like_any_other(void **state)
     stop(4);
     check(VERDICT_NO, 1, "n4 is not reachable at");
     view.members[3].level = 0;
-    check(VERDICT_NO, 1, "has not caught up since it joined");
+    check(VERDICT_NO, 1, "n4 has joined, but has not started yet");
+    assert_null(strstr(view.verdict.why, "delete"));
     begin_layout("---_");
     view.members[3].level = 0;
     check(VERDICT_NO, 1, "n4 is still catching up");
+    assert_null(strstr(view.verdict.why, "delete"));
 }
 
 static void test_verdict__a_pending_change_of_a_vote_is_a_problem(void **state)

@@ -1,3 +1,4 @@
+#include "node/core/secret_file.h"
 #include "node/events/webhook_sign.h"
 #include "tests/lib/directory.h"
 #include "tests/lib/test.h"
@@ -28,6 +29,8 @@ static enum error read_saved(const char *content, size_t size, struct webhook_se
                              struct reason *why)
 {
     char path[100];
+    struct file_copy copy = {0};
+    enum error error;
     FILE *file;
 
     snprintf(path, sizeof path, "%s/hook", scratch.path);
@@ -35,7 +38,10 @@ static enum error read_saved(const char *content, size_t size, struct webhook_se
     assert_non_null(file);
     assert_int_equal(fwrite(content, 1, size, file), size);
     assert_int_equal(fclose(file), 0);
-    return webhook_secret_read(scratch.path, "hook", out, why);
+    copy.error = secret_file_read(scratch.path, "hook", WEBHOOK_SECRET_MAX, &copy.text, &copy.why);
+    error = webhook_secret_parse(&copy, "hook", out, why);
+    file_copy_release(&copy);
+    return error;
 }
 
 static void assert_signs(const char *content, const char *wanted)

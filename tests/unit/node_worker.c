@@ -144,6 +144,8 @@ static struct stopping *stopping_open(void)
 static void stopping_close(struct stopping *stopping)
 {
     uv_sem_wait(&stopping->step);
+    worker_settle(&stopping->worker, drain_done_cb);
+    uv_sem_wait(&stopping->step);
     worker_close(&stopping->worker, step_done_cb);
     uv_sem_wait(&stopping->step);
     worker_join(&stopping->worker);
@@ -153,7 +155,7 @@ static void stopping_close(struct stopping *stopping)
 
 static void stopping_end(struct stopping *stopping)
 {
-    worker_drain(&stopping->worker, drain_done_cb);
+    worker_drain(&stopping->worker, step_done_cb);
     stopping_close(stopping);
 }
 
@@ -220,7 +222,7 @@ static void test_worker__who_has_just_connected_gets_an_answer(void **state)
     assert_true(new >= 0 && used >= 0);
     ask(used, "/now");
     expect_answer(used, "\r\n\r\n");
-    worker_drain(&stopping->worker, drain_done_cb);
+    worker_drain(&stopping->worker, step_done_cb);
     while ((late = connect_to(&address)) >= 0) {
         close(late);
     }

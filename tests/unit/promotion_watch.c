@@ -273,6 +273,41 @@ static void test_changes__are_told_or_said_to_be_lost(void **state)
 #define SHOP_TEST(name) cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)
 
 /* Evidence that arrives is named until somebody verified it; what was found wakes the promotion. */
+static bool count_down(void *data)
+{
+    unsigned *left = data;
+
+    return (*left)-- > 0;
+}
+
+static void test_watch__leaves_the_rest_to_the_next_turn_when_its_time_is_over(void **state)
+{
+    static char due[DUE_MAX][PROMOTION_ID_SIZE + 1], unverified[DUE_MAX][PROMOTION_ID_SIZE + 1];
+    struct catalog_fixture *fixture = *state;
+    struct promotion_watch *watch = promotion_watch_open(fixture->catalog);
+    struct digest images[WAITING];
+    uint64_t expected = 0;
+
+    open_many(fixture, images);
+    for (unsigned allowed = 0; allowed < 4; allowed++) {
+        unsigned left = allowed;
+        struct watch_turn timed = {.now_ms = fixture->time_ms,
+                                   .evaluations_max = SIZE_MAX,
+                                   .due = due,
+                                   .due_max = DUE_MAX,
+                                   .unverified = unverified,
+                                   .has_time = count_down,
+                                   .data = &left};
+
+        promotion_watch_turn(watch, &timed);
+        expected += 1 + allowed;
+        assert_int_equal(promotion_watch_evaluations(watch), expected);
+        assert_int_equal(timed.next_ms, timed.now_ms);
+    }
+    assert_int_equal(turn(fixture, watch).evaluations, WAITING - expected);
+    promotion_watch_close(watch);
+}
+
 static void test_watch__names_evidence_that_nobody_verified(void **state)
 {
     static const struct found signature = {"ci", "", "{}", 0};
@@ -302,6 +337,7 @@ int main(void)
         SHOP_TEST(test_watch__looks_only_at_what_a_change_concerns),
         SHOP_TEST(test_watch__spaces_out_what_concerns_all_promotions),
         SHOP_TEST(test_watch__reaches_the_last_promotion_while_the_first_ones_keep_changing),
+        SHOP_TEST(test_watch__leaves_the_rest_to_the_next_turn_when_its_time_is_over),
         SHOP_TEST(test_watch__names_evidence_that_nobody_verified),
         SHOP_TEST(test_watch__wakes_up_when_a_gate_said_so),
         SHOP_TEST(test_watch__leaves_a_decision_to_who_made_it_for_a_moment),

@@ -1,5 +1,6 @@
 /* A member that needs long to restore a snapshot, while the leader takes writes and new snapshots.
- * It runs in a thread with its own loop, because a restore blocks the loop. */
+ * It runs in a thread with its own loop, because a restore blocks the loop. Also, a leader that
+ * returns after another one was elected. */
 
 #include "base/error.h"
 #include "raft/consensus.h"
@@ -162,11 +163,61 @@ static void test_catch_up__the_leader_keeps_no_more_entries_than_its_limit(void 
     assert_true(atomic_load(&slow.n_restores) >= 2);
 }
 
+struct saved {
+    struct node *node;
+    uint64_t index;
+};
+
+static bool has_newer_snapshot(void *data)
+{
+    const struct saved *saved = data;
+
+    return saved->node->consensus->raft.log.snapshot.last_index > saved->index;
+}
+
+/* A member ignores a snapshot that its own log covers, so the leader takes a newer one. */
+static void test_catch_up__a_former_leader_gets_a_snapshot_only_if_the_log_is_gone(void **state)
+{
+    static const struct {
+        size_t n_missed, size;
+        bool needs_snapshot;
+    } cases[] = {{1, 8, false}, {8, 4 * COMMAND_BYTES, false}, {80, 8, true}};
+    struct cluster cluster;
+    uint64_t n = 40;
+
+    (void)state;
+    cluster_open(&cluster);
+    cluster.snapshot_trailing = 30;
+    cluster_form(&cluster, 3);
+    write_entries(leader_of(&cluster), 1, n, 8);
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct node *former = leader_of(&cluster);
+        struct saved saved;
+        uint64_t n_restores;
+
+        assert_agreement(&cluster, n);
+        member_stop(former);
+        saved.node = leader_of(&cluster);
+        saved.index = raft_last_index(&saved.node->consensus->raft);
+        write_entries(saved.node, n + 1, cases[i].n_missed, cases[i].size);
+        assert_int_equal(consensus_snapshot(saved.node->consensus), OK);
+        assert_true(cluster_wait(&cluster, has_newer_snapshot, &saved, WAIT_MS));
+        n += cases[i].n_missed;
+        (void)cluster_wait(&cluster, never_holds, NULL, 2 * cluster.heartbeat_ms);
+        member_start(former, false, true);
+        n_restores = former->counter->n_restores; /* The start may restore its own snapshot. */
+        assert_agreement(&cluster, n);
+        assert_int_equal(former->counter->n_restores > n_restores, cases[i].needs_snapshot);
+    }
+    cluster_close(&cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_catch_up__one_snapshot_is_enough_however_long_its_restore_takes),
         cmocka_unit_test(test_catch_up__the_leader_keeps_no_more_entries_than_its_limit),
+        cmocka_unit_test(test_catch_up__a_former_leader_gets_a_snapshot_only_if_the_log_is_gone),
     };
 
     signal(SIGPIPE, SIG_IGN);

@@ -10,11 +10,11 @@
 
 #include <signal.h>
 
-#define FAST   {HEALTH_GOOD, 5, 1000}
-#define SILENT {HEALTH_UNKNOWN, 0, 0}
-#define OLD    {HEALTH_UNTOLD, 0, 500}
-#define HUNG   {HEALTH_DISK_HANGS, 9000, 500}
-#define SLOW   {HEALTH_DISK_SLOW, 8000, 500}
+#define FAST   {HEALTH_GOOD, 5, 1000, false}
+#define SILENT {HEALTH_UNKNOWN, 0, 0, false}
+#define OLD    {HEALTH_UNTOLD, 0, 500, false}
+#define HUNG   {HEALTH_DISK_HANGS, 9000, 500, false}
+#define SLOW   {HEALTH_DISK_SLOW, 8000, 500, false}
 
 static void test_decide__a_slow_disk_is_sick_only_beside_better_ones(void **state)
 {
@@ -27,8 +27,8 @@ static void test_decide__a_slow_disk_is_sick_only_beside_better_ones(void **stat
         {0, 0, {FAST, FAST}, HEALTH_GOOD, false, false},
         {2500, 0, {FAST, FAST}, HEALTH_DISK_HANGS, false, true},
         /* A stall of all disks, of which the others' last reports do not know yet. */
-        {2500, 0, {{HEALTH_GOOD, 0, 1500}, FAST}, HEALTH_DISK_SLOW, false, false},
-        {2500, 0, {{HEALTH_GOOD, 1000, 0}, FAST}, HEALTH_DISK_SLOW, false, false},
+        {2500, 0, {{HEALTH_GOOD, 0, 1500, false}, FAST}, HEALTH_DISK_SLOW, false, false},
+        {2500, 0, {{HEALTH_GOOD, 1000, 0, false}, FAST}, HEALTH_DISK_SLOW, false, false},
         {9000, 0, {SLOW, SLOW}, HEALTH_DISK_SLOW, false, false},
         {9000, 0, {HUNG, SLOW}, HEALTH_DISK_SLOW, false, false},
         /* The cluster needs this member, so it takes longer to call its disk hung. */
@@ -59,6 +59,39 @@ static void test_decide__a_slow_disk_is_sick_only_beside_better_ones(void **stat
         if (health.own != cases[i].health || health.is_dispensable != cases[i].is_dispensable) {
             fail_msg("case %zu: %s, %s", i, health_name(health.own),
                      health.is_dispensable ? "dispensable" : "needed");
+        }
+    }
+}
+
+static void test_decide__a_silent_worker_is_sick_only_beside_a_working_one(void **state)
+{
+    static const struct {
+        uint64_t silent_ms, wait_ms;
+        size_t n_others;
+        struct health_of_other other;
+        enum member_health health;
+    } cases[] = {
+        {7499, 0, 1, {HEALTH_GOOD, 5, 500, true}, HEALTH_GOOD},
+        {7500, 0, 1, {HEALTH_GOOD, 5, 500, true}, HEALTH_WORKER_HANGS},
+        {60000, 0, 0, SILENT, HEALTH_GOOD},
+        {60000, 0, 1, {HEALTH_GOOD, 5, 500, false}, HEALTH_GOOD}, /* It is just as busy. */
+        {60000, 0, 1, {HEALTH_BEHIND, 5, 500, true}, HEALTH_GOOD},
+        {9000, 8000, 1, {HEALTH_DISK_SLOW, 8000, 500, true}, HEALTH_DISK_SLOW},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const struct health_evidence evidence = {.stall_ms = HEALTH_STALL_MS,
+                                                 .disk_wait_ms = cases[i].wait_ms,
+                                                 .silent_ms = cases[i].silent_ms,
+                                                 .n_voters = 1 + 2 * cases[i].n_others,
+                                                 .others = {cases[i].other},
+                                                 .n_others = cases[i].n_others};
+        struct health health;
+
+        health_decide(&evidence, &health);
+        if (health.own != cases[i].health) {
+            fail_msg("case %zu: %s", i, health_name(health.own));
         }
     }
 }
@@ -173,6 +206,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_decide__a_slow_disk_is_sick_only_beside_better_ones),
+        cmocka_unit_test(test_decide__a_silent_worker_is_sick_only_beside_a_working_one),
         cmocka_unit_test(test_progress__an_earlier_version_is_judged_by_its_reports),
         cmocka_unit_test(test_report__reaches_the_others),
         cmocka_unit_test(test_status__an_old_one_proves_nothing),

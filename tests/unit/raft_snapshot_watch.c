@@ -9,6 +9,7 @@
 #include "tests/lib/raft_ask.h"
 
 #include <fcntl.h>
+#include <glob.h>
 #include <signal.h>
 #include <stdatomic.h>
 
@@ -130,40 +131,96 @@ static bool is_healed(void *data)
     return !is_damaged(data);
 }
 
-static void test_watch__an_idle_member_replaces_it_and_keeps_the_one_before(void **state)
+static void replace_without_a_quorum(bool has_later_entry)
 {
     struct snapshot_names names;
     struct cluster cluster;
-    struct node *node, *others[2];
-    uint64_t intact;
-    size_t n = 0;
+    struct node *node;
+    uint64_t intact, applied;
+    struct ask ask;
 
-    (void)state;
     cluster_open(&cluster);
     cluster_form(&cluster, 3);
     node = leader_of(&cluster);
     take_snapshot(&cluster, node);
     intact = newest(node)->index;
     take_snapshot(&cluster, node);
-    /* Without a quorum it cannot take a snapshot, so the report stays. */
+    assert_true(!has_later_entry || propose(node, &ask, 1, WAIT_MS) == OK);
     for (size_t i = 0; i < 3; i++) {
         if (&cluster.nodes[i] != node) {
-            others[n] = &cluster.nodes[i];
-            member_stop(others[n++]);
+            member_stop(&cluster.nodes[i]);
         }
     }
     flip_a_bit(node);
     node->consensus->snapshot_watch.due_ms = 1;
     assert_true(cluster_wait(&cluster, is_damaged, node, WAIT_MS));
-    for (size_t i = 0; i < n; i++) {
-        member_start(others[i], false, true);
-    }
     assert_true(cluster_wait(&cluster, is_healed, node, WAIT_MS));
+    /* Even without our entry, the leader may have added a barrier after the damaged snapshot. */
+    applied = raft_last_applied(&node->consensus->raft);
+    member_stop(node);
+    member_start(node, false, false);
+    assert_int_equal(newest(node)->index, applied);
     assert_int_equal(
         snapshot_names_read(node->consensus->io.storage->snapshot_directory, &names, NULL), OK);
     assert_int_equal(names.n, 2);
     assert_int_equal(names.items[1].index, intact);
     snapshot_names_release(&names);
+    cluster_close(&cluster);
+}
+
+static void test_watch__a_member_without_a_quorum_replaces_it_and_keeps_the_one_before(void **state)
+{
+    (void)state;
+    replace_without_a_quorum(false);
+    replace_without_a_quorum(true);
+}
+
+static bool has_new_snapshot(void *data)
+{
+    return access(newest_path(data), F_OK) == 0 && has_no_snapshot_under_way(data);
+}
+
+static struct machine original;
+static const char *_Atomic doomed;
+
+static enum error delete_and_write(void *view, enum error (*sink)(void *, struct bytes),
+                                   void *sink_data, struct reason *why)
+{
+    const char *directory = atomic_exchange(&doomed, NULL);
+
+    if (directory != NULL) {
+        char pattern[PATH_MAX];
+        glob_t found;
+
+        snprintf(pattern, sizeof pattern, "%s/writing-*", directory);
+        CHECK(glob(pattern, 0, NULL, &found) == 0 && unlink(found.gl_pathv[0]) == 0);
+        globfree(&found);
+    }
+    return original.snapshot_write(view, sink, sink_data, why);
+}
+
+static void adapt_to_delete(struct machine *machine)
+{
+    original = *machine;
+    machine->snapshot_write = delete_and_write;
+}
+
+static void test_put__a_member_survives_the_deletion_of_a_snapshot_that_it_writes(void **state)
+{
+    struct cluster cluster;
+    struct node *node;
+
+    (void)state;
+    cluster_open(&cluster);
+    cluster.adapt = adapt_to_delete;
+    cluster_form(&cluster, 1);
+    node = leader_of(&cluster);
+    doomed = node->consensus->io.storage->snapshot_directory;
+    take_snapshot(&cluster, node);
+    assert_null(doomed);
+    assert_false(has_new_snapshot(node));
+    take_snapshot(&cluster, node);
+    assert_true(has_new_snapshot(node));
     cluster_close(&cluster);
 }
 
@@ -196,7 +253,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_watch__a_member_that_is_behind_gets_a_new_snapshot),
-        cmocka_unit_test(test_watch__an_idle_member_replaces_it_and_keeps_the_one_before),
+        cmocka_unit_test(
+            test_watch__a_member_without_a_quorum_replaces_it_and_keeps_the_one_before),
+        cmocka_unit_test(test_put__a_member_survives_the_deletion_of_a_snapshot_that_it_writes),
         cmocka_unit_test(test_reject__the_next_start_uses_the_snapshot_before),
     };
 

@@ -7,7 +7,7 @@
 #include "base/text/duration.h"
 #include "node/access/directory/filter.h"
 #include "node/access/directory/name.h"
-#include "node/access/directory/trust.h"
+#include "node/core/files/ca_store.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -127,15 +127,6 @@ static enum error take_duration(const json_t *object, const char *key, uint64_t 
     return error;
 }
 
-static enum error check_ca(struct bytes ca, struct reason *why)
-{
-    SSL_CTX *context = ca.size > 0 ? server_trust_open(ca, why) : NULL;
-    bool is_good = ca.size == 0 || context != NULL;
-
-    SSL_CTX_free(context);
-    return is_good ? OK : ERROR_INVALID;
-}
-
 /* Read the settings that say who the people are, and where their groups are. */
 static enum error read_searches(const json_t *object, struct directory_settings *out,
                                 struct reason *why)
@@ -190,7 +181,7 @@ enum error directory_settings_read(const json_t *object, struct directory_settin
     error = error != OK ? error : take_text(object, "base", out->base, sizeof out->base, why);
     error = error != OK ? error : read_searches(object, out, why);
     error = error != OK ? error : document_text(object, PLACE, "ca", &out->ca, why);
-    error = error != OK ? error : check_ca(out->ca, why);
+    error = error != OK ? error : ca_store_check_text(out->ca, why);
     error = error != OK ? error
                         : take_duration(object, "recheck", 1000, DIRECTORY_RECHECK_MOST_MS,
                                         &out->recheck_ms, why);

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/dead_address.h"
 #include "base/error.h"
 #include "base/memory.h"
 #include "node/core/peers/outbound.h"
@@ -178,36 +179,70 @@ static enum error connect_to(const struct addrinfo *address, const struct deadli
     return OK;
 }
 
+/* The addresses of one host, and how they are checked. */
+struct target {
+    const char *host;
+    const struct addrinfo *addresses;
+    unsigned n_addresses;
+    const struct outbound_rules *rules;
+    bool only_loopback;
+    bool has_passed_over; /* An address seemed dead, but may only be slow. */
+};
+
+static enum error judge(const struct target *target, const struct sockaddr *address,
+                        struct reason *why)
+{
+    return target->only_loopback && !is_loopback(address)
+               ? fail(why, ERROR_DENIED,
+                      "a directory without TLS must run on this machine, and %s does not",
+                      target->host)
+               : outbound_judge(target->rules, address, why);
+}
+
+/* One round of base/dead_address.h. Each address gets at most an equal part of the time left. */
+static enum error try_each(struct target *target, bool is_patient, const struct deadline *deadline,
+                           int *fd, struct reason *why)
+{
+    enum error error = fail(why, ERROR_UNAVAILABLE, "the name %s has no address", target->host);
+    const struct addrinfo *at = target->addresses;
+
+    for (unsigned n = target->n_addresses; n > 0 && error != OK; n--, at = at->ai_next) {
+        uint64_t part_ms = deadline_left_ms(deadline) / n;
+        bool is_cut = !is_patient && part_ms > DEAD_ADDRESS_MS;
+        const struct deadline part = {clock_monotonic_ms() + (is_cut ? DEAD_ADDRESS_MS : part_ms),
+                                      deadline->is_over};
+
+        error = judge(target, at->ai_addr, why);
+        if (error == OK && !is_patient && dead_address_is_known(at->ai_addr)) {
+            error = ERROR_TIMEOUT;
+        } else if (error == OK) {
+            error = connect_to(at, &part, fd, why);
+            dead_address_note(at->ai_addr, error == ERROR_TIMEOUT);
+        }
+        target->has_passed_over |= error == ERROR_TIMEOUT;
+    }
+    return error;
+}
+
 enum error socket_connect(const char *host, unsigned port, const struct outbound_rules *rules,
                           bool only_loopback, const struct deadline *deadline, int *fd,
                           struct reason *why)
 {
+    struct target target = {.host = host, .rules = rules, .only_loopback = only_loopback};
     enum error error = OK;
     struct name_lookup *lookup = look_up(host, port, deadline, &error, why);
-    const struct addrinfo *at;
-    unsigned n = 0;
 
     if (lookup == NULL) {
         return error;
     }
-    for (at = lookup->request.ar_result; at != NULL && n < ADDRESSES_MAX; at = at->ai_next) {
-        n++;
+    target.addresses = lookup->request.ar_result;
+    for (const struct addrinfo *at = target.addresses;
+         at != NULL && target.n_addresses < ADDRESSES_MAX; at = at->ai_next) {
+        target.n_addresses++;
     }
-    error = fail(why, ERROR_UNAVAILABLE, "the name %s has no address", host);
-    for (at = lookup->request.ar_result; at != NULL && n > 0 && error != OK; at = at->ai_next) {
-        uint64_t left_ms = deadline_left_ms(deadline);
-        /* Each address gets an equal part of the remaining time. */
-        struct deadline part = {clock_monotonic_ms() + left_ms / n--, deadline->is_over};
-
-        if (only_loopback && !is_loopback(at->ai_addr)) {
-            error = fail(why, ERROR_DENIED,
-                         "a directory without TLS must run on this machine, and %s does not", host);
-        } else {
-            error = outbound_judge(rules, at->ai_addr, why);
-        }
-        if (error == OK) {
-            error = connect_to(at, &part, fd, why);
-        }
+    error = try_each(&target, target.n_addresses == 1, deadline, fd, why);
+    if (error != OK && target.has_passed_over && target.n_addresses > 1) {
+        error = try_each(&target, true, deadline, fd, why);
     }
     lookup_free(lookup);
     return error;

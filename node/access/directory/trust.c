@@ -3,26 +3,25 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
+#include "node/core/files/ca_store.h"
 
 #include <openssl/err.h>
-#include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
-/* Returns the number of certificates added. */
-static unsigned add_all(X509_STORE *store, struct bytes ca)
+static enum error use_cas(SSL_CTX *context, struct bytes ca, struct reason *why)
 {
-    BIO *text = BIO_new_mem_buf(ca.data, (int)ca.size);
-    X509 *certificate;
-    unsigned n = 0;
+    struct ca_store store;
+    enum error error;
 
-    CHECK(text != NULL);
-    while ((certificate = PEM_read_bio_X509(text, NULL, NULL, NULL)) != NULL) {
-        n += X509_STORE_add_cert(store, certificate) == 1;
-        X509_free(certificate);
+    if (ca.size == 0) {
+        return SSL_CTX_set_default_verify_paths(context) == 1
+                   ? OK
+                   : fail(why, ERROR_INVALID, "the CAs of this machine cannot be read");
     }
-    BIO_free(text);
-    ERR_clear_error(); /* The error that marked the end of the text. */
-    return n;
+    error = ca_store_of_text(ca, &store, why);
+    CHECK(error != OK || SSL_CTX_set1_verify_cert_store(context, store.x509) == 1);
+    ca_store_release(&store);
+    return error;
 }
 
 SSL_CTX *server_trust_open(struct bytes ca, struct reason *why)
@@ -36,14 +35,9 @@ SSL_CTX *server_trust_open(struct bytes ca, struct reason *why)
     CHECK(X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN) == 1);
     (void)SSL_CTX_set_mode(context,
                            SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
-    if (ca.size == 0 ? SSL_CTX_set_default_verify_paths(context) != 1
-                     : add_all(SSL_CTX_get_cert_store(context), ca) == 0) {
+    if (use_cas(context, ca, why) != OK) {
         ERR_clear_error();
         SSL_CTX_free(context);
-        (void)fail(why, ERROR_INVALID,
-                   ca.size == 0
-                       ? "the CAs of this machine cannot be read"
-                       : "the CA file contains no certificate (PEM: -----BEGIN CERTIFICATE)");
         return NULL;
     }
     return context;

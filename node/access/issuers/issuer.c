@@ -8,6 +8,7 @@
 #include "base/text/document.h"
 #include "node/access/issuers/preset.h"
 #include "node/core/cluster_seal.h"
+#include "node/core/files/ca_store.h"
 #include "node/core/host.h"
 #include "store/catalog/access/providers.h"
 
@@ -233,6 +234,7 @@ enum error issuer_settings(const json_t *body, struct bytes name, struct buffer 
     error = error != OK ? error : document_string(body, place, "client_id", &client, why);
     error = error != OK ? error : document_string(body, place, "audience", &audience, why);
     error = error != OK ? error : document_string(body, place, "ca", &ca, why);
+    error = error != OK || ca == NULL ? error : ca_store_check_text(bytes_of_string(ca), why);
     if (error == OK && url == NULL) {
         error = fail(why, ERROR_INVALID,
                      "the issuer needs a url that matches the iss claim of its tokens");

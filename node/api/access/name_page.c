@@ -2,18 +2,23 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "node/api/list_page.h"
 #include "node/api/operation.h"
 #include "node/http/exchange.h"
+#include "node/http/response.h"
 #include "store/catalog/command.h"
 
+/* Each item is written at once, because a tree of all of them would take ten times the memory of
+ * the text. */
 enum error name_page_view(struct api_call *call, enum table table, const char *key,
                           json_t *(*show)(struct api_call *call, struct bytes name))
 {
-    size_t size = 0, size_max = list_size_max(call->exchange);
-    struct bytes text, after = api_query(call, "after");
+    size_t n = 0, size_max = list_size_max(call->exchange);
+    struct bytes text, after = api_query(call, "after"), last = BYTES_NONE;
     uint64_t n_most = 0; /* All. */
-    json_t *items;
+    struct buffer *out = &call->content;
+    bool has_more = false;
 
     if (exchange_query(call->exchange, "n", 0, &text) &&
         (bytes_to_uint(text, &n_most) != OK || n_most == 0 || n_most > NAME_PAGE_MAX)) {
@@ -22,22 +27,32 @@ enum error name_page_view(struct api_call *call, enum table table, const char *k
     if (after.size > ACTOR_MAX) {
         return fail(call->why, ERROR_INVALID, "after must be the last name of the previous page");
     }
-    call->answer = json_object();
-    items = json_array();
+    call->content_type = "application/json";
+    response_init_json(out);
+    buffer_print(out, "{\"%s\":[", key);
     ROW_FOR_EACH (row, table_cursor_after(call->txn, table, after, 0)) {
-        size_t n = json_array_size(items);
         json_t *item;
 
-        if (n_most > 0 && (n == n_most || size > size_max)) {
-            json_object_set(call->answer, "next",
-                            json_object_get(json_array_get(items, n - 1), "name"));
+        has_more = n_most > 0 && (n == n_most || out->size > size_max);
+        if (has_more) {
             break;
         }
         item = show(call, row.key);
         if (item != NULL) {
-            size += list_add_item(items, item);
+            buffer_append_string(out, n++ > 0 ? "," : "");
+            json_write(out, item);
+            json_decref(item);
+            last = row.key;
         }
     }
-    json_object_set_new(call->answer, key, items);
+    buffer_append_byte(out, ']');
+    if (has_more) {
+        json_t *next = json_of_text(last);
+
+        buffer_append_string(out, ",\"next\":");
+        json_write(out, next);
+        json_decref(next);
+    }
+    buffer_append_byte(out, '}');
     return OK;
 }

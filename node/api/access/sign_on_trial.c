@@ -305,6 +305,36 @@ static void try_page(struct sign_on *login)
 
 /* --- client: an issuer that refuses only a made-up code has accepted id and secret ------------ */
 
+/* A refusal of the client that may have another cause than its id and secret. */
+struct unclear_refusal {
+    unsigned status;                /* 0: any. */
+    const char *code, *description; /* NULL: any. */
+    bool may_be_callback;           /* Otherwise the other cause is the made-up code. */
+};
+
+/* RFC 6749 has invalid_grant for both causes, so no general rule covers these answers. */
+static const struct unclear_refusal unclear_refusals[] = {
+    {403, NULL, NULL, true},                                       /* Glewlwyd */
+    {0, "unauthorized_client", "unexpected redirect URI", true},   /* Gitea */
+    {0, "unauthorized_client", "client is not authorized", false}, /* Gitea */
+};
+
+static const struct unclear_refusal *find_unclear(const struct issuer_client *client)
+{
+    struct bytes description = json_member_bytes(client->body, "error_description");
+
+    for (size_t i = 0; i < sizeof unclear_refusals / sizeof unclear_refusals[0]; i++) {
+        const struct unclear_refusal *row = &unclear_refusals[i];
+
+        if ((row->status == 0 || row->status == client->status) &&
+            (row->code == NULL || bytes_equal_string(client->code, row->code)) &&
+            (row->description == NULL || bytes_equal_string(description, row->description))) {
+            return row;
+        }
+    }
+    return NULL;
+}
+
 static void client_cb(struct issuer_client *client, enum error error)
 {
     static const char *const ways[] = {[CLIENT_AUTH_BASIC] = "with its secret (basic)",
@@ -313,18 +343,20 @@ static void client_cb(struct issuer_client *client, enum error error)
     struct sign_on *login = client->data;
     struct trial *trial = trial_of(login);
     const char *callback = json_member_string(trial->call->body, "callback");
-    /* Glewlwyd refuses a redirect URI just as it does a secret. */
-    bool is_unclear = client->is_refused && client->status == 403;
+    const struct unclear_refusal *unclear = client->is_refused ? find_unclear(client) : NULL;
     /* No person has denied anything here. Keycloak answers so for a realm that is disabled. */
     bool is_closed = bytes_equal_string(client->code, "access_denied");
 
-    if (is_unclear && callback != NULL) {
+    if (unclear != NULL && unclear->may_be_callback && callback != NULL) {
         sign_on_refuse(
             login, FAILURE_SETUP, error,
             "%s. Check the client's id and secret, and that %s is among its redirect URIs",
             client->why.text, callback);
-    } else if (is_unclear) {
-        end_step(trial, "not tested: the issuer may require a registered redirect URI");
+    } else if (unclear != NULL) {
+        end_step(trial, "not tested: the issuer %s",
+                 unclear->may_be_callback
+                     ? "may require a registered redirect URI"
+                     : "does not say whether it refuses the secret or the made-up code");
         try_page(login);
     } else if (error != OK && (client->kind != FAILURE_PERSON || is_closed)) {
         sign_on_pass_on(login, error);

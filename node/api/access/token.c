@@ -23,6 +23,7 @@
 #include "node/core/route.h"
 #include "node/core/worker.h"
 #include "node/http/caller.h"
+#include "node/http/challenge.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/cluster_key.h"
 #include "node/http/login.h"
@@ -186,6 +187,17 @@ static bool grants_something(const json_t *access)
 
 /* --- the answer ------------------------------------------------------------------------------- */
 
+/* Docker stores a refresh token in place of the password. Without token_login it would be locked
+ * out as soon as a node asks for Basic authentication again (node/http/challenge.c). */
+static bool must_keep_password(struct exchange *exchange)
+{
+    struct bytes client;
+
+    return !exchange_has_token_login(exchange) &&
+           exchange_query(exchange, "client_id", 0, &client) &&
+           bytes_equal_string(client, "docker");
+}
+
 static bool wants_refresh_token(struct exchange *exchange)
 {
     struct buffer value;
@@ -197,7 +209,7 @@ static bool wants_refresh_token(struct exchange *exchange)
             (take_value(exchange, "access_type", 0, &value) &&
              bytes_equal_string(buffer_view(&value), "offline"));
     buffer_release(&value);
-    return wants;
+    return wants && !must_keep_password(exchange);
 }
 
 static void answer(struct exchange *exchange, struct bytes token, struct bytes refresh,

@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "base/password.h"
 #include "base/tls/tls_authority.h"
+#include "base/tls/tls_context.h"
 #include "node/access/access.h"
 #include "node/api/cluster/own_secret.h"
 #include "node/cluster/join_token.h"
@@ -16,6 +17,7 @@
 #include "node/cluster/shared_secret.h"
 #include "node/cluster/tls_identity.h"
 #include "node/core/config.h"
+#include "node/core/config_tls.h"
 #include "node/core/control/control.h"
 #include "node/core/log_time.h"
 #include "node/core/route.h"
@@ -153,6 +155,24 @@ static enum error sign(struct joining *joining, const char *csr, struct reason *
     return error;
 }
 
+/* Returns NULL if this node serves its clients without TLS. */
+static json_t *tls_hosts(const struct self *self)
+{
+    struct buffer hosts;
+    json_t *json;
+
+    if (self->client_tls == NULL) {
+        return NULL;
+    }
+    if (config_has_acme(self->config)) { /* The certificate may not have arrived yet. */
+        return json_string(self->config->acme_names);
+    }
+    tls_context_hosts(self->client_tls, &hosts);
+    json = json_string(buffer_string(&hosts));
+    buffer_release(&hosts);
+    return json;
+}
+
 static void answer(struct joining *joining)
 {
     const char *warning = joining->warning.text[0] != '\0' ? joining->warning.text : NULL;
@@ -165,10 +185,11 @@ static void answer(struct joining *joining)
         LOG_WARN("%s", warning);
     }
     exchange_answer_json(joining->exchange, 201,
-                         json_pack("{s:s, s:s, s:s, s:s, s:s*}", "cluster", joining->cluster,
+                         json_pack("{s:s, s:s, s:s, s:s, s:s*, s:o*}", "cluster", joining->cluster,
                                    "member", member, "certificate",
                                    buffer_string(&joining->certificate), "ca",
-                                   buffer_string(&joining->ca), "warning", warning));
+                                   buffer_string(&joining->ca), "warning", warning, "tls_hosts",
+                                   tls_hosts(exchange_worker(joining->exchange)->self)));
 }
 
 /* Has the member of this request run, or been removed? Each member announces itself when it starts.

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/durable.h"
 #include "base/error.h"
+#include "base/failpoint.h"
 #include "base/memory.h"
 #include "base/resolver.h"
 #include "base/stream/stream.h"
@@ -206,6 +207,9 @@ static void tick(struct periodic *job)
     struct member_report report = {.n_reached = 0};
     struct consensus_status log;
 
+    while (FAILPOINT_FAILS("api.lookout")) { /* Tests block the first worker this way. */
+        uv_sleep(20);
+    }
     control_status(lookout->worker->control, &log);
     report.troubles = own_troubles(lookout->worker, &log);
     look_at_members(lookout, &log, &report);

@@ -5,7 +5,7 @@
  * on their ports for content, and its own troubles (node/core/control/troubles.h).
  *
  * One per node: a job of the first worker. If that worker's loop is blocked, the report grows old,
- * and the verdict at every node becomes "unknown". */
+ * and the node becomes sick and gives up leadership (raft/health.h). */
 
 struct lookout;
 struct worker;

@@ -4,9 +4,9 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "base/pool.h"
 #include "node/cluster/shared_secret.h"
 #include "node/core/config.h"
+#include "node/core/files/operator_file.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
@@ -17,12 +17,11 @@
 #define TELL_MS 60000
 
 struct reading {
-    struct pool_work work;
+    struct file_read read;
     struct exchange *exchange;
     const char *path;
     own_secret_cb cb;
     void *data;
-    char secret[SHARED_SECRET_MAX + 1];
 };
 
 /* Strangers cause reads, and must not fill the log. */
@@ -34,25 +33,19 @@ static bool may_tell(void)
     return now_ms >= due_ms && atomic_compare_exchange_strong(&next_ms, &due_ms, now_ms + TELL_MS);
 }
 
-static void read_run(struct pool_work *work)
+static void read_cb(struct file_read *read, struct file_copy *copy)
 {
-    struct reading *reading = container_of(work, struct reading, work);
+    struct reading *reading = container_of(read, struct reading, read);
+    char secret[SHARED_SECRET_MAX + 1];
     struct reason why = {""};
-    enum error error = shared_secret_read(reading->path, reading->secret, &why);
+    enum error error = shared_secret_parse(copy, reading->path, secret, &why);
 
     if (error != OK && error != ERROR_NOT_FOUND && may_tell()) {
         LOG_WARN("nodes cannot join through this node with join.secret_file: %s", why.text);
     }
-}
-
-static void read_done(struct pool_work *work)
-{
-    struct reading *reading = container_of(work, struct reading, work);
-
-    reading->cb(reading->exchange, reading->secret[0] != '\0' ? reading->secret : NULL,
-                reading->data);
+    reading->cb(reading->exchange, error == OK ? secret : NULL, reading->data);
     exchange_release(reading->exchange);
-    memory_wipe(reading->secret, sizeof reading->secret);
+    memory_wipe(secret, sizeof secret);
     free(reading);
 }
 
@@ -60,6 +53,8 @@ void own_secret_read(struct exchange *exchange, own_secret_cb cb, void *data)
 {
     struct worker *worker = exchange_worker(exchange);
     const char *path = worker->self->config->join_secret_file;
+    const struct operator_file file = {
+        .kind = FILE_SECRET, .name = path, .limit = SHARED_SECRET_FILE_MAX};
     struct reading *reading;
 
     if (path[0] == '\0') {
@@ -69,5 +64,5 @@ void own_secret_read(struct exchange *exchange, own_secret_cb cb, void *data)
     reading = memory_zero(sizeof *reading);
     *reading = (struct reading){.exchange = exchange, .path = path, .cb = cb, .data = data};
     exchange_hold(exchange);
-    pool_start(&worker->loop, &reading->work, read_run, read_done);
+    file_read_start(&worker->loop, &reading->read, &file, read_cb);
 }

@@ -38,6 +38,7 @@
 /* Longer than a cache of names keeps an old address: 30 seconds in Kubernetes. */
 #define REACH_PATIENCE_MS 45000u
 #define STAND_IN_MS       10000u
+#define SEARCH_MS         3000u
 #define COMPLAIN_MS       30000u
 #define COMPLAIN_AGAIN_MS 300000u
 
@@ -75,12 +76,15 @@ struct readiness {
     uint64_t reach_since_ms; /* When it first asked the members; 0: not yet. */
     uint64_t alone_since_ms; /* Since when no other member is safe; 0: one is. */
     uint64_t links_since_ms; /* When it first asked the verdict about its links; 0: not yet. */
+    uint64_t search_ms;      /* When it next looks for another cluster. */
+    bool is_searching;       /* The roll call is that search. */
     bool is_past_links;
     enum wait wait; /* The kind of `missing`. */
     struct complaints complaints;
     uv_mutex_t lock; /* For the fields below; the job reads them without it. */
     enum stage stage;
-    struct reason missing; /* For the next stage. "": nothing that can be had now. */
+    struct reason missing;     /* For the next stage. "": nothing that can be had now. */
+    struct reason left_behind; /* See readiness_is_left_behind(). "": it is not. */
 };
 
 /* Tests let the failpoint shorten the waits. */
@@ -94,7 +98,7 @@ static const char *missing_of_log(const struct worker *worker, const struct cons
 {
     uint64_t lag, age_ms;
 
-    if (health_has_bad_disk(log->health)) {
+    if (health_has_bad_disk(log->health) || log->health == HEALTH_WORKER_HANGS) {
         return health_text(log->health);
     }
     if (log->health != HEALTH_STUCK && site_link_allows_stale(worker->site_link, &age_ms)) {
@@ -265,6 +269,66 @@ static uint64_t look_at_content(struct readiness *readiness, const struct consen
     return LOOK_CONTENT_MS;
 }
 
+/* --- another cluster -------------------------------------------------------------------------- */
+
+static void take_search(struct readiness *readiness, bool has_quorum)
+{
+    struct reason found = {""};
+    struct member_record member;
+    struct catalog_txn txn;
+
+    catalog_read(readiness->worker->catalog, &txn);
+    for (size_t i = 0; !has_quorum && i < readiness->call.n && found.text[0] == '\0'; i++) {
+        const struct roll_reply *reply = &readiness->call.replies[i];
+
+        if (reply->is_foreign && catalog_member(&txn, reply->member, &member) == OK) {
+            snprintf(found.text, sizeof found.text,
+                     "another cluster runs at the address of " BYTES_FMT ": if the cluster was "
+                     "restored or recovered without %s, stop %s, move its data aside, and join it "
+                     "again",
+                     BYTES_ARG(member.name), readiness->worker->self->name,
+                     readiness->worker->self->name);
+        }
+    }
+    catalog_read_end(&txn);
+    if (found.text[0] != '\0' && readiness->left_behind.text[0] == '\0') {
+        LOG_WARN("%s", found.text);
+    }
+    uv_mutex_lock(&readiness->lock);
+    readiness->left_behind = found;
+    uv_mutex_unlock(&readiness->lock);
+}
+
+/* A node that was off during a restore only notices that it has no quorum. The new cluster cannot
+ * report it, because the node rejects that cluster's certificates before it shows its own. Returns
+ * true while the search occupies the roll call. */
+static bool search_other_cluster(struct readiness *readiness, const struct consensus_status *log)
+{
+    uint64_t now = clock_monotonic_ms();
+
+    if (readiness->is_searching && roll_call_take(&readiness->call)) {
+        readiness->is_searching = false;
+        readiness->search_ms = now + SEARCH_MS;
+        take_search(readiness, log->has_quorum);
+    } else if (log->has_quorum && readiness->is_searching) {
+        roll_call_cancel(&readiness->call);
+    } else if (log->has_quorum && readiness->left_behind.text[0] != '\0') {
+        take_search(readiness, true);
+    } else if (!log->has_quorum && readiness->reach_since_ms == 0 && now >= readiness->search_ms) {
+        readiness->is_searching = true;
+        roll_call_start(&readiness->call, "/internal/v1/ping");
+    }
+    return readiness->is_searching;
+}
+
+bool readiness_is_left_behind(struct readiness *readiness, struct reason *out)
+{
+    uv_mutex_lock(&readiness->lock);
+    *out = readiness->left_behind;
+    uv_mutex_unlock(&readiness->lock);
+    return out->text[0] != '\0';
+}
+
 /* --- the job ---------------------------------------------------------------------------------- */
 
 /* The kind of what missing_of_log() found. */
@@ -299,7 +363,7 @@ static void tick(struct periodic *job)
 
     control_status(readiness->worker->control, &log);
     missing = missing_of_log(readiness->worker, &log);
-    if (missing == NULL) {
+    if (!search_other_cluster(readiness, &log) && missing == NULL) {
         next_ms = readiness->stage == STAGE_STARTED ? look_at_reach(readiness, &log)
                                                     : look_at_content(readiness, &log);
     }
@@ -318,6 +382,7 @@ struct readiness *readiness_open(struct worker *first)
     struct readiness *readiness = memory_zero(sizeof *readiness);
 
     readiness->worker = first;
+    readiness->search_ms = clock_monotonic_ms() + SEARCH_MS;
     CHECK(uv_mutex_init(&readiness->lock) == 0);
     publish(readiness, STAGE_STARTED, WAIT_CHECK,
             "checking whether the other nodes can reach this node");
@@ -368,6 +433,8 @@ static bool has_reached(struct worker *worker, enum stage wanted, struct reason 
         /* Behind a load balancer, the reader cannot tell whose disk it is. */
         snprintf(out->text, sizeof out->text, "%s: %s", worker->self->name,
                  health_text(log.health));
+    } else if (!is_stopping && !is_good && readiness->left_behind.text[0] != '\0') {
+        *out = readiness->left_behind;
     } else {
         snprintf(out->text, sizeof out->text, "%s", text);
     }

@@ -18,6 +18,7 @@
 
 struct exchange;
 struct readiness;
+struct reason;
 struct worker;
 
 struct readiness *readiness_open(struct worker *first);
@@ -28,6 +29,11 @@ void readiness_release(struct readiness *readiness);
 
 /* Has this node stopped waiting for content from before its start? On the first worker. */
 bool readiness_has_content(const struct readiness *readiness);
+
+/* True if this node has had no quorum since its start, and finds another cluster at the address of
+ * a member, as it does if it was off during a restore. out then says so, and what to do. On any
+ * worker. */
+bool readiness_is_left_behind(struct readiness *readiness, struct reason *out);
 
 /* The answer of /readyz, on any worker: 200, or 503 with one line that says what is missing. */
 void readiness_answer(struct exchange *exchange);

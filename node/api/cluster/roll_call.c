@@ -29,6 +29,7 @@ static void reply_done(struct peer_request *request, enum error error, const str
         reply->status = peer_status(request);
     } else {
         reply->text = *why;
+        reply->is_foreign = peer_is_foreign(request);
     }
     (void)periodic_end(call->job);
 }

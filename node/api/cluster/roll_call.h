@@ -14,6 +14,7 @@ struct roll_reply {
     uint64_t member;
     unsigned status;    /* 0: no answer. */
     struct reason text; /* The start of the body, or why there is no answer. */
+    bool is_foreign;    /* A node of another cluster runs at its address. */
     bool is_pending;
     /* Private. */
     struct peer_request request;

@@ -176,8 +176,8 @@ static enum error check_ready(struct api_call *call, const struct sites_view *vi
 
     if (site->n_up < site->n_nodes) {
         return fail(call->why, ERROR_BUSY,
-                    "%s of the site %s is unreachable or unhealthy: start it, or delete it with "
-                    "`caisson node delete`",
+                    "%s of the site %s is unreachable or unhealthy: start it, or wait if it is "
+                    "starting; `caisson status` shows its state",
                     site->absent, site->name);
     }
     /* If the bucket is down for both sites, the move makes nothing worse. */

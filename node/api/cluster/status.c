@@ -26,6 +26,7 @@ static void handle_cluster(struct exchange *exchange)
 {
     json_t *answer, *bucket;
     struct cluster_view view;
+    struct reason why;
 
     cluster_view_take(exchange_worker(exchange), &view);
     answer = cluster_view_json(&view);
@@ -38,6 +39,9 @@ static void handle_cluster(struct exchange *exchange)
     }
     json_object_set_new(answer, "metrics_login",
                         json_boolean(exchange_status_needs_login(exchange)));
+    if (readiness_is_left_behind(exchange_worker(exchange)->upkeep->readiness, &why)) {
+        cluster_add_warning(answer, "other-cluster", json_string(why.text));
+    }
     /* Command lines of version 0.8 expect the warnings about the fence to be the last ones. */
     lost_changes_add_warnings(exchange_worker(exchange), answer);
     take_over_add_status(exchange_worker(exchange), answer);

@@ -198,15 +198,17 @@ static void judge_clone(struct judge *judge, const struct node_facts *node)
     }
 }
 
+/* Nothing records when a member joined. It may have been a moment ago, so no text advises deleting
+ * it. */
 static void judge_absence(struct judge *judge, const struct node_facts *node)
 {
     const char *name = node->member->name, *address = node->told->member.address;
 
     if (node->is_joining) {
         add(judge, PROBLEM_UNFINISHED_JOIN, node, NULL,
-            "%s is not reachable, and has not caught up since it joined: start it, or remove it "
-            "with `caisson node delete %s`",
-            name, name);
+            "%s has joined, but has not started yet or is not reachable: start it, or wait if it "
+            "is starting",
+            name);
     } else {
         add(judge, PROBLEM_UNREACHABLE, node, NULL, "%s%s is not reachable%s%s", name,
             judge->is_standby ? " of the standby site" : "", address[0] != '\0' ? " at " : "",
@@ -222,12 +224,10 @@ static void judge_progress(struct judge *judge, const struct node_facts *node)
 
     if (node->is_joining) {
         add(judge, PROBLEM_CATCHING_UP, node, NULL,
-            "%s is still catching up (learner); if it never does, remove it with `caisson node "
-            "delete %s`",
-            name, name);
-    } else if (node->told->health == HEALTH_BEHIND) {
+            "%s is still catching up (learner): wait until it has finished joining", name);
+    } else if (health_is_sick(node->told->health)) {
         add(judge, PROBLEM_SICK, node, NULL, "%s is not ready: %s", name,
-            health_text(HEALTH_BEHIND));
+            health_text(node->told->health));
     } else if (!log->has_quorum || !member_is_behind(log, node->member->id, &lag)) {
         return;
     } else if (lag > 0) {
@@ -382,8 +382,24 @@ static void judge_no_quorum(struct judge *judge)
     }
 }
 
+/* A new node finds itself in the catalog only once it has applied the log up to its own join. */
+static bool knows_itself(const struct cluster_view *view)
+{
+    for (size_t i = 0; i < view->n_members; i++) {
+        if (view->members[i].id == view->log.id) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void judge_members(struct judge *judge)
 {
+    if (!judge->is_standby && !knows_itself(judge->view)) {
+        add(judge, judge->view->log.has_quorum ? PROBLEM_CATCHING_UP : PROBLEM_NO_QUORUM, NULL,
+            NULL, "%s is still joining the cluster", judge->view->node_name);
+        return;
+    }
     if (!judge->is_standby) {
         judge_disks(judge);
     }

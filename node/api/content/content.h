@@ -32,6 +32,8 @@ extern const struct route routes_storage[];
  * Between members, X-Caisson-Uploader limits both to one user:
  *
  *   GET    /internal/v1/open-uploads        {"uploads"} of this node
+ *   GET    /internal/v1/open-uploads/{id}   uploads_presence(), in a header
+ *   POST   /internal/v1/open-uploads/{id}   the same, after trying uploads_hand_over()
  *   DELETE /internal/v1/open-uploads/{id} */
 extern const struct route routes_uploads[];
 extern const struct route routes_uploads_of_peers[];

@@ -25,11 +25,13 @@
 #include "node/content/replicate.h"
 #include "node/content/upload_request.h"
 #include "node/content/uploads.h"
+#include "node/content/uploads_left.h"
 #include "node/content/wanted_copies.h"
 #include "node/core/control/control.h"
 #include "node/core/route.h"
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
+#include "node/http/handler/away.h"
 #include "node/http/response.h"
 #include "store/blobs/marks.h"
 #include "store/blobs/read.h"
@@ -307,6 +309,9 @@ static void delete_upload(struct exchange *exchange)
 /* See node/core/peers/probe.c. */
 static void get_ping(struct exchange *exchange)
 {
+    if (uploads_invite(exchange_worker(exchange)->content->uploads)) {
+        exchange_set_header(exchange, AWAY_NOT_YET_HEADER, "true");
+    }
     exchange_answer(exchange, 204, NULL, BYTES_NONE);
 }
 

@@ -7,6 +7,7 @@
 #include "node/api/read.h"
 #include "node/content/content.h"
 #include "node/content/copy_time.h"
+#include "node/content/missing_files.h"
 #include "node/core/control/control.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
@@ -24,10 +25,13 @@
 #define CLAIM_BATCH 256u
 #define TAGS_MAX    10000u /* Listed at most. */
 
-/* --- files that the log does not know --------------------------------------------------------- */
+/* --- files that the log is wrong about -------------------------------------------------------- */
 
-/* A standby node cannot report what it fetched just before the active site was lost. */
+/* Without a quorum, a standby node could report neither the files that it has lost, nor those that
+ * it fetched just before the active site failed. The first are searched first. */
 struct claim_search {
+    struct missing_files missing;
+    bool has_seen_all_missing;
     struct blob_store *blobs;
     struct digest after;
     bool is_at_end;
@@ -35,6 +39,14 @@ struct claim_search {
     size_t n;
     struct digest digests[CLAIM_BATCH]; /* At first the lost ones, then those that are here. */
 };
+
+static void find_missing(void *state)
+{
+    struct claim_search *search = state;
+
+    missing_files_find(&search->missing);
+    search->has_seen_all_missing = search->missing.cursor.algorithm == 0;
+}
 
 static void keep_present(void *state)
 {
@@ -73,7 +85,17 @@ static enum error claim_post(struct api_call *call)
 {
     struct claim_search *search = call->state;
 
-    if (search->n > 0) {
+    if (search->missing.n > 0) {
+        command_blob_holders(call->command, call->id, call->worker->self->id,
+                             search->missing.digests, search->missing.n, false, 0);
+        search->missing.n = 0;
+        call->has_more = true;
+    } else if (!search->has_seen_all_missing) {
+        search->missing.catalog = call->worker->catalog;
+        search->missing.member = call->worker->self->id;
+        search->missing.blobs = call->worker->content->blobs;
+        call->work = find_missing;
+    } else if (search->n > 0) {
         command_blob_holders(call->command, call->id, call->worker->self->id, search->digests,
                              search->n, true, search->as_of_ms);
         search->n_claimed += search->n;

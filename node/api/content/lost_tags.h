@@ -5,7 +5,8 @@
 
 /* What a take-over has cost.
  *
- *   POST /api/v1/lost/claim/{node}   the node records its files of content that counts as lost
+ *   POST /api/v1/lost/claim/{node}   the node stops counting as a holder of files that it lacks,
+ *                                    and records its files of content that counts as lost
  *   GET  /api/v1/lost/tags           the tags whose content no running node has, each with the
  *                                    newest image in its history that is whole */
 

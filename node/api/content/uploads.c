@@ -203,8 +203,35 @@ static void delete_for_peer(struct exchange *exchange)
     cancel_here(exchange, exchange_header(exchange, UPLOAD_USER_HEADER));
 }
 
+static void answer_presence(struct exchange *exchange, enum upload_presence presence)
+{
+    exchange_set_header(exchange, UPLOAD_PRESENCE_HEADER, "%d", (int)presence);
+    exchange_answer(exchange, 204, NULL, BYTES_NONE);
+}
+
+static void get_presence(struct exchange *exchange)
+{
+    answer_presence(
+        exchange, uploads_presence(exchange_worker(exchange), exchange_parameter(exchange, "id")));
+}
+
+static void post_claim(struct exchange *exchange)
+{
+    struct worker *worker = exchange_worker(exchange);
+
+    if (uploads_hand_over(worker->content->uploads, exchange_parameter(exchange, "id"),
+                          exchange_header(exchange, UPLOAD_REPOSITORY_HEADER),
+                          exchange_header(exchange, UPLOAD_USER_HEADER), &worker->loop)) {
+        answer_presence(exchange, UPLOAD_HANDED_OVER);
+    } else {
+        get_presence(exchange);
+    }
+}
+
 const struct route routes_uploads_of_peers[] = {
     ROUTE(HTTP_GET_, "/internal/v1/open-uploads", ACCESS_PEER, get_for_peer),
+    ROUTE(HTTP_GET_, "/internal/v1/open-uploads/{id}", ACCESS_PEER, get_presence),
+    ROUTE(HTTP_POST_, "/internal/v1/open-uploads/{id}", ACCESS_PEER, post_claim),
     ROUTE(HTTP_DELETE_, "/internal/v1/open-uploads/{id}", ACCESS_PEER, delete_for_peer),
     {0},
 };

@@ -1,85 +1,60 @@
 #include "node/api/lists/readme_cache.h"
 
-#include "base/assert.h"
+#include "base/cache.h"
 #include "base/json.h"
-#include "base/list.h"
 #include "base/log.h"
-#include "base/memory.h"
 #include "base/plain_text.h"
 #include "node/api/lists/chart_readme.h"
 #include "node/api/lists/markdown.h"
 #include "node/api/lists/markdown_process.h"
 
-#include <pthread.h>
-#include <stdlib.h>
 #include <string.h>
 
-#define RESULT_MAX  README_CACHE_BYTES /* The limits of markdown.h keep a result far smaller. */
-#define ENTRIES_MAX 256u               /* So few that a list can be searched. */
+#define RESULT_MAX README_CACHE_BYTES /* The limits of markdown.h keep a result far smaller. */
 
-struct entry {
-    struct list link;
-    struct digest digest;
-    enum readme_kind kind;
+struct cached {
     struct reason chart_problem;
     size_t size;
     uint8_t json[];
 };
 
-static struct {
-    pthread_mutex_t lock;
-    struct list entries; /* The least recently used is first. */
-    size_t n, bytes;
-} cache = {.lock = PTHREAD_MUTEX_INITIALIZER, .entries = {&cache.entries, &cache.entries}};
+static struct cache_kind readmes = {
+    .limit = README_CACHE_BYTES, .reserve = CACHE_MIB, .n_buckets = 256};
+
+/* The key borrows name. */
+static struct cache_key key_of(const struct digest *digest, enum readme_kind kind,
+                               uint8_t name[1 + DIGEST_RAW_MAX])
+{
+    name[0] = (uint8_t)kind;
+    memcpy(name + 1, digest->raw, digest->size);
+    return (struct cache_key){.name = bytes_of(name, 1u + digest->size)};
+}
 
 bool readme_cache_find(const struct digest *digest, enum readme_kind kind, struct readme *out)
 {
-    bool is_found = false;
+    uint8_t name[1 + DIGEST_RAW_MAX];
+    struct cached *cached = cache_find(cache_shared(&readmes), key_of(digest, kind, name));
 
-    CHECK(pthread_mutex_lock(&cache.lock) == 0);
-    LIST_FOR_EACH (link, &cache.entries) {
-        const struct entry *entry = container_of(link, struct entry, link);
-
-        if (entry->kind == kind && digest_equal(&entry->digest, digest)) {
-            list_remove(link);
-            list_append(&cache.entries, link);
-            buffer_init(&out->json, RESULT_MAX);
-            buffer_append(&out->json, bytes_of(entry->json, entry->size));
-            out->chart_problem = entry->chart_problem;
-            is_found = true;
-            break;
-        }
+    if (cached == NULL) {
+        return false;
     }
-    CHECK(pthread_mutex_unlock(&cache.lock) == 0);
-    return is_found;
+    buffer_init(&out->json, RESULT_MAX);
+    buffer_append(&out->json, bytes_of(cached->json, cached->size));
+    out->chart_problem = cached->chart_problem;
+    cache_value_release(cached);
+    return true;
 }
 
-static void cache_add(const struct digest *digest, enum readme_kind kind,
-                      const struct readme *readme)
+static void keep(const struct digest *digest, enum readme_kind kind, const struct readme *readme)
 {
-    struct entry *entry = memory_alloc(sizeof *entry + readme->json.size);
+    struct cached *cached = cache_value_new(sizeof *cached + readme->json.size, NULL);
+    uint8_t name[1 + DIGEST_RAW_MAX];
 
-    entry->digest = *digest;
-    entry->kind = kind;
-    entry->chart_problem = readme->chart_problem;
-    entry->size = readme->json.size;
-    memcpy(entry->json, buffer_string(&readme->json), entry->size);
-    CHECK(pthread_mutex_lock(&cache.lock) == 0);
-    cache.n++;
-    cache.bytes += entry->size;
-    LIST_FOR_EACH (link, &cache.entries) {
-        struct entry *oldest = container_of(link, struct entry, link);
-
-        if (cache.n <= ENTRIES_MAX && cache.bytes <= README_CACHE_BYTES) {
-            break;
-        }
-        list_remove(link);
-        cache.n--;
-        cache.bytes -= oldest->size;
-        free(oldest);
-    }
-    list_append(&cache.entries, &entry->link);
-    CHECK(pthread_mutex_unlock(&cache.lock) == 0);
+    cached->chart_problem = readme->chart_problem;
+    cached->size = readme->json.size;
+    memcpy(cached->json, buffer_string(&readme->json), cached->size);
+    cache_add(cache_shared(&readmes), key_of(digest, kind, name), cached, 0);
+    cache_value_release(cached);
 }
 
 /* Returns false if a later attempt may give a better result. */
@@ -126,6 +101,6 @@ void readme_make(const struct digest *digest, enum readme_kind kind, struct byte
     }
     buffer_release(&text);
     if (is_lasting) {
-        cache_add(digest, kind, out);
+        keep(digest, kind, out);
     }
 }

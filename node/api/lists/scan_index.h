@@ -6,8 +6,8 @@
 #include "promotion/record/scan_search.h"
 
 /* Remembers which words the blobs of scan results have (promotion/evidence/scan_blobs.h), so that a
- * search reads only those that may match. A blob never changes, so no entry gets stale. There is
- * one index for the node, in at most 64 MiB of memory, and it starts empty. Any thread. */
+ * search reads only those that may match. A blob never changes, so no entry gets stale. The
+ * index is a cache (base/cache.h) that all threads share, and it starts empty. */
 
 /* Index a blob, unless it is known or there is no room. This reads all of it, so do not call it on
  * an event loop. */

@@ -8,8 +8,7 @@
 /* Caches small values that were computed from blobs of findings, so that the state of a stage and
  * the difference between two stages do not require parsing every blob again. A key is the SHA-256
  * of all inputs, so no entry gets stale; the inputs of different kinds of values must never be the
- * same text. There is one cache for the node, with at most 16 MiB, and it starts empty. Any thread.
- */
+ * same text. All threads share the cache (base/cache.h). */
 
 struct digest;
 

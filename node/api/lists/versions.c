@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/cache.h"
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/text/version.h"
@@ -15,31 +16,24 @@
 #include "store/catalog/name.h"
 #include "store/catalog/table.h"
 
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* A cache of sorted lists, shared by all workers. A list never changes, and has counted references:
- * the cache holds one, and each reader one. Nothing invalidates an entry: a reader compares its
- * stamp with the catalog's, and replaces it if they differ. The least recently sorted go first. */
+/* All workers share a cache of sorted lists. Nothing invalidates an entry: its version is the
+ * repository's stamp, so a reader with another stamp sorts again and replaces it. */
 
-/* Limits of the cache: about two million tags. Longer lists are not stored. */
-#define KEPT_LISTS 8u
-#define KEPT_BYTES ((size_t)32 * 1024 * 1024)
+/* This is enough for about two million tags. Longer lists are not stored. */
+#define KEPT_BYTES (32 * CACHE_MIB)
 
+static struct cache_kind lists = {
+    .limit = KEPT_BYTES + CACHE_MIB, .reserve = CACHE_MIB, .n_buckets = 1024};
+
+/* A value of the cache. The names follow the places, each after a byte with its size. */
 struct versions {
-    char repository[NAME_MAX_SIZE + 1];
-    struct tags_stamp stamp;
-    bool is_too_long;    /* The list is empty for that reason. */
-    size_t n_users;      /* The cache counts as one. */
-    struct buffer names; /* Each name follows a byte with its size. */
-    uint32_t *places;    /* Offsets of the names, in order. */
+    bool is_too_long; /* The list is empty for that reason. */
     size_t n;
+    uint32_t places[]; /* The offsets of the names from the start of this struct, in order. */
 };
-
-/* The cache: most recently sorted first, then NULLs. */
-static struct versions *kept[KEPT_LISTS];
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* Protects the cache and each n_users. */
 
 /* --- order ------------------------------------------------------------------------------------ */
 
@@ -89,21 +83,24 @@ static void sort(struct versioned *list, size_t n)
 /* tags must be sorted. */
 static struct versions *make(const struct versioned *list, size_t n)
 {
-    struct versions *versions = memory_zero(sizeof *versions);
+    size_t size = sizeof(struct versions), place = size + n * sizeof(uint32_t);
+    struct versions *versions;
 
-    versions->n_users = 1;
-    if (n > 0) {
-        versions->places = memory_zero(n * sizeof *versions->places);
+    for (size_t i = 0; i < n; i++) {
+        size += listed_size(list[i].tag);
     }
-    buffer_init(&versions->names, UINT32_MAX);
+    CHECK(size <= UINT32_MAX);
+    versions = cache_value_new(size, NULL);
     for (; versions->n < n; versions->n++) {
         struct bytes tag = list[versions->n].tag;
+        uint8_t *name = (uint8_t *)versions + place;
 
-        versions->places[versions->n] = (uint32_t)versions->names.size;
-        buffer_append_byte(&versions->names, (uint8_t)tag.size);
-        buffer_append(&versions->names, tag);
+        versions->places[versions->n] = (uint32_t)place;
+        name[0] = (uint8_t)tag.size;
+        memcpy(name + 1, tag.data, tag.size);
+        place += 1 + tag.size;
     }
-    CHECK(buffer_status(&versions->names) == OK);
+    POST(place == size);
     return versions;
 }
 
@@ -182,59 +179,6 @@ struct versions *versions_select(struct catalog_txn *txn, struct bytes repositor
     return versions;
 }
 
-/* --- kept lists ------------------------------------------------------------------------------- */
-
-static size_t size_of(const struct versions *versions)
-{
-    return versions->names.size + versions->n * sizeof *versions->places;
-}
-
-/* Call with the lock held. */
-static void leave(struct versions *versions)
-{
-    PRE(versions == NULL || versions->n_users > 0);
-    if (versions != NULL && --versions->n_users == 0) {
-        buffer_release(&versions->names);
-        free(versions->places);
-        free(versions);
-    }
-}
-
-/* Call with the lock held. Put the list first, replacing an older one of the same repository, and
- * drop lists at the end that no longer fit. */
-static void keep(struct versions *versions)
-{
-    struct versions *before[KEPT_LISTS + 1] = {versions};
-    size_t used = 0, n = 0;
-
-    versions->n_users++;
-    memcpy(before + 1, kept, sizeof kept);
-    memset(kept, 0, sizeof kept);
-    for (size_t i = 0; i <= KEPT_LISTS && before[i] != NULL; i++) {
-        bool is_old = i > 0 && strcmp(before[i]->repository, versions->repository) == 0;
-
-        used += is_old ? 0 : size_of(before[i]);
-        if (is_old || n == KEPT_LISTS || used > KEPT_BYTES) {
-            leave(before[i]);
-        } else {
-            kept[n++] = before[i];
-        }
-    }
-}
-
-/* Call with the lock held. NULL: there is no list with this stamp. */
-static struct versions *find(struct bytes repository, const struct tags_stamp *stamp)
-{
-    for (size_t i = 0; i < KEPT_LISTS; i++) {
-        if (kept[i] != NULL && bytes_equal_string(repository, kept[i]->repository) &&
-            memcmp(&kept[i]->stamp, stamp, sizeof *stamp) == 0) {
-            kept[i]->n_users++;
-            return kept[i];
-        }
-    }
-    return NULL;
-}
-
 /* --- the interface ---------------------------------------------------------------------------- */
 
 bool tags_stamp_read(struct catalog_txn *txn, struct bytes repository, struct tags_stamp *out)
@@ -264,20 +208,16 @@ static struct versions *open_all(struct catalog_txn *txn, struct bytes repositor
 {
     struct versions *versions;
     struct tags_stamp stamp;
+    struct cache_key key;
 
     if (repository.size > NAME_MAX_SIZE || !tags_stamp_read(txn, repository, &stamp)) {
         return read_all(txn, repository);
     }
-    pthread_mutex_lock(&lock);
-    versions = find(repository, &stamp);
-    pthread_mutex_unlock(&lock);
+    key = (struct cache_key){.name = repository, .version = bytes_of(&stamp, sizeof stamp)};
+    versions = cache_find(cache_shared(&lists), key);
     if (versions == NULL) {
         versions = read_all(txn, repository);
-        versions->stamp = stamp;
-        memcpy(versions->repository, repository.data, repository.size);
-        pthread_mutex_lock(&lock);
-        keep(versions);
-        pthread_mutex_unlock(&lock);
+        cache_add(cache_shared(&lists), key, versions, 0);
     }
     return versions;
 }
@@ -295,7 +235,7 @@ struct versions *versions_open(struct catalog_txn *txn, struct bytes repository)
 
 static struct bytes name_at(const struct versions *versions, size_t i)
 {
-    const uint8_t *name = versions->names.data + versions->places[i];
+    const uint8_t *name = (const uint8_t *)versions + versions->places[i];
 
     return bytes_of(name + 1, name[0]);
 }
@@ -329,7 +269,5 @@ bool versions_at(const struct versions *versions, size_t place, struct bytes *ta
 
 void versions_close(struct versions *versions)
 {
-    pthread_mutex_lock(&lock);
-    leave(versions);
-    pthread_mutex_unlock(&lock);
+    cache_value_release(versions);
 }

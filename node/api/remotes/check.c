@@ -276,7 +276,9 @@ static void check_ask(struct check *check, const struct remote_record *remote)
                                .repository = (const char *)name.data,
                                .reference = check->target.tag};
 
-    if (check->step != CHECK_TAG) {
+    if (check->step == CHECK_TAG) {
+        upstream_forget_login(check->worker->first, remote); /* A token says nothing about now. */
+    } else {
         digest_format(check->step == CHECK_REFERRERS ? &check->image : &check->next, digest);
         ask.reference = digest;
     }

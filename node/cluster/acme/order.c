@@ -6,12 +6,10 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/memory.h"
-#include "base/plain_text.h"
 #include "base/tls/tls_order.h"
 #include "node/cluster/acme/jws.h"
 #include "node/core/peers/outbound.h"
 #include "node/core/peers/retry_after.h"
-#include "node/core/secret_file.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -22,7 +20,6 @@
 #define POLL_MAX_MS 60000u
 #define BODY_MAX    ((size_t)64 * 1024)
 #define SECRET_MAX  4096u
-#define CA_MAX      ((size_t)1024 * 1024)
 #define NONCES_MAX  10u
 
 static const char *const wanted[] = {"Replay-Nonce", "Location", "Retry-After", NULL};
@@ -38,7 +35,8 @@ static void clean(struct order *order)
         memory_wipe(order->key.data, order->key.size);
     }
     buffer_release(&order->key);
-    buffer_release(&order->ca);
+    file_read_cancel(&order->secret_read);
+    file_copy_release(&order->secret);
     buffer_release(&order->payload);
     buffer_release(&order->body);
 }
@@ -95,10 +93,15 @@ static uint64_t retry_after_ms(const struct order *order)
 
 static void answered(struct outbound_request *request, enum error error, const struct reason *why);
 
+static const char *ca_file_of(const struct order *order)
+{
+    return order->options.ca_file[0] != '\0' ? order->options.ca_file : NULL;
+}
+
 static void send_plain(struct order *order, const char *url)
 {
     const struct outbound_message message = {.url = url,
-                                             .ca = buffer_view(&order->ca),
+                                             .ca_file = ca_file_of(order),
                                              .wanted = wanted,
                                              .answer_max = OUTBOUND_ANSWER_MAX,
                                              .timeout_ms = REQUEST_MS};
@@ -115,7 +118,7 @@ static void send_signed(struct order *order)
     const struct outbound_message message = {.url = order->url,
                                              .headers = headers,
                                              .body = &order->sent,
-                                             .ca = buffer_view(&order->ca),
+                                             .ca_file = ca_file_of(order),
                                              .wanted = wanted,
                                              .answer_max = OUTBOUND_ANSWER_MAX,
                                              .timeout_ms = REQUEST_MS};
@@ -218,17 +221,12 @@ static enum error bind_account(const struct order *order, json_t *payload, struc
 {
     const struct order_options *options = &order->options;
     json_t *bound = NULL;
-    struct buffer secret;
-    enum error error = secret_file_read("", options->secret_file, SECRET_MAX, &secret, why);
+    enum error error = jws_bind(options->account_key, order->new_account, options->secret_id,
+                                buffer_view(&order->secret.text), &bound, why);
 
-    if (error == OK) {
-        error = jws_bind(options->account_key, order->new_account, options->secret_id,
-                         buffer_view(&secret), &bound, why);
-    }
     if (error == OK) {
         json_object_set_new(payload, "externalAccountBinding", bound);
     }
-    secret_release(&secret);
     return error;
 }
 
@@ -567,15 +565,23 @@ static void answered(struct outbound_request *request, enum error error, const s
 
 /* --- the start -------------------------------------------------------------------------------- */
 
+static void secret_cb(struct file_read *read, struct file_copy *copy)
+{
+    struct order *order = container_of(read, struct order, secret_read);
+
+    if (copy->error != OK) {
+        end_badly(order, copy->error, &copy->why);
+        return;
+    }
+    file_copy_move(copy, &order->secret);
+    send_plain(order, order->options.directory);
+}
+
 void order_begin(struct order *order)
 {
-    struct reason why = {""};
-    enum error error = OK;
+    const struct operator_file secret = {
+        .kind = FILE_SECRET, .name = order->options.secret_file, .limit = SECRET_MAX};
 
-    buffer_init(&order->ca, CA_MAX);
-    if (order->options.ca_file[0] != '\0') {
-        error = plain_text_read("", order->options.ca_file, CA_MAX, &order->ca, &why);
-    }
     buffer_init(&order->payload, BODY_MAX);
     buffer_init(&order->body, 4 * BODY_MAX);
     buffer_init(&order->key, BODY_MAX);
@@ -586,9 +592,9 @@ void order_begin(struct order *order)
     order->step = ORDER_DIRECTORY;
     order->deadline_ms = clock_monotonic_ms() + LONGEST_MS;
     order->options.timer->data = order;
-    if (error == OK) {
-        send_plain(order, order->options.directory);
+    if (order->options.secret_id[0] != '\0' && !order->options.only_asks) {
+        file_read_start(order->options.timer->loop, &order->secret_read, &secret, secret_cb);
     } else {
-        end_badly(order, error, &why);
+        send_plain(order, order->options.directory);
     }
 }

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "node/core/files/operator_file.h"
 #include "node/core/peers/outbound.h"
 
 #include <jansson.h>
@@ -61,7 +62,9 @@ struct order {
     void (*done)(struct order *order, const struct order_end *end);
     /* Private. */
     struct outbound_request request;
-    struct buffer ca, payload, body, key;
+    struct file_read secret_read;
+    struct file_copy secret;
+    struct buffer payload, body, key;
     struct bytes sent;
     enum order_step step;
     bool wants_nonce; /* The request under way only fetches a nonce for the step. */
@@ -76,8 +79,7 @@ struct order {
     char order[ORDER_URL_MAX], finalize[ORDER_URL_MAX];
 };
 
-/* Start it, with options and done set. done runs once, maybe inside this call, unless the order is
- * cancelled. */
+/* Start it, with options and done set. done runs once, unless the order is cancelled. */
 void order_begin(struct order *order);
 /* Call it only while the order is under way. */
 void order_cancel(struct order *order);

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "node/core/peers/dial.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -20,6 +21,34 @@ static void handle_closed(struct curl_loop *curl)
     if (--curl->n_handles == 0) {
         curl_global_cleanup();
         curl->closed(curl);
+    }
+}
+
+/* --- transfers that are connecting ------------------------------------------------------------ */
+
+static void step_cb(uv_timer_t *timer);
+
+static void after_action(struct curl_loop *curl)
+{
+    if (!list_is_empty(&curl->connecting) && !uv_is_active((uv_handle_t *)&curl->step_timer)) {
+        uv_timer_start(&curl->step_timer, step_cb, DIAL_STEP_MS, 0);
+    }
+    curl->moved(curl);
+}
+
+static void step_cb(uv_timer_t *timer)
+{
+    struct curl_loop *curl = container_of(timer, struct curl_loop, step_timer);
+    int running;
+
+    dial_step(&curl->connecting);
+    if (!list_is_empty(&curl->connecting)) {
+        /* No other function runs a transfer that has neither a socket nor a timer that is due. */
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+        curl_multi_socket_all(curl->multi, &running);
+#pragma GCC diagnostic pop
+        after_action(curl);
     }
 }
 
@@ -43,7 +72,7 @@ static void poll_cb(uv_poll_t *poll, int status, int events)
     int running;
 
     curl_multi_socket_action(curl->multi, socket->fd, flags, &running);
-    curl->moved(curl);
+    after_action(curl);
 }
 
 /* When libcurl 7.88 gives up a socket that is still connecting, it closes it first and says so
@@ -114,7 +143,7 @@ static void timeout_cb(uv_timer_t *timer)
     int running;
 
     curl_multi_socket_action(curl->multi, CURL_SOCKET_TIMEOUT, 0, &running);
-    curl->moved(curl);
+    after_action(curl);
 }
 
 static int timer_cb(CURLM *multi, long timeout_ms, void *data)
@@ -137,7 +166,9 @@ void curl_loop_open(struct curl_loop *curl, uv_loop_t *loop)
     CHECK(curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK); /* Calls are counted. */
     curl->loop = loop;
     CHECK(uv_timer_init(loop, &curl->timer) == 0);
-    curl->n_handles = 1;
+    CHECK(uv_timer_init(loop, &curl->step_timer) == 0);
+    list_init(&curl->connecting);
+    curl->n_handles = 2;
     curl->multi = curl_multi_init();
     CHECK(curl->multi != NULL);
     curl_multi_setopt(curl->multi, CURLMOPT_SOCKETFUNCTION, socket_cb);
@@ -151,10 +182,16 @@ static void timer_close_cb(uv_handle_t *handle)
     handle_closed(container_of((uv_timer_t *)handle, struct curl_loop, timer));
 }
 
+static void step_timer_close_cb(uv_handle_t *handle)
+{
+    handle_closed(container_of((uv_timer_t *)handle, struct curl_loop, step_timer));
+}
+
 void curl_loop_close(struct curl_loop *curl, void (*closed)(struct curl_loop *curl))
 {
     curl->closed = closed;
     curl_multi_cleanup(curl->multi);
     curl->multi = NULL;
     uv_close((uv_handle_t *)&curl->timer, timer_close_cb);
+    uv_close((uv_handle_t *)&curl->step_timer, step_timer_close_cb);
 }

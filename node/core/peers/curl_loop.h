@@ -1,6 +1,8 @@
 #ifndef NODE_CORE_PEERS_CURL_LOOP_H
 #define NODE_CORE_PEERS_CURL_LOOP_H
 
+#include "base/list.h"
+
 #include <curl/curl.h>
 #include <stdbool.h>
 #include <uv.h>
@@ -13,9 +15,10 @@ struct curl_loop {
     void (*moved)(struct curl_loop *curl);
     /* The transfer starts or stops using the socket. May be NULL. */
     void (*uses_socket)(CURL *easy, curl_socket_t fd, bool is_used);
-    /* Private. */
+    struct list connecting; /* For dial_start() (node/core/peers/dial.h). */
     uv_loop_t *loop;
-    uv_timer_t timer;
+    /* Private. */
+    uv_timer_t timer, step_timer;
     unsigned n_handles;
     void (*closed)(struct curl_loop *curl);
 };

@@ -10,6 +10,7 @@
 #include "base/list.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "node/core/peers/node_name.h"
 #include "node/core/peers/outbound.h"
 #include "node/core/peers/retry_after.h"
 
@@ -137,14 +138,11 @@ static enum error judge_end(const struct hop *hop, CURLcode code, struct reason 
 static void hop_finish(struct hop *hop, CURLcode code)
 {
     struct reason why = {""};
+    enum error error = hop->events != NULL ? judge_end(hop, code, &why) : OK;
 
     hop->is_untrusted = code == CURLE_PEER_FAILED_VERIFICATION;
-    if (hop->is_started) {
-        curl_multi_remove_handle(hop->hops->curl.multi, hop->easy);
-    }
+    outbound_way_end(&hop->way);
     if (hop->events != NULL) {
-        enum error error = judge_end(hop, code, &why);
-
         log_origin_set(&hop->origin);
         hop->events->done(hop, hop->data, error, &why);
         log_origin_set(&log_origin_none);
@@ -159,11 +157,13 @@ static void collect(struct curl_loop *curl)
 
     while ((message = curl_multi_info_read(curl->multi, &left)) != NULL) {
         CURLcode code = message->data.result;
-        char *hop = NULL;
+        char *data = NULL;
+        struct hop *hop;
 
-        if (message->msg == CURLMSG_DONE) {
-            curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &hop);
-            hop_finish((struct hop *)(void *)hop, code);
+        curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &data);
+        hop = (void *)data;
+        if (message->msg == CURLMSG_DONE && !dial_again(&hop->way.dial, code)) {
+            hop_finish(hop, code);
         }
     }
 }
@@ -188,9 +188,13 @@ static void set_up(struct hop *hop, const struct hop_ask *ask)
 {
     CURL *easy = hop->easy;
 
-    outbound_way_choose(&hop->way, hop->hops->rules, easy, ask->url);
+    outbound_way_choose(&hop->way, hop->hops->rules, easy, ask->url, 0);
+    if (hop->way.dial.node != NULL) {
+        hop->headers = curl_slist_append(NULL, node_name_host_header(hop->way.dial.node));
+        CHECK(hop->headers != NULL);
+    }
     if (hop->way.has_proxy && hop->way.refused == OK && ask->no_proxy != NULL) {
-        outbound_way_refuse(&hop->way, easy, ask->no_proxy);
+        outbound_way_refuse(&hop->way, ask->no_proxy);
     }
     for (const char *const *header = ask->headers; *header != NULL; header++) {
         hop->headers = curl_slist_append(hop->headers, *header);
@@ -307,7 +311,7 @@ static void hop_kick(struct hop *hop)
     } else if (!hop->is_started) {
         hop->is_started = true;
         hop->progress_ms = clock_monotonic_ms();
-        CHECK(curl_multi_add_handle(hop->hops->curl.multi, hop->easy) == CURLM_OK);
+        outbound_way_start(&hop->way, &hop->hops->curl);
     } else if (hop->is_held && !hop->is_paused) {
         hop->is_held = false;
         hop->progress_ms = clock_monotonic_ms();

@@ -6,12 +6,12 @@
 #include "base/error.h"
 #include "base/list.h"
 #include "base/memory.h"
+#include "base/tls/tls_chain.h"
 #include "node/core/host.h"
 #include "node/core/network.h"
 #include "node/core/peers/blocking.h"
 #include "node/core/peers/curl_loop.h"
 #include "node/core/peers/outbound_proxy.h"
-#include "node/core/peers/system_cas.h"
 
 #include <openssl/x509_vfy.h>
 #include <stdio.h>
@@ -28,10 +28,10 @@
  * only end without a callback. finish() frees libcurl's handle before the callback, which may use
  * the request again, and the response after it. */
 
-#define CONNECT_MS 5000L
+#define CONNECT_MS 5000u
 #define KEPT_MAX   ((size_t)8 * 1024) /* Headers kept from a response. */
 /* Connections that messages keep: their number, and how long one is used. A new address of the
- * name, or a new CA, counts from the next connection on. */
+ * name counts from the next connection on. */
 #define CONNECTIONS_MAX   64L
 #define CONNECTION_LIFE_S 300L
 
@@ -48,7 +48,7 @@ struct outbound {
 static void request_release(struct outbound_request *request)
 {
     list_remove(&request->link);
-    curl_multi_remove_handle(request->outbound->curl.multi, request->easy);
+    outbound_way_end(&request->way);
     curl_easy_cleanup(request->easy);
     curl_slist_free_all(request->headers);
     request->easy = NULL;
@@ -81,20 +81,13 @@ static bool lacks_ca(CURL *easy, CURLcode code)
     long result = X509_V_OK;
 
     curl_easy_getinfo(easy, CURLINFO_SSL_VERIFYRESULT, &result);
-    return code == CURLE_PEER_FAILED_VERIFICATION &&
-           (result == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT ||
-            result == X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN ||
-            result == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT ||
-            result == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY ||
-            result == X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE ||
-            result == X509_V_ERR_CERT_SIGNATURE_FAILURE);
+    return code == CURLE_PEER_FAILED_VERIFICATION && tls_is_of_another_ca(result);
 }
 
 enum error outbound_way_explain(const struct outbound_way *way, CURL *easy, CURLcode code,
                                 struct reason *why)
 {
-    const char *missing =
-        way->rules->is_command && way->rules->ca_file == NULL ? system_cas_missing(code) : NULL;
+    const char *missing = curl_cas_failure(&way->cas, code);
 
     if (way->refused != OK) {
         *why = way->refusal;
@@ -102,12 +95,15 @@ enum error outbound_way_explain(const struct outbound_way *way, CURL *easy, CURL
     }
     if (missing != NULL) {
         (void)fail(why, ERROR_UNAVAILABLE, "%s", missing);
-    } else if (way->rules->ca_setting != NULL && lacks_ca(easy, code)) {
+    } else if (way->ca_setting != NULL && lacks_ca(easy, code)) {
         (void)fail(why, ERROR_UNAVAILABLE,
                    "its certificate is not from a trusted CA: put that CA into the file of %s",
-                   way->rules->ca_setting);
+                   way->ca_setting);
     } else if (way->has_proxy) {
         outbound_proxy_explain(&way->rules->proxy, easy, code, why);
+    } else if (lacks_ca(easy, code)) {
+        (void)fail(why, ERROR_UNAVAILABLE,
+                   "its certificate is not from a trusted CA: check the CA in its settings");
     } else {
         (void)fail(why, ERROR_UNAVAILABLE, "%s",
                    way->detail[0] != '\0' ? way->detail : curl_easy_strerror(code));
@@ -200,11 +196,13 @@ static void moved(struct curl_loop *curl)
 
     while ((message = curl_multi_info_read(curl->multi, &left)) != NULL) {
         CURLcode code = message->data.result;
-        char *request = NULL;
+        struct outbound_request *request;
+        char *data = NULL;
 
-        if (message->msg == CURLMSG_DONE) {
-            curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &request);
-            finish((struct outbound_request *)(void *)request, code);
+        curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &data);
+        request = (void *)data;
+        if (message->msg == CURLMSG_DONE && !dial_again(&request->way.dial, code)) {
+            finish(request, code);
         }
     }
 }
@@ -258,7 +256,7 @@ static curl_socket_t open_cb(void *data, curlsocktype purpose, struct curl_socka
             return CURL_SOCKET_BAD;
         }
     }
-    return socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
+    return dial_socket(&way->dial, address);
 }
 
 /* True for names that stand for the machine that resolves them. */
@@ -351,25 +349,6 @@ static enum error judge_name(const struct outbound_rules *rules, const char *url
     return error;
 }
 
-/* Changes of the file count from the next connection on. libcurl would cache the file for a day;
- * and newer releases resume the TLS sessions of earlier requests, also with a proxy, and then check
- * no certificate. */
-static void choose_cas(CURL *easy, const char *file, struct bytes pem)
-{
-    struct curl_blob blob = {.data = (void *)(uintptr_t)pem.data, .len = pem.size};
-
-    curl_easy_setopt(easy, CURLOPT_CA_CACHE_TIMEOUT, 0L);
-    curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L);
-    if (pem.size > 0) {
-        curl_easy_setopt(easy, CURLOPT_CAINFO, NULL);
-        curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
-        curl_easy_setopt(easy, CURLOPT_CAINFO_BLOB, &blob);
-    } else if (file != NULL) {
-        curl_easy_setopt(easy, CURLOPT_CAINFO, file);
-        curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
-    }
-}
-
 static void set_manners(CURL *easy)
 {
     curl_easy_setopt(easy, CURLOPT_USERAGENT, "caisson/" CAISSON_VERSION);
@@ -379,7 +358,6 @@ static void set_manners(CURL *easy)
     curl_easy_setopt(easy, CURLOPT_NOPROXY, "*");
     curl_easy_setopt(easy, CURLOPT_NETRC, (long)CURL_NETRC_IGNORED);
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_MS);
     /* Otherwise a timeout would wait for the thread that resolves the name, and block the worker's
      * loop. The thread ends by itself. */
     curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
@@ -387,46 +365,144 @@ static void set_manners(CURL *easy)
 
 static void choose_for_command(struct outbound_way *way, CURL *easy, const char *url)
 {
-    curl_easy_setopt(easy, CURLOPT_URL, url);
     curl_easy_setopt(easy, CURLOPT_USERAGENT, BLOCKING_AGENT);
     curl_easy_setopt(easy, CURLOPT_NOPROXY, blocking_is_local(url) ? "*" : NULL);
-    curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, 2 * CONNECT_MS);
     curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, way->detail);
-    if (way->rules->ca_file != NULL) {
-        curl_easy_setopt(easy, CURLOPT_CAINFO, way->rules->ca_file);
-    }
+    curl_cas_use_files(&way->cas, easy, way->ca_file);
 }
 
-/* A refused request gets a URL that leads nowhere, so that it fails later, like any other. */
-#define NOWHERE "refused://host"
+/* libcurl guesses http for a URL without a scheme. */
+static bool has_tls(const char *url)
+{
+    return strncasecmp(url, "https:", 6) == 0;
+}
 
 void outbound_way_choose(struct outbound_way *way, const struct outbound_rules *rules, CURL *easy,
-                         const char *url)
+                         const char *url, uint64_t timeout_ms)
 {
-    *way = (struct outbound_way){.rules = rules, .has_proxy = rules->proxy.url != NULL};
+    const struct dial_options options = {.url = url,
+                                         .connect_ms = rules->is_command ? 2 * CONNECT_MS
+                                                                         : CONNECT_MS,
+                                         .timeout_ms = timeout_ms};
+
+    *way = (struct outbound_way){.rules = rules,
+                                 .has_proxy = rules->proxy.url != NULL,
+                                 .easy = easy,
+                                 .ca_file = rules->ca_file,
+                                 .ca_setting = rules->ca_setting};
+    dial_init(&way->dial, easy, &options);
     set_manners(easy);
-    system_cas_use(easy, rules->is_command ? CAS_FOR_COMMAND : CAS_FOR_NODE);
     if (rules->is_command) {
         choose_for_command(way, easy, url);
         return;
     }
-    choose_cas(easy, rules->ca_file, BYTES_NONE);
+    way->lacks_cas = has_tls(url);
     curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, open_cb);
     curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, way);
     if (way->has_proxy) {
         way->refused = judge_name(rules, url, &way->has_proxy, &way->refusal);
         if (way->refused == OK && way->has_proxy) {
-            way->refused = outbound_proxy_use(&rules->proxy, easy, &way->refusal);
+            outbound_proxy_use(&rules->proxy, easy);
+            way->lacks_proxy_cas = has_tls(rules->proxy.url);
+            way->lacks_proxy_login = rules->proxy.login_file != NULL;
         }
     }
-    curl_easy_setopt(easy, CURLOPT_URL, way->refused == OK ? url : NOWHERE);
 }
 
-void outbound_way_refuse(struct outbound_way *way, CURL *easy, const struct reason *why)
+void outbound_way_refuse(struct outbound_way *way, const struct reason *why)
 {
     way->refused = ERROR_DENIED;
     way->refusal = *why;
-    curl_easy_setopt(easy, CURLOPT_URL, NOWHERE);
+}
+
+/* --- the files of a transfer ------------------------------------------------------------------ */
+
+/* A refused request gets a URL that leads nowhere, so that it fails later, like any other. */
+#define NOWHERE "refused://host"
+
+/* Goes on after a file was read. setting names the file for people, and may be NULL. */
+static void after_file(struct outbound_way *way, const struct file_copy *copy, const char *setting)
+{
+    if (copy->error != OK) {
+        way->refused = ERROR_UNAVAILABLE;
+        way->refusal = copy->why;
+        reason_prefix(&way->refusal, "%s", setting != NULL ? setting : "the trusted CAs");
+    }
+    outbound_way_start(way, way->curl);
+}
+
+static void cas_cb(struct file_read *read, struct file_copy *copy)
+{
+    struct outbound_way *way = container_of(read, struct outbound_way, read);
+
+    way->lacks_cas = false;
+    way->cas.server = ca_store_share(&copy->cas);
+    after_file(way, copy, way->ca_file != NULL ? way->ca_setting : NULL);
+}
+
+static void proxy_cas_cb(struct file_read *read, struct file_copy *copy)
+{
+    struct outbound_way *way = container_of(read, struct outbound_way, read);
+
+    way->lacks_proxy_cas = false;
+    way->cas.proxy = ca_store_share(&copy->cas);
+    after_file(way, copy, way->rules->proxy.ca_file != NULL ? "outbound_proxy_ca" : NULL);
+}
+
+static void proxy_login_cb(struct file_read *read, struct file_copy *copy)
+{
+    struct outbound_way *way = container_of(read, struct outbound_way, read);
+
+    way->lacks_proxy_login = false;
+    if (copy->error == OK) {
+        copy->error = outbound_proxy_log_in(&way->rules->proxy, way->easy, buffer_view(&copy->text),
+                                            &copy->why);
+    }
+    after_file(way, copy, "outbound_proxy_login");
+}
+
+/* Returns false if no file is left to read. */
+static bool read_next_file(struct outbound_way *way)
+{
+    const struct outbound_proxy *proxy = &way->rules->proxy;
+    struct operator_file file = {.kind = FILE_CAS};
+    file_read_cb cb;
+
+    if (way->lacks_cas) {
+        file.name = way->ca_file;
+        cb = cas_cb;
+    } else if (way->lacks_proxy_cas) {
+        file.name = proxy->ca_file;
+        cb = proxy_cas_cb;
+    } else if (way->lacks_proxy_login) {
+        file = (struct operator_file){
+            .kind = FILE_SECRET, .name = proxy->login_file, .limit = OUTBOUND_PROXY_LOGIN_MAX};
+        cb = proxy_login_cb;
+    } else {
+        return false;
+    }
+    file_read_start(way->curl->loop, &way->read, &file, cb);
+    return true;
+}
+
+void outbound_way_start(struct outbound_way *way, struct curl_loop *curl)
+{
+    way->curl = curl;
+    if (way->refused != OK) {
+        curl_easy_setopt(way->easy, CURLOPT_URL, NOWHERE);
+    } else if (read_next_file(way)) {
+        return;
+    } else if (!way->rules->is_command) {
+        curl_cas_use_stores(&way->cas, way->easy);
+    }
+    dial_start(&way->dial, curl->multi, &curl->connecting);
+}
+
+void outbound_way_end(struct outbound_way *way)
+{
+    file_read_cancel(&way->read);
+    dial_end(&way->dial);
+    curl_cas_release(&way->cas);
 }
 
 /* --- one request ------------------------------------------------------------------------------ */
@@ -457,7 +533,6 @@ void outbound_send(struct outbound *outbound, struct outbound_request *request,
     CURL *easy = curl_easy_init();
 
     CHECK(easy != NULL);
-    PRE(!message->keeps_connection || message->ca.size == 0);
     request->outbound = outbound;
     request->easy = easy;
     request->headers = copy_headers(message->headers);
@@ -466,11 +541,18 @@ void outbound_send(struct outbound *outbound, struct outbound_request *request,
     request->status = 0;
     request->cb = cb;
     buffer_init(&request->answer, message->answer_max);
-    outbound_way_choose(&request->way, &outbound->rules, easy, message->url);
+    outbound_way_choose(&request->way, &outbound->rules, easy, message->url, message->timeout_ms);
     if (message->ca.size > 0) {
-        choose_cas(easy, NULL, message->ca);
+        struct reason why;
+
+        if (ca_store_of_text(message->ca, &request->way.cas.server, &why) != OK) {
+            outbound_way_refuse(&request->way, &why);
+        }
+        request->way.lacks_cas = false;
+    } else if (message->ca_file != NULL) {
+        request->way.ca_file = message->ca_file;
+        request->way.ca_setting = NULL;
     }
-    curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)message->timeout_ms);
     /* A kept connection was checked for an earlier request, by the same rules. */
     curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, (long)!message->keeps_connection);
     curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, (long)!message->keeps_connection);
@@ -484,7 +566,7 @@ void outbound_send(struct outbound *outbound, struct outbound_request *request,
     curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, answer_cb);
     curl_easy_setopt(easy, CURLOPT_WRITEDATA, request);
     list_append(&outbound->requests, &request->link);
-    CHECK(curl_multi_add_handle(outbound->curl.multi, easy) == CURLM_OK);
+    outbound_way_start(&request->way, &outbound->curl);
 }
 
 void outbound_post(struct outbound *outbound, struct outbound_request *request, const char *url,

@@ -4,6 +4,9 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/list.h"
+#include "node/core/files/operator_file.h"
+#include "node/core/peers/curl_cas.h"
+#include "node/core/peers/dial.h"
 #include "node/core/peers/outbound_proxy.h"
 
 #include <uv.h>
@@ -18,6 +21,7 @@
  * there were none. Redirects are not followed, and proxies in the environment are ignored. The time
  * and size of a response are limited. */
 
+struct curl_loop;
 struct network;
 struct outbound;
 struct outbound_request;
@@ -66,20 +70,34 @@ typedef void (*outbound_cb)(struct outbound_request *request, enum error error,
 /* The route of one transfer: direct or by the proxy, and only to addresses that the rules allow.
  * Also for modules that use libcurl themselves (node/core/peers/hop.h). */
 struct outbound_way {
+    struct dial dial;
     bool has_proxy;
     enum error refused; /* The reason why nothing was sent; OK: it was. */
     struct reason refusal;
     const struct outbound_rules *rules;
     char detail[CURL_ERROR_SIZE]; /* For commands: libcurl's sentence about a failure. */
+    /* Private. */
+    CURL *easy;
+    struct curl_loop *curl;
+    const char *ca_file, *ca_setting;
+    bool lacks_cas, lacks_proxy_cas, lacks_proxy_login; /* The files that are still to be read. */
+    struct file_read read;
+    struct curl_cas cas;
 };
 /* Set the URL, the proxy and their options on the transfer, which keeps using way. A refused
- * transfer fails later, like any other; outbound_way_explain() then has the reason. */
+ * transfer fails later, like any other; outbound_way_explain() then has the reason. timeout_ms
+ * limits the whole transfer, unless it is 0. */
 void outbound_way_choose(struct outbound_way *way, const struct outbound_rules *rules, CURL *easy,
-                         const char *url);
+                         const char *url, uint64_t timeout_ms);
 /* Refuse it after all, with ERROR_DENIED, before it starts. */
-void outbound_way_refuse(struct outbound_way *way, CURL *easy, const struct reason *why);
+void outbound_way_refuse(struct outbound_way *way, const struct reason *why);
+/* Reads the files that the transfer needs, and then adds it to curl. If one of them is of no use,
+ * the transfer fails with ERROR_UNAVAILABLE. */
+void outbound_way_start(struct outbound_way *way, struct curl_loop *curl);
+/* Removes the transfer from its loop, whether it has started or not. Call it in any case. */
+void outbound_way_end(struct outbound_way *way);
 /* The reason why a transfer failed: the error of a refusal, ERROR_TIMEOUT, or ERROR_UNAVAILABLE.
- * code must not be CURLE_OK. */
+ * code must not be CURLE_OK. Call it before outbound_way_end(). */
 enum error outbound_way_explain(const struct outbound_way *way, CURL *easy, CURLcode code,
                                 struct reason *why);
 /* Check a response: ERROR_UNAVAILABLE if it is the proxy's own and requires another login. */
@@ -102,16 +120,17 @@ struct outbound_request {
     outbound_cb cb;
 };
 
-/* A message to send. url, body, ca and wanted are borrowed until the callback. */
+/* A message to send. url, body, ca, ca_file and wanted are borrowed until the callback. */
 struct outbound_message {
     const char *url;
     const char *const *headers; /* "Name: value", ends with NULL; copied. NULL: none. */
     const struct bytes *body;   /* Sent by POST; NULL: GET. */
     struct bytes ca;            /* PEM: the CAs to trust; empty: those of the rules. */
+    const char *ca_file;        /* The same as a file; NULL: those of the rules. */
     const char *const *wanted;  /* Response headers to keep, ends with NULL; NULL: none. */
     size_t answer_max;          /* Bytes. */
     uint64_t timeout_ms;
-    /* Share a connection with other such messages, for some minutes at most. Not with ca. */
+    /* Share a connection with other such messages, for some minutes at most. */
     bool keeps_connection;
 };
 

@@ -7,8 +7,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define LOGIN_MAX 1024
-
 /* libcurl decodes these values, so encode them to keep every password intact. */
 static void set_login(CURL *easy, struct bytes user, struct bytes password)
 {
@@ -18,7 +16,7 @@ static void set_login(CURL *easy, struct bytes user, struct bytes password)
                        : NULL;
     struct buffer both;
 
-    buffer_init(&both, (size_t)8 * LOGIN_MAX);
+    buffer_init(&both, (size_t)8 * OUTBOUND_PROXY_LOGIN_MAX);
     buffer_print(&both, "%s:%s", first != NULL ? first : "", second != NULL ? second : "");
     curl_easy_setopt(easy, CURLOPT_PROXYUSERPWD, buffer_string(&both));
     secret_release(&both);
@@ -26,37 +24,24 @@ static void set_login(CURL *easy, struct bytes user, struct bytes password)
     curl_free(second);
 }
 
-static enum error log_in(const struct outbound_proxy *proxy, CURL *easy, struct reason *why)
+enum error outbound_proxy_log_in(const struct outbound_proxy *proxy, CURL *easy, struct bytes login,
+                                 struct reason *why)
 {
-    struct buffer login;
-    enum error error = secret_file_read("", proxy->login_file, LOGIN_MAX, &login, why);
-    ptrdiff_t colon = error == OK ? bytes_find(buffer_view(&login), ':') : -1;
+    ptrdiff_t colon = bytes_find(login, ':');
 
-    if (error == OK && colon <= 0) {
-        error = fail(why, ERROR_INVALID, "%s must contain user:password", proxy->login_file);
+    if (colon <= 0) {
+        return fail(why, ERROR_INVALID, "%s must contain user:password", proxy->login_file);
     }
-    if (error == OK) {
-        struct bytes text = buffer_view(&login);
-
-        set_login(easy, bytes_slice(text, 0, (size_t)colon),
-                  bytes_slice(text, (size_t)colon + 1, text.size));
-    } else {
-        reason_prefix(why, "outbound_proxy_login");
-    }
-    secret_release(&login);
-    return error;
+    set_login(easy, bytes_slice(login, 0, (size_t)colon),
+              bytes_slice(login, (size_t)colon + 1, login.size));
+    return OK;
 }
 
-enum error outbound_proxy_use(const struct outbound_proxy *proxy, CURL *easy, struct reason *why)
+void outbound_proxy_use(const struct outbound_proxy *proxy, CURL *easy)
 {
     PRE(proxy->url != NULL);
     curl_easy_setopt(easy, CURLOPT_PROXY, proxy->url);
     curl_easy_setopt(easy, CURLOPT_NOPROXY, ""); /* No exceptions from the environment. */
-    if (proxy->ca_file != NULL) {
-        curl_easy_setopt(easy, CURLOPT_PROXY_CAINFO, proxy->ca_file);
-        curl_easy_setopt(easy, CURLOPT_PROXY_CAPATH, NULL);
-    }
-    return proxy->login_file != NULL ? log_in(proxy, easy, why) : OK;
 }
 
 void outbound_proxy_name(const struct outbound_proxy *proxy, char out[OUTBOUND_PROXY_NAME_MAX])

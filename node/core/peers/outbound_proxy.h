@@ -1,6 +1,7 @@
 #ifndef NODE_CORE_PEERS_OUTBOUND_PROXY_H
 #define NODE_CORE_PEERS_OUTBOUND_PROXY_H
 
+#include "base/bytes.h"
 #include "base/error.h"
 
 #include <curl/curl.h>
@@ -13,12 +14,14 @@ struct outbound_proxy {
     const char *ca_file;    /* CAs of an https:// proxy; NULL: the system's. */
 };
 
-#define OUTBOUND_PROXY_NAME_MAX 256
+#define OUTBOUND_PROXY_NAME_MAX  256
+#define OUTBOUND_PROXY_LOGIN_MAX 1024
 
-/* Make a transfer use the proxy. The login is read from its file, so that it can be changed at any
- * time. */
-enum error outbound_proxy_use(const struct outbound_proxy *proxy, CURL *easy,
-                              struct reason *why) MUST_USE;
+/* Makes a transfer use the proxy. */
+void outbound_proxy_use(const struct outbound_proxy *proxy, CURL *easy);
+/* Gives the transfer the login, which is the text of login_file. ERROR_INVALID. */
+enum error outbound_proxy_log_in(const struct outbound_proxy *proxy, CURL *easy, struct bytes login,
+                                 struct reason *why) MUST_USE;
 /* The proxy's name for messages: its URL without user and password. */
 void outbound_proxy_name(const struct outbound_proxy *proxy, char out[OUTBOUND_PROXY_NAME_MAX]);
 /* Explain why a transfer failed, and whether the proxy caused it. */

@@ -36,18 +36,9 @@
 
 /* --- life ------------------------------------------------------------------------------------ */
 
-static void peer_identity_free(char *certificate, char *key, char *ca)
-{
-    memory_wipe(key, strlen(key));
-    free(certificate);
-    free(key);
-    free(ca);
-}
-
 static void peers_free(struct peers *peers)
 {
     struct peer_expected *expected = peers->expected;
-    struct peer_identity *former = peers->former;
 
     while (expected != NULL) {
         struct peer_expected *next = expected->next;
@@ -55,17 +46,7 @@ static void peers_free(struct peers *peers)
         free(expected);
         expected = next;
     }
-    while (former != NULL) {
-        struct peer_identity *next = former->next;
-
-        peer_identity_free(former->certificate, former->key, former->ca);
-        free(former);
-        former = next;
-    }
-    if (peers->tls != NULL) {
-        tls_context_release(peers->tls);
-    }
-    peer_identity_free(peers->certificate, peers->key, peers->ca);
+    tls_context_release(peers->tls);
     free(peers);
 }
 
@@ -129,9 +110,6 @@ struct peers *peers_open(const struct peers_options *options)
     peers->self = options->self;
     peers->connections_max = options->connections_max;
     memcpy(peers->cluster, options->cluster, sizeof peers->cluster);
-    peers->certificate = bytes_to_string(options->certificate);
-    peers->key = bytes_to_string(options->key);
-    peers->ca = bytes_to_string(options->ca);
     list_init(&peers->requests);
     list_init(&peers->kicks);
     list_init(&peers->senders);
@@ -155,14 +133,8 @@ void peers_renew(struct peers *peers, struct bytes certificate, struct bytes key
 {
     const struct peers_options options = {
         .cluster = peers->cluster, .certificate = certificate, .key = key, .ca = ca};
-    struct peer_identity *former = memory_zero(sizeof *former);
 
     PRE(peers->tls != NULL && certificate.size > 0);
-    *former = (struct peer_identity){peers->former, peers->certificate, peers->key, peers->ca};
-    peers->former = former;
-    peers->certificate = bytes_to_string(certificate);
-    peers->key = bytes_to_string(key);
-    peers->ca = bytes_to_string(ca);
     tls_context_renew(peers->tls, peers_tls(&options));
 }
 

@@ -30,14 +30,15 @@ struct peers_options {
     const struct consensus *consensus; /* Members' health; NULL: all count as healthy. */
     const char *cluster;               /* 32 hex digits, in every node certificate. */
     uint64_t self;                     /* This member's id. */
-    /* PEM texts, copied. All empty: plain HTTP (unit tests on loopback only). */
+    /* PEM texts, which are borrowed for the call. All empty: plain HTTP (unit tests on loopback
+     * only). */
     struct bytes certificate, key, ca;
     size_t connections_max; /* Concurrent connections; further requests wait. 0: no limit. */
 };
 
 struct peers *peers_open(const struct peers_options *options);
-/* Use these PEM texts, which are copied, for new connections; open ones continue. Not for plain
- * HTTP. */
+/* Use these PEM texts, which are borrowed for the call, for new connections; open ones continue.
+ * Not for plain HTTP. */
 void peers_renew(struct peers *peers, struct bytes certificate, struct bytes key, struct bytes ca);
 /* peer_cancel() for every request in progress. */
 void peers_cancel(struct peers *peers);

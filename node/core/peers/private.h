@@ -19,13 +19,8 @@ struct tls_context;
  * it. */
 struct peer_expected {
     struct peer_expected *next;
+    struct tls_context *tls; /* Borrowed from the peers. */
     struct tls_expected expected;
-};
-
-/* Replaced PEM texts. libcurl's connections borrow them, so they are kept as long as peers. */
-struct peer_identity {
-    struct peer_identity *next;
-    char *certificate, *key, *ca;
 };
 
 struct peer_down {
@@ -38,10 +33,8 @@ struct peers {
     const struct consensus *consensus;
     uint64_t self;
     char cluster[33];
-    char *certificate, *key, *ca;
-    struct peer_identity *former;
     struct curl_loop curl;
-    struct tls_context *tls; /* For senders; NULL: plain HTTP. */
+    struct tls_context *tls; /* NULL: plain HTTP. */
     struct list senders;
     size_t n_idle; /* Idle senders. */
     uv_timer_t kick_timer, tick_timer, idle_timer;

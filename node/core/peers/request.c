@@ -16,8 +16,11 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/piece.h"
+#include "base/tls/tls_chain.h"
+#include "base/tls/tls_context.h"
 #include "base/tls/tls_expect.h"
 #include "node/core/peers/body.h"
+#include "node/core/peers/curl_cas.h"
 #include "node/core/peers/peers.h"
 #include "node/core/peers/private.h"
 #include "node/core/peers/probe.h"
@@ -74,8 +77,11 @@ static size_t header_cb(char *line, size_t size, size_t n, void *data)
 
 static CURLcode context_cb(CURL *easy, void *context, void *data)
 {
+    const struct peer_expected *item = data;
+
     (void)easy;
-    tls_expect_node(context, data);
+    tls_context_share(item->tls, context);
+    tls_expect_node(context, &item->expected);
     return CURLE_OK;
 }
 
@@ -140,7 +146,7 @@ void peer_request_header(struct peer_request *request, const char *name, struct 
     buffer_release(&line);
 }
 
-static const struct tls_expected *expected_of(struct peers *peers, uint64_t member)
+static struct peer_expected *expected_of(struct peers *peers, uint64_t member)
 {
     struct peer_expected *item = peers->expected;
 
@@ -151,31 +157,20 @@ static const struct tls_expected *expected_of(struct peers *peers, uint64_t memb
         item = memory_zero(sizeof *item);
         memcpy(item->expected.cluster, peers->cluster, sizeof item->expected.cluster);
         item->expected.node = member;
+        item->tls = peers->tls;
         item->next = peers->expected;
         peers->expected = item;
     }
-    return &item->expected;
-}
-
-static struct curl_blob blob_of(char *text)
-{
-    return (struct curl_blob){.data = text, .len = strlen(text), .flags = CURL_BLOB_NOCOPY};
+    return item;
 }
 
 static void tls_setup(struct peer_request *request)
 {
     struct peers *peers = request->peers;
-    struct curl_blob certificate = blob_of(peers->certificate);
-    struct curl_blob key = blob_of(peers->key);
-    struct curl_blob ca = blob_of(peers->ca);
     CURL *easy = request->easy;
 
-    curl_easy_setopt(easy, CURLOPT_SSLCERT_BLOB, &certificate);
-    curl_easy_setopt(easy, CURLOPT_SSLCERTTYPE, "PEM");
-    curl_easy_setopt(easy, CURLOPT_SSLKEY_BLOB, &key);
-    curl_easy_setopt(easy, CURLOPT_SSLKEYTYPE, "PEM");
-    curl_easy_setopt(easy, CURLOPT_CAINFO_BLOB, &ca);
-    curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
+    /* A renewal keeps the connections, or all requests under way would need a handshake at once. */
+    curl_cas_leave_to_caller(easy, BYTES_LITERAL("the cluster's CAs"));
     curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_3);
     curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 1L);
     /* The certificate must name the node id, which context_cb checks; addresses change. */
@@ -183,8 +178,7 @@ static void tls_setup(struct peer_request *request)
     curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L);
     curl_easy_setopt(easy, CURLOPT_SSL_ENABLE_ALPN, 0L);
     curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, context_cb);
-    curl_easy_setopt(easy, CURLOPT_SSL_CTX_DATA,
-                     (void *)(uintptr_t)expected_of(peers, request->member));
+    curl_easy_setopt(easy, CURLOPT_SSL_CTX_DATA, expected_of(peers, request->member));
 }
 
 static void common_setup(struct peer_request *request)
@@ -213,7 +207,7 @@ static enum error request_setup(struct peer_request *request)
 {
     struct peers *peers = request->peers;
     char address[RESOLVED_MAX], text[RESOLVED_MAX + 16];
-    bool is_plain = peers->certificate[0] == '\0';
+    bool is_plain = peers->tls == NULL;
     enum error error = peers_address(peers, request->member, address, &request->why);
 
     if (error != OK) {
@@ -502,6 +496,15 @@ void peer_cancel(struct peer_request *request)
     PRE(request->peers != NULL);
     request->canceled = true;
     peer_kick(request);
+}
+
+bool peer_is_foreign(const struct peer_request *request)
+{
+    long result = 0;
+
+    return request->easy != NULL &&
+           curl_easy_getinfo(request->easy, CURLINFO_SSL_VERIFYRESULT, &result) == CURLE_OK &&
+           tls_is_of_another_ca(result);
 }
 
 unsigned peer_status(const struct peer_request *request)

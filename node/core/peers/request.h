@@ -28,6 +28,8 @@ void peer_cancel(struct peer_request *request);
 
 /* Valid from the header event to the end of done. */
 unsigned peer_status(const struct peer_request *request);
+/* In done: did a node of another cluster answer at the member's address? */
+bool peer_is_foreign(const struct peer_request *request);
 /* -1: unknown. */
 int64_t peer_content_length(const struct peer_request *request);
 /* The first header with that name; "" if absent. */

@@ -24,13 +24,16 @@ struct away {
     uv_timer_t timer;
     struct peer_request ping;
     struct exchange *exchange;
-    uint64_t member, begun_ms;
+    uint64_t member;
+    uint64_t begun_ms; /* The wait is counted from when the member was last seen stopping. */
+    bool is_stopping;  /* At the last look. */
     away_cb go_on;
 };
 
 enum presence {
     PRESENCE_USUAL,
-    PRESENCE_AWAY, /* It announced that it is leaving, and has not reported since. */
+    PRESENCE_STOPPING, /* It announced that it is leaving, and may wait minutes for transfers. */
+    PRESENCE_AWAY,     /* It announced that it is leaving, and has not reported since. */
     /* It has just returned. Its reports may arrive while its name, or its service in Kubernetes,
      * still leads to where it was. */
     PRESENCE_BACK,
@@ -51,6 +54,9 @@ static enum presence presence_of(struct worker *worker, uint64_t id)
     member = consensus_find_member(&log, id);
     if (member == NULL) {
         return PRESENCE_USUAL;
+    }
+    if (member->is_leaving && member->told_ms_ago < SILENT_MS) {
+        return PRESENCE_STOPPING;
     }
     if (member->is_leaving) {
         return member->told_ms_ago < AWAY_MS ? PRESENCE_AWAY : PRESENCE_USUAL;
@@ -76,9 +82,11 @@ static void away_timer_cb(uv_timer_t *timer);
 static void ping_done(struct peer_request *ping, enum error error, const struct reason *why)
 {
     struct away *away = container_of(ping, struct away, ping);
+    bool is_open = error == OK &&
+                   (!away->is_stopping || peer_answer_header(ping, AWAY_NOT_YET_HEADER)[0] != '\0');
 
     (void)why;
-    if (error == OK || error == ERROR_CANCELED) {
+    if (is_open || error == ERROR_CANCELED) {
         away_end(away);
     } else {
         CHECK(uv_timer_start(&away->timer, away_timer_cb, LOOK_MS, 0) == 0);
@@ -92,10 +100,14 @@ static void away_timer_cb(uv_timer_t *timer)
     struct worker *worker = exchange_worker(away->exchange);
     enum presence presence = presence_of(worker, away->member);
 
+    away->is_stopping = presence == PRESENCE_STOPPING;
+    if (away->is_stopping) {
+        away->begun_ms = clock_monotonic_ms();
+    }
     if (presence == PRESENCE_USUAL || exchange_is_gone(away->exchange) ||
         self_is_draining(worker->self) || clock_monotonic_ms() - away->begun_ms >= AWAY_MS) {
         away_end(away);
-    } else if (presence == PRESENCE_BACK) {
+    } else if (presence != PRESENCE_AWAY) {
         peer_ping_init(&away->ping, away->member, false, &events);
         peer_request_start(worker->peers, &away->ping);
     } else {

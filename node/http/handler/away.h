@@ -5,13 +5,17 @@
 #include <stdint.h>
 
 /* A member that restarts, for example in an upgrade, announces this before it stops, and returns
- * with its unfinished uploads (node/content/uploads_left.h). Requests for these wait for it. */
+ * with its unfinished uploads (node/content/uploads_left.h). Requests for these wait for it,
+ * unless it says that it still accepts them. */
 
 struct exchange;
 struct member_status;
 
-/* How long to wait for a member that is away. */
+/* How long to wait for a member that is away, from its last report. */
 #define AWAY_MS 30000
+/* In the answer to a ping: the member is leaving, but its port will stay open for a request that
+ * is sent now. */
+#define AWAY_NOT_YET_HEADER "X-Caisson-Finishing-Uploads"
 
 /* Is it reached or at least heard, and not about to stop? */
 bool member_is_running(const struct member_status *member);

@@ -484,7 +484,7 @@ static void begin_cb(uv_timer_t *timer)
         remote_tag(fetch->worker, &fetch->tag_request, bytes_of_string(fetch->repository),
                    bytes_of_string(fetch->tag), tag_cb);
     } else {
-        add_manifest(fetch, &fetch->root, 0, true);
+        add_manifest(fetch, &fetch->root, 0, !fetch->is_attestation);
         manifest_next(fetch);
     }
 }
@@ -519,6 +519,18 @@ void image_fetch_start_slowly(struct worker *worker, struct image_fetch *fetch,
     fetch->timer.data = fetch;
     /* A manifest in memory is loaded at once, and the callback must not come inside this call. */
     uv_timer_start(&fetch->timer, begin_cb, 0, 0);
+}
+
+void image_fetch_start_attestation(struct worker *worker, struct image_fetch *fetch,
+                                   struct bytes repository, const struct digest *digest,
+                                   image_fetch_cb cb)
+{
+    char text[DIGEST_TEXT_MAX];
+
+    digest_format(digest, text);
+    image_fetch_start_slowly(worker, fetch, repository, bytes_of_string(text), NULL, UINT64_MAX,
+                             cb);
+    fetch->is_attestation = true; /* Nothing has started yet. */
 }
 
 void image_fetch_give_up(struct image_fetch *fetch)

@@ -45,6 +45,7 @@ struct image_fetch {
     const struct remote_names *platforms; /* NULL: all. */
     unsigned slots;                       /* Blobs at a time. */
     uint64_t pulls_max;
+    bool is_attestation;
     char repository[NAME_MAX_SIZE + 1], tag[TAG_MAX_SIZE + 1]; /* tag "": requested by digest. */
     struct image_part {
         struct digest digest;
@@ -80,6 +81,11 @@ void image_fetch_start_slowly(struct worker *worker, struct image_fetch *fetch,
                               struct bytes repository, struct bytes reference,
                               const struct remote_names *platforms, uint64_t pulls_max,
                               image_fetch_cb cb);
+/* The same for one of BuildKit's attestations and its referrers. It does not look for the tags of
+ * signatures. */
+void image_fetch_start_attestation(struct worker *worker, struct image_fetch *fetch,
+                                   struct bytes repository, const struct digest *digest,
+                                   image_fetch_cb cb);
 /* The caller no longer needs the image: start nothing new. The callback still runs. */
 void image_fetch_give_up(struct image_fetch *fetch);
 

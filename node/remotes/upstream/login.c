@@ -37,7 +37,7 @@
 #define LIFE_MAX_S        (24 * 3600)
 #define BASIC_MS          (UINT64_C(600) * 1000) /* Then read the file again, which may have changed. */
 
-enum step { STEP_IDLE, STEP_NOTED, STEP_PROGRAM, STEP_SERVICE };
+enum step { STEP_IDLE, STEP_NOTED, STEP_SOURCE, STEP_SERVICE };
 
 struct cached_token {
     struct list link; /* In registry->tokens. */
@@ -46,6 +46,7 @@ struct cached_token {
     char *repository;
     char *scope; /* What the registry wants besides pulls from the repository; NULL: nothing. */
     enum step step;
+    bool has_waited; /* It has just returned from STEP_SOURCE. */
     struct list waits;
     char *url; /* Of the running request to the token service, after n_hops redirects. */
     unsigned n_hops;
@@ -442,7 +443,7 @@ static void cached_token_begin(struct cached_token *cached)
     struct registry *registry = cached->registry;
     const struct challenge *challenge = &registry->challenge;
     bool is_trusted = challenge->has_bearer && registry_trusts(registry, challenge->realm);
-    bool has_login = registry_has_login(registry);
+    bool has_login = registry_has_login(registry), has_waited = cached->has_waited;
     /* If the login may not be sent to the token service, ask for an anonymous token, unless Basic
      * is possible. */
     bool has_bearer = challenge->has_bearer && !is_api(cached->repository) &&
@@ -453,11 +454,12 @@ static void cached_token_begin(struct cached_token *cached)
     uint64_t retry_ms;
     enum error error = registry_judge_again(registry, REGISTRY_LOGINS, &retry_ms, &why);
 
+    cached->has_waited = false;
     buffer_init(&login, LOGIN_MAX);
     if (error == OK && has_login && (is_trusted || !has_bearer)) {
-        error = login_source_read(registry, &login, &why);
+        error = login_source_read(registry, has_waited, &login, &why);
         if (error == ERROR_BUSY) {
-            cached->step = STEP_PROGRAM;
+            cached->step = STEP_SOURCE;
             secret_release(&login);
             return;
         }
@@ -475,10 +477,11 @@ void login_continue(struct registry *registry, enum error error, const struct re
     LIST_FOR_EACH (item, &registry->tokens) {
         struct cached_token *cached = container_of(item, struct cached_token, link);
 
-        if (cached->step == STEP_PROGRAM && error == OK) {
+        if (cached->step == STEP_SOURCE && error == OK) {
+            cached->has_waited = true;
             cached->step = STEP_NOTED;
             upstream_kick(registry->upstream);
-        } else if (cached->step == STEP_PROGRAM) {
+        } else if (cached->step == STEP_SOURCE) {
             cached_token_end(cached, ERROR_UNAUTHORIZED, 0, why);
         }
     }

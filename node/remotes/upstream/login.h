@@ -61,7 +61,7 @@ bool login_start(struct registry *registry, const char *repository, uint64_t ref
 /* Stop waiting. May be called twice, and before login_start() if the link is an initialized
  * list. */
 void login_leave(struct login_wait *wait);
-/* The settings changed: drop all tokens. Requests that wait for one still get it. */
+/* Drop all tokens, as when the settings have changed. Requests that wait for one still get it. */
 void login_forget(struct registry *registry);
 
 /* A program has printed the login, or failed (login_source.h). */

@@ -1,8 +1,10 @@
 #include "node/remotes/upstream/login_source.h"
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/error.h"
+#include "node/core/files/operator_file.h"
 #include "node/core/secret_file.h"
 #include "node/core/secret_program.h"
 #include "node/remotes/upstream/login.h"
@@ -28,14 +30,10 @@ enum error login_source_check(struct bytes text, const char *name, struct reason
                            name);
 }
 
-static void program_cb(void *data, enum error error, struct bytes text,
-                       const struct reason *failure)
+static void take_login(struct registry *registry, enum error error, struct bytes text,
+                       uint64_t keep_ms, struct reason why)
 {
-    struct registry *registry = data;
-    struct reason why = *failure;
-
-    registry->program = NULL;
-    if (registry->program_revision != registry->revision) {
+    if (registry->login_revision != registry->revision) {
         error = fail(&why, ERROR_UNAVAILABLE,
                      "the remote's settings changed in the meantime: try again");
     } else if (error == OK) {
@@ -44,17 +42,26 @@ static void program_cb(void *data, enum error error, struct bytes text,
     login_source_forget(registry);
     if (error == OK) {
         buffer_append(&registry->login, text);
-        registry->login_until_ms = clock_monotonic_ms() + KEEP_MS;
+        registry->login_until_ms = clock_monotonic_ms() + keep_ms;
     }
     login_continue(registry, error, &why);
 }
 
-static enum error program_start(struct registry *registry, const char *path, struct reason *why)
+static void program_cb(void *data, enum error error, struct bytes text, const struct reason *why)
 {
-    char name[PATH_SIZE];
+    struct registry *registry = data;
 
+    registry->program = NULL;
+    take_login(registry, error, text, KEEP_MS, *why);
+}
+
+static enum error program_start(struct registry *registry, struct reason *why)
+{
+    char name[PATH_SIZE], path[PATH_SIZE];
+
+    snprintf(path, sizeof path, "%s/%s", registry->upstream->credentials,
+             registry->settings.credentials);
     snprintf(name, sizeof name, "%s in remote_credentials", registry->settings.credentials);
-    registry->program_revision = registry->revision;
     registry->program =
         secret_program_start(registry->upstream->loop,
                              &(struct secret_program_ask){.path = path,
@@ -64,7 +71,19 @@ static enum error program_start(struct registry *registry, const char *path, str
                                                           .done = program_cb,
                                                           .data = registry},
                              why);
-    return registry->program != NULL ? ERROR_BUSY : ERROR_UNAVAILABLE;
+    return registry->program != NULL ? OK : ERROR_UNAVAILABLE;
+}
+
+static void file_cb(struct file_read *read, struct file_copy *copy)
+{
+    struct registry *registry = container_of(read, struct registry, login_read);
+
+    if (copy->is_program && registry->login_revision == registry->revision) {
+        copy->error = program_start(registry, &copy->why);
+    }
+    if (registry->program == NULL) {
+        take_login(registry, copy->error, buffer_view(&copy->text), 0, copy->why);
+    }
 }
 
 void login_source_forget(struct registry *registry)
@@ -73,13 +92,12 @@ void login_source_forget(struct registry *registry)
     buffer_init(&registry->login, LOGIN_MAX);
 }
 
-enum error login_source_read(struct registry *registry, struct buffer *out, struct reason *why)
+enum error login_source_read(struct registry *registry, bool has_waited, struct buffer *out,
+                             struct reason *why)
 {
     const char *directory = registry->upstream->credentials;
     const char *name = registry->settings.credentials;
-    struct buffer text;
-    char path[PATH_SIZE];
-    enum error error;
+    const struct operator_file file = {FILE_SECRET_OR_PROGRAM, directory, name, LOGIN_MAX};
 
     if (registry->upstream->command != NULL) {
         buffer_append(out, registry->upstream->command->login);
@@ -90,24 +108,14 @@ enum error login_source_read(struct registry *registry, struct buffer *out, stru
                     "remote_credentials is not configured on this node, so it cannot read %s",
                     name);
     }
-    if (registry->login.size > 0 && clock_monotonic_ms() < registry->login_until_ms) {
+    if (registry->login.size > 0 &&
+        (has_waited || clock_monotonic_ms() < registry->login_until_ms)) {
         buffer_append(out, buffer_view(&registry->login));
         return OK;
     }
-    if (registry->program != NULL) {
-        return ERROR_BUSY;
+    if (registry->program == NULL && registry->login_read.request == NULL) {
+        registry->login_revision = registry->revision;
+        file_read_start(registry->upstream->loop, &registry->login_read, &file, file_cb);
     }
-    snprintf(path, sizeof path, "%s/%s", directory, name);
-    if (secret_program_is(path)) {
-        return program_start(registry, path, why);
-    }
-    error = secret_file_read(directory, name, LOGIN_MAX, &text, why);
-    if (error == OK) {
-        error = login_source_check(buffer_view(&text), name, why);
-    }
-    if (error == OK) {
-        buffer_append(out, buffer_view(&text));
-    }
-    secret_release(&text);
-    return error;
+    return ERROR_BUSY;
 }

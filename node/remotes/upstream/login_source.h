@@ -13,9 +13,10 @@
 
 struct registry;
 
-/* Append "user:password" to out, which the caller must secret_release(). ERROR_BUSY: a program is
- * running, and login_continue() will be called from the loop. Others: there is no login. */
-enum error login_source_read(struct registry *registry, struct buffer *out,
+/* Append "user:password" to out, which the caller must secret_release(). ERROR_BUSY: the file is
+ * being read or run, and login_continue() will be called from the loop; then call this again with
+ * has_waited. Others: there is no login. */
+enum error login_source_read(struct registry *registry, bool has_waited, struct buffer *out,
                              struct reason *why) MUST_USE;
 /* The login was refused: run the program again next time. */
 void login_source_forget(struct registry *registry);

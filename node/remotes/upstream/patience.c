@@ -51,7 +51,8 @@ bool patience_waits(struct upstream_transfer *transfer)
     }
     if (wait_ms > SAID_MS && now >= upstream->said_until_ms) {
         upstream->said_until_ms = now + wait_ms;
-        upstream->command->waits(upstream->command->data, is_limit, wait_ms);
+        upstream->command->waits(upstream->command->data, is_limit ? NULL : &transfer->why,
+                                 wait_ms);
     }
     transfer_restart(transfer);
     transfer_wait(transfer, wait_ms);

@@ -139,13 +139,17 @@ void reader_realm(struct reader *reader, char out[READER_REALM_MAX])
 
 /* --- life ------------------------------------------------------------------------------------- */
 
-static void waits_cb(void *data, bool is_limit, uint64_t wait_ms)
+static void waits_cb(void *data, const struct reason *failure, uint64_t wait_ms)
 {
     const struct reader *reader = data;
+    uint64_t wait_s = (wait_ms + 999) / 1000;
 
-    reader->note("%s %s; continuing in %" PRIu64 " s", reader->who,
-                 is_limit ? "limits requests (429)" : "sent an unexpected response",
-                 (wait_ms + 999) / 1000);
+    if (failure == NULL) {
+        reader->note("%s limits requests (429); continuing in %" PRIu64 " s", reader->who, wait_s);
+    } else {
+        reader->note("a request to %s failed: %s; continuing in %" PRIu64 " s", reader->who,
+                     failure->text, wait_s);
+    }
 }
 
 static void closed_cb(void *data)

@@ -153,6 +153,7 @@ void registry_free(struct registry *registry)
     CHECK(list_is_empty(&registry->tokens));
     forget_refused(registry);
     forget_settings(registry);
+    file_read_cancel(&registry->login_read);
     secret_program_cancel(registry->program);
     secret_release(&registry->login);
     uv_mutex_lock(&registry->upstream->lock);

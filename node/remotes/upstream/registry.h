@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/list.h"
+#include "node/core/files/operator_file.h"
 #include "node/remotes/upstream/challenge.h"
 #include "node/remotes/upstream/upstream.h"
 #include "store/catalog/remotes/remote_settings.h"
@@ -54,10 +55,11 @@ struct registry {
     uint64_t paid_us; /* When the bytes received so far would have arrived at the remote's rate. */
     /* Logins: login.c. */
     struct challenge challenge; /* The last challenge. */
-    struct buffer login;        /* "user:password" from a program; empty: run it. */
-    uint64_t login_until_ms;
+    struct buffer login;        /* "user:password" from its file or program; empty: none. */
+    uint64_t login_until_ms;    /* From then on, it is only for those that waited for it. */
+    struct file_read login_read;
     struct secret_program *program; /* NULL: none is running. */
-    uint64_t program_revision;      /* Of the settings with which it was started. */
+    uint64_t login_revision;        /* That of the settings when the read of the file began. */
     uint64_t serial;                /* Number of the last token. */
     struct list tokens;
     /* The only repository for which the registry refused its own token since the last success; "":

@@ -172,6 +172,15 @@ void upstream_start(struct worker *worker, const struct remote_record *remote,
     }
 }
 
+void upstream_forget_login(struct worker *worker, const struct remote_record *remote)
+{
+    struct registry *registry = registry_find(worker->upstream, remote->name);
+
+    if (registry != NULL) {
+        login_forget(registry);
+    }
+}
+
 void upstream_pause(struct upstream_request *request)
 {
     struct upstream_transfer *transfer = request->transfer;

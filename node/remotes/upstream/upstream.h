@@ -113,6 +113,8 @@ struct upstream_request {
 void upstream_start(struct worker *worker, const struct remote_record *remote,
                     struct upstream_request *request, const struct upstream_ask *ask,
                     const struct upstream_events *events);
+/* Drops the remote's tokens, so that the next request reads the credentials and logs in again. */
+void upstream_forget_login(struct worker *worker, const struct remote_record *remote);
 /* Pause and resume the pieces of a blob; a few may still arrive after a pause. */
 void upstream_pause(struct upstream_request *request);
 void upstream_resume(struct upstream_request *request);
@@ -180,8 +182,8 @@ struct upstream_command {
     struct bytes login; /* "user:password"; empty: none. */
     bool is_token;      /* The password is the registry's token, so no service is asked. */
     const char *who;    /* What messages call the registry: "the source". */
-    /* Requests wait for a while: for a limit to end, or else after a failure. */
-    void (*waits)(void *data, bool is_limit, uint64_t wait_ms);
+    /* Requests wait for a while: after a failure, or for a limit to end if that is NULL. */
+    void (*waits)(void *data, const struct reason *failure, uint64_t wait_ms);
     void *data;
 };
 

@@ -14,7 +14,8 @@ const HEALTH_MARKS = {
     behind: ['bad', 'catching up'],
     disk_hangs: ['bad', 'disk is not responding'],
     disk_fails: ['bad', 'disk is failing'],
-    stuck: ['bad', 'stuck']
+    stuck: ['bad', 'stuck'],
+    worker_hangs: ['bad', 'worker is not responding']
 };
 const BUCKET_CONDITIONS = {
     up: ['good', 'reachable'],

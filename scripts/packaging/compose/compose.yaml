@@ -7,7 +7,8 @@ x-node: &node
   read_only: true
   cap_drop: [ALL]
   restart: unless-stopped
-  stop_grace_period: 30s
+  # A stopping node waits for transfers for up to drain_seconds.
+  stop_grace_period: 330s
   healthcheck:
     test: [CMD, /usr/bin/caisson, health]
     interval: 10s

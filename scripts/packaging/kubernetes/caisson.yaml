@@ -83,7 +83,8 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: caisson}
     spec:
-      terminationGracePeriodSeconds: 30
+      # A stopping node waits for transfers for up to drain_seconds.
+      terminationGracePeriodSeconds: 330
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:

@@ -69,7 +69,7 @@ groups:
 
       # Warnings
       - alert: CaissonNodeSick
-        expr: max by (member) (caisson_member_health{state=~"behind|disk_hangs|disk_fails|stuck"}) > 0
+        expr: max by (member) (caisson_member_health{state=~"behind|disk_hangs|disk_fails|stuck|worker_hangs"}) > 0
         for: 2m
         labels: {severity: warning}
         annotations:

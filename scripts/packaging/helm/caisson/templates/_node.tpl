@@ -39,7 +39,7 @@ tls:
 {{/* A stopping node gives notice, lets requests end, and then closes its files. */}}
 {{- define "caisson.gracePeriod" -}}
 {{- $notice := include "caisson.seconds" (dig "notice_seconds" 2 .Values.config) -}}
-{{- $drain := include "caisson.seconds" (dig "drain_seconds" 8 .Values.config) -}}
+{{- $drain := include "caisson.seconds" (dig "drain_seconds" 300 .Values.config) -}}
 {{- add $notice $drain 20 -}}
 {{- end }}
 

@@ -1,4 +1,4 @@
-#include "node/core/peers/system_cas.h"
+#include "node/core/files/system_cas.h"
 
 #include <dirent.h>
 #include <fnmatch.h>
@@ -25,7 +25,7 @@ static const struct place places[] = {
     {"/etc/ssl/cert.pem", "/etc/ssl/certs"},
 };
 
-/* libcurl fails every request over a bundle that it cannot load, whatever the directory holds. */
+/* A bundle that cannot be loaded fails every request, whatever the directory holds. */
 static bool is_bundle(const char *path)
 {
     struct stat status;
@@ -34,7 +34,11 @@ static bool is_bundle(const char *path)
            access(path, R_OK) == 0;
 }
 
-/* OpenSSL finds a certificate in a directory only by a name such as 5ad8a5d6.0. */
+bool system_cas_is_hashed_name(const char *name)
+{
+    return fnmatch("????????.[0-9]", name, 0) == 0;
+}
+
 static bool has_hashed_names(const char *path)
 {
     DIR *directory = opendir(path);
@@ -45,7 +49,7 @@ static bool has_hashed_names(const char *path)
         return false;
     }
     while (!is_found && (entry = readdir(directory)) != NULL) {
-        is_found = fnmatch("????????.[0-9]", entry->d_name, 0) == 0;
+        is_found = system_cas_is_hashed_name(entry->d_name);
     }
     closedir(directory);
     return is_found;
@@ -75,7 +79,7 @@ static const char *variable(const char *name)
     return value != NULL && value[0] != '\0' ? value : NULL;
 }
 
-static struct place choose(enum system_cas_user user)
+struct ca_source system_cas_find(enum system_cas_user user)
 {
     struct place place = find_place();
 
@@ -85,33 +89,19 @@ static struct place choose(enum system_cas_user user)
         place.bundle = bundle != NULL && is_bundle(bundle) ? bundle : place.bundle;
         place.directory = directory != NULL ? directory : place.directory;
     }
-    return place;
+    return (struct ca_source){place.bundle, place.directory, .is_lazy = user == CAS_FOR_COMMAND};
 }
 
-void system_cas_use(CURL *easy, enum system_cas_user user)
-{
-    struct place place = choose(user);
-
-    curl_easy_setopt(easy, CURLOPT_CAINFO, place.bundle);
-    curl_easy_setopt(easy, CURLOPT_CAPATH, place.directory);
-    curl_easy_setopt(easy, CURLOPT_PROXY_CAINFO, place.bundle);
-    curl_easy_setopt(easy, CURLOPT_PROXY_CAPATH, place.directory);
-}
-
-const char *system_cas_missing(CURLcode code)
+const char *system_cas_missing(void)
 {
     const char *named = variable("SSL_CERT_FILE");
-    struct place place;
+    struct ca_source source = system_cas_find(CAS_FOR_COMMAND);
 
-    if (code != CURLE_PEER_FAILED_VERIFICATION) {
-        return NULL;
-    }
     if (named != NULL && !is_bundle(named)) {
         return "its certificate cannot be verified, and SSL_CERT_FILE does not point to a readable "
                "file with CA certificates: correct that variable";
     }
-    place = choose(CAS_FOR_COMMAND);
-    if (place.bundle == NULL && place.directory == NULL) {
+    if (source.file == NULL && source.directory == NULL) {
         return "its certificate cannot be verified, because this machine has no CA certificates: "
                "install the package ca-certificates, or set SSL_CERT_FILE to a PEM file";
     }

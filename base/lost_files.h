@@ -1,5 +1,5 @@
-#ifndef RAFT_DISK_LOST_FILES_H
-#define RAFT_DISK_LOST_FILES_H
+#ifndef BASE_LOST_FILES_H
+#define BASE_LOST_FILES_H
 
 #include "base/error.h"
 

@@ -1,4 +1,4 @@
-#include "raft/disk/lost_files.h"
+#include "base/lost_files.h"
 
 #include "base/durable.h"
 #include "base/error.h"

@@ -1,0 +1,32 @@
+#ifndef CLI_CLUSTER_CERTIFICATE_OPTIONS_H
+#define CLI_CLUSTER_CERTIFICATE_OPTIONS_H
+
+#include "base/error.h"
+
+#include <stdbool.h>
+
+/* The options with which `cluster init` and `cluster join` turn on TLS for the installed node. */
+
+struct installed;
+
+/* The paths as typed; NULL: the option was not given. */
+struct cli_certificate {
+    const char *certificate, *key;
+};
+
+#define CLI_CERTIFICATE_OPTIONS(given)                                                             \
+    CLI_OPTION("--tls-certificate", (given).certificate), CLI_OPTION("--tls-key", (given).key)
+
+/* Checks that both options or neither are given, and only for an installed node. Returns CLI_OK, or
+ * CLI_USAGE after a message. */
+int cli_certificate_check(const struct cli_certificate *given, bool is_installed) MUST_USE;
+/* If the options were given, passes them to installed_use_certificate(), and returns its error. */
+enum error cli_certificate_use(const struct cli_certificate *given, struct installed *node,
+                               bool is_dry_run, struct reason *why) MUST_USE;
+/* Prints the options, if they were given, as the continuation of a shell command. */
+void cli_certificate_print(const struct cli_certificate *given);
+/* After a join, warns if clients of the cluster could not use the new node. cluster_hosts is the
+ * tls_hosts of struct join_options. config_file is NULL for a node that has no such file yet. */
+void cli_certificate_warn(const char *cluster_hosts, const char *name, const char *config_file);
+
+#endif

@@ -1,0 +1,155 @@
+#include "cli/own_node.h"
+
+#include "base/address.h"
+#include "base/bytes.h"
+#include "base/plain_text.h"
+#include "base/tls/tls_chain.h"
+#include "cli/client.h"
+#include "cli/installed.h"
+#include "cli/own_address.h"
+#include "cli/own_keys.h"
+#include "cli/server.h"
+#include "node/core/config.h"
+#include "node/core/config_tls.h"
+#include "node/core/local_url.h"
+#include "node/core/peers/blocking.h"
+#include "node/core/peers/node_name.h"
+#include "node/core/secret_file.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define PEM_MAX (1u << 20)
+
+static struct {
+    bool was_read;
+    struct config config;
+    char url[LOCAL_URL_MAX]; /* Empty if the configuration could not be read. */
+} installed;
+
+const char *own_node_url(void)
+{
+    struct reason why;
+
+    if (!installed.was_read) {
+        installed.was_read = true;
+        config_init(&installed.config);
+        if (config_load(&installed.config, INSTALLED_CONFIG, &why) == OK) {
+            local_url(&installed.config, installed.url);
+        }
+    }
+    return installed.url[0] != '\0' ? installed.url : NULL;
+}
+
+/* A configuration may name an address that another machine has taken over. */
+static bool is_own_address(const char *address)
+{
+    char host[HOST_MAX], own[HOST_MAX];
+    struct reason why;
+
+    address_host(address, host);
+    return address_is_loopback(address) || address_is_wildcard(address) ||
+           (own_address_towards(address, own, &why) == OK && strcmp(host, own) == 0);
+}
+
+static bool has_credentials(const struct cli_client *client)
+{
+    struct own_key key;
+
+    if (client->user != NULL || client->bearer != NULL) {
+        return true;
+    }
+    if (!own_key_find_at(client->server, &key)) {
+        return false;
+    }
+    own_key_release(&key);
+    return true;
+}
+
+bool own_node_hosts(const struct config *config, struct buffer *out)
+{
+    struct buffer chain;
+    struct reason why;
+    bool is_read;
+
+    if (!config_has_tls(config) || config_has_acme(config)) {
+        buffer_init(out, TLS_HOSTS_MAX);
+        buffer_append_string(out, config->acme_names);
+        return true;
+    }
+    is_read = plain_text_read("", config->tls_certificate, PEM_MAX, &chain, &why) == OK;
+    tls_chain_hosts(buffer_view(&chain), out);
+    secret_release(&chain); /* The same file may hold the key. */
+    return is_read;
+}
+
+/* Writes the first host in the node's certificate, with `word` in place of a wildcard. False: this
+ * user cannot find one. */
+static bool first_host(const struct config *config, const char *word, char out[OWN_NODE_HOST_MAX])
+{
+    struct buffer hosts;
+    bool is_found = own_node_hosts(config, &hosts) && hosts.size > 0;
+    const char *first = buffer_string(&hosts);
+    bool is_wildcard = first[0] == '*';
+
+    first += is_wildcard;
+    snprintf(out, OWN_NODE_HOST_MAX, "%s%.*s", is_wildcard ? word : "", (int)strcspn(first, " "),
+             first);
+    buffer_release(&hosts);
+    return is_found;
+}
+
+/* The machine need not trust the CA, because the certificate file itself can serve as one. A user
+ * who may not read that file expects the name of the last login. */
+static void expect_certificate(struct cli_client *client, const struct config *config)
+{
+    char host[OWN_NODE_HOST_MAX];
+
+    if (!first_host(config, "node", host)) {
+        node_name_accept(client->server, cli_server_named(NULL));
+        return;
+    }
+    node_name_accept(client->server, CLI_PATH("https://%s", host));
+    if (client->ca_file == NULL && !config_has_acme(config)) {
+        client->ca_file = config->tls_certificate;
+    }
+}
+
+void own_node_trust(struct cli_client *client, const struct config *config)
+{
+    if (!config_has_tls(config)) {
+        return;
+    }
+    client->is_same_machine = client->ca_file == NULL && !has_credentials(client) &&
+                              is_own_address(config->listen);
+    expect_certificate(client, config);
+}
+
+void own_node_trust_installed(struct cli_client *client)
+{
+    const char *url = own_node_url();
+
+    if (url != NULL && strcmp(client->server, url) == 0) {
+        own_node_trust(client, &installed.config);
+    }
+}
+
+bool own_node_login_host(const char *server, char out[OWN_NODE_HOST_MAX])
+{
+    const char *url = own_node_url(), *address, *port;
+    struct sockaddr_storage parsed;
+    char host[OWN_NODE_HOST_MAX];
+
+    if (url == NULL || !config_has_tls(&installed.config) || strncmp(server, "https://", 8) != 0) {
+        return false;
+    }
+    address = server + 8;
+    port = strrchr(url, ':');
+    return strcmp(strrchr(server, ':'), port) == 0 &&
+           (blocking_is_local(server) ||
+            (address_parse(address, &parsed, NULL) == OK && is_own_address(address))) &&
+           first_host(&installed.config, "NAME", host) &&
+           snprintf(out, OWN_NODE_HOST_MAX, "%s%s", host, strcmp(port, ":443") == 0 ? "" : port) <
+               OWN_NODE_HOST_MAX &&
+           strcmp(out, address) != 0;
+}
