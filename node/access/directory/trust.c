@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "node/core/files/ca_store.h"
+#include "node/core/files/system_cas.h"
 
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
@@ -13,12 +14,14 @@ static enum error use_cas(SSL_CTX *context, struct bytes ca, struct reason *why)
     struct ca_store store;
     enum error error;
 
-    if (ca.size == 0) {
-        return SSL_CTX_set_default_verify_paths(context) == 1
-                   ? OK
-                   : fail(why, ERROR_INVALID, "the CAs of this machine cannot be read");
+    if (ca.size > 0) {
+        error = ca_store_of_text(ca, &store, why);
+    } else {
+        /* As in other LDAP clients, SSL_CERT_FILE and SSL_CERT_DIR apply. */
+        const struct ca_source system = system_cas_find(CAS_FOR_COMMAND);
+
+        error = ca_store_load(&system, &store, why);
     }
-    error = ca_store_of_text(ca, &store, why);
     CHECK(error != OK || SSL_CTX_set1_verify_cert_store(context, store.x509) == 1);
     ca_store_release(&store);
     return error;

@@ -46,8 +46,9 @@ struct entry {
     char *file, *directory; /* "": none. */
     bool is_lazy;
     struct content content;
-    uint64_t directory_due_ms;   /* When its files must be read again. */
-    STACK_OF(X509_INFO) * items; /* The parsed file; NULL if it is damaged. */
+    uint64_t directory_due_ms; /* When its files must be read again. */
+    STACK_OF(X509) * parsed;   /* The certificates of the file. */
+    bool is_whole;             /* None of them is damaged. */
     struct ca_store store;
 };
 
@@ -139,36 +140,37 @@ static void content_release(struct content *content)
 
 /* --- parsing ---------------------------------------------------------------------------------- */
 
-/* Returns NULL if any part of the text is damaged. */
-static STACK_OF(X509_INFO) * parse(struct bytes text)
+/* Returns the certificates before the first damaged one. Unlike tls_read_all(), which reads chains,
+ * this has no limit, and also reads the TRUSTED CERTIFICATE blocks of some systems' bundles. */
+static STACK_OF(X509) * parse(struct bytes text, bool *is_whole)
 {
     BIO *in = BIO_new_mem_buf(text.size > 0 ? (const char *)text.data : "", (int)text.size);
-    STACK_OF(X509_INFO) * items;
+    STACK_OF(X509) *all = sk_X509_new_null();
+    X509 *next;
 
-    CHECK(in != NULL);
+    CHECK(in != NULL && all != NULL);
     ERR_set_mark();
-    items = PEM_X509_INFO_read_bio(in, NULL, NULL, (char[]){""}); /* Never ask for a password. */
+    /* The empty password keeps OpenSSL from asking for one. */
+    while ((next = PEM_read_bio_X509_AUX(in, NULL, NULL, (char[]){""})) != NULL) {
+        CHECK(sk_X509_push(all, next) > 0);
+    }
+    *is_whole = ERR_GET_LIB(ERR_peek_last_error()) == ERR_LIB_PEM &&
+                ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
     ERR_pop_to_mark();
     BIO_free(in);
-    return items;
+    return all;
 }
 
-/* Returns the number of certificates that were added. With a name, only those count that OpenSSL
- * would look for under that name. */
-static unsigned add_certificates(X509_STORE *store, const STACK_OF(X509_INFO) * items,
-                                 const char *name)
+/* With a name, only those are added that OpenSSL would look for under that name. */
+static void add_certificates(X509_STORE *store, const STACK_OF(X509) * all, const char *name)
 {
-    unsigned n = 0;
+    for (int i = 0; i < sk_X509_num(all); i++) {
+        X509 *certificate = sk_X509_value(all, i);
 
-    for (int i = 0; i < sk_X509_INFO_num(items); i++) {
-        X509 *certificate = sk_X509_INFO_value(items, i)->x509;
-
-        if (certificate != NULL &&
-            (name == NULL || X509_subject_name_hash(certificate) == strtoul(name, NULL, 16))) {
-            n += X509_STORE_add_cert(store, certificate) == 1;
+        if (name == NULL || X509_subject_name_hash(certificate) == strtoul(name, NULL, 16)) {
+            CHECK(X509_STORE_add_cert(store, certificate) == 1);
         }
     }
-    return n;
 }
 
 static void add_directory(X509_STORE *store, const struct content *content)
@@ -179,34 +181,38 @@ static void add_directory(X509_STORE *store, const struct content *content)
 
         /* Systems make their bundle from these files. */
         if (strstr(buffer_string(&content->file), text) == NULL) {
-            STACK_OF(X509_INFO) *items = parse(bytes_of_string(text));
+            bool is_whole;
+            STACK_OF(X509) *all = parse(bytes_of_string(text), &is_whole);
 
-            (void)add_certificates(store, items, name);
-            sk_X509_INFO_pop_free(items, X509_INFO_free);
+            if (is_whole) {
+                add_certificates(store, all, name);
+            }
+            sk_X509_pop_free(all, X509_free);
         }
         at += strlen(name) + strlen(text) + 2;
     }
 }
 
-static X509_STORE *new_store(void)
+static X509_STORE *new_store(const STACK_OF(X509) * certificates)
 {
     X509_STORE *store = X509_STORE_new();
 
     CHECK(store != NULL);
     /* As with curl, an issuing CA is enough without its root. */
     CHECK(X509_STORE_set_flags(store, X509_V_FLAG_TRUSTED_FIRST | X509_V_FLAG_PARTIAL_CHAIN) == 1);
+    add_certificates(store, certificates, NULL);
     return store;
 }
 
 /* Returns NULL if the file is of no use. */
 static X509_STORE *make_store(const struct entry *entry, const struct content *content)
 {
-    X509_STORE *store = new_store();
+    X509_STORE *store;
 
-    if (entry->file[0] != '\0' && add_certificates(store, entry->items, NULL) == 0) {
-        X509_STORE_free(store);
+    if (entry->file[0] != '\0' && (!entry->is_whole || sk_X509_num(entry->parsed) == 0)) {
         return NULL;
     }
+    store = new_store(entry->parsed);
     add_directory(store, content);
     if (entry->is_lazy && entry->directory[0] != '\0') {
         CHECK(X509_STORE_load_path(store, entry->directory) == 1);
@@ -256,8 +262,8 @@ static void update(struct entry *entry, struct content *content)
     bool is_file_new = entry->store.version == 0 || !is_same(&old.file, &content->file);
 
     if (is_file_new) {
-        sk_X509_INFO_pop_free(entry->items, X509_INFO_free);
-        entry->items = parse(buffer_view(&content->file));
+        sk_X509_pop_free(entry->parsed, X509_free);
+        entry->parsed = parse(buffer_view(&content->file), &entry->is_whole);
     }
     /* A lazy store keeps the certificates that it has found, whatever becomes of their files. */
     if (is_file_new || entry->is_lazy || !is_same(&old.directory, &content->directory)) {
@@ -322,21 +328,13 @@ static void release_cb(void *store)
 }
 
 /* Returns NULL if the text has no certificate. Stored texts may be damaged after the first. */
-static X509_STORE *parse_text(struct bytes pem)
+static X509_STORE *make_store_of_text(struct bytes pem)
 {
-    BIO *in = BIO_new_mem_buf(pem.data, (int)pem.size);
-    X509_STORE *store = NULL;
-    X509 *certificate;
+    bool is_whole;
+    STACK_OF(X509) *all = parse(pem, &is_whole);
+    X509_STORE *store = sk_X509_num(all) > 0 ? new_store(all) : NULL;
 
-    CHECK(in != NULL);
-    ERR_set_mark();
-    while ((certificate = PEM_read_bio_X509_AUX(in, NULL, NULL, (char[]){""})) != NULL) {
-        store = store != NULL ? store : new_store();
-        CHECK(X509_STORE_add_cert(store, certificate) == 1);
-        X509_free(certificate);
-    }
-    ERR_pop_to_mark();
-    BIO_free(in);
+    sk_X509_pop_free(all, X509_free);
     return store;
 }
 
@@ -349,7 +347,7 @@ enum error ca_store_of_text(struct bytes pem, struct ca_store *out, struct reaso
     cached = cache_find(cache_shared(&texts), key);
     if (cached == NULL) {
         cached = cache_value_new(sizeof *cached, release_cb);
-        *cached = (struct ca_store){parse_text(pem), ++last_version};
+        *cached = (struct ca_store){make_store_of_text(pem), ++last_version};
         cache_add(cache_shared(&texts), key, cached, PARSED_TIMES * pem.size);
     }
     *out = ca_store_share(cached);
