@@ -68,6 +68,7 @@ struct want {
     struct list link;
     struct digest digest;
     bool is_urgent;  /* Requested by a reader: fetch it even if the log lists this node. */
+    bool is_note;    /* A peer found it missing: only correct the log. */
     uint64_t due_ms; /* Just pushed: do not fetch it earlier. 0: all others. */
 };
 
@@ -110,7 +111,6 @@ struct repair {
     unsigned n_busy;
     struct repair_parts parts;
     struct setback setbacks[REPAIR_FETCHES_MAX];
-    uint64_t next_warning_ms; /* No failed fetch is logged before this time. */
     struct far_watch far;
     struct periodic_proposal propose;
     atomic_bool is_quiet, expects_disk;
@@ -142,14 +142,12 @@ void repair_note_write_failure(struct repair *repair, const struct digest *diges
 }
 
 /* Most places are reserved for readers, since the walk also finds pushed content. */
-static void request_at(struct repair *repair, const struct digest *digest, uint64_t due_ms)
+static void request(struct repair *repair, struct want wanted)
 {
-    size_t n_places = due_ms == 0 ? REPAIR_QUEUE_MAX : REPAIR_QUEUE_MAX / 4;
+    size_t n_places = wanted.due_ms == 0 ? REPAIR_QUEUE_MAX : REPAIR_QUEUE_MAX / 4;
     struct want *want = memory_zero(sizeof *want);
 
-    want->digest = *digest;
-    want->is_urgent = due_ms == 0;
-    want->due_ms = due_ms;
+    *want = wanted;
     uv_mutex_lock(&repair->lock);
     if (repair->n_urgent < n_places) {
         list_append(&repair->urgent, &want->link);
@@ -162,12 +160,18 @@ static void request_at(struct repair *repair, const struct digest *digest, uint6
 
 void repair_request(struct repair *repair, const struct digest *digest)
 {
-    request_at(repair, digest, 0);
+    request(repair, (struct want){.digest = *digest, .is_urgent = true});
+}
+
+void repair_note_missing(struct repair *repair, const struct digest *digest)
+{
+    request(repair, (struct want){.digest = *digest, .is_urgent = true, .is_note = true});
 }
 
 void repair_request_pushed(struct repair *repair, const struct digest *digest)
 {
-    request_at(repair, digest, clock_monotonic_ms() + REPAIR_AFTER_PUSH_MS);
+    request(repair, (struct want){.digest = *digest,
+                                  .due_ms = clock_monotonic_ms() + REPAIR_AFTER_PUSH_MS});
 }
 
 void repair_expect_disk(struct repair *repair, bool is_expected)
@@ -302,20 +306,29 @@ static void count_catalog(struct repair *repair)
     catalog_read_end(&txn);
 }
 
+/* Might the missing file be the last copy, on a disk that is not mounted yet? A damaged file that
+ * was found since the start shows that the disk is there. */
+static bool waits_for_disk(struct repair *repair, const struct digest *digest)
+{
+    struct worker *worker = repair->worker;
+
+    return atomic_load(&repair->expects_disk) &&
+           blob_store_quarantined(worker->content->blobs) == 0 && is_held_here(worker, digest) &&
+           may_be_last_copy(worker, digest);
+}
+
 /* Log why the fetch failed. If it was this node's disk, the status tells too. */
 static void report_fetch_failure(struct repair *repair, const struct repair_fetch *fetch,
                                  enum error error)
 {
-    uint64_t now = clock_monotonic_ms();
     char text[DIGEST_TEXT_MAX];
 
     digest_format(&fetch->digest, text);
     if (fetch->write_failure.text[0] != '\0') {
         LOG_WARN("%s could not be stored on this node: %s", text, fetch->write_failure.text);
         repair_note_write_failure(repair, &fetch->digest, &fetch->write_failure);
-    } else if (now >= repair->next_warning_ms) {
-        /* Two holders that both lack the file ask each other for it again at each tick. */
-        repair->next_warning_ms = now + REPAIR_RETRY_MS;
+    } else if (!waits_for_disk(repair,
+                               &fetch->digest)) { /* The file watch logs those in one line. */
         LOG_WARN("%s could not be fetched from the nodes that have it: %s", text,
                  error_text(error));
     }
@@ -713,13 +726,6 @@ static void repair_fill(struct repair *repair)
     }
 }
 
-/* A damaged file that was found since the start shows that the disk is there. */
-static bool may_lack_disk(struct repair *repair)
-{
-    return atomic_load(&repair->expects_disk) &&
-           blob_store_quarantined(repair->worker->content->blobs) == 0;
-}
-
 /* The log lists this node as a holder, but the copy is gone (lost, or in quarantine/): correct the
  * log, so that other members do not rely on it. This must precede the fetch, whose own fact must
  * come later in the log. */
@@ -728,7 +734,7 @@ static void repair_disown(struct repair *repair, const struct digest *digest)
     struct worker *worker = repair->worker;
 
     if (is_held_here(worker, digest) && !blob_exists(worker->content->blobs, digest) &&
-        !(may_lack_disk(repair) && may_be_last_copy(worker, digest))) {
+        !waits_for_disk(repair, digest)) {
         holder_updates_add(&repair->notes, peers_self(worker->peers), digest, false, 0);
     }
 }
@@ -776,7 +782,8 @@ static void repair_take_urgent(struct repair *repair, uint64_t now)
         if (want->is_urgent) {
             repair_disown(repair, &want->digest);
         }
-        if (repair->n_queue < 2 * REPAIR_QUEUE_MAX && (want->is_urgent || !is_walk_late)) {
+        if (!want->is_note && repair->n_queue < 2 * REPAIR_QUEUE_MAX &&
+            (want->is_urgent || !is_walk_late)) {
             list_append(&repair->queue, item);
             repair->n_queue++;
         } else {

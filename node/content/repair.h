@@ -48,7 +48,11 @@ void repair_note_write_failure(struct repair *repair, const struct digest *diges
 /* From any thread: a local copy is missing or bad (and now in quarantine/). If the log lists this
  * node as a holder, this is corrected first; then the content is fetched, if it belongs here. */
 void repair_request(struct repair *repair, const struct digest *digest);
-/* From any thread: the same for content that was just pushed to enough other members. Its client
+/* From any thread: a peer has asked for a copy that is missing. This only corrects the log, and
+ * leaves the fetch to the next walk. Otherwise two holders that both lack the file would keep
+ * asking each other for it. */
+void repair_note_missing(struct repair *repair, const struct digest *digest);
+/* From any thread: fetch content that was just pushed to enough other members. Its client
  * may push more, so this copy waits for REPAIR_AFTER_PUSH_MS, or the next walk. */
 void repair_request_pushed(struct repair *repair, const struct digest *digest);
 

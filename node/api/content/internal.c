@@ -89,7 +89,7 @@ static void stat_work(struct pool_work *work)
 static void report_missing(struct worker *worker, const struct digest *digest)
 {
     if (worker->content->repair != NULL && is_held_here(worker, digest)) {
-        repair_request(worker->content->repair, digest);
+        repair_note_missing(worker->content->repair, digest);
     }
 }
 
