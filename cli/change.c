@@ -88,7 +88,7 @@ int cli_dry_run(const struct cli_client *client, const struct cli_call *call, js
     return try_call(client, call, NULL, out);
 }
 
-json_t *cli_foresee_warnings(const struct cli_client *client, const struct cli_call *call)
+json_t *cli_preview_warnings(const struct cli_client *client, const struct cli_call *call)
 {
     struct cli_call trial = *call;
     struct cli_reply reply;
@@ -105,10 +105,10 @@ json_t *cli_foresee_warnings(const struct cli_client *client, const struct cli_c
     return warnings;
 }
 
-void cli_change_foresee(const struct cli_args *args, struct cli_change *change)
+void cli_change_preview(const struct cli_args *args, struct cli_change *change)
 {
     if (args->spelling != CLI_NEW && !args->is_dry_run) {
-        json_t *warnings = cli_foresee_warnings(args->client, &change->call);
+        json_t *warnings = cli_preview_warnings(args->client, &change->call);
 
         change->warnings = change->warnings != NULL ? change->warnings : json_array();
         (void)json_array_extend(change->warnings, warnings);

@@ -59,9 +59,9 @@ int cli_dry_run(const struct cli_client *client, const struct cli_call *call,
                 json_t **out) MUST_USE;
 /* Adds the warnings of that dry run to the change. cli_change() makes a dry run only for new
  * spellings; this makes it for released ones, and adds nothing if the server has none. */
-void cli_change_foresee(const struct cli_args *args, struct cli_change *change);
+void cli_change_preview(const struct cli_args *args, struct cli_change *change);
 /* Only the warnings of that dry run, such as the gates and votes that could no longer pass. The
  * caller owns the list. NULL, without a message: there are none, or the server has no dry run. */
-json_t *cli_foresee_warnings(const struct cli_client *client, const struct cli_call *call);
+json_t *cli_preview_warnings(const struct cli_client *client, const struct cli_call *call);
 
 #endif

@@ -299,13 +299,13 @@ static struct bytes address_of(const char *url)
 static struct {
     char *lender;
     const char *borrower; /* NULL: none. */
-} loan;
+} batch;
 
 void own_key_lend(const char *lender, const char *borrower)
 {
-    free(loan.lender);
-    loan.lender = memory_string(lender);
-    loan.borrower = borrower;
+    free(batch.lender);
+    batch.lender = memory_string(lender);
+    batch.borrower = borrower;
 }
 
 bool own_key_find_at(const char *server, struct own_key *out)
@@ -313,8 +313,8 @@ bool own_key_find_at(const char *server, struct own_key *out)
     bool is_found;
     char *host;
 
-    if (loan.borrower != NULL && strcmp(server, loan.borrower) == 0) {
-        server = loan.lender;
+    if (batch.borrower != NULL && strcmp(server, batch.borrower) == 0) {
+        server = batch.lender;
     }
     host = own_key_host(server);
     is_found = own_key_find(host, out);

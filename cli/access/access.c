@@ -110,7 +110,7 @@ static int change_grants(const struct cli_args *args, const char *kind)
         return code;
     }
     if (strcmp(kind, "grant") != 0) {
-        cli_change_foresee(args, &change);
+        cli_change_preview(args, &change);
     }
     return cli_change(args, &change);
 }

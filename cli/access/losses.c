@@ -53,6 +53,6 @@ void losses_of_lists(struct setting_call *call)
                      texts_lost(json_object_get(now, "outside"), json_object_get(body, "outside")));
     loses |= warn_of(call, "grant", cli_grants_lost(now, body));
     if (loses) {
-        cli_change_foresee(call->args, &call->change);
+        cli_change_preview(call->args, &call->change);
     }
 }

@@ -121,7 +121,7 @@ static int prepare_user(struct setting_call *call)
                   "user there",
                   names, call->name);
     }
-    cli_change_foresee(call->args, change);
+    cli_change_preview(call->args, change);
     return CLI_OK;
 }
 

@@ -154,7 +154,7 @@ static enum error referrers(struct source *source, const char *repository,
 /* A file of the backup store that is being read. */
 struct backup_stream {
     struct source_stream stream;
-    struct backup_store_loan loan;
+    struct backup_store_batch batch;
     int fd;
     uint64_t position;
     /* For content read from its beginning; otherwise only the cluster compares the digest. */
@@ -203,7 +203,7 @@ static void close_stream(struct source_stream *stream)
     if (self->is_checked) {
         hasher_release(&self->hasher);
     }
-    backup_store_return(&self->loan);
+    backup_store_read_end(&self->batch);
     free(self);
 }
 
@@ -231,9 +231,9 @@ static enum error open_content(struct backup_source *source, const struct digest
     stream->position = offset;
     stream->fd = -1;
     content_path(digest, paths[0]);
-    error = backup_store_lend(source->store, (const char(*)[BACKUP_STORE_PATH_MAX])paths, 1,
-                              &stream->loan, why);
-    if (error == OK && snprintf(path, sizeof path, "%s/%s", stream->loan.directory, paths[0]) >=
+    error = backup_store_read_begin(source->store, (const char(*)[BACKUP_STORE_PATH_MAX])paths, 1,
+                                    &stream->batch, why);
+    if (error == OK && snprintf(path, sizeof path, "%s/%s", stream->batch.directory, paths[0]) >=
                            (int)sizeof path) {
         error = fail(why, ERROR_INVALID, "the path of the backup is too long");
     }

@@ -491,18 +491,19 @@ static enum error write_list(const char *directory, const char (*paths)[BACKUP_S
     return error;
 }
 
-enum error backup_store_lend(struct backup_store *store, const char (*paths)[BACKUP_STORE_PATH_MAX],
-                             size_t n, struct backup_store_loan *out, struct reason *why)
+enum error backup_store_read_begin(struct backup_store *store,
+                                   const char (*paths)[BACKUP_STORE_PATH_MAX], size_t n,
+                                   struct backup_store_batch *out, struct reason *why)
 {
     char list[PATH_MAX];
     enum error error;
 
-    *out = (struct backup_store_loan){.is_copy = store->remote != NULL};
+    *out = (struct backup_store_batch){.is_copy = store->remote != NULL};
     if (!out->is_copy) {
         memcpy(out->directory, store->root, sizeof store->root);
         return OK;
     }
-    join_path(store, "loan-XXXXXX", out->directory);
+    join_path(store, "read-XXXXXX", out->directory);
     if (mkdtemp(out->directory) == NULL) {
         out->directory[0] = '\0';
         return fail_errno(why, errno, "create a directory in %s", store->root);
@@ -512,17 +513,17 @@ enum error backup_store_lend(struct backup_store *store, const char (*paths)[BAC
         error = rclone_fetch(store->remote, list, out->directory, why);
     }
     if (error != OK) {
-        backup_store_return(out);
+        backup_store_read_end(out);
     }
     return error;
 }
 
-void backup_store_return(struct backup_store_loan *loan)
+void backup_store_read_end(struct backup_store_batch *batch)
 {
-    if (loan->is_copy) {
-        scratch_remove(loan->directory);
+    if (batch->is_copy) {
+        scratch_remove(batch->directory);
     }
-    loan->directory[0] = '\0';
+    batch->directory[0] = '\0';
 }
 
 /* --- damaged and old files -------------------------------------------------------------------- */

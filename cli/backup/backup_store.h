@@ -14,7 +14,7 @@
  * close it.
  *
  * write: begin --> (draft --> keep or drop)* --> settle
- * read:  (lend --> files below the loan's directory --> return)* */
+ * read:  (read_begin --> files below the directory of the batch --> read_end)* */
 
 struct backup_store;
 
@@ -57,16 +57,17 @@ enum error backup_store_settle(struct backup_store *store, struct reason *why) M
 
 /* --- reading ---------------------------------------------------------------------------------- */
 
-struct backup_store_loan {
+struct backup_store_batch {
     char directory[PATH_MAX]; /* Has the files below it, by their paths. */
     bool is_copy;
 };
 
 /* Make some files readable below a local directory. Files that the backup store lacks are missing
  * there, too. */
-enum error backup_store_lend(struct backup_store *store, const char (*paths)[BACKUP_STORE_PATH_MAX],
-                             size_t n, struct backup_store_loan *out, struct reason *why) MUST_USE;
-void backup_store_return(struct backup_store_loan *loan);
+enum error backup_store_read_begin(struct backup_store *store,
+                                   const char (*paths)[BACKUP_STORE_PATH_MAX], size_t n,
+                                   struct backup_store_batch *out, struct reason *why) MUST_USE;
+void backup_store_read_end(struct backup_store_batch *batch);
 
 /* Move a damaged file into "damaged/", so that the next backup copies it again. */
 enum error backup_store_set_aside(struct backup_store *store, const char *path,

@@ -16,9 +16,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#define PIECE_SIZE ((size_t)1 << 20)
-#define LENT_FILES 64u
-#define LENT_BYTES ((uint64_t)256 << 20) /* Loans may be copies, which need space. */
+#define PIECE_SIZE  ((size_t)1 << 20)
+#define BATCH_FILES 64u
+#define BATCH_BYTES ((uint64_t)256 << 20) /* Batches may be copies, which need space. */
 
 /* --- the list --------------------------------------------------------------------------------- */
 
@@ -210,7 +210,7 @@ struct reading {
     void *data;
 };
 
-static enum error read_one(struct reading *reading, const struct backup_store_loan *loan,
+static enum error read_one(struct reading *reading, const struct backup_store_batch *batch,
                            const char *path, const struct content_item *item, struct reason *why)
 {
     struct progress_item progress = {.progress = &reading->progress};
@@ -218,7 +218,7 @@ static enum error read_one(struct reading *reading, const struct backup_store_lo
     enum error error;
     int fd;
 
-    if (snprintf(whole, sizeof whole, "%s/%s", loan->directory, path) >= (int)sizeof whole) {
+    if (snprintf(whole, sizeof whole, "%s/%s", batch->directory, path) >= (int)sizeof whole) {
         return fail(why, ERROR_INVALID, "the path of the backup is too long");
     }
     fd = open(whole, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
@@ -233,23 +233,23 @@ static enum error read_one(struct reading *reading, const struct backup_store_lo
     return error;
 }
 
-/* Read some items in one loan. */
-static enum error read_lent(struct reading *reading, size_t from, size_t to, struct reason *why)
+/* Read some items in one batch. */
+static enum error read_batch(struct reading *reading, size_t from, size_t to, struct reason *why)
 {
     char(*paths)[BACKUP_STORE_PATH_MAX] = memory_alloc((to - from) * sizeof *paths);
-    struct backup_store_loan loan;
+    struct backup_store_batch batch;
     enum error error;
 
     for (size_t i = from; i < to; i++) {
         content_path(&reading->contents->items[i].digest, paths[i - from]);
     }
-    error = backup_store_lend(reading->store, (const char(*)[BACKUP_STORE_PATH_MAX])paths,
-                              to - from, &loan, why);
+    error = backup_store_read_begin(reading->store, (const char(*)[BACKUP_STORE_PATH_MAX])paths,
+                                    to - from, &batch, why);
     if (error == OK) {
         for (size_t i = from; i < to && error == OK; i++) {
-            error = read_one(reading, &loan, paths[i - from], &reading->contents->items[i], why);
+            error = read_one(reading, &batch, paths[i - from], &reading->contents->items[i], why);
         }
-        backup_store_return(&loan);
+        backup_store_read_end(&batch);
     }
     free(paths);
     return error;
@@ -264,10 +264,10 @@ static enum error read_range(void *data, size_t from, size_t to, struct reason *
         uint64_t bytes = reading->contents->items[from].size;
         size_t end = from + 1;
 
-        while (end < to && bytes + reading->contents->items[end].size <= LENT_BYTES) {
+        while (end < to && bytes + reading->contents->items[end].size <= BATCH_BYTES) {
             bytes += reading->contents->items[end++].size;
         }
-        error = read_lent(reading, from, end, why);
+        error = read_batch(reading, from, end, why);
         from = end;
     }
     return error;
@@ -280,7 +280,7 @@ enum error contents_read(const struct contents *contents, struct backup_store *s
     enum error error;
 
     progress_begin(&reading.progress, what, contents->bytes);
-    error = parallel_run(contents->n, LENT_FILES, read_range, &reading, why);
+    error = parallel_run(contents->n, BATCH_FILES, read_range, &reading, why);
     progress_end(&reading.progress);
     return error;
 }

@@ -39,17 +39,18 @@ static const char *const list_usage =
 /* Damaged backups, and those of newer programs, are only reported. */
 static enum error gather(struct backup_store *store, json_t *list, int *code, struct reason *why)
 {
-    struct backup_store_loan loan = {.is_copy = false};
+    struct backup_store_batch batch = {.is_copy = false};
     struct restore_points points;
     enum error error = restore_points_list(store, &points, why);
 
     if (error == OK && points.n > 0) {
-        error = restore_points_lend(store, &points, 0, points.n, RESTORE_POINT_ABOUT, &loan, why);
+        error = restore_points_read_begin(store, &points, 0, points.n, RESTORE_POINT_ABOUT, &batch,
+                                          why);
     }
     for (size_t i = 0; i < points.n && error == OK; i++) {
         json_t *about = NULL;
 
-        error = restore_point_about_lent(&loan, points.names[i], &about, why);
+        error = restore_point_about_in(&batch, points.names[i], &about, why);
         if (error == OK) {
             json_object_set_new(about, "backup", json_string(points.names[i]));
             json_object_set_new(about, "kind", json_string(restore_point_kind_name(about)));
@@ -59,7 +60,7 @@ static enum error gather(struct backup_store *store, json_t *list, int *code, st
             error = OK;
         }
     }
-    backup_store_return(&loan);
+    backup_store_read_end(&batch);
     restore_points_release(&points);
     return error;
 }

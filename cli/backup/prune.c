@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LENT_LISTS 8u /* Loans may be copies: 33 bytes for each digest. */
+#define BATCH_LISTS 8u /* Batches may be copies: 33 bytes for each digest. */
 
 struct pruning {
     struct prune_order *order;
@@ -93,13 +93,13 @@ static enum error take_state(struct backup_store *store, const char *name,
     return error;
 }
 
-/* Read the lists of some restore points in one loan. */
+/* Read the lists of some restore points in one batch. */
 static enum error take_lists(struct backup_store *store, struct pruning *pruning, size_t from,
                              size_t to, struct reason *why)
 {
-    struct backup_store_loan loan;
-    enum error error =
-        restore_points_lend(store, &pruning->points, from, to, RESTORE_POINT_BLOBS, &loan, why);
+    struct backup_store_batch batch;
+    enum error error = restore_points_read_begin(store, &pruning->points, from, to,
+                                                 RESTORE_POINT_BLOBS, &batch, why);
 
     if (error != OK) {
         return error;
@@ -107,8 +107,8 @@ static enum error take_lists(struct backup_store *store, struct pruning *pruning
     for (size_t i = from; i < to && error == OK; i++) {
         const char *name = pruning->points.names[i];
 
-        error = restore_point_with_lent(&loan, name, RESTORE_POINT_BLOBS, take_list,
-                                        &pruning->needed, why);
+        error = restore_point_with_file_in(&batch, name, RESTORE_POINT_BLOBS, take_list,
+                                           &pruning->needed, why);
         if (error == ERROR_CORRUPT) {
             error = take_state(store, name, &pruning->needed, why);
         }
@@ -116,7 +116,7 @@ static enum error take_lists(struct backup_store *store, struct pruning *pruning
             error = fail(why, error, "backup %s is damaged: remove its files in moments/", name);
         }
     }
-    backup_store_return(&loan);
+    backup_store_read_end(&batch);
     return error;
 }
 
@@ -131,10 +131,10 @@ static enum error gather_needed(struct backup_store *store, struct pruning *prun
                     "which content is still needed",
                     pruning->points.unknown);
     }
-    for (size_t i = 0; i < pruning->n_kept && error == OK; i += LENT_LISTS) {
+    for (size_t i = 0; i < pruning->n_kept && error == OK; i += BATCH_LISTS) {
         size_t left = pruning->n_kept - i;
 
-        error = take_lists(store, pruning, i, i + (left < LENT_LISTS ? left : LENT_LISTS), why);
+        error = take_lists(store, pruning, i, i + (left < BATCH_LISTS ? left : BATCH_LISTS), why);
     }
     return error;
 }

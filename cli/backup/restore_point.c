@@ -82,7 +82,7 @@ static void move_up(struct restore_points *points, size_t from, size_t to)
 
 /* Go through the backups from the highest name to the lowest, and put each before all that it
  * follows. Those have higher names, so they are in their order already. */
-static void put_in_order(struct restore_points *points, const struct backup_store_loan *loan)
+static void put_in_order(struct restore_points *points, const struct backup_store_batch *batch)
 {
     for (size_t i = 0; i < points->n; i++) {
         struct reason ignored;
@@ -90,7 +90,7 @@ static void put_in_order(struct restore_points *points, const struct backup_stor
         const json_t *follows;
         size_t to = 0;
 
-        if (restore_point_about_lent(loan, points->names[i], &about, &ignored) ==
+        if (restore_point_about_in(batch, points->names[i], &about, &ignored) ==
             ERROR_UNSUPPORTED) {
             memcpy(points->unknown, points->names[i], sizeof points->unknown);
         }
@@ -106,7 +106,7 @@ static void put_in_order(struct restore_points *points, const struct backup_stor
 enum error restore_points_list(struct backup_store *store, struct restore_points *out,
                                struct reason *why)
 {
-    struct backup_store_loan loan;
+    struct backup_store_batch batch;
     enum error error;
 
     *out = (struct restore_points){0};
@@ -115,10 +115,10 @@ enum error restore_points_list(struct backup_store *store, struct restore_points
         return error;
     }
     qsort(out->names, out->n, sizeof *out->names, compare_newest);
-    error = restore_points_lend(store, out, 0, out->n, RESTORE_POINT_ABOUT, &loan, why);
+    error = restore_points_read_begin(store, out, 0, out->n, RESTORE_POINT_ABOUT, &batch, why);
     if (error == OK) {
-        put_in_order(out, &loan);
-        backup_store_return(&loan);
+        put_in_order(out, &batch);
+        backup_store_read_end(&batch);
     }
     return error;
 }
@@ -240,9 +240,10 @@ const char *restore_point_kind_name(const json_t *about)
 
 /* --- files ------------------------------------------------------------------------------------ */
 
-enum error restore_points_lend(struct backup_store *store, const struct restore_points *points,
-                               size_t from, size_t to, const char *ending,
-                               struct backup_store_loan *out, struct reason *why)
+enum error restore_points_read_begin(struct backup_store *store,
+                                     const struct restore_points *points, size_t from, size_t to,
+                                     const char *ending, struct backup_store_batch *out,
+                                     struct reason *why)
 {
     char(*paths)[BACKUP_STORE_PATH_MAX] = memory_alloc((to - from) * sizeof *paths);
     enum error error;
@@ -250,38 +251,38 @@ enum error restore_points_lend(struct backup_store *store, const struct restore_
     for (size_t i = from; i < to; i++) {
         restore_point_path(points->names[i], ending, paths[i - from]);
     }
-    error =
-        backup_store_lend(store, (const char(*)[BACKUP_STORE_PATH_MAX])paths, to - from, out, why);
+    error = backup_store_read_begin(store, (const char(*)[BACKUP_STORE_PATH_MAX])paths, to - from,
+                                    out, why);
     free(paths);
     return error;
 }
 
-static enum error lend(struct backup_store *store, const char *name, const char *ending,
-                       struct backup_store_loan *out, struct reason *why)
+static enum error read_begin(struct backup_store *store, const char *name, const char *ending,
+                             struct backup_store_batch *out, struct reason *why)
 {
     char paths[1][BACKUP_STORE_PATH_MAX];
 
     restore_point_path(name, ending, paths[0]);
-    return backup_store_lend(store, (const char(*)[BACKUP_STORE_PATH_MAX])paths, 1, out, why);
+    return backup_store_read_begin(store, (const char(*)[BACKUP_STORE_PATH_MAX])paths, 1, out, why);
 }
 
-static enum error lent_path(const struct backup_store_loan *loan, const char *name,
+static enum error lent_path(const struct backup_store_batch *batch, const char *name,
                             const char *ending, char path[PATH_MAX], struct reason *why)
 {
     char file[BACKUP_STORE_PATH_MAX];
 
     restore_point_path(name, ending, file);
-    return snprintf(path, PATH_MAX, "%s/%s", loan->directory, file) < PATH_MAX
+    return snprintf(path, PATH_MAX, "%s/%s", batch->directory, file) < PATH_MAX
                ? OK
                : fail(why, ERROR_INVALID, "the path of the backup is too long");
 }
 
-enum error restore_point_about_lent(const struct backup_store_loan *loan, const char *name,
-                                    json_t **out, struct reason *why)
+enum error restore_point_about_in(const struct backup_store_batch *batch, const char *name,
+                                  json_t **out, struct reason *why)
 {
     struct buffer text;
     char path[PATH_MAX];
-    enum error error = lent_path(loan, name, RESTORE_POINT_ABOUT, path, why);
+    enum error error = lent_path(batch, name, RESTORE_POINT_ABOUT, path, why);
 
     *out = NULL;
     if (error != OK) {
@@ -307,23 +308,23 @@ enum error restore_point_about_lent(const struct backup_store_loan *loan, const 
 enum error restore_point_about(struct backup_store *store, const char *name, json_t **out,
                                struct reason *why)
 {
-    struct backup_store_loan loan;
-    enum error error = lend(store, name, RESTORE_POINT_ABOUT, &loan, why);
+    struct backup_store_batch batch;
+    enum error error = read_begin(store, name, RESTORE_POINT_ABOUT, &batch, why);
 
     *out = NULL;
     if (error == OK) {
-        error = restore_point_about_lent(&loan, name, out, why);
-        backup_store_return(&loan);
+        error = restore_point_about_in(&batch, name, out, why);
+        backup_store_read_end(&batch);
     }
     return error;
 }
 
 /* One whose description cannot be read counts as complete. */
-static bool lacks_bucket(const struct backup_store_loan *loan, const char *name)
+static bool lacks_bucket(const struct backup_store_batch *batch, const char *name)
 {
     struct reason ignored;
     json_t *about = NULL;
-    bool lacks = restore_point_about_lent(loan, name, &about, &ignored) == OK &&
+    bool lacks = restore_point_about_in(batch, name, &about, &ignored) == OK &&
                  json_object_get(about, ABOUT_WITHOUT_BUCKET) != NULL;
 
     json_decref(about);
@@ -334,7 +335,7 @@ enum error restore_points_keep(struct backup_store *store, struct restore_points
                                bool is_without_bucket, uint64_t n_kept, size_t *n_staying,
                                struct reason *why)
 {
-    struct backup_store_loan loan;
+    struct backup_store_batch batch;
     uint64_t n_of_kind = 0;
     enum error error;
     size_t n = 0;
@@ -343,27 +344,28 @@ enum error restore_points_keep(struct backup_store *store, struct restore_points
     if (points->n <= n_kept) {
         return OK;
     }
-    error = restore_points_lend(store, points, 0, points->n, RESTORE_POINT_ABOUT, &loan, why);
+    error =
+        restore_points_read_begin(store, points, 0, points->n, RESTORE_POINT_ABOUT, &batch, why);
     if (error != OK) {
         return error;
     }
     for (size_t i = 0; i < points->n; i++) {
-        if (lacks_bucket(&loan, points->names[i]) != is_without_bucket || ++n_of_kind <= n_kept) {
+        if (lacks_bucket(&batch, points->names[i]) != is_without_bucket || ++n_of_kind <= n_kept) {
             move_up(points, i, n++);
         }
     }
-    backup_store_return(&loan);
+    backup_store_read_end(&batch);
     *n_staying = n;
     return OK;
 }
 
-enum error restore_point_with_lent(const struct backup_store_loan *loan, const char *name,
-                                   const char *ending,
-                                   enum error (*use)(void *data, int fd, struct reason *why),
-                                   void *data, struct reason *why)
+enum error restore_point_with_file_in(const struct backup_store_batch *batch, const char *name,
+                                      const char *ending,
+                                      enum error (*use)(void *data, int fd, struct reason *why),
+                                      void *data, struct reason *why)
 {
     char path[PATH_MAX];
-    enum error error = lent_path(loan, name, ending, path, why);
+    enum error error = lent_path(batch, name, ending, path, why);
     int fd;
 
     if (error != OK) {
@@ -384,12 +386,12 @@ enum error restore_point_with_file(struct backup_store *store, const char *name,
                                    enum error (*use)(void *data, int fd, struct reason *why),
                                    void *data, struct reason *why)
 {
-    struct backup_store_loan loan;
-    enum error error = lend(store, name, ending, &loan, why);
+    struct backup_store_batch batch;
+    enum error error = read_begin(store, name, ending, &batch, why);
 
     if (error == OK) {
-        error = restore_point_with_lent(&loan, name, ending, use, data, why);
-        backup_store_return(&loan);
+        error = restore_point_with_file_in(&batch, name, ending, use, data, why);
+        backup_store_read_end(&batch);
     }
     return error;
 }

@@ -81,18 +81,19 @@ const char *restore_point_kind_name(const json_t *about);
 /* The time at which a partial backup expires, in milliseconds since 1970; 0: none, or unknown. */
 uint64_t restore_point_good_until(const json_t *about);
 
-/* Lend the files with this ending of the restore points [from, to) at once, because each call of
- * rclone takes a second. Return them with backup_store_return(). */
-enum error restore_points_lend(struct backup_store *store, const struct restore_points *points,
-                               size_t from, size_t to, const char *ending,
-                               struct backup_store_loan *out, struct reason *why) MUST_USE;
-/* As restore_point_about() and restore_point_with_file(), for lent files. */
-enum error restore_point_about_lent(const struct backup_store_loan *loan, const char *name,
-                                    json_t **out, struct reason *why) MUST_USE;
-enum error restore_point_with_lent(const struct backup_store_loan *loan, const char *name,
-                                   const char *ending,
-                                   enum error (*use)(void *data, int fd, struct reason *why),
-                                   void *data, struct reason *why) MUST_USE;
+/* Begin to read the files with this ending of the restore points [from, to) at once, because each
+ * call of rclone takes a second. Return them with backup_store_read_end(). */
+enum error restore_points_read_begin(struct backup_store *store,
+                                     const struct restore_points *points, size_t from, size_t to,
+                                     const char *ending, struct backup_store_batch *out,
+                                     struct reason *why) MUST_USE;
+/* As restore_point_about() and restore_point_with_file(), for the files of a batch. */
+enum error restore_point_about_in(const struct backup_store_batch *batch, const char *name,
+                                  json_t **out, struct reason *why) MUST_USE;
+enum error restore_point_with_file_in(const struct backup_store_batch *batch, const char *name,
+                                      const char *ending,
+                                      enum error (*use)(void *data, int fd, struct reason *why),
+                                      void *data, struct reason *why) MUST_USE;
 
 /* Reads a state file for struct restore_state (node/cluster/restore.h); data points to the
  * descriptor. */

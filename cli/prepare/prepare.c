@@ -19,8 +19,8 @@
 #include "cli/report.h"
 #include "node/cluster/discovery.h"
 #include "node/cluster/files.h"
+#include "node/cluster/placeholder.h"
 #include "node/cluster/shared_secret.h"
-#include "node/cluster/vacancy.h"
 #include "node/core/config.h"
 #include "node/serve/addresses.h"
 #include "node/serve/identity.h"
@@ -94,7 +94,7 @@ struct preparing {
     struct reason trouble;         /* Why that could not be read. */
     struct prepare_facts facts;
     struct prepare_decision decision;
-    struct vacancy *vacancy;
+    struct placeholder *placeholder;
     char told[1024]; /* The last thing that was waited for. */
     unsigned n_pauses;
     bool is_done;
@@ -179,16 +179,17 @@ static enum error wait_for(struct preparing *preparing, const char *text, const 
                            struct reason *why)
 {
     unsigned pause_ms = PAUSE_MIN_MS + PAUSE_STEP_MS * preparing->n_pauses;
-    enum error error = preparing->vacancy != NULL
-                           ? OK
-                           : vacancy_open(&preparing->config, text, &preparing->vacancy, why);
+    enum error error =
+        preparing->placeholder != NULL
+            ? OK
+            : placeholder_open(&preparing->config, text, &preparing->placeholder, why);
 
     if (error != OK) {
         return error;
     }
     if (strcmp(text, preparing->told) != 0) {
         LOG_WARN(detail[0] != '\0' ? "%s (%s)" : "%s%s", text, detail);
-        vacancy_tell(preparing->vacancy, text);
+        placeholder_tell(preparing->placeholder, text);
         snprintf(preparing->told, sizeof preparing->told, "%s", text);
     }
     preparing->n_pauses += pause_ms < PAUSE_MAX_MS;
@@ -353,7 +354,7 @@ static enum error prepare(struct preparing *preparing, struct reason *why)
             error = act(preparing, why);
         }
     }
-    vacancy_close(preparing->vacancy);
+    placeholder_close(preparing->placeholder);
     if (lock >= 0) {
         close(lock);
     }

@@ -184,7 +184,7 @@ static int run_apply(const struct cli_args *args)
     call.path = CLI_PATH("/api/v1/pipelines/%s%s", name, args->is_dry_run ? "?dry_run=1" : "");
     call.body = json_incref(document);
     if (!args->is_dry_run && !cli_wants_data()) {
-        json_t *warnings = cli_foresee_warnings(args->client, &call);
+        json_t *warnings = cli_preview_warnings(args->client, &call);
 
         cli_print_warnings(warnings);
         json_decref(warnings);

@@ -55,7 +55,7 @@ static void ask_instead_of_force(struct setting_call *call)
 
     forced.body = json_copy(forced.body);
     cli_add_force(forced.body, true);
-    warnings = cli_foresee_warnings(call->args->client, &forced);
+    warnings = cli_preview_warnings(call->args->client, &forced);
     if (json_array_size(warnings) > 0) {
         cli_add_force(call->change.call.body, true);
         call->change.asks_if_removing = false;

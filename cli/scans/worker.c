@@ -217,7 +217,7 @@ static int end_with(const struct loop *loop, enum error error, const struct reas
     return cli_fail_with(error, why);
 }
 
-/* Only a person can mend these. */
+/* Only a person can fix these. */
 static bool is_final(enum error error)
 {
     return error == ERROR_UNAUTHORIZED || error == ERROR_DENIED || error == ERROR_UNSUPPORTED;

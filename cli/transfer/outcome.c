@@ -120,7 +120,7 @@ static void open_rows(struct rows *rows, const char *key)
     rows->n = 0;
 }
 
-/* Names at a source need not be UTF-8, which json_escape() mends. value: NULL for null. */
+/* Names at a source need not be UTF-8, which json_escape() fixes. value: NULL for null. */
 static void add_member(struct rows *rows, const char *key, const char *value)
 {
     buffer_print(&rows->row, "%s\"%s\": ", rows->row.size > 0 ? ", " : "", key);

@@ -517,7 +517,7 @@ static void change(struct exchange *exchange)
         buffer_release(command);
         finish(run);
     } else {
-        dry_run_foresee(exchange, buffer_view(command));
+        dry_run_preview(exchange, buffer_view(command));
         job_origin_add(exchange, command);
         exchange_expect_settings(exchange, run->settings_seen);
         exchange_hold(exchange);

@@ -11,7 +11,7 @@
  * (docs/decisions/0068-kubernetes.md). Blocking.
  *   GET /internal/v1/discovery[?nonce=HEX]
  *   200 {"state": "member", "name", "cluster", "ca": SHA-256 of its DER, "proof"}
- *   200 {"state": "empty" or "stopped", "name"}, from a vacancy
+ *   200 {"state": "empty" or "stopped", "name"}, from node/cluster/placeholder.h
  * Only the proof can be trusted, and what it covers (node/cluster/shared_secret.h). */
 
 #define DISCOVERY_PATH       "/internal/v1/discovery"
@@ -24,7 +24,7 @@ struct blocking;
 
 enum peer_state {
     PEER_SILENT, /* No usable answer: it may have anything on its disk. */
-    PEER_EMPTY,  /* It says that it has no node (node/cluster/vacancy.h). */
+    PEER_EMPTY,  /* It says that it has no node (node/cluster/placeholder.h). */
     PEER_MEMBER,
 };
 

@@ -6,10 +6,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* The directories of blobs in which the filer (node/content/filer.h) could not write a file. Their
- * content must not fill its rounds, so it is left out, except for one blob of each directory every
- * FAILING_RETRY_MS. The blobs take turns, since the fault may concern only one name. Starts as
- * zeros. Pure. */
+/* The directories of blobs in which the flusher (node/content/flusher.h) could not write a file.
+ * Their content must not fill its rounds, so it is left out, except for one blob of each directory
+ * every FAILING_RETRY_MS. The blobs take turns, since the fault may concern only one name. Starts
+ * as zeros. Pure. */
 
 struct small_blob;
 

@@ -334,7 +334,7 @@ static void report_fetch_failure(struct repair *repair, const struct repair_fetc
     }
 }
 
-/* Will the filer or the repair try to write the content again? */
+/* Will the flusher or the repair try to write the content again? */
 static bool is_still_due(struct worker *worker, const struct digest *digest)
 {
     unsigned copies = cluster_copies(worker);

@@ -79,12 +79,12 @@ static void add_fields(json_t *answer, json_t *fields)
 void dry_run_add(struct exchange *exchange, json_t *fields)
 {
     if (exchange_is_dry_run(exchange)) {
-        exchange->foreseen = exchange->foreseen != NULL ? exchange->foreseen : json_object();
-        add_fields(exchange->foreseen, fields);
+        exchange->preview = exchange->preview != NULL ? exchange->preview : json_object();
+        add_fields(exchange->preview, fields);
     }
 }
 
-void dry_run_foresee(struct exchange *exchange, struct bytes command)
+void dry_run_preview(struct exchange *exchange, struct bytes command)
 {
     struct catalog_txn txn;
     bool withdraws_receipts;
@@ -146,6 +146,6 @@ void dry_run_answer(struct exchange *exchange, const json_t *difference, bool mo
                        json_array_size(warnings) > 0 ? warnings : NULL, "more",
                        more ? json_true() : NULL, "waits", waits_taken);
     json_decref(warnings);
-    add_fields(answer, exchange->foreseen);
+    add_fields(answer, exchange->preview);
     exchange_answer_json(exchange, 200, answer);
 }

@@ -14,7 +14,7 @@ struct exchange;
 bool exchange_is_dry_run(const struct exchange *exchange);
 /* Before a command is proposed: in a dry run, keep the warnings that follow from the command
  * itself, for the answer. */
-void dry_run_foresee(struct exchange *exchange, struct bytes command);
+void dry_run_preview(struct exchange *exchange, struct bytes command);
 /* In a dry run, sets the fields of this object in the answer, and adds its "warnings" to the
  * others. The caller keeps its reference. */
 void dry_run_add(struct exchange *exchange, json_t *fields);

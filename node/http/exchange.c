@@ -94,7 +94,7 @@ void exchange_release(struct exchange *exchange)
     remote_names_release(exchange);
     free(exchange->mirror_path);
     free(exchange->dry_run_path);
-    json_decref(exchange->foreseen);
+    json_decref(exchange->preview);
     buffer_release(&exchange->rights);
     buffer_release(&exchange->headers);
     buffer_release(&exchange->body);

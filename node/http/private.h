@@ -154,7 +154,7 @@ struct exchange {
     enum remote_state remote;         /* Of match.repository, see exchange_serve_from(). */
     char *mirror_path;                /* The path below /mirror/ on a mirror's port; owned. */
     char *dry_run_path;               /* The route's path, if this is a dry run; owned. */
-    json_t *foreseen;                 /* See dry_run_add(); NULL: nothing. */
+    json_t *preview;                  /* See dry_run_add(); NULL: nothing. */
     bool is_mirror;                   /* Requested below /mirror/. */
     bool is_settled;                  /* http_listener_options.settle has had its answers. */
     bool shows_repository;            /* The refusal may name it: node/http/hidden_names.h. */

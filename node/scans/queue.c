@@ -10,7 +10,7 @@
 #include "node/core/control/periodic.h"
 #include "node/core/log_time.h"
 #include "node/core/worker.h"
-#include "node/scans/roster.h"
+#include "node/scans/scheduler.h"
 #include "node/scans/wishes.h"
 #include "promotion/scans/scan_wanted.h"
 #include "raft/consensus.h"
@@ -27,10 +27,11 @@
 
 /* Whoever enters the queue first does a bounded piece of its upkeep, and so does a timer:
  *
- *   leader? --> read the list of changes --> match the rosters to the scanners --> review changed
- *   manifests --> ask what promotions wait for --> end expired claims --> go on with surveys */
+ *   leader? --> read the list of changes --> match the schedulers to the scanners --> review
+ * changed manifests --> ask what promotions wait for --> end expired claims --> go on with surveys
+ */
 
-#define IDLE_MS     1000u /* Between ticks without a roster. */
+#define IDLE_MS     1000u /* Between ticks without a scheduler. */
 #define TICK_MS     250u
 #define BUSY_MS     2u   /* Leaves the loop and the lock to others. */
 #define TURN_WORK   128u /* In manifests: for the reviews, and for each survey. */
@@ -52,7 +53,7 @@ struct scan_queue {
     uv_mutex_t lock;
     uint64_t term; /* In which this node leads and has scanners; 0: it does not. */
     uint64_t visited_ms;
-    struct list rosters;
+    struct list schedulers;
     uint64_t cursor;        /* In the catalog's changes. */
     struct digest *changed; /* A ring of manifests to review; NULL without a term. */
     size_t first_changed, n_changed;
@@ -63,33 +64,35 @@ struct scan_queue {
     bool is_asking_all;         /* all_ms has come, and is set again at the end of that pass. */
 };
 
-static struct scan_roster *roster_of(struct list *link)
+static struct scan_scheduler *scheduler_of(struct list *link)
 {
-    return container_of(link, struct scan_roster, link);
+    return container_of(link, struct scan_scheduler, link);
 }
 
-static struct scan_roster *find_roster(struct scan_queue *queue, struct bytes scanner)
+static struct scan_scheduler *find_scheduler(struct scan_queue *queue, struct bytes scanner)
 {
-    LIST_FOR_EACH (item, &queue->rosters) {
-        if (bytes_equal_string(scanner, roster_of(item)->name)) {
-            return roster_of(item);
+    LIST_FOR_EACH (item, &queue->schedulers) {
+        if (bytes_equal_string(scanner, scheduler_of(item)->name)) {
+            return scheduler_of(item);
         }
     }
     return NULL;
 }
 
-static bool desk_of(struct scan_visit *visit, struct scan_roster *roster, struct scan_desk *out)
+static bool view_of(struct scan_visit *visit, struct scan_scheduler *scheduler,
+                    struct scheduler_view *out)
 {
-    *out = (struct scan_desk){.roster = roster, .txn = &visit->txn, .now_ms = visit->now_ms};
-    return catalog_scanner(&visit->txn, bytes_of_string(roster->name), &out->scanner) == OK &&
-           out->scanner.tool == roster->tool;
+    *out = (struct scheduler_view){
+        .scheduler = scheduler, .txn = &visit->txn, .now_ms = visit->now_ms};
+    return catalog_scanner(&visit->txn, bytes_of_string(scheduler->name), &out->scanner) == OK &&
+           out->scanner.tool == scheduler->tool;
 }
 
-bool scan_visit_desk(struct scan_visit *visit, struct bytes scanner, struct scan_desk *out)
+bool scan_visit_view(struct scan_visit *visit, struct bytes scanner, struct scheduler_view *out)
 {
-    struct scan_roster *roster = find_roster(visit->queue, scanner);
+    struct scan_scheduler *scheduler = find_scheduler(visit->queue, scanner);
 
-    return roster != NULL && desk_of(visit, roster, out);
+    return scheduler != NULL && view_of(visit, scheduler, out);
 }
 
 /* --- following the catalog -------------------------------------------------------------------- */
@@ -100,8 +103,8 @@ static void set_term(struct scan_queue *queue, uint64_t term)
     if (term == queue->term) {
         return;
     }
-    LIST_FOR_EACH (item, &queue->rosters) {
-        scan_roster_close(roster_of(item));
+    LIST_FOR_EACH (item, &queue->schedulers) {
+        scan_scheduler_close(scheduler_of(item));
     }
     free(queue->changed);
     queue->changed = term != 0 ? memory_alloc(CHANGED_MAX * sizeof *queue->changed) : NULL;
@@ -136,31 +139,31 @@ static void note_change(void *data, const struct change *change)
     }
 }
 
-static void match_rosters(struct scan_visit *visit)
+static void match_schedulers(struct scan_visit *visit)
 {
     struct scan_queue *queue = visit->queue;
     struct scanner_record scanner;
-    struct scan_desk desk;
+    struct scheduler_view view;
 
-    LIST_FOR_EACH (item, &queue->rosters) {
-        if (desk_of(visit, roster_of(item), &desk)) {
-            scan_roster_want_survey(desk.roster);
+    LIST_FOR_EACH (item, &queue->schedulers) {
+        if (view_of(visit, scheduler_of(item), &view)) {
+            scan_scheduler_want_survey(view.scheduler);
         } else {
-            scan_roster_close(roster_of(item));
+            scan_scheduler_close(scheduler_of(item));
         }
     }
     SCANNER_FOR_EACH (scanner, &visit->txn) {
-        if (scanner.tool != SCANNER_NO_TOOL && find_roster(queue, scanner.name) == NULL) {
-            list_append(&queue->rosters, &scan_roster_open(&scanner, visit->now_ms)->link);
+        if (scanner.tool != SCANNER_NO_TOOL && find_scheduler(queue, scanner.name) == NULL) {
+            list_append(&queue->schedulers, &scan_scheduler_open(&scanner, visit->now_ms)->link);
         }
     }
 }
 
-static void review_changed(struct scan_queue *queue, const struct scan_desk *desks, size_t n)
+static void review_changed(struct scan_queue *queue, const struct scheduler_view *views, size_t n)
 {
     for (size_t work = 0; queue->n_changed > 0 && work < TURN_WORK; queue->n_changed--) {
         for (size_t i = 0; i < n; i++) {
-            work += scan_roster_review(&desks[i], changed_at(queue, 0));
+            work += scan_scheduler_review(&views[i], changed_at(queue, 0));
         }
         queue->first_changed++;
     }
@@ -168,15 +171,15 @@ static void review_changed(struct scan_queue *queue, const struct scan_desk *des
 
 static void want_cb(void *visit, const struct scan_wanted *wanted)
 {
-    struct scan_desk desk;
+    struct scheduler_view view;
 
-    if (scan_visit_desk(visit, wanted->scanner, &desk)) {
-        scan_roster_want(&desk, wanted);
+    if (scan_visit_view(visit, wanted->scanner, &view)) {
+        scan_scheduler_want(&view, wanted);
     }
 }
 
 /* Returns false if no pass is due. */
-static bool begin_asking(struct scan_queue *queue, const struct scan_desk *desks, size_t n)
+static bool begin_asking(struct scan_queue *queue, const struct scheduler_view *views, size_t n)
 {
     uint64_t now_ms = clock_monotonic_ms();
 
@@ -189,18 +192,18 @@ static bool begin_asking(struct scan_queue *queue, const struct scan_desk *desks
     }
     queue->n_read_before = queue->wishes.n_read;
     for (size_t i = 0; i < n; i++) {
-        scan_line_doubt(&desks[i].roster->line, SCAN_REASON_PROMOTION);
+        scan_line_doubt(&views[i].scheduler->line, SCAN_REASON_PROMOTION);
     }
     return true;
 }
 
-static void end_asking(struct scan_queue *queue, const struct scan_desk *desks, size_t n)
+static void end_asking(struct scan_queue *queue, const struct scheduler_view *views, size_t n)
 {
     uint64_t now_ms = clock_monotonic_ms(), n_read = queue->wishes.n_read - queue->n_read_before;
     uint64_t pause_ms = n_read * WANTED_EACH_MS;
 
     for (size_t i = 0; i < n; i++) {
-        scan_roster_end_unwanted(&desks[i]);
+        scan_scheduler_end_unwanted(&views[i]);
     }
     queue->rested_ms = now_ms + (n_read > WISHES_STEP_IMAGES ? n_read * WANTED_REST_MS : 0);
     if (queue->is_asking_all) {
@@ -209,47 +212,47 @@ static void end_asking(struct scan_queue *queue, const struct scan_desk *desks, 
     }
 }
 
-static void ask_promotions(struct scan_visit *visit, const struct scan_desk *desks, size_t n)
+static void ask_promotions(struct scan_visit *visit, const struct scheduler_view *views, size_t n)
 {
     struct scan_queue *queue = visit->queue;
 
-    if (n == 0 || !(queue->wishes.is_running || begin_asking(queue, desks, n))) {
+    if (n == 0 || !(queue->wishes.is_running || begin_asking(queue, views, n))) {
         return;
     }
     scan_wishes_step(&queue->wishes, &visit->txn, visit->now_ms, want_cb, visit);
     if (!queue->wishes.is_running) {
-        end_asking(queue, desks, n);
+        end_asking(queue, views, n);
     }
 }
 
 static void catch_up(struct scan_visit *visit)
 {
     struct scan_queue *queue = visit->queue;
-    struct scan_desk desks[SCANNERS_WITH_TOOL_MAX];
+    struct scheduler_view views[SCANNERS_WITH_TOOL_MAX];
     size_t n = 0;
 
     if (queue->has_missed || queue->has_new_settings) {
-        match_rosters(visit);
+        match_schedulers(visit);
         queue->has_missed = queue->has_new_settings = false;
         scan_wishes_doubt_all(&queue->wishes);
     }
-    LIST_FOR_EACH (item, &queue->rosters) {
-        if (n < SCANNERS_WITH_TOOL_MAX && desk_of(visit, roster_of(item), &desks[n])) {
-            struct scan_roster *roster = desks[n++].roster;
+    LIST_FOR_EACH (item, &queue->schedulers) {
+        if (n < SCANNERS_WITH_TOOL_MAX && view_of(visit, scheduler_of(item), &views[n])) {
+            struct scan_scheduler *scheduler = views[n++].scheduler;
 
             /* What promotions can get depends on the database. */
-            if (scan_roster_see_outdating(&desks[n - 1]) ||
-                roster->wanted_database_ms != roster->line.database_ms) {
+            if (scan_scheduler_see_outdating(&views[n - 1]) ||
+                scheduler->wanted_database_ms != scheduler->line.database_ms) {
                 scan_wishes_doubt_all(&queue->wishes);
             }
-            roster->wanted_database_ms = roster->line.database_ms;
+            scheduler->wanted_database_ms = scheduler->line.database_ms;
         }
     }
-    review_changed(queue, desks, n);
-    ask_promotions(visit, desks, n);
+    review_changed(queue, views, n);
+    ask_promotions(visit, views, n);
     for (size_t i = 0; i < n; i++) {
-        scan_line_expire(&desks[i].roster->line, visit->now_ms);
-        scan_roster_survey(&desks[i], TURN_WORK);
+        scan_line_expire(&views[i].scheduler->line, visit->now_ms);
+        scan_scheduler_survey(&views[i], TURN_WORK);
     }
     visit->has_changes = queue->n_changed > 0 ||
                          (n > 0 && (queue->wishes.is_due || queue->wishes.is_running));
@@ -299,9 +302,9 @@ void scan_queue_leave(struct scan_visit *visit)
 /* --- claims ----------------------------------------------------------------------------------- */
 
 /* The image's entry if a worker has it, or NULL. */
-static struct line_entry *find_claim(struct scan_roster *roster, const struct digest *digest)
+static struct line_entry *find_claim(struct scan_scheduler *scheduler, const struct digest *digest)
 {
-    struct line_entry *entry = roster != NULL ? scan_line_find(&roster->line, digest) : NULL;
+    struct line_entry *entry = scheduler != NULL ? scan_line_find(&scheduler->line, digest) : NULL;
 
     return entry != NULL && entry->worker != NULL ? entry : NULL;
 }
@@ -312,7 +315,7 @@ bool scan_queue_is_claimed(struct scan_queue *queue, struct bytes scanner,
     bool is_claimed;
 
     uv_mutex_lock(&queue->lock);
-    is_claimed = find_claim(find_roster(queue, scanner), digest) != NULL;
+    is_claimed = find_claim(find_scheduler(queue, scanner), digest) != NULL;
     uv_mutex_unlock(&queue->lock);
     return is_claimed;
 }
@@ -320,11 +323,11 @@ bool scan_queue_is_claimed(struct scan_queue *queue, struct bytes scanner,
 void scan_queue_done(struct scan_queue *queue, struct bytes scanner, const struct digest *digest)
 {
     struct scan_visit visit;
-    struct scan_desk desk;
+    struct scheduler_view view;
 
     look_in(queue, &visit);
-    if (scan_visit_desk(&visit, scanner, &desk)) {
-        scan_roster_done(&desk, digest);
+    if (scan_visit_view(&visit, scanner, &view)) {
+        scan_scheduler_done(&view, digest);
     }
     scan_queue_leave(&visit);
 }
@@ -332,15 +335,15 @@ void scan_queue_done(struct scan_queue *queue, struct bytes scanner, const struc
 unsigned scan_queue_fail(struct scan_queue *queue, struct bytes scanner,
                          const struct digest *digest)
 {
-    struct scan_roster *roster;
+    struct scan_scheduler *scheduler;
     struct line_entry *entry;
     unsigned n_failed = 0;
 
     uv_mutex_lock(&queue->lock);
-    roster = find_roster(queue, scanner);
-    entry = find_claim(roster, digest);
+    scheduler = find_scheduler(queue, scanner);
+    entry = find_claim(scheduler, digest);
     if (entry != NULL) {
-        n_failed = scan_line_fail(&roster->line, entry);
+        n_failed = scan_line_fail(&scheduler->line, entry);
     }
     uv_mutex_unlock(&queue->lock);
     return n_failed;
@@ -348,11 +351,11 @@ unsigned scan_queue_fail(struct scan_queue *queue, struct bytes scanner,
 
 /* --- how long it takes ------------------------------------------------------------------------ */
 
-struct scan_place scan_desk_place(const struct scan_desk *desk, const struct digest *digest)
+struct scan_place scan_view_place(const struct scheduler_view *view, const struct digest *digest)
 {
-    const struct scan_line *line = &desk->roster->line;
+    const struct scan_line *line = &view->scheduler->line;
     const struct line_entry *entry = digest != NULL ? scan_line_find(line, digest) : NULL;
-    struct scan_totals totals = scan_roster_totals(desk->roster, desk->now_ms);
+    struct scan_totals totals = scan_scheduler_totals(view->scheduler, view->now_ms);
     struct scan_place place = {
         .is_known = true, .asked_ms = line->asked_ms, .absent_since_ms = totals.absent_since_ms};
     uint64_t cost_ms;
@@ -374,9 +377,9 @@ struct scan_place scan_desk_place(const struct scan_desk *desk, const struct dig
 
 /* An image that kills its workers would otherwise be handed out for ever. It stays among the lost
  * until the catalog has the failure, or a late result. */
-static void record_lost(struct scan_queue *queue, const struct scan_desk *desk)
+static void record_lost(struct scan_queue *queue, const struct scheduler_view *view)
 {
-    const struct scan_line *line = &desk->roster->line;
+    const struct scan_line *line = &view->scheduler->line;
     const struct line_entry *entry = container_of(line->lost.next, struct line_entry, link);
     struct scan_failure failure = {
         .cause = BYTES_LITERAL("its worker did not respond in time: it crashed, or lost its "
@@ -385,14 +388,14 @@ static void record_lost(struct scan_queue *queue, const struct scan_desk *desk)
     struct digest digest = entry->digest;
     struct scan_record row;
 
-    if (!scan_is_possible(desk->txn, &desk->scanner, &digest) ||
-        (catalog_scan(desk->txn, &digest, desk->scanner.name, &row) == OK &&
-         stamp_time(desk->txn, scan_tried_ms(&row)) > entry->since_ms)) {
-        scan_roster_done(desk, &digest);
+    if (!scan_is_possible(view->txn, &view->scanner, &digest) ||
+        (catalog_scan(view->txn, &digest, view->scanner.name, &row) == OK &&
+         stamp_time(view->txn, scan_tried_ms(&row)) > entry->since_ms)) {
+        scan_scheduler_done(view, &digest);
         return;
     }
-    command_scan_failure(periodic_command(&queue->failure), &queue->failure.id, desk->scanner.name,
-                         &desk->scanner, &digest, &failure);
+    command_scan_failure(periodic_command(&queue->failure), &queue->failure.id, view->scanner.name,
+                         &view->scanner, &digest, &failure);
     periodic_propose(&queue->job, &queue->failure, "record a failed scan", NULL);
 }
 
@@ -400,21 +403,21 @@ static void tick(struct periodic *job)
 {
     struct scan_queue *queue = container_of(job, struct scan_queue, job);
     struct scan_visit visit;
-    struct scan_desk desk;
+    struct scheduler_view view;
     bool is_busy;
 
     scan_queue_enter(queue, &visit);
     is_busy = queue->n_changed > 0;
-    LIST_FOR_EACH (item, &queue->rosters) {
-        struct scan_roster *roster = roster_of(item);
+    LIST_FOR_EACH (item, &queue->schedulers) {
+        struct scan_scheduler *scheduler = scheduler_of(item);
 
-        is_busy |= roster->survey.is_running || queue->wishes.is_running;
-        if (!list_is_empty(&roster->line.lost) && !periodic_is_busy(job) &&
-            desk_of(&visit, roster, &desk)) {
-            record_lost(queue, &desk);
+        is_busy |= scheduler->survey.is_running || queue->wishes.is_running;
+        if (!list_is_empty(&scheduler->line.lost) && !periodic_is_busy(job) &&
+            view_of(&visit, scheduler, &view)) {
+            record_lost(queue, &view);
         }
     }
-    periodic_after(job, is_busy ? BUSY_MS : list_is_empty(&queue->rosters) ? IDLE_MS : TICK_MS);
+    periodic_after(job, is_busy ? BUSY_MS : list_is_empty(&queue->schedulers) ? IDLE_MS : TICK_MS);
     scan_queue_leave(&visit);
 }
 
@@ -426,7 +429,7 @@ struct scan_queue *scan_queue_open(struct worker *worker)
 
     queue->worker = worker;
     CHECK(uv_mutex_init(&queue->lock) == 0);
-    list_init(&queue->rosters);
+    list_init(&queue->schedulers);
     periodic_open(&queue->job, JOB_SCAN_QUEUE, worker, tick, NULL);
     periodic_after(&queue->job, IDLE_MS);
     return queue;

@@ -18,7 +18,7 @@
  * the node is the leader, so requests are first forwarded to the leader (goes_to_leader() in
  * node/http/handler/at_leader.h). All times use the log's clock (agreed_time_ms()). */
 
-struct scan_desk;
+struct scheduler_view;
 struct scan_queue;
 struct worker;
 
@@ -73,11 +73,11 @@ struct scan_visit {
 
 void scan_queue_enter(struct scan_queue *queue, struct scan_visit *visit);
 void scan_queue_leave(struct scan_visit *visit);
-/* Gets the scanner's roster (node/scans/roster.h), which is valid during the visit. Returns
+/* Gets the scanner's scheduler (node/scans/scheduler.h), which is valid during the visit. Returns
  * false if this node is not the leader, or if there is no such scanner with a tool. */
-bool scan_visit_desk(struct scan_visit *visit, struct bytes scanner, struct scan_desk *out);
+bool scan_visit_view(struct scan_visit *visit, struct bytes scanner, struct scheduler_view *out);
 /* Returns an image's place in the queue. digest must be that of a runnable image, not of an
  * index. Pass NULL to get only the information about workers. */
-struct scan_place scan_desk_place(const struct scan_desk *desk, const struct digest *digest);
+struct scan_place scan_view_place(const struct scheduler_view *view, const struct digest *digest);
 
 #endif

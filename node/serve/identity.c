@@ -8,9 +8,9 @@
 #include "node/cluster/files.h"
 #include "node/cluster/init.h"
 #include "node/cluster/join.h"
+#include "node/cluster/placeholder.h"
 #include "node/cluster/shared_secret.h"
 #include "node/cluster/successor.h"
-#include "node/cluster/vacancy.h"
 #include "node/core/config.h"
 #include "node/core/control/level_file.h"
 #include "node/serve/addresses.h"
@@ -57,11 +57,11 @@ static enum error join_vacant(const struct config *config, struct cluster_files 
                               struct join_options options, struct reason *why)
 {
     struct node_identity before;
-    struct vacancy *vacancy;
+    struct placeholder *placeholder;
     struct reason unread;
-    enum error error = vacancy_open(
+    enum error error = placeholder_open(
         config, "this node is waiting to be admitted to the cluster: see its log for details",
-        &vacancy, why);
+        &placeholder, why);
 
     /* A damaged node keeps its blobs, which another cluster would take for garbage. */
     if (files->gives_up && cluster_files_identity(config->data_dir, &before, &unread) == OK) {
@@ -69,7 +69,7 @@ static enum error join_vacant(const struct config *config, struct cluster_files 
     }
     if (error == OK) {
         error = join_cluster(files, &options, why);
-        vacancy_close(vacancy);
+        placeholder_close(placeholder);
     }
     return error;
 }

@@ -69,7 +69,7 @@ struct node {
     struct issuers *issuers;
     struct directories *directories; /* node/access/directory/directories.h */
     struct uploads *uploads;
-    struct filer *filer;
+    struct flusher *flusher;
     struct repair *repair;
     struct remotes *remotes;     /* node/remotes/remotes.h */
     struct bucket *bucket;       /* node/bucket/bucket.h */

@@ -9,11 +9,11 @@
 #include "node/cluster/files.h"
 #include "node/cluster/fork_report.h"
 #include "node/cluster/member_calls.h"
+#include "node/cluster/placeholder.h"
 #include "node/cluster/recover.h"
 #include "node/cluster/recovery_files.h"
 #include "node/cluster/take_over_plan.h"
 #include "node/cluster/tls_identity.h"
-#include "node/cluster/vacancy.h"
 #include "node/core/config.h"
 #include "node/serve/addresses.h"
 #include "node/serve/private.h"
@@ -81,7 +81,7 @@ static _Noreturn void stay_fenced(struct node *node, struct bytes notice, const 
 struct reporter {
     uv_thread_t thread;
     const char *directory;
-    struct vacancy *vacancy;
+    struct placeholder *placeholder;
 };
 
 /* It has a thread, because the fence must not wait for the replay of a long log. */
@@ -89,7 +89,7 @@ static void report(void *data)
 {
     const struct reporter *reporter = data;
 
-    vacancy_set_fence_answer(reporter->vacancy, fork_report_answer(reporter->directory));
+    placeholder_set_fence_answer(reporter->placeholder, fork_report_answer(reporter->directory));
 }
 
 /* The log is only read, so the member neither votes, nor calls webhooks, nor deletes anything from
@@ -100,7 +100,7 @@ static enum error serve_fenced(struct node *node, struct bytes notice, struct re
     struct config config = *node->config;
     struct cluster_files files;
     struct tls_context *tls;
-    struct vacancy *vacancy;
+    struct placeholder *placeholder;
     char text[512];
     enum error error = cluster_files_open(config.data_dir, &files, why);
 
@@ -116,10 +116,11 @@ static enum error serve_fenced(struct node *node, struct bytes notice, struct re
                                      files.identity.cluster, TLS_PEER_GREET, &tls, why);
     }
     if (error == OK) {
-        error = vacancy_open_fenced(&config, files.identity.cluster, tls, text, &vacancy, why);
+        error =
+            placeholder_open_fenced(&config, files.identity.cluster, tls, text, &placeholder, why);
     }
     if (error == OK) {
-        struct reporter reporter = {.directory = config.data_dir, .vacancy = vacancy};
+        struct reporter reporter = {.directory = config.data_dir, .placeholder = placeholder};
 
         LOG_ERROR("%s", text);
         CHECK(uv_signal_stop(&node->hangup) == 0); /* There is nothing to reload. */

@@ -12,7 +12,7 @@
 #include "node/access/directory_login.h"
 #include "node/access/issuers/keys.h"
 #include "node/access/logins.h"
-#include "node/api/cluster/lookout.h"
+#include "node/api/cluster/health_reporter.h"
 #include "node/api/cluster/readiness.h"
 #include "node/api/lists/stage_state_metrics.h"
 #include "node/api/lists/stage_state_verify.h"
@@ -21,7 +21,7 @@
 #include "node/cluster/acme/acme.h"
 #include "node/cluster/fence_sender.h"
 #include "node/content/content.h"
-#include "node/content/filer.h"
+#include "node/content/flusher.h"
 #include "node/content/repair.h"
 #include "node/content/upkeep/catalog_check.h"
 #include "node/content/upkeep/collector.h"
@@ -137,7 +137,7 @@ static void open_tasks(struct node *node)
 
     node->repair = repair_open(&options);
     node->upkeep.file_watch = file_watch_open(&node->workers[0], node->repair);
-    node->filer = filer_open(&node->workers[0]);
+    node->flusher = flusher_open(&node->workers[0]);
     node->upkeep.catalog_check = catalog_check_open(&node->workers[0]);
     scrub.repair = node->repair;
     scrub.catalog_check = node->upkeep.catalog_check;
@@ -157,7 +157,7 @@ static void open_tasks(struct node *node)
     node->upkeep.trimmer = copy_trimmer_open(&node->workers[0], node->repair);
     node->upkeep.prover = prover_open(&node->workers[0], node->repair);
     node->upkeep.readiness = readiness_open(&node->workers[0]);
-    node->upkeep.lookout = lookout_open(&node->workers[0]);
+    node->upkeep.health_reporter = health_reporter_open(&node->workers[0]);
     node->upkeep.survey = stage_survey_open(&node->workers[0]);
     node->upkeep.survey_metrics = stage_metrics;
     node->verifier = stage_verifier_open(&node->workers[0]);
@@ -309,7 +309,7 @@ static void forget_repair(struct content *first, void (*closed_cb)(void *data), 
 #define CLOSING_ORDER(X)                                                                           \
     X(stage_verifier_close, verifier)                                                              \
     X(stage_survey_close, upkeep.survey)                                                           \
-    X(lookout_close, upkeep.lookout)                                                               \
+    X(health_reporter_close, upkeep.health_reporter)                                               \
     X(readiness_close, upkeep.readiness)                                                           \
     X(site_link_close, site_link)                                                                  \
     X(remotes_close, remotes)                                                                      \
@@ -329,7 +329,7 @@ static void forget_repair(struct content *first, void (*closed_cb)(void *data), 
     X(scrub_close, upkeep.scrub)                                                                   \
     X(catalog_check_close, upkeep.catalog_check)                                                   \
     X(file_watch_close, upkeep.file_watch)                                                         \
-    X(filer_close, filer)                                                                          \
+    X(flusher_close, flusher)                                                                      \
     X(repair_close, repair)                                                                        \
     X(forget_repair, contents)                                                                     \
     X(attestations_close, remotes)                                                                 \

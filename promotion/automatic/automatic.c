@@ -92,7 +92,7 @@ void automatic_begin(const struct command_context *context, const struct pipelin
 void command_promotion_automatic(struct buffer *out, const struct command_id *id,
                                  struct bytes actor, struct bytes promotion, struct bytes pipeline,
                                  struct bytes stage, uint64_t time_ms,
-                                 const struct automatic_thing *things, size_t n)
+                                 const struct automatic_trigger *triggers, size_t n)
 {
     size_t i;
 
@@ -105,9 +105,9 @@ void command_promotion_automatic(struct buffer *out, const struct command_id *id
     pack_array(out, n);
     for (i = 0; i < n; i++) {
         pack_array(out, 3);
-        pack_string(out, things[i].repository);
-        pack_string(out, things[i].tag);
-        pack_digest(out, &things[i].subject);
+        pack_string(out, triggers[i].repository);
+        pack_string(out, triggers[i].tag);
+        pack_digest(out, &triggers[i].subject);
     }
 }
 
@@ -117,8 +117,8 @@ struct taking {
     const struct command_context *context;
     struct bytes id, pipeline_name, stage_name;
     uint64_t time_ms;
-    struct automatic_thing *things;
-    size_t n_things, n_tags; /* Only the tags of the change itself count in n_tags. */
+    struct automatic_trigger *triggers;
+    size_t n_triggers, n_tags; /* Only the tags of the change itself count in n_tags. */
     const struct pipeline *pipeline;
     const struct stage *stage;
     struct promotion_request request;
@@ -207,13 +207,13 @@ static bool is_under_way(const struct taking *taking, struct bytes repository,
 
 /* Was the tag set after the change? The watch adds such tags if they name an image of the change.
  */
-static bool is_later(const struct taking *taking, const struct automatic_thing *thing,
+static bool is_later(const struct taking *taking, const struct automatic_trigger *trigger,
                      struct tag_record *record)
 {
     struct catalog_txn *txn = taking->context->txn;
 
     return catalog_level(txn) >= LEVEL_RELEASES &&
-           catalog_tag(txn, thing->repository, thing->tag, record) == OK &&
+           catalog_tag(txn, trigger->repository, trigger->tag, record) == OK &&
            record->time_ms > taking->time_ms;
 }
 
@@ -222,17 +222,17 @@ static size_t count_tags(const struct taking *taking)
     struct tag_record record;
     size_t n = 0;
 
-    for (size_t i = 0; i < taking->n_things; i++) {
-        n += taking->things[i].tag.size > 0 && !is_later(taking, &taking->things[i], &record);
+    for (size_t i = 0; i < taking->n_triggers; i++) {
+        n += taking->triggers[i].tag.size > 0 && !is_later(taking, &taking->triggers[i], &record);
     }
     return n;
 }
 
 /* A tag that has moved meanwhile belongs to a later change. */
-static void take_tag(struct taking *taking, const struct automatic_thing *thing,
+static void take_tag(struct taking *taking, const struct automatic_trigger *trigger,
                      struct bytes target)
 {
-    struct promotion_item planned = {.source = thing->repository, .target = target};
+    struct promotion_item planned = {.source = trigger->repository, .target = target};
     struct promotion_request_item *item;
     struct catalog_txn *txn = taking->context->txn;
     struct tag_record record;
@@ -240,48 +240,48 @@ static void take_tag(struct taking *taking, const struct automatic_thing *thing,
     const char *code = "";
     enum error error;
 
-    if (attachment_tag_is(thing->tag) && catalog_level(txn) >= LEVEL_GUARANTEES) {
+    if (attachment_tag_is(trigger->tag) && catalog_level(txn) >= LEVEL_GUARANTEES) {
         return; /* No request may set such a tag either: see promotion_request_check(). */
     }
-    if (catalog_tag(txn, thing->repository, thing->tag, &record) != OK ||
+    if (catalog_tag(txn, trigger->repository, trigger->tag, &record) != OK ||
         record.time_ms != taking->time_ms ||
-        is_there_already(taking, target, thing->tag, &record.digest) ||
-        is_rolled_back(txn, thing->repository, thing->tag)) {
+        is_there_already(taking, target, trigger->tag, &record.digest) ||
+        is_rolled_back(txn, trigger->repository, trigger->tag)) {
         return;
     }
     /* The same index was pushed again: a new promotion would lose the approvals of the open one. */
-    if (tag_unchanged_since(txn, thing->repository, thing->tag) < record.time_ms &&
-        is_under_way(taking, thing->repository, &record.digest, thing->tag)) {
+    if (tag_unchanged_since(txn, trigger->repository, trigger->tag) < record.time_ms &&
+        is_under_way(taking, trigger->repository, &record.digest, trigger->tag)) {
         return;
     }
     planned.root = record.digest;
-    error = stage_tag_check_automatic(txn, taking->stage, &planned, thing->tag, taking->n_tags,
+    error = stage_tag_check_automatic(txn, taking->stage, &planned, trigger->tag, taking->n_tags,
                                       &code, &why);
     if (strcmp(code, "TAG_NOT_ALLOWED") == 0) {
         return; /* The tag is not meant for this stage. */
     }
     if (automatic_is_withdrawn(txn, &planned, &why)) {
-        leave_out(taking, thing->repository, thing->tag, "WITHDRAWN", why.text);
+        leave_out(taking, trigger->repository, trigger->tag, "WITHDRAWN", why.text);
         return;
     }
     if (error != OK) {
-        leave_out(taking, thing->repository, thing->tag, code, why.text);
+        leave_out(taking, trigger->repository, trigger->tag, code, why.text);
         return;
     }
-    if (tag_names_part(txn, thing->repository, thing->tag,
-                       pipeline_tag_is_version(txn, taking->pipeline, thing->tag))) {
-        leave_out(taking, thing->repository, thing->tag, "PUSH_INCOMPLETE",
+    if (tag_names_part(txn, trigger->repository, trigger->tag,
+                       pipeline_tag_is_version(txn, taking->pipeline, trigger->tag))) {
+        leave_out(taking, trigger->repository, trigger->tag, "PUSH_INCOMPLETE",
                   "the tag seems to name only a part of an index: if the push has failed, "
                   "repeat it; if the image is complete, use `caisson promote`");
         return;
     }
-    item = item_of(taking, thing->repository, &record.digest);
+    item = item_of(taking, trigger->repository, &record.digest);
     if (item == NULL || item->n_tags == PROMOTION_TAGS_MAX) {
-        leave_out(taking, thing->repository, thing->tag, "TOO_MANY_TAGS",
+        leave_out(taking, trigger->repository, trigger->tag, "TOO_MANY_TAGS",
                   "too much was set at once for one promotion");
         return;
     }
-    item->tags[item->n_tags++] = thing->tag;
+    item->tags[item->n_tags++] = trigger->tag;
 }
 
 static bool have_same_pusher(struct catalog_txn *txn, struct bytes repository, struct bytes tag,
@@ -320,64 +320,64 @@ static bool may_add_tag(const struct taking *taking, const struct promotion_requ
 }
 
 /* A later tag is also a change of its own. That one records why the tag is left out, if it is. */
-static void take_later_tag(struct taking *taking, const struct automatic_thing *thing,
+static void take_later_tag(struct taking *taking, const struct automatic_trigger *trigger,
                            struct bytes target)
 {
     struct tag_record record;
 
-    if (!is_later(taking, thing, &record)) {
+    if (!is_later(taking, trigger, &record)) {
         return;
     }
     for (size_t i = 0; i < taking->request.n_items; i++) {
         struct promotion_request_item *item = &taking->request.items[i];
 
-        if (bytes_equal(item->source, thing->repository) &&
+        if (bytes_equal(item->source, trigger->repository) &&
             digest_equal(&item->root, &record.digest) &&
-            may_add_tag(taking, item, target, thing->tag)) {
-            item->tags[item->n_tags++] = thing->tag;
+            may_add_tag(taking, item, target, trigger->tag)) {
+            item->tags[item->n_tags++] = trigger->tag;
         }
     }
 }
 
 /* An open promotion of the same image is planned again and takes the attachment along. */
-static void take_subject(struct taking *taking, const struct automatic_thing *thing,
+static void take_subject(struct taking *taking, const struct automatic_trigger *trigger,
                          struct bytes target)
 {
     struct catalog_txn *txn = taking->context->txn;
     struct manifest_record manifest;
 
-    if (thing->subject.algorithm == 0 ||
-        catalog_manifest(txn, thing->repository, &thing->subject, &manifest) != OK ||
-        catalog_manifest(txn, target, &thing->subject, &manifest) != OK) {
+    if (trigger->subject.algorithm == 0 ||
+        catalog_manifest(txn, trigger->repository, &trigger->subject, &manifest) != OK ||
+        catalog_manifest(txn, target, &trigger->subject, &manifest) != OK) {
         return;
     }
-    if (!is_under_way(taking, thing->repository, &thing->subject, BYTES_NONE) &&
-        item_of(taking, thing->repository, &thing->subject) == NULL) {
-        leave_out(taking, thing->repository, BYTES_LITERAL(""), "TOO_MANY_IMAGES",
+    if (!is_under_way(taking, trigger->repository, &trigger->subject, BYTES_NONE) &&
+        item_of(taking, trigger->repository, &trigger->subject) == NULL) {
+        leave_out(taking, trigger->repository, BYTES_LITERAL(""), "TOO_MANY_IMAGES",
                   "too much was attached at once for one promotion");
     }
 }
 
-typedef void (*take_function)(struct taking *taking, const struct automatic_thing *thing,
+typedef void (*take_function)(struct taking *taking, const struct automatic_trigger *trigger,
                               struct bytes target);
 
-static void take_things(struct taking *taking, bool are_tags, take_function take)
+static void take_triggers(struct taking *taking, bool are_tags, take_function take)
 {
     struct buffer target;
     size_t i;
 
     buffer_init(&target, NAME_MAX_SIZE);
-    for (i = 0; i < taking->n_things; i++) {
-        const struct automatic_thing *thing = &taking->things[i];
+    for (i = 0; i < taking->n_triggers; i++) {
+        const struct automatic_trigger *trigger = &taking->triggers[i];
         struct reason why;
 
         buffer_clear(&target);
-        if ((thing->tag.size > 0) != are_tags ||
+        if ((trigger->tag.size > 0) != are_tags ||
             repository_pattern_map(&taking->stage->from->repos, &taking->stage->repos,
-                                   thing->repository, &target, &why) != OK) {
+                                   trigger->repository, &target, &why) != OK) {
             continue;
         }
-        take(taking, thing, buffer_view(&target));
+        take(taking, trigger, buffer_view(&target));
     }
     buffer_release(&target);
 }
@@ -447,11 +447,11 @@ static void take_change(struct taking *taking, struct outcome *outcome)
         .pipeline = taking->pipeline_name, .to = taking->stage_name, .kind = KIND_AUTOMATIC};
     taking->request.items = memory_zero(PROMOTION_ITEMS_MAX * sizeof *taking->request.items);
     taking->n_tags = count_tags(taking);
-    take_things(taking, true, take_tag);
-    take_things(taking, true, take_later_tag);
+    take_triggers(taking, true, take_tag);
+    take_triggers(taking, true, take_later_tag);
     if (taking->request.n_items == 0) {
         taking->request.kind = KIND_SYNC;
-        take_things(taking, false, take_subject);
+        take_triggers(taking, false, take_subject);
     }
     if (taking->request.n_items > 0) {
         open_promotion(taking, outcome);
@@ -475,13 +475,13 @@ void apply_promotion_automatic(const struct command_context *context, struct unp
     taking.stage_name = unpack_string(body, PIPELINE_NAME_MAX);
     taking.time_ms = unpack_uint(body);
     n = unpack_array(body);
-    taking.n_things = n > AUTOMATIC_THINGS_MAX ? 0 : n; /* Too many: the end check fails. */
-    taking.things = memory_zero((taking.n_things + 1) * sizeof *taking.things);
-    for (i = 0; i < taking.n_things; i++) {
+    taking.n_triggers = n > AUTOMATIC_TRIGGERS_MAX ? 0 : n; /* Too many: the end check fails. */
+    taking.triggers = memory_zero((taking.n_triggers + 1) * sizeof *taking.triggers);
+    for (i = 0; i < taking.n_triggers; i++) {
         unpack_array_of(body, 3);
-        taking.things[i].repository = unpack_string(body, NAME_MAX_SIZE);
-        taking.things[i].tag = unpack_string(body, TAG_MAX_SIZE);
-        unpack_digest(body, &taking.things[i].subject);
+        taking.triggers[i].repository = unpack_string(body, NAME_MAX_SIZE);
+        taking.triggers[i].tag = unpack_string(body, TAG_MAX_SIZE);
+        unpack_digest(body, &taking.triggers[i].subject);
     }
     if (unpack_end(body) != OK || taking.id.size != PROMOTION_ID_SIZE ||
         bytes_find(taking.id, 0) >= 0 || !pipeline_name_is_valid(taking.stage_name)) {
@@ -492,5 +492,5 @@ void apply_promotion_automatic(const struct command_context *context, struct unp
     } else {
         take_change(&taking, outcome);
     }
-    free(taking.things);
+    free(taking.triggers);
 }

@@ -28,10 +28,10 @@ struct command_context;
 struct command_id;
 struct pipeline;
 
-#define AUTOMATIC_THINGS_MAX 400
+#define AUTOMATIC_TRIGGERS_MAX 400
 
 /* One part of a change in a repository: a tag, or (tag empty) an attachment to subject. */
-struct automatic_thing {
+struct automatic_trigger {
     struct bytes repository, tag;
     struct digest subject;
 };
@@ -46,6 +46,6 @@ void automatic_begin(const struct command_context *context, const struct pipelin
 void command_promotion_automatic(struct buffer *out, const struct command_id *id,
                                  struct bytes actor, struct bytes promotion, struct bytes pipeline,
                                  struct bytes stage, uint64_t time_ms,
-                                 const struct automatic_thing *things, size_t n);
+                                 const struct automatic_trigger *triggers, size_t n);
 
 #endif

@@ -60,8 +60,8 @@
 struct found {
     size_t stage; /* In the watch's list. */
     uint64_t time_ms;
-    uint64_t due_ms;              /* The end of its rest; 0: it needs none. */
-    struct automatic_thing thing; /* Its bytes are in memory, one allocation. */
+    uint64_t due_ms;                  /* The end of its rest; 0: it needs none. */
+    struct automatic_trigger trigger; /* Its bytes are in memory, one allocation. */
     uint8_t *memory;
 };
 
@@ -295,10 +295,10 @@ static struct found *add_found(const struct search *search, uint64_t time_ms, st
     if (tag.size > 0) {
         memcpy(found->memory + repository.size, tag.data, tag.size);
     }
-    found->thing.repository = bytes_of(found->memory, repository.size);
-    found->thing.tag = bytes_of(found->memory + repository.size, tag.size);
+    found->trigger.repository = bytes_of(found->memory, repository.size);
+    found->trigger.tag = bytes_of(found->memory + repository.size, tag.size);
     if (subject != NULL) {
-        found->thing.subject = *subject;
+        found->trigger.subject = *subject;
     }
     return found;
 }
@@ -442,14 +442,14 @@ static int compare_found(const void *a, const void *b)
     return x->stage != y->stage ? (x->stage < y->stage ? -1 : 1) : 0;
 }
 
-/* The things of one change are listed by name, whatever the order of the search was. */
-static int compare_things(const void *a, const void *b)
+/* The triggers of one change are listed by name, whatever the order of the search was. */
+static int compare_triggers(const void *a, const void *b)
 {
     const struct found *x = a, *y = b;
     int order = compare_found(x, y);
 
-    order = order != 0 ? order : bytes_compare(x->thing.repository, y->thing.repository);
-    return order != 0 ? order : bytes_compare(x->thing.tag, y->thing.tag);
+    order = order != 0 ? order : bytes_compare(x->trigger.repository, y->trigger.repository);
+    return order != 0 ? order : bytes_compare(x->trigger.tag, y->trigger.tag);
 }
 
 /* The end of the change that begins at first in the sorted list. */
@@ -463,12 +463,12 @@ static size_t change_end(const struct automatic_watch *watch, size_t first)
     return end;
 }
 
-static void search_again(struct automatic_watch *watch, const struct automatic_thing *thing)
+static void search_again(struct automatic_watch *watch, const struct automatic_trigger *trigger)
 {
     char name[CHANGE_NAME_MAX + 1];
 
-    snprintf(name, sizeof name, BYTES_FMT, BYTES_ARG(thing->repository));
-    note_changed(watch, name, thing->tag.size == 0);
+    snprintf(name, sizeof name, BYTES_FMT, BYTES_ARG(trigger->repository));
+    note_changed(watch, name, trigger->tag.size == 0);
 }
 
 /* Remove the changes that have to rest from the list, and the later ones of their stages. */
@@ -494,7 +494,7 @@ static void put_off(struct automatic_watch *watch, uint64_t now_ms)
         }
         for (size_t i = first; i < end; i++) {
             if (stage->is_waiting) {
-                search_again(watch, &watch->found[i].thing);
+                search_again(watch, &watch->found[i].trigger);
                 free(watch->found[i].memory);
             } else {
                 watch->found[n++] = watch->found[i];
@@ -595,7 +595,7 @@ static void search_on(struct automatic_watch *watch, uint64_t now_ms)
     catalog_read_end(&txn);
     if (watch->state == SEARCH_NONE) {
         if (watch->n_found > 1) {
-            qsort(watch->found, watch->n_found, sizeof *watch->found, compare_things);
+            qsort(watch->found, watch->n_found, sizeof *watch->found, compare_triggers);
         }
         put_off(watch, now_ms);
     }
@@ -604,30 +604,30 @@ static void search_on(struct automatic_watch *watch, uint64_t now_ms)
 /* --- commands --------------------------------------------------------------------------------- */
 
 /* Add the tags found, or the attachments, from the next one to end. Returns the new number of
- * things. */
-static size_t add_things(const struct automatic_watch *watch, size_t end, bool are_tags,
-                         struct automatic_thing *things, size_t n)
+ * triggers. */
+static size_t add_triggers(const struct automatic_watch *watch, size_t end, bool are_tags,
+                           struct automatic_trigger *triggers, size_t n)
 {
     size_t i;
 
-    for (i = watch->next; i < end && n < AUTOMATIC_THINGS_MAX; i++) {
-        const struct automatic_thing *thing = &watch->found[i].thing;
+    for (i = watch->next; i < end && n < AUTOMATIC_TRIGGERS_MAX; i++) {
+        const struct automatic_trigger *trigger = &watch->found[i].trigger;
         /* Each tag of an image in this change has added the same later tags. */
         bool is_repeat = are_tags && i > watch->next &&
-                         compare_things(&watch->found[i - 1], &watch->found[i]) == 0;
+                         compare_triggers(&watch->found[i - 1], &watch->found[i]) == 0;
 
-        if ((thing->tag.size > 0) == are_tags && !is_repeat) {
-            things[n++] = *thing;
+        if ((trigger->tag.size > 0) == are_tags && !is_repeat) {
+            triggers[n++] = *trigger;
         }
     }
     return n;
 }
 
-/* Write the command for what was found next. Its things take long to clear, so it is apart from the
- * search, which runs after each change of the catalog. */
+/* Write the command for what was found next. Its triggers take long to clear, so it is apart from
+ * the search, which runs after each change of the catalog. */
 static void take_found(struct automatic_watch *watch, uint64_t now_ms, struct buffer *out)
 {
-    struct automatic_thing things[AUTOMATIC_THINGS_MAX];
+    struct automatic_trigger triggers[AUTOMATIC_TRIGGERS_MAX];
     char promotion[PROMOTION_ID_SIZE + 1];
     const struct automatic_stage *stage;
     const struct found *first;
@@ -638,8 +638,8 @@ static void take_found(struct automatic_watch *watch, uint64_t now_ms, struct bu
     first = &watch->found[watch->next];
     end = change_end(watch, watch->next);
     /* Tags first: they bring their attachments along, which must not crowd them out. */
-    n = add_things(watch, end, true, things, 0);
-    n = add_things(watch, end, false, things, n);
+    n = add_triggers(watch, end, true, triggers, 0);
+    n = add_triggers(watch, end, false, triggers, n);
     watch->next = end;
     stage = &watch->stages[first->stage];
     /* Promotions are committed in the order of their ids, which is random within a millisecond. A
@@ -649,7 +649,7 @@ static void take_found(struct automatic_watch *watch, uint64_t now_ms, struct bu
     command_id_make(&id);
     command_promotion_automatic(out, &id, BYTES_LITERAL("caisson"), bytes_of_string(promotion),
                                 bytes_of_string(stage->pipeline->name),
-                                bytes_of_string(stage->stage->name), first->time_ms, things, n);
+                                bytes_of_string(stage->stage->name), first->time_ms, triggers, n);
 }
 
 static bool is_search_due(const struct automatic_watch *watch, uint64_t now_ms)

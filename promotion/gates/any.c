@@ -114,14 +114,14 @@ static void list_steps(const struct gate_input *input, json_t *steps)
     gate_list_steps(&part, steps);
 }
 
-static bool lacks_people(const struct gate *gate, const struct stage *stage, struct roster *roster,
-                         struct reason *why)
+static bool lacks_people(const struct gate *gate, const struct stage *stage,
+                         struct account_search *accounts, struct reason *why)
 {
     for (size_t i = 0; i < gate->n_parts; i++) {
         const struct gate *part = &gate->parts[i];
 
         if (part->kind->lacks_people == NULL ||
-            !part->kind->lacks_people(part, stage, roster, why)) {
+            !part->kind->lacks_people(part, stage, accounts, why)) {
             return false;
         }
     }

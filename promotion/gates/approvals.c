@@ -12,10 +12,10 @@
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gates.h"
 #include "promotion/gates/seats.h"
+#include "promotion/policy/account_search.h"
 #include "promotion/policy/people.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
-#include "promotion/policy/roster.h"
 #include "promotion/record/image_walk.h"
 #include "promotion/record/plan_change.h"
 #include "promotion/record/promotion.h"
@@ -433,22 +433,22 @@ static void sum_up(const struct gate_input *input, json_t *view)
     json_object_set_new(view, "want", json_integer(want));
 }
 
-static bool lacks_people(const struct gate *gate, const struct stage *stage, struct roster *roster,
-                         struct reason *why)
+static bool lacks_people(const struct gate *gate, const struct stage *stage,
+                         struct account_search *accounts, struct reason *why)
 {
     const struct approvals_settings *settings = gate->settings;
     struct seats seats = {.n_people = 0};
     unsigned lacking;
 
     for (size_t i = 0; i < settings->n_rules; i++) {
-        if (roster_lacks(roster, &settings->rules[i], &stage->repos, why)) {
+        if (account_search_lacks(accounts, &settings->rules[i], &stage->repos, why)) {
             return true;
         }
     }
     for (size_t i = 0; i < settings->n_rules && settings->is_distinct; i++) {
         struct bytes people[DOCUMENT_NAMES_MAX];
-        size_t n =
-            roster_find(roster, &settings->rules[i], &stage->repos, people, DOCUMENT_NAMES_MAX);
+        size_t n = account_search_find(accounts, &settings->rules[i], &stage->repos, people,
+                                       DOCUMENT_NAMES_MAX);
 
         seats.wanted[i] = n < DOCUMENT_NAMES_MAX ? settings->rules[i].min : 0; /* Else: plenty. */
         for (size_t k = 0; k < n && n < DOCUMENT_NAMES_MAX; k++) {
@@ -675,7 +675,7 @@ static bool examine_account(struct approver_search *search, struct bytes account
 
     /* An identity provider may give the permission at the user's next login. */
     if (!has_right && ((catalog_user(txn, account, &user) == OK && !user_is_external(txn, &user)) ||
-                       !roster_has_outside_groups(txn))) {
+                       !account_search_has_outside_groups(txn))) {
         return false;
     }
     rules = rules_of(txn, settings, account);
@@ -712,12 +712,12 @@ static bool add_account(void *data, struct bytes account)
     return accounts->n <= DOCUMENT_NAMES_MAX;
 }
 
-/* entry: as for roster_walk(). rule: the set that has only the entry's rule. */
+/* entry: as for account_search_walk(). rule: the set that has only the entry's rule. */
 static void examine_entry(struct approver_search *search, struct bytes entry, unsigned rule)
 {
     struct names accounts = {.n = 0};
-    struct roster roster = {.txn = search->input->txn, .looks_max = LOOKS_MAX};
-    bool is_known = roster_walk(&roster, entry, add_account, &accounts) &&
+    struct account_search walk = {.txn = search->input->txn, .looks_max = LOOKS_MAX};
+    bool is_known = account_search_walk(&walk, entry, add_account, &accounts) &&
                     search->n_looks + accounts.n <= LOOKS_MAX;
     bool is_needed = (search->now.lacking & rule) != 0, has_unnamed = !is_known;
 
@@ -738,7 +738,7 @@ static void examine_entry(struct approver_search *search, struct bytes entry, un
     }
     search->out->has_others |= has_unnamed && is_needed && entry.size == 0;
     free(accounts.more);
-    roster_release(&roster);
+    account_search_release(&walk);
 }
 
 /* Returns true if the gate can pass, or if that is unknown. */

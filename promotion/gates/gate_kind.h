@@ -36,7 +36,7 @@ struct catalog_txn;
 struct gate;
 struct gate_outcome;
 struct promotion;
-struct roster;
+struct account_search;
 struct scan_asker;
 struct stage;
 
@@ -88,8 +88,8 @@ struct gate_kind {
     void (*sum_up)(const struct gate_input *input, json_t *view);
     /* True, with the reason, if no promotion can pass with the accounts that there are
      * (promotion/views/shortfalls.h). NULL if the gate waits for no account. */
-    bool (*lacks_people)(const struct gate *gate, const struct stage *stage, struct roster *roster,
-                         struct reason *why);
+    bool (*lacks_people)(const struct gate *gate, const struct stage *stage,
+                         struct account_search *accounts, struct reason *why);
 };
 
 /* All kinds: gate_kind_age and so on. */

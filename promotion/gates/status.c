@@ -10,10 +10,10 @@
 #include "promotion/gates/gate_kinds.h"
 #include "promotion/gates/gates.h"
 #include "promotion/gates/scope.h"
+#include "promotion/policy/account_search.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
 #include "promotion/policy/reporters.h"
-#include "promotion/policy/roster.h"
 #include "promotion/record/kept_checks.h"
 #include "promotion/record/promotion.h"
 #include "promotion/record/statuses.h"
@@ -391,14 +391,14 @@ static bool can_report(struct catalog_txn *txn, const json_t *reporters)
             !user.is_blocked);
 }
 
-static bool lacks_people(const struct gate *gate, const struct stage *stage, struct roster *roster,
-                         struct reason *why)
+static bool lacks_people(const struct gate *gate, const struct stage *stage,
+                         struct account_search *accounts, struct reason *why)
 {
     const struct status_settings *settings = gate->settings;
 
     (void)stage;
     for (size_t i = 0; i < settings->n; i++) {
-        if (!can_report(roster->txn, settings->contexts[i].reporters)) {
+        if (!can_report(accounts->txn, settings->contexts[i].reporters)) {
             snprintf(why->text, sizeof why->text, "no account exists that may report the check %s",
                      settings->contexts[i].name);
             return true;

@@ -45,7 +45,7 @@ static json_t *consequence_of(const struct pipeline *pipeline, const struct stag
                                          : "the stage no longer creates receipts");
 }
 
-/* It foresees what judge() in stage_receipts.c decides after stage_receipts_configure(). */
+/* It predicts what judge() in stage_receipts.c decides after stage_receipts_configure(). */
 static void warn_of_stage(struct catalog_txn *txn, const struct receipted_stage *before,
                           const struct pipeline *pipeline, json_t *warnings)
 {

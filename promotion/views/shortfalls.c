@@ -7,9 +7,9 @@
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/scan_settings.h"
 #include "promotion/pipelines/policy_load.h"
+#include "promotion/policy/account_search.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
-#include "promotion/policy/roster.h"
 #include "promotion/record/promotion.h"
 
 #include <stdlib.h>
@@ -24,7 +24,7 @@ static void add(json_t *list, const struct pipeline *pipeline, json_t *what,
                                           what, "because", why->text));
 }
 
-static void find_in_stage(struct roster *roster, const struct pipeline *pipeline,
+static void find_in_stage(struct account_search *accounts, const struct pipeline *pipeline,
                           const struct stage *stage, json_t *list)
 {
     struct reason why;
@@ -33,20 +33,21 @@ static void find_in_stage(struct roster *roster, const struct pipeline *pipeline
         const struct gate *gate = &stage->gates[i];
 
         if (gate->mode == GATE_ENFORCE && gate->kind->lacks_people != NULL &&
-            gate->kind->lacks_people(gate, stage, roster, &why)) {
+            gate->kind->lacks_people(gate, stage, accounts, &why)) {
             add(list, pipeline, json_sprintf("the gate %s of stage %s", gate->id, stage->name),
                 &why);
         }
     }
-    if (stage->override.min > 0 && roster_lacks(roster, &stage->override, &stage->repos, &why)) {
+    if (stage->override.min > 0 &&
+        account_search_lacks(accounts, &stage->override, &stage->repos, &why)) {
         add(list, pipeline, json_sprintf("an override for stage %s", stage->name), &why);
     }
 }
 
-/* JSON's null if looks_max (struct roster) was not enough. */
+/* JSON's null if looks_max (struct account_search) was not enough. */
 static json_t *find_within(struct catalog_txn *txn, size_t looks_max)
 {
-    struct roster roster = {.txn = txn, .looks_max = looks_max};
+    struct account_search accounts = {.txn = txn, .looks_max = looks_max};
     struct policy_record policy;
     json_t *list = json_array();
 
@@ -58,15 +59,16 @@ static json_t *find_within(struct catalog_txn *txn, size_t looks_max)
             continue;
         }
         for (size_t i = 0; i < pipeline->n_stages; i++) {
-            find_in_stage(&roster, pipeline, &pipeline->stages[i], list);
+            find_in_stage(&accounts, pipeline, &pipeline->stages[i], list);
         }
-        if (pipeline->changes.min > 0 && roster_lacks(&roster, &pipeline->changes, NULL, &why)) {
+        if (pipeline->changes.min > 0 &&
+            account_search_lacks(&accounts, &pipeline->changes, NULL, &why)) {
             add(list, pipeline, json_string("the vote on changes"), &why);
         }
         pipeline_release(pipeline);
     }
-    roster_release(&roster);
-    if (roster.is_cut) {
+    account_search_release(&accounts);
+    if (accounts.is_cut) {
         json_decref(list);
         return json_null();
     }

@@ -186,7 +186,7 @@ enum error segment_image_write_back(const struct segment_image *image, int fd,
         error = error != OK ? error : durable_write_at(fd, bytes_of(head, sizeof head), slot, why);
         error = error != OK ? error : durable_write_at(fd, batch, slot + sizeof head, why);
     }
-    FAILPOINT("mend.before_sync");
+    FAILPOINT("recover_segment.before_sync");
     if (error == OK && fdatasync(fd) != 0) {
         error = fail_errno(why, errno, "sync %s", image->path);
     }

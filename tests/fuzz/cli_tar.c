@@ -14,7 +14,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static void mend_sum(uint8_t *block)
+static void fix_sum(uint8_t *block)
 {
     char digits[16];
     unsigned sum = 0;
@@ -67,7 +67,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     for (size_t at = 0; at + TAR_BLOCK <= size && !is_packed; at += TAR_BLOCK) {
         if (memcmp(copy + at, zeros, TAR_BLOCK) != 0) {
-            mend_sum(copy + at);
+            fix_sum(copy + at);
         }
     }
     CHECK(write(descriptor, copy, size) == (ssize_t)size);

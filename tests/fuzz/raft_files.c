@@ -211,7 +211,7 @@ static unsigned edit(struct file files[FILES_N], const uint8_t in[EDIT_SIZE])
     return which;
 }
 
-static void mend_segment(struct file *file)
+static void fix_segment(struct file *file)
 {
     struct segment_header header;
     uint32_t chain;
@@ -241,14 +241,14 @@ static void mend_segment(struct file *file)
 }
 
 /* Both copies, as vote_file.c lays them out. */
-static void mend_vote(struct file *file)
+static void fix_vote(struct file *file)
 {
     for (size_t at = 0; at + 80 <= file->size; at += 4096) {
         put_u32(file->bytes + at + 72, crc32c(bytes_of(file->bytes + at, 72)));
     }
 }
 
-static void mend_snapshot(struct file *file)
+static void fix_snapshot(struct file *file)
 {
     uint8_t *bytes = file->bytes;
     size_t at, size;
@@ -378,10 +378,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         faults[edit(files, data + at)]++;
     }
     if (is_forged) {
-        mend_segment(&files[FILE_SEGMENT_1]);
-        mend_segment(&files[FILE_SEGMENT_2]);
-        mend_vote(&files[FILE_VOTE]);
-        mend_snapshot(&files[FILE_SNAPSHOT]);
+        fix_segment(&files[FILE_SEGMENT_1]);
+        fix_segment(&files[FILE_SEGMENT_2]);
+        fix_vote(&files[FILE_VOTE]);
+        fix_snapshot(&files[FILE_SNAPSHOT]);
     }
     for (unsigned i = 0; i < FILES_N; i++) {
         put_file(i, &files[i]);

@@ -22,7 +22,7 @@ SAMPLE = int(os.environ.get("CAISSON_FAILPOINTS_SAMPLE", "3"))
 SEED = int(os.environ.get("CAISSON_SEED", "20781"))
 
 # Reached when a node starts, stops, joins or is mended, not by a client's request.
-AT_START = ("vote.", "bootstrap.", "identity.", "mend.", "shards.", "segment.", "catalog.before_un",
+AT_START = ("vote.", "bootstrap.", "identity.", "recover_segment.", "shards.", "segment.", "catalog.before_un",
             "catalog.after_un", "restore.", "directory.", "durable.", "catalog.before_swap",
             "catalog.after_swap")
 FROM_SNAPSHOT = ("restore.", "catalog.before_swap", "catalog.after_swap")
@@ -304,7 +304,7 @@ def provoke_new_leader(cluster, _work, victim):
 
 # What ordinary requests do not reach, and how to get there (the cluster, the work, the victim).
 PROVOKE = {
-    "mend.": provoke_mend,
+    "recover_segment.": provoke_mend,
     "given_up.": provoke_giving_up,
     "quarantine.": provoke_quarantine,
     "barrier.": provoke_new_leader,

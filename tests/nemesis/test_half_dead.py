@@ -93,7 +93,7 @@ def test_the_leaders_first_worker_hangs(nodes):
     cluster = nodes(3, binary=harness.DEBUG)
     sick = cluster.leader()
     healthy = others(sick)[0]
-    cluster.arm(sick, "api.lookout errors")
+    cluster.arm(sick, "api.health_reporter errors")
 
     def has_stepped_down():
         member = cluster.status(healthy)["members"][sick - 1]

@@ -1,4 +1,4 @@
-"""Small content that is only in the log and the catalog, because the failpoint filer.round holds the filers back. The
+"""Small content that is only in the log and the catalog, because the failpoint flusher.round holds the flushers back. The
 nodes have disks that can lose their power; where there are no such disks, they are only killed."""
 import contextlib
 import random
@@ -11,7 +11,7 @@ import disks as disks_module
 import harness
 import workload
 
-HOLD = "filer.round errors"
+HOLD = "flusher.round errors"
 SMALL = "log_segment_size: 4MiB\nsnapshot_threshold: 20\nsnapshot_trailing: 16\nfree_space_mark: 1MiB\nscrub_rate: 0\n"
 LEVEL = 7
 LARGEST = 64 << 10

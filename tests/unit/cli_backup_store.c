@@ -96,7 +96,7 @@ static void test_backup_store__keeps_lends_and_removes_files(void **state)
     struct place *place = *state;
     struct backup_store *store = begin(place);
     struct backup_store_draft draft;
-    struct backup_store_loan loan;
+    struct backup_store_batch batch;
     struct buffer text;
 
     assert_listed(place, store, "blobs", "");
@@ -108,11 +108,11 @@ static void test_backup_store__keeps_lends_and_removes_files(void **state)
     backup_store_close(store);
 
     assert_int_equal(backup_store_open(place->directory, &store, &place->why), OK);
-    assert_int_equal(backup_store_lend(store, paths, 2, &loan, &place->why), OK);
-    assert_int_equal(durable_read(loan.directory, paths[0], 100, &text, &place->why), OK);
+    assert_int_equal(backup_store_read_begin(store, paths, 2, &batch, &place->why), OK);
+    assert_int_equal(durable_read(batch.directory, paths[0], 100, &text, &place->why), OK);
     assert_string_equal(buffer_string(&text), "hello");
     buffer_release(&text);
-    backup_store_return(&loan);
+    backup_store_read_end(&batch);
     assert_int_equal(backup_store_set_aside(store, paths[0], &place->why), OK);
     assert_listed(place, store, "blobs", "");
     assert_listed(place, store, "damaged", "damaged/abcd 5\n");
@@ -194,7 +194,7 @@ static void test_restore_points__are_lent_together(void **state)
     struct place *place = *state;
     struct backup_store *store = begin(place);
     struct restore_points points;
-    struct backup_store_loan loan;
+    struct backup_store_batch batch;
     json_t *about = NULL;
 
     keep(place, store, RESTORE_POINTS "1" RESTORE_POINT_ABOUT, "{\"version\": 1, \"blobs\": 7}");
@@ -202,13 +202,14 @@ static void test_restore_points__are_lent_together(void **state)
     assert_int_equal(restore_points_list(store, &points, &place->why), OK);
     assert_int_equal(points.n, 2);
     assert_int_equal(
-        restore_points_lend(store, &points, 0, 2, RESTORE_POINT_ABOUT, &loan, &place->why), OK);
-    assert_int_equal(restore_point_about_lent(&loan, points.names[0], &about, &place->why),
+        restore_points_read_begin(store, &points, 0, 2, RESTORE_POINT_ABOUT, &batch, &place->why),
+        OK);
+    assert_int_equal(restore_point_about_in(&batch, points.names[0], &about, &place->why),
                      ERROR_CORRUPT);
-    assert_int_equal(restore_point_about_lent(&loan, points.names[1], &about, &place->why), OK);
+    assert_int_equal(restore_point_about_in(&batch, points.names[1], &about, &place->why), OK);
     assert_int_equal(json_integer_value(json_object_get(about, "blobs")), 7);
     json_decref(about);
-    backup_store_return(&loan);
+    backup_store_read_end(&batch);
     restore_points_release(&points);
     backup_store_close(store);
 }

@@ -1,4 +1,4 @@
-/* Which blobs the filer writes while some of its directories fail. */
+/* Which blobs the flusher writes while some of its directories fail. */
 
 #include "base/digest.h"
 #include "node/content/failing_shards.h"

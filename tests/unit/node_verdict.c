@@ -212,7 +212,7 @@ static void test_verdict__only_new_content_may_lack_a_copy(void **state)
     check(VERDICT_NO, 1, "5000 blobs have fewer copies");
     view.under_replicated_ms = 2000;
     check(VERDICT_YES, 0, "only new blobs are waiting");
-    told(3)->troubles = TROUBLE_IN_ARREARS;
+    told(3)->troubles = TROUBLE_REPAIR_BACKLOG;
     check(VERDICT_NO, 1, "fewer copies");
     told(3)->troubles = TROUBLE_REPAIR_FULL;
     check(VERDICT_NO, 2, "fewer copies");

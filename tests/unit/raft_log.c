@@ -242,7 +242,7 @@ static bool is_safe_with(struct fixture *f, uint64_t last)
     if (rv == OK) {
         fixture_check(f, 1, last, 1, 1);
         fixture_close(f);
-        /* What was mended stays so. */
+        /* What was fixed stays so. */
         assert_int_equal(storage_fixture_open(f), OK);
         fixture_check(f, 1, last, 1, 1);
         fixture_close(f);
@@ -292,7 +292,7 @@ static void test_log__one_flipped_bit_anywhere(void **state)
     flip_all(&f, SEGMENT_1, segment_body_offset(&header), last - 400, 41, 20, &middle);
     assert_true(middle.refused > 0);
     assert_int_equal(middle.repaired, 0);
-    /* The last batch is mended from its slot, and its slot from it. */
+    /* The last batch is repaired from its slot, and its slot from it. */
     flip_all(&f, SEGMENT_1, last, end, 3, 20, &tail);
     assert_int_equal(tail.refused, 0);
     flip_all(&f, SEGMENT_1, SEGMENT_PAGE, SEGMENT_PAGE + 200, 9, 20, &slots);

@@ -306,7 +306,7 @@ static void test_blob_check__missing_or_damaged_sums_are_made_again(void **state
     assert_int_equal(quarantined(fixture), 0);
 }
 
-/* Sums that are sound in themselves but wrong: the digest decides, and they are mended. */
+/* Sums that are sound in themselves but wrong: the digest decides, and they are repaired. */
 static void test_blob_check__wrong_sums_do_not_cost_a_good_blob(void **state)
 {
     struct fixture *fixture = *state;
@@ -328,7 +328,7 @@ static void test_blob_check__wrong_sums_do_not_cost_a_good_blob(void **state)
 
 /* --- all of it ------------------------------------------------------------------------------- */
 
-static void test_blob_scan__good_content_passes_and_mends_its_sums(void **state)
+static void test_blob_scan__good_content_passes_and_repairs_its_sums(void **state)
 {
     static const size_t sizes[] = {0, 1, 4095, 4096, CHUNK_SIZE, CHUNK_SIZE + 1, 3 * CHUNK_SIZE};
     struct fixture *fixture = *state;
@@ -439,7 +439,7 @@ int main(void)
         T(test_blob_check__missing_or_damaged_sums_are_made_again),
         T(test_blob_check__wrong_sums_do_not_cost_a_good_blob),
         T(test_blob_check__a_passing_error_is_no_damage),
-        T(test_blob_scan__good_content_passes_and_mends_its_sums),
+        T(test_blob_scan__good_content_passes_and_repairs_its_sums),
         T(test_blob_scan__every_damage_is_found_in_every_size),
 #undef T
     };

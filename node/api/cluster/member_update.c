@@ -179,7 +179,7 @@ static enum error member_patch(struct api_call *call)
     struct member_record member;
     struct layout layout;
     enum error error = read_change(call, &change);
-    json_t *foreseen;
+    json_t *preview;
 
     error = error != OK ? error : member_of_call(call, &member);
     if (error != OK) {
@@ -194,10 +194,10 @@ static enum error member_patch(struct api_call *call)
     if (error != OK) {
         return error;
     }
-    foreseen = consequences(call, &change, &layout);
-    dry_run_add(call->exchange, foreseen);
+    preview = consequences(call, &change, &layout);
+    dry_run_add(call->exchange, preview);
     call->answer = member_json(layout.changed);
-    json_object_update_new(call->answer, foreseen);
+    json_object_update_new(call->answer, preview);
     command_member_update(call->command, call->id, call->actor, member.id, &change);
     return OK;
 }

@@ -11,7 +11,7 @@
 #include "node/api/cluster/reach.h"
 #include "node/api/cluster/roll_call.h"
 #include "node/api/cluster/verdict.h"
-#include "node/content/arrears.h"
+#include "node/content/repair_backlog.h"
 #include "node/content/upkeep/upkeep.h"
 #include "node/core/control/control.h"
 #include "node/core/control/periodic.h"
@@ -72,7 +72,7 @@ struct readiness {
     struct worker *worker;
     struct periodic job;
     struct roll_call call;
-    struct arrears arrears;
+    struct repair_backlog backlog;
     uint64_t reach_since_ms; /* When it first asked the members; 0: not yet. */
     uint64_t alone_since_ms; /* Since when no other member is safe; 0: one is. */
     uint64_t links_since_ms; /* When it first asked the verdict about its links; 0: not yet. */
@@ -245,24 +245,24 @@ static uint64_t look_at_content(struct readiness *readiness, const struct consen
     if (waits_for_links(readiness)) {
         return LOOK_REACH_MS;
     }
-    switch (arrears_look(&readiness->arrears, log, &why)) {
-    case ARREARS_UNKNOWN:
+    switch (repair_backlog_look(&readiness->backlog, log, &why)) {
+    case REPAIR_BACKLOG_UNKNOWN:
         return LOOK_LOG_MS;
-    case ARREARS_LOOKING:
+    case REPAIR_BACKLOG_LOOKING:
         publish(readiness, STAGE_READY, WAIT_CHECK, must_stand_in(readiness) ? "" : why.text);
         return LOOK_REACH_MS;
-    case ARREARS_COMING:
+    case REPAIR_BACKLOG_COMING:
         publish(readiness, STAGE_READY, WAIT_CONTENT, must_stand_in(readiness) ? "" : why.text);
         break;
-    case ARREARS_OUT_OF_REACH:
+    case REPAIR_BACKLOG_OUT_OF_REACH:
         (void)must_stand_in(readiness); /* No old reply may decide when a holder is back. */
         publish(readiness, STAGE_READY, WAIT_NONE, "");
         break;
-    case ARREARS_STUCK:
+    case REPAIR_BACKLOG_STUCK:
         LOG_WARN("this node has stopped waiting, and reports that it is safe: %s", why.text);
         publish(readiness, STAGE_SAFE, WAIT_NONE, "");
         break;
-    case ARREARS_NONE:
+    case REPAIR_BACKLOG_NONE:
         publish(readiness, STAGE_SAFE, WAIT_NONE, "");
         break;
     }
@@ -388,7 +388,7 @@ struct readiness *readiness_open(struct worker *first)
             "checking whether the other nodes can reach this node");
     periodic_open(&readiness->job, JOB_READINESS, first, tick, NULL);
     roll_call_init(&readiness->call, first, &readiness->job);
-    arrears_init(&readiness->arrears, first);
+    repair_backlog_init(&readiness->backlog, first);
     periodic_after(&readiness->job, 0);
     return readiness;
 }

@@ -4,7 +4,7 @@
 #include "node/content/upkeep/upkeep.h"
 #include "node/core/worker.h"
 #include "node/scans/queue.h"
-#include "node/scans/roster.h"
+#include "node/scans/scheduler.h"
 #include "store/catalog/scans/scanners.h"
 
 #include <inttypes.h>
@@ -38,20 +38,20 @@ static uint64_t age_s(uint64_t then_ms, uint64_t now_ms)
     return then_ms != 0 && then_ms < now_ms ? (now_ms - then_ms) / 1000 : 0;
 }
 
-static struct figures figures_of(const struct scan_desk *desk)
+static struct figures figures_of(const struct scheduler_view *view)
 {
-    const struct scan_line *line = &desk->roster->line;
-    struct scan_totals totals = scan_roster_totals(desk->roster, desk->now_ms);
+    const struct scan_line *line = &view->scheduler->line;
+    struct scan_totals totals = scan_scheduler_totals(view->scheduler, view->now_ms);
 
     return (struct figures){
-        desk->scanner.name,
+        view->scanner.name,
         {[WAITING] = totals.waiting,
-         [OLDEST] = age_s(totals.oldest_ms, desk->now_ms),
+         [OLDEST] = age_s(totals.oldest_ms, view->now_ms),
          [FAILED] = totals.failed,
          [FINISHED] = line->n_finished,
          [WORKERS] = totals.n_able,
-         [DATABASE_AGE] = line->database_ms != 0 ? age_s(line->database_ms, desk->now_ms) : UNKNOWN,
-         [DATABASE_MAX_AGE] = desk->scanner.database_max_age_ms / 1000}};
+         [DATABASE_AGE] = line->database_ms != 0 ? age_s(line->database_ms, view->now_ms) : UNKNOWN,
+         [DATABASE_MAX_AGE] = view->scanner.database_max_age_ms / 1000}};
 }
 
 void scan_metrics(struct worker *worker, struct buffer *out)
@@ -59,13 +59,13 @@ void scan_metrics(struct worker *worker, struct buffer *out)
     struct figures all[SCANNERS_WITH_TOOL_MAX];
     struct scanner_record scanner;
     struct scan_visit visit;
-    struct scan_desk desk;
+    struct scheduler_view view;
     size_t n = 0;
 
     scan_queue_enter(worker->upkeep->scans, &visit);
     SCANNER_FOR_EACH (scanner, &visit.txn) {
-        if (n < SCANNERS_WITH_TOOL_MAX && scan_visit_desk(&visit, scanner.name, &desk)) {
-            all[n++] = figures_of(&desk);
+        if (n < SCANNERS_WITH_TOOL_MAX && scan_visit_view(&visit, scanner.name, &view)) {
+            all[n++] = figures_of(&view);
         }
     }
     for (size_t i = 0; i < FIGURES; i++) {

@@ -216,7 +216,7 @@ static json_t *role_change(const struct site_view *site)
 
 /* Command lines of feature level 8 take the first change for the new active site and the second
  * for the old one. The difference of the records has the opposite order. */
-static void foresee_roles(struct api_call *call, const struct sites_view *view)
+static void preview_roles(struct api_call *call, const struct sites_view *view)
 {
     json_t *fields =
         json_pack("{s:[o, o]}", "changes", role_change(&view->standby), role_change(&view->active));
@@ -250,7 +250,7 @@ static enum error site_switch_over(struct api_call *call)
     error = check_size(call, site);
     error = error != OK ? error : check_ready(call, &view, max_lag_ms);
     if (error == OK) {
-        foresee_roles(call, &view);
+        preview_roles(call, &view);
         command_site_switch_over(call->command, call->id, call->actor, call->name);
     }
     return error;

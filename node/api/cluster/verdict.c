@@ -514,7 +514,7 @@ static bool is_under_way(const struct judge *judge)
         const struct node_facts *node = &judge->nodes[i];
 
         if (!node->is_running || !node->tells_links || health_is_sick(node->told->health) ||
-            (node->troubles & TROUBLE_IN_ARREARS) != 0) {
+            (node->troubles & TROUBLE_REPAIR_BACKLOG) != 0) {
             return false;
         }
     }

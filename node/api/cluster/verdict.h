@@ -8,8 +8,8 @@
 #include <stdint.h>
 
 /* The cluster's problems, and whether any one node or zone may go. It rests on what each member
- * reports about itself (raft/health.h, node/api/cluster/lookout.h), so nodes that get the same
- * reports give the same verdict. A missing or old report is a problem, too. */
+ * reports about itself (raft/health.h, node/api/cluster/health_reporter.h), so nodes that get the
+ * same reports give the same verdict. A missing or old report is a problem, too. */
 
 struct cluster_view;
 

@@ -9,7 +9,7 @@
 #include "base/memory.h"
 #include "base/pack.h"
 #include "node/access/decision.h"
-#include "node/api/lists/mending.h"
+#include "node/api/lists/fix_search.h"
 #include "node/api/lists/page.h"
 #include "node/api/lists/scan_reader.h"
 #include "node/api/lists/tagged.h"
@@ -46,9 +46,9 @@
 #include <string.h>
 
 #define ANSWER_MS 5000u /* An answer begins no further image after this time. */
-/* The work on the releases that mend one image, as in promotion/scans/image_scan.h. */
-#define MENDING_COST_MAX ((size_t)16 * 1024 * 1024)
-#define REPOSITORIES_MAX 200u /* Of one image. */
+/* The work on the releases that fix one image, as in promotion/scans/image_scan.h. */
+#define FIX_SEARCH_COST_MAX ((size_t)16 * 1024 * 1024)
+#define REPOSITORIES_MAX    200u /* Of one image. */
 /* Of one image, in all its repositories together. They are listed in one step and on one page. */
 #define FINDINGS_MAX 10000u
 
@@ -68,7 +68,7 @@ struct listing {
     json_t *known; /* For each match, the time of the database by which it was found. */
     json_t *seen;  /* The keys of the matches. */
     size_t share;  /* The most matches that each of its repositories can list; 0: not known yet. */
-    size_t mending_cost;
+    size_t fix_search_cost;
 };
 
 /* --- where an image is ------------------------------------------------------------------------ */
@@ -122,10 +122,10 @@ static bool is_wanted_in(const struct listing *listing, struct bytes repository,
 
 static void add_findings(struct listing *listing, struct bytes repository, json_t *list)
 {
-    struct mending_of image = {.in = {listing->txn, &listing->access, repository},
-                               .source = scan_reader_source(listing->search->reader),
-                               .now_ms = listing->now_ms};
-    struct mending *mending;
+    struct fix_search_image image = {.in = {listing->txn, &listing->access, repository},
+                                     .source = scan_reader_source(listing->search->reader),
+                                     .now_ms = listing->now_ms};
+    struct fix_search *fixes;
     json_t *exceptions = scan_exceptions_for(listing->txn, repository, listing->now_ms);
     json_t *place, *match;
     size_t i;
@@ -133,7 +133,7 @@ static void add_findings(struct listing *listing, struct bytes repository, json_
     image.stage = repository_stage(listing->txn, repository, &listing->pipeline);
     image.pipeline = listing->pipeline;
     place = place_of(listing, repository, image.stage, &image.digest);
-    mending = mending_open(&image);
+    fixes = fix_search_open(&image);
     json_array_foreach(listing->matches, i, match)
     {
         const struct scan_witness witness = {
@@ -146,14 +146,14 @@ static void add_findings(struct listing *listing, struct bytes repository, json_
         scan_exceptions_mark(listing->txn, exceptions, NULL, finding);
         json_object_del(finding, "aliases");
         json_object_set_new(finding, "mended_by",
-                            id == NULL ||
-                                    listing->mending_cost + mending_cost(mending) > MENDING_COST_MAX
+                            id == NULL || listing->fix_search_cost + fix_search_cost(fixes) >
+                                              FIX_SEARCH_COST_MAX
                                 ? json_null()
-                                : mending_json(mending, id, &witness));
+                                : fix_search_json(fixes, id, &witness));
         json_array_append_new(list, finding);
     }
-    listing->mending_cost += mending_cost(mending);
-    mending_close(mending);
+    listing->fix_search_cost += fix_search_cost(fixes);
+    fix_search_close(fixes);
     json_decref(place);
     json_decref(exceptions);
 }
@@ -166,7 +166,7 @@ static json_t *list_image(struct listing *listing)
     json_t *list = json_array();
     unsigned n = 0;
 
-    listing->mending_cost = 0;
+    listing->fix_search_cost = 0;
     CONTENT_USER_FOR_EACH (repository, listing->txn, &listing->subject) {
         if (is_wanted_in(listing, repository, &manifest)) {
             add_findings(listing, repository, list);

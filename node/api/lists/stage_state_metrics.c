@@ -8,8 +8,8 @@
 #include "base/text/name.h"
 #include "node/api/cluster/cluster.h"
 #include "node/api/lists/scan_reader.h"
+#include "node/api/lists/stage_iterator.h"
 #include "node/api/lists/stage_state.h"
-#include "node/api/lists/stage_state_tour.h"
 #include "node/content/upkeep/upkeep.h"
 #include "node/core/control/control.h"
 #include "node/core/control/periodic.h"
@@ -55,7 +55,7 @@ struct stage_survey {
     /* The running survey. */
     struct control_read read;
     struct result next;
-    struct stage_tour tour;
+    struct stage_iterator iterator;
 };
 
 /* --- the survey ------------------------------------------------------------------------------- */
@@ -96,37 +96,37 @@ static void finish(struct stage_survey *survey, bool is_whole)
         free(survey->next.rows);
     }
     survey->next = (struct result){0};
-    stage_tour_reset(&survey->tour);
+    stage_iterator_reset(&survey->iterator);
     (void)periodic_end(&survey->job);
 }
 
-static void add_row(struct stage_tour *tour, const struct stage_step *step)
+static void add_row(struct stage_iterator *iterator, const struct stage_step *step)
 {
-    struct result *result = &container_of(tour, struct stage_survey, tour)->next;
+    struct result *result = &container_of(iterator, struct stage_survey, iterator)->next;
     struct row *row;
 
     result->rows = memory_resize(result->rows, (result->n + 1) * sizeof *result->rows);
     row = &result->rows[result->n++];
     snprintf(row->pipeline, sizeof row->pipeline, "%s", step->pipeline->name);
     snprintf(row->stage, sizeof row->stage, "%s", step->stage->name);
-    row->totals = tour->walk.totals;
+    row->totals = iterator->walk.totals;
 }
 
 static void step_cb(void *data)
 {
     struct stage_survey *survey = data;
-    enum tour_progress progress;
+    enum iterator_progress progress;
     struct pipeline *pipeline;
     struct catalog_txn txn;
 
     catalog_read(survey->worker->catalog, &txn);
-    progress = stage_tour_step(&survey->tour, survey->worker, &txn, &pipeline);
+    progress = stage_iterator_step(&survey->iterator, survey->worker, &txn, &pipeline);
     pipeline_release(pipeline);
     catalog_read_end(&txn);
-    if (progress == TOUR_PAUSED && !periodic_is_closing(&survey->job)) {
-        scan_reader_load(survey->tour.walk.reader, step_cb, survey);
+    if (progress == ITERATOR_PAUSED && !periodic_is_closing(&survey->job)) {
+        scan_reader_load(survey->iterator.walk.reader, step_cb, survey);
     } else {
-        finish(survey, progress == TOUR_DONE);
+        finish(survey, progress == ITERATOR_DONE);
     }
 }
 
@@ -161,7 +161,7 @@ static void tick(struct periodic *job)
         return;
     }
     survey->next.started_ms = now_ms;
-    survey->tour.walk.reader = scan_reader_open(worker);
+    survey->iterator.walk.reader = scan_reader_open(worker);
     periodic_begin(job);
     control_read(worker, &survey->read, caught_up_cb);
 }
@@ -172,7 +172,7 @@ struct stage_survey *stage_survey_open(struct worker *first)
 
     survey->worker = first;
     survey->read.data = survey;
-    survey->tour.finished = add_row;
+    survey->iterator.finished = add_row;
     CHECK(uv_mutex_init(&survey->lock) == 0);
     periodic_open(&survey->job, JOB_STAGE_METRICS, first, tick, NULL);
     periodic_every(&survey->job, TICK_MS);

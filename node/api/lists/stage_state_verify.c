@@ -6,9 +6,9 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "node/api/lists/stage_iterator.h"
 #include "node/api/lists/stage_state.h"
 #include "node/api/lists/stage_state_image.h"
-#include "node/api/lists/stage_state_tour.h"
 #include "node/core/control/periodic.h"
 #include "node/core/worker.h"
 #include "node/promoter/verify.h"
@@ -49,7 +49,7 @@ struct stage_verifier {
     bool has_gates;                 /* That pass found a stage with evidence gates. */
     /* The running pass. */
     bool is_running;
-    struct stage_tour tour;
+    struct stage_iterator iterator;
     struct evidence_wanted wanted; /* Filled only within a step. */
     uint64_t busy_ns;
 };
@@ -76,7 +76,7 @@ static bool try_once(void *data, const struct digest *trust, const struct eviden
 
 static bool has_nothing_due(struct stage_walk *walk, const struct image_question *question)
 {
-    struct stage_verifier *verifier = container_of(walk, struct stage_verifier, tour.walk);
+    struct stage_verifier *verifier = container_of(walk, struct stage_verifier, iterator.walk);
 
     return !evidence_wanted_find_due(&question->image, try_once, verifier, &verifier->wanted);
 }
@@ -110,31 +110,31 @@ static bool needs_evidence(const struct pipeline *pipeline, const struct stage *
     return regate_has_gates(stage);
 }
 
-static void note_gates(struct stage_tour *tour, const struct stage_step *step)
+static void note_gates(struct stage_iterator *iterator, const struct stage_step *step)
 {
     (void)step;
-    container_of(tour, struct stage_verifier, tour)->has_gates = true;
+    container_of(iterator, struct stage_verifier, iterator)->has_gates = true;
 }
 
 static void take_step(struct stage_verifier *verifier)
 {
     uint64_t began_ns = clock_monotonic_ns();
-    enum tour_progress progress;
+    enum iterator_progress progress;
     struct pipeline *pipeline;
     struct catalog_txn txn;
 
     catalog_read(verifier->worker->catalog, &txn);
-    progress = stage_tour_step(&verifier->tour, verifier->worker, &txn, &pipeline);
+    progress = stage_iterator_step(&verifier->iterator, verifier->worker, &txn, &pipeline);
     catalog_read_end(&txn);
     if (verifier->wanted.n > 0) {
         verifier->wanted.pipeline = pipeline;
     } else {
         pipeline_release(pipeline);
     }
-    if (progress != TOUR_PAUSED) {
-        stage_tour_reset(&verifier->tour);
+    if (progress != ITERATOR_PAUSED) {
+        stage_iterator_reset(&verifier->iterator);
     }
-    verifier->is_running = progress != TOUR_DONE;
+    verifier->is_running = progress != ITERATOR_DONE;
     verifier->busy_ns += clock_monotonic_ns() - began_ns;
     verifier->rested_ms = clock_monotonic_ms() + REST_FACTOR * verifier->busy_ns / 1000000;
     if (verifier->wanted.n > 0) {
@@ -172,7 +172,7 @@ static void start_if_due(struct stage_verifier *verifier)
     verifier->has_gates = false;
     verifier->is_running = true;
     verifier->busy_ns = 0;
-    stage_tour_reset(&verifier->tour);
+    stage_iterator_reset(&verifier->iterator);
 }
 
 static void tick(struct periodic *job)
@@ -196,7 +196,7 @@ static void release(struct periodic *job)
 {
     struct stage_verifier *verifier = container_of(job, struct stage_verifier, job);
 
-    stage_tour_reset(&verifier->tour);
+    stage_iterator_reset(&verifier->iterator);
     json_decref(verifier->tried);
     free(verifier);
 }
@@ -208,7 +208,7 @@ struct stage_verifier *stage_verifier_open(struct worker *first)
     verifier->worker = first;
     verifier->verify.data = verifier;
     verifier->tried = json_object();
-    verifier->tour = (struct stage_tour){
+    verifier->iterator = (struct stage_iterator){
         .walk.examine = has_nothing_due, .is_wanted = needs_evidence, .finished = note_gates};
     periodic_open(&verifier->job, JOB_STAGE_EVIDENCE, first, tick, release);
     periodic_after(&verifier->job, TICK_MS);

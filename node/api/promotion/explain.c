@@ -14,7 +14,7 @@
 #include "node/http/handler/at_leader.h"
 #include "node/http/response.h"
 #include "node/scans/queue.h"
-#include "node/scans/roster.h"
+#include "node/scans/scheduler.h"
 #include "promotion/evaluation/evaluate.h"
 #include "promotion/record/promotion.h"
 #include "promotion/scans/scan_wanted.h"
@@ -78,13 +78,13 @@ static void visit_wanted(void *data, const struct scan_wanted *wanted)
 {
     struct slowest *slowest = data;
     struct scan_place place;
-    struct scan_desk desk;
+    struct scheduler_view view;
 
     if (!bytes_equal_string(slowest->gate, wanted->gate) ||
-        !scan_visit_desk(slowest->visit, wanted->scanner, &desk)) {
+        !scan_visit_view(slowest->visit, wanted->scanner, &view)) {
         return;
     }
-    place = scan_desk_place(&desk, wanted->digest);
+    place = scan_view_place(&view, wanted->digest);
     if (slowest->scanner[0] == '\0' || is_slower(&place, &slowest->place)) {
         snprintf(slowest->scanner, sizeof slowest->scanner, BYTES_FMT, BYTES_ARG(wanted->scanner));
         slowest->place = place;

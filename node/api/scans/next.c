@@ -20,7 +20,7 @@
 #include "node/http/handler/long_poll.h"
 #include "node/http/response.h"
 #include "node/scans/queue.h"
-#include "node/scans/roster.h"
+#include "node/scans/scheduler.h"
 #include "store/catalog/level.h"
 #include "store/catalog/scans/scanners.h"
 
@@ -132,12 +132,13 @@ static enum error read_loaded(struct api_call *call, const struct scanner_record
 }
 
 /* The time of the worker's database, or 0 if it may not scan with that one. */
-static uint64_t usable_database_ms(const struct scan_desk *desk, const struct question *question)
+static uint64_t usable_database_ms(const struct scheduler_view *view,
+                                   const struct question *question)
 {
     uint64_t built_ms = question->greeting.database_ms;
 
-    return question->names_databases && catalog_level(desk->txn) >= LEVEL_VERIFIED &&
-                   scanner_database_is_replaced(&desk->scanner, &question->database, built_ms)
+    return question->names_databases && catalog_level(view->txn) >= LEVEL_VERIFIED &&
+                   scanner_database_is_replaced(&view->scanner, &question->database, built_ms)
                ? 0
                : built_ms;
 }
@@ -147,20 +148,20 @@ static enum error record_loaded(struct api_call *call, const struct scanner_reco
 {
     struct scanner_loaded loaded;
     struct scan_visit visit;
-    struct scan_desk desk;
+    struct scheduler_view view;
     enum error error = read_loaded(call, scanner, &loaded);
 
     if (error != OK || catalog_level(call->txn) < LEVEL_VERIFIED) {
         return error;
     }
     scan_queue_enter(call->worker->upkeep->scans, &visit);
-    if (scan_visit_desk(&visit, scanner->name, &desk)) {
+    if (scan_visit_view(&visit, scanner->name, &view)) {
         uint64_t built_ms = scanner_loaded_is_news(call->txn, scanner, &loaded)
                                 ? loaded.built_ms[SCANNER_LOAD_DATABASE]
-                                : usable_database_ms(&desk, call->state);
+                                : usable_database_ms(&view, call->state);
 
-        if (scan_roster_is_newest_abandoned(&desk, built_ms)) {
-            loaded.abandoned_ms = desk.scanner.newest_database_ms;
+        if (scan_scheduler_is_newest_abandoned(&view, built_ms)) {
+            loaded.abandoned_ms = view.scanner.newest_database_ms;
         }
     }
     scan_queue_leave(&visit);
@@ -202,7 +203,8 @@ static enum error read_question(struct api_call *call)
 /* --- the answer ------------------------------------------------------------------------------- */
 
 /* NULL: no key could be made. */
-static json_t *job_json(const struct scan_desk *desk, const struct scan_job *job, uint64_t until_ms)
+static json_t *job_json(const struct scheduler_view *view, const struct scan_job *job,
+                        uint64_t until_ms)
 {
     const struct scan_image *image = &job->image;
     bool reads_layers = job->package_list.algorithm == 0;
@@ -214,7 +216,7 @@ static json_t *job_json(const struct scan_desk *desk, const struct scan_job *job
                   json_of_text_or_null(job->fingerprint), "until", json_of_time(until_ms));
     struct buffer key;
 
-    if (catalog_level(desk->txn) >= LEVEL_VERIFIED) {
+    if (catalog_level(view->txn) >= LEVEL_VERIFIED) {
         json_object_set_new(object, "gates_know_gaps", json_true());
     }
     if (!reads_layers) {
@@ -222,8 +224,8 @@ static json_t *job_json(const struct scan_desk *desk, const struct scan_job *job
         return object;
     }
     buffer_init(&key, TOKEN_MAX);
-    if (image_key_write(desk->txn, desk->scanner.name, image->repository, image->digest,
-                        desk->now_ms / 1000, &key) == OK) {
+    if (image_key_write(view->txn, view->scanner.name, image->repository, image->digest,
+                        view->now_ms / 1000, &key) == OK) {
         json_object_set_new(object, "key", json_of_text(buffer_view(&key)));
     } else {
         json_decref(object);
@@ -242,17 +244,18 @@ struct finding {
     struct reason why;
 };
 
-static void take_jobs(const struct scan_desk *desk, struct scan_worker *worker, struct finding *out)
+static void take_jobs(const struct scheduler_view *view, struct scan_worker *worker,
+                      struct finding *out)
 {
     struct scan_job jobs[SCAN_BATCH_MAX];
-    size_t n = scan_roster_take(desk, worker, jobs, &out->is_unsure);
+    size_t n = scan_scheduler_take(view, worker, jobs, &out->is_unsure);
 
-    out->is_unsure |= !scan_roster_is_settled(desk->roster);
+    out->is_unsure |= !scan_scheduler_is_settled(view->scheduler);
     out->jobs = n > 0 ? json_array() : NULL;
     for (size_t i = 0; i < n; i++) {
-        if (json_array_append_new(out->jobs, job_json(desk, &jobs[i], worker->until_ms)) != 0) {
+        if (json_array_append_new(out->jobs, job_json(view, &jobs[i], worker->until_ms)) != 0) {
             out->error = fail(&out->why, ERROR_UNAVAILABLE, "no key could be created for the job");
-            scan_line_dismiss(&desk->roster->line, bytes_of_string(worker->name));
+            scan_line_dismiss(&view->scheduler->line, bytes_of_string(worker->name));
             return;
         }
     }
@@ -263,28 +266,28 @@ static void find_jobs(struct api_call *call, struct scan_visit *visit, struct fi
     struct question *question = call->state;
     struct scan_greeting greeting = question->greeting;
     struct scan_worker *worker;
-    struct scan_desk desk;
+    struct scheduler_view view;
     struct scan_line *line;
 
-    if (!scan_visit_desk(visit, call->actor, &desk)) {
+    if (!scan_visit_view(visit, call->actor, &view)) {
         out->error = visit->is_leader
                          ? fail(&out->why, ERROR_DENIED, "the scanner has just been removed")
                          : fail(&out->why, ERROR_UNAVAILABLE, "the leader has changed");
         return;
     }
-    line = &desk.roster->line;
+    line = &view.scheduler->line;
     if (question->is_leaving) {
         scan_line_dismiss(line, question->greeting.name);
         out->is_final = true;
         return;
     }
-    greeting.database_ms = usable_database_ms(&desk, question);
-    worker = question->has_greeted ? scan_line_resume(line, greeting.number, desk.now_ms) : NULL;
+    greeting.database_ms = usable_database_ms(&view, question);
+    worker = question->has_greeted ? scan_line_resume(line, greeting.number, view.now_ms) : NULL;
     /* The scanner's database may be replaced while the worker waits. */
     if (worker != NULL && worker->database_ms != greeting.database_ms) {
         question->has_greeted = false;
     }
-    worker = question->has_greeted ? worker : scan_line_greet(line, &greeting, desk.now_ms);
+    worker = question->has_greeted ? worker : scan_line_greet(line, &greeting, view.now_ms);
     if (worker == NULL && !question->has_greeted) {
         out->error = fail(&out->why, ERROR_UNAVAILABLE, "%u workers of this scanner are busy",
                           SCAN_WORKERS_MAX);
@@ -295,7 +298,7 @@ static void find_jobs(struct api_call *call, struct scan_visit *visit, struct fi
         question->has_greeted = true;
         out->is_unsure = true;
     } else if (worker->database_ms != 0) {
-        take_jobs(&desk, worker, out);
+        take_jobs(&view, worker, out);
         out->is_unsure |= visit->has_changes;
     }
 }

@@ -19,7 +19,7 @@
 #include "node/http/handler/naming.h"
 #include "node/http/remote_name.h"
 #include "node/scans/queue.h"
-#include "node/scans/roster.h"
+#include "node/scans/scheduler.h"
 #include "promotion/scans/image_scan.h"
 #include "promotion/views/shortfalls.h"
 #include "store/catalog/access/rights.h"
@@ -40,9 +40,9 @@ static enum error not_leader(struct api_call *call)
     return fail(call->why, ERROR_UNAVAILABLE, "the leader has changed");
 }
 
-static json_t *image_json(const struct scan_desk *desk, const struct scan_image *image)
+static json_t *image_json(const struct scheduler_view *view, const struct scan_image *image)
 {
-    return json_pack("{s:o, s:o, s:o, s:o}", "scanner", json_of_text(desk->scanner.name),
+    return json_pack("{s:o, s:o, s:o, s:o}", "scanner", json_of_text(view->scanner.name),
                      "repository", json_of_text(image->repository), "digest",
                      json_of_digest(image->digest), "platform",
                      json_of_text_or_null(bytes_of_string(image->platform)));
@@ -66,7 +66,7 @@ struct listing {
     uint64_t share; /* Rows of each list for one scanner. */
     unsigned naming_left;
     /* Of the current scanner. */
-    struct scan_desk desk;
+    struct scheduler_view view;
     uint64_t n_rows, n_judged;
     bool is_cut;
 };
@@ -86,7 +86,7 @@ static json_t *add_row(struct listing *listing, json_t *list, const struct line_
         return NULL;
     }
     listing->n_rows++;
-    row = image_json(&listing->desk, &image);
+    row = image_json(&listing->view, &image);
     json_array_append_new(list, row);
     return row;
 }
@@ -105,7 +105,7 @@ static json_t *add_waiting(struct listing *listing, const struct line_entry *ent
 
 static void list_waiting(struct listing *listing, size_t n_able)
 {
-    const struct scan_line *line = &listing->desk.roster->line;
+    const struct scan_line *line = &listing->view.scheduler->line;
     uint64_t position = 0, cost_ms = 0;
 
     listing->n_rows = listing->n_judged = 0;
@@ -143,7 +143,7 @@ static json_t *find_platform(struct listing *listing, const struct line_entry *e
     struct reference ref;
     struct digest index;
 
-    NAMING_FOR_EACH (index, manifest, listing->desk.txn, bytes_of_string(entry->repository),
+    NAMING_FOR_EACH (index, manifest, listing->view.txn, bytes_of_string(entry->repository),
                      &naming) {
         REFERENCE_FOR_EACH (ref, &manifest) {
             if (platform == NULL && digest_equal(&ref.digest, &entry->digest)) {
@@ -158,10 +158,10 @@ static json_t *find_platform(struct listing *listing, const struct line_entry *e
 
 static void list_failures(struct listing *listing)
 {
-    const struct scan_desk *desk = &listing->desk;
+    const struct scheduler_view *view = &listing->view;
 
     listing->n_rows = listing->n_judged = 0;
-    LIST_FOR_EACH (item, &desk->roster->line.waiting[SCAN_REASON_FAILED]) {
+    LIST_FOR_EACH (item, &view->scheduler->line.waiting[SCAN_REASON_FAILED]) {
         const struct line_entry *entry = container_of(item, struct line_entry, link);
         json_t *row = add_row(listing, listing->failures, entry);
         struct scan_record record;
@@ -170,8 +170,8 @@ static void list_failures(struct listing *listing)
             json_object_set_new(row, "platform", find_platform(listing, entry));
         }
         if (row != NULL &&
-            catalog_scan(desk->txn, &entry->digest, desk->scanner.name, &record) == OK) {
-            json_object_set_new(row, "time", stamp_json(desk->txn, record.failure.time_ms));
+            catalog_scan(view->txn, &entry->digest, view->scanner.name, &record) == OK) {
+            json_object_set_new(row, "time", stamp_json(view->txn, record.failure.time_ms));
             json_object_set_new(row, "cause", json_of_text(record.failure.cause));
         }
     }
@@ -179,11 +179,11 @@ static void list_failures(struct listing *listing)
 
 static void list_workers(struct listing *listing)
 {
-    const struct scan_desk *desk = &listing->desk;
+    const struct scheduler_view *view = &listing->view;
 
-    LIST_FOR_EACH (item, &desk->roster->line.workers) {
+    LIST_FOR_EACH (item, &view->scheduler->line.workers) {
         const struct scan_worker *worker = container_of(item, struct scan_worker, link);
-        const char *state = !scan_worker_is_present(worker, desk->now_ms) ? "absent"
+        const char *state = !scan_worker_is_present(worker, view->now_ms) ? "absent"
                             : !list_is_empty(&worker->claims)             ? "scanning"
                             : worker->database_ms == 0                    ? "no database"
                                                                           : "idle";
@@ -191,7 +191,7 @@ static void list_workers(struct listing *listing)
         json_array_append_new(
             listing->workers,
             json_pack("{s:o, s:s, s:s, s:s, s:o, s:o, s:o}", "scanner",
-                      json_of_text(desk->scanner.name), "name", worker->name, "state", state,
+                      json_of_text(view->scanner.name), "name", worker->name, "state", state,
                       "tool_version", worker->tool_version, "database_time",
                       json_of_time(worker->database_ms), "database_error",
                       json_of_text_or_null(bytes_of_string(worker->database_error)), "asked",
@@ -199,14 +199,14 @@ static void list_workers(struct listing *listing)
     }
 }
 
-static bool has_only_old_workers(const struct scan_desk *desk)
+static bool has_only_old_workers(const struct scheduler_view *view)
 {
     size_t n_old = 0, n_new = 0;
 
-    LIST_FOR_EACH (item, &desk->roster->line.workers) {
+    LIST_FOR_EACH (item, &view->scheduler->line.workers) {
         const struct scan_worker *worker = container_of(item, struct scan_worker, link);
 
-        if (scan_worker_is_present(worker, desk->now_ms)) {
+        if (scan_worker_is_present(worker, view->now_ms)) {
             n_new += worker->records_gaps;
             n_old += !worker->records_gaps;
         }
@@ -216,34 +216,34 @@ static bool has_only_old_workers(const struct scan_desk *desk)
 
 static void list_scanner(struct api_call *call, struct listing *listing)
 {
-    const struct scan_desk *desk = &listing->desk;
-    const struct scan_line *line = &desk->roster->line;
-    struct scan_totals totals = scan_roster_totals(desk->roster, desk->now_ms);
+    const struct scheduler_view *view = &listing->view;
+    const struct scan_line *line = &view->scheduler->line;
+    struct scan_totals totals = scan_scheduler_totals(view->scheduler, view->now_ms);
     bool is_old = line->database_ms != 0 &&
-                  line->database_ms + desk->scanner.database_max_age_ms < desk->now_ms;
+                  line->database_ms + view->scanner.database_max_age_ms < view->now_ms;
     json_t *blocked = NULL;
 
-    if (has_only_old_workers(desk) && access_view_may(&listing->access, ACTION_AUDIT, BYTES_NONE)) {
-        blocked = shortfalls_find_refusing_old_workers(desk->txn, desk->scanner.name);
+    if (has_only_old_workers(view) && access_view_may(&listing->access, ACTION_AUDIT, BYTES_NONE)) {
+        blocked = shortfalls_find_refusing_old_workers(view->txn, view->scanner.name);
     }
     listing->is_cut = false;
     list_waiting(listing, totals.n_able);
     list_failures(listing);
     /* Their names are those of machines. */
-    if (bytes_equal(call->actor, desk->scanner.name) ||
+    if (bytes_equal(call->actor, view->scanner.name) ||
         access_view_may(&listing->access, ACTION_AUDIT, BYTES_NONE)) {
         list_workers(listing);
     }
     json_array_append_new(
         listing->scanners,
         json_pack("{s:o, s:s, s:I, s:o, s:o, s:b, s:I, s:I, s:I, s:o, s:b, s:b, s:o*}", "name",
-                  json_of_text(desk->scanner.name), "tool", scanner_tool_names[desk->scanner.tool],
+                  json_of_text(view->scanner.name), "tool", scanner_tool_names[view->scanner.tool],
                   "workers", (json_int_t)totals.n_able, "absent_since",
                   json_of_time(totals.absent_since_ms), "database_time",
                   json_of_time(line->database_ms), "database_is_old", is_old, "waiting",
                   (json_int_t)totals.waiting, "running", (json_int_t)totals.running, "failed",
                   (json_int_t)totals.failed, "oldest", json_of_time(totals.oldest_ms), "counting",
-                  !scan_roster_is_settled(desk->roster), "more", listing->is_cut,
+                  !scan_scheduler_is_settled(view->scheduler), "more", listing->is_cut,
                   "blocked_by_old_workers", blocked));
 }
 
@@ -272,7 +272,7 @@ static enum error queue_show(struct api_call *call)
     }
     listing.share = n_scanners > 0 ? (n + n_scanners - 1) / n_scanners : 0;
     SCANNER_FOR_EACH (scanner, &visit.txn) {
-        if (scan_visit_desk(&visit, scanner.name, &listing.desk)) {
+        if (scan_visit_view(&visit, scanner.name, &listing.view)) {
             list_scanner(call, &listing);
         }
     }
@@ -288,7 +288,7 @@ struct request {
     struct bytes repository;
     struct digest digest;
     uint64_t since_ms;
-    struct scan_desk desk;
+    struct scheduler_view view;
     json_t *scans;
     bool is_refused;
 };
@@ -296,8 +296,8 @@ struct request {
 static void request_image(void *data, const struct scan_image *image)
 {
     struct request *request = data;
-    const struct scan_desk *desk = &request->desk;
-    const struct line_entry *entry = scan_line_find(&desk->roster->line, image->digest);
+    const struct scheduler_view *view = &request->view;
+    const struct line_entry *entry = scan_line_find(&view->scheduler->line, image->digest);
     struct scan_record record;
     struct scan_place place;
     json_t *row;
@@ -306,19 +306,19 @@ static void request_image(void *data, const struct scan_image *image)
     if (request->is_refused) {
         return;
     }
-    row = image_json(desk, image);
+    row = image_json(view, image);
     json_array_append_new(request->scans, row);
     /* A result that came meanwhile may be of the old package list: then the request still waits. */
     if ((entry == NULL || !entry->is_requested) &&
-        catalog_scan(desk->txn, image->digest, desk->scanner.name, &record) == OK &&
+        catalog_scan(view->txn, image->digest, view->scanner.name, &record) == OK &&
         scan_tried_ms(&record) > request->since_ms) {
         json_object_set_new(row, "state", json_string(record.has_failure ? "failed" : "done"));
         json_object_set_new(row, "cause",
                             record.has_failure ? json_of_text(record.failure.cause) : json_null());
         return;
     }
-    request->is_refused = !scan_roster_request(desk, image);
-    place = scan_desk_place(desk, image->digest);
+    request->is_refused = !scan_scheduler_request(view, image);
+    place = scan_view_place(view, image->digest);
     add_place(row, place.position, place.wait_ms);
     json_object_set_new(row, "absent_since", json_of_time(place.absent_since_ms));
 }
@@ -374,7 +374,7 @@ static enum error request_post(struct api_call *call)
     scan_queue_enter(call->worker->upkeep->scans, &visit);
     SCANNER_FOR_EACH (scanner, &visit.txn) {
         if (error == OK && scanner_covers(&visit.txn, &scanner, request.repository) &&
-            scan_visit_desk(&visit, scanner.name, &request.desk)) {
+            scan_visit_view(&visit, scanner.name, &request.view)) {
             is_covered = true;
             error = scan_images_each(&visit.txn, request.repository, &request.digest, request_image,
                                      &request, call->why);

@@ -10,7 +10,7 @@ struct clock_job;
 struct collector;
 struct history_pruner;
 struct event_sender;
-struct lookout;
+struct health_reporter;
 struct prover;
 struct readiness;
 struct recheck;
@@ -41,8 +41,9 @@ struct upkeep {
     struct event_sender *sender;  /* Calls webhooks: node/events/sender.h. */
     struct scan_queue *scans;     /* What is scanned next: node/scans/queue.h. */
     struct readiness *readiness;  /* For /readyz: node/api/cluster/readiness.h. */
-    struct lookout *lookout;      /* Reports for the verdict: node/api/cluster/lookout.h. */
-    struct stage_survey *survey;  /* Gauges of stages: node/api/lists/stage_state_metrics.h. */
+    struct health_reporter
+        *health_reporter;        /* Reports for the verdict: node/api/cluster/health_reporter.h. */
+    struct stage_survey *survey; /* Gauges of stages: node/api/lists/stage_state_metrics.h. */
     /* Its stage_metrics(), since /metrics is in a folder below that one. */
     void (*survey_metrics)(struct worker *worker, struct buffer *out);
 };

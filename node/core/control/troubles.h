@@ -12,7 +12,7 @@ enum trouble {
     TROUBLE_REPAIR_FULL = 1 << 2,     /* Its repair waits for disk space. */
     TROUBLE_NO_INODES = 1 << 3,       /* Its disk has no room for more files. */
     TROUBLE_STATES_DIFFER = 1 << 4,   /* Another member had another state at the same entry. */
-    TROUBLE_IN_ARREARS = 1 << 5,      /* It may still lack content from before its start. */
+    TROUBLE_REPAIR_BACKLOG = 1 << 5,  /* It may still lack content from before its start. */
     TROUBLE_SEES_CLONE = 1 << 6,      /* TROUBLE_ABOUT() says of which member. */
     TROUBLE_JOB_FAILS = 1 << 7,       /* A background job is failing or stuck. */
     TROUBLE_BAD_SNAPSHOT = 1 << 8,    /* Its newest snapshot is damaged. */

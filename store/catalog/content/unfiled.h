@@ -7,7 +7,7 @@
 /* Small content that came with its command, from LEVEL_GUARANTEES on
  * (docs/decisions/0069-small-content.md). It is "unfiled" while the catalog has its bytes: the log
  * and the snapshots make them durable, and every member can serve them. Members then write their
- * files and become holders (node/content/filer.h), and the bytes leave the catalog. */
+ * files and become holders (node/content/flusher.h), and the bytes leave the catalog. */
 
 struct digest;
 struct placement;
@@ -21,8 +21,8 @@ struct unpacker;
 
 /* Append the content to out. False: it is not unfiled. The bytes are checked against the digest. */
 bool catalog_unfiled_read(struct catalog_txn *txn, const struct digest *digest, struct buffer *out);
-/* Is there so little unfiled content that more may come? Snapshots and the filers' walks grow with
- * it. */
+/* Is there so little unfiled content that more may come? Snapshots and the flushers' walks grow
+ * with it. */
 bool catalog_unfiled_has_room(struct catalog_txn *txn);
 bool catalog_has_unfiled(struct catalog_txn *txn);
 /* The copies that the log makes of an entry: UNFILED_COPIES, or 1 if only one member votes. */

@@ -48,8 +48,9 @@ struct scanner_record {
     uint64_t revision; /* Differs after each change of the settings. */
     /* The following are 0 or empty below LEVEL_VERIFIED. */
     /* When the newest database that a worker has loaded was built; 0: unknown. It is at most a day
-     * ahead of the log's time. It falls when the workers that had it are gone (node/scans/roster.h)
-     * or an older one replaces it, and a change of the tool, key or database resets it. */
+     * ahead of the log's time. It falls when the workers that had it are gone
+     * (node/scans/scheduler.h) or an older one replaces it, and a change of the tool, key or
+     * database resets it. */
     uint64_t newest_database_ms;
     struct digest newest_database; /* Of its manifest; algorithm 0: unknown. */
     /* The log's time of the last change of the key, database or java_database, or at which a

@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 /* Files of content on the disks of the hosts, and what each host does about them: the part of
- * node/content/copies.c, filer.c, repair.c, sweep.c and collector.c, over the simulated network,
+ * node/content/copies.c, flusher.c, repair.c, sweep.c and collector.c, over the simulated network,
  * with the product's own rules about holders, grace periods and drops. A file is there, whole and
  * durable, or it is not: how a commit makes it so is for the tests of store/ and tests/nemesis.
  *

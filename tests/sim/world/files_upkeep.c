@@ -110,7 +110,7 @@ static void fetch_from_bucket(struct host *host, struct catalog_txn *txn, unsign
     }
 }
 
-/* As node/content/filer.c, but often late, so that faults and drops come in between. */
+/* As node/content/flusher.c, but often late, so that faults and drops come in between. */
 static void file_unfiled(struct host *host, struct catalog_txn *txn,
                          const struct placement *placement, unsigned content,
                          const struct blob_record *blob)

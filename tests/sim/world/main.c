@@ -37,7 +37,7 @@ static const char *const bug_names[] = {
 #undef X
 };
 
-/* Seeds that found a mistake of the product's once, before it was mended. */
+/* Seeds that found a mistake of the product's once, before it was fixed. */
 static const uint64_t pinned[] = {20, 50, 52, 177, 231, 261, 331, 384, 501, 615, 1442, 3655};
 
 struct arguments {

@@ -3,7 +3,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/digest.h"
-#include "node/scans/roster.h"
+#include "node/scans/scheduler.h"
 #include "promotion/scans/scan_wanted.h"
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/leases.h"
@@ -17,8 +17,8 @@
 
 static struct catalog_fixture *fixture;
 static struct catalog_txn txn;
-static struct scan_desk desk;
-static struct scan_roster *roster;
+static struct scheduler_view view;
+static struct scan_scheduler *scheduler;
 static struct buffer command;
 static struct command_id id;
 static struct scan_job jobs[SCAN_BATCH_MAX];
@@ -33,18 +33,18 @@ static bool records_gaps;
 
 /* --- helpers ---------------------------------------------------------------------------------- */
 
-/* The roster with the catalog as it is now; valid until the next call. */
-static const struct scan_desk *now(void)
+/* The scheduler with the catalog as it is now; valid until the next call. */
+static const struct scheduler_view *now(void)
 {
-    if (desk.txn != NULL) {
+    if (view.txn != NULL) {
         catalog_read_end(&txn);
     }
     catalog_read(fixture->catalog, &txn);
-    desk = (struct scan_desk){.txn = &txn, .now_ms = fixture->time_ms};
-    assert_int_equal(catalog_scanner(&txn, text_of("trivy"), &desk.scanner), OK);
-    roster = roster != NULL ? roster : scan_roster_open(&desk.scanner, desk.now_ms);
-    desk.roster = roster;
-    return &desk;
+    view = (struct scheduler_view){.txn = &txn, .now_ms = fixture->time_ms};
+    assert_int_equal(catalog_scanner(&txn, text_of("trivy"), &view.scanner), OK);
+    scheduler = scheduler != NULL ? scheduler : scan_scheduler_open(&view.scanner, view.now_ms);
+    view.scheduler = scheduler;
+    return &view;
 }
 
 /* Returns the number of steps. */
@@ -52,8 +52,8 @@ static size_t settle(void)
 {
     size_t n = 0;
 
-    for (now(); !scan_roster_is_settled(roster); n++) {
-        scan_roster_survey(&desk, 100);
+    for (now(); !scan_scheduler_is_settled(scheduler); n++) {
+        scan_scheduler_survey(&view, 100);
     }
     return n;
 }
@@ -62,11 +62,12 @@ static size_t take(const char *name)
 {
     struct scan_greeting greeting = {text_of(name), text_of(version), BYTES_NONE, database_ms,
                                      .records_gaps = records_gaps};
-    struct scan_worker *worker = scan_line_greet(&now()->roster->line, &greeting, fixture->time_ms);
+    struct scan_worker *worker =
+        scan_line_greet(&now()->scheduler->line, &greeting, fixture->time_ms);
     bool has_more;
 
     settle();
-    return scan_roster_take(&desk, worker, jobs, &has_more);
+    return scan_scheduler_take(&view, worker, jobs, &has_more);
 }
 
 static void assert_next(const char *worker, const struct digest *digest)
@@ -77,7 +78,7 @@ static void assert_next(const char *worker, const struct digest *digest)
 
 static const char *reason_of(const struct digest *digest)
 {
-    const struct line_entry *entry = scan_line_find(&roster->line, digest);
+    const struct line_entry *entry = scan_line_find(&scheduler->line, digest);
 
     return entry != NULL ? scan_reason_name(entry->reason) : "none";
 }
@@ -93,9 +94,9 @@ static void finish(struct digest digest)
                                  .package_list = digest_of_text("list")};
 
     now();
-    APPLY(command_scan_list, &desk.scanner, &digest, &result.package_list, 4, 0, &claim);
-    APPLY(command_scan_result, &desk.scanner, &digest, &result);
-    scan_roster_done(now(), &digest);
+    APPLY(command_scan_list, &view.scanner, &digest, &result.package_list, 4, 0, &claim);
+    APPLY(command_scan_result, &view.scanner, &digest, &result);
+    scan_scheduler_done(now(), &digest);
 }
 
 static void lease(const char *repository, const struct digest *digest)
@@ -107,15 +108,15 @@ static void lease(const char *repository, const struct digest *digest)
 
 static void want(const struct digest *digest, uint64_t since_ms, uint64_t database_from_ms)
 {
-    scan_line_doubt(&now()->roster->line, SCAN_REASON_PROMOTION);
+    scan_line_doubt(&now()->scheduler->line, SCAN_REASON_PROMOTION);
     if (digest != NULL) {
-        scan_roster_want(&desk, &(struct scan_wanted){.repository = text_of(DEV),
-                                                      .digest = digest,
-                                                      .platform = "",
-                                                      .since_ms = since_ms,
-                                                      .database_from_ms = database_from_ms});
+        scan_scheduler_want(&view, &(struct scan_wanted){.repository = text_of(DEV),
+                                                         .digest = digest,
+                                                         .platform = "",
+                                                         .since_ms = since_ms,
+                                                         .database_from_ms = database_from_ms});
     }
-    scan_roster_end_unwanted(&desk);
+    scan_scheduler_end_unwanted(&view);
 }
 
 static int set_up(void **state)
@@ -133,9 +134,9 @@ static int tear_down(void **state)
 {
     now(); /* A test may have failed before its first. */
     catalog_read_end(&txn);
-    desk.txn = NULL;
-    scan_roster_close(roster);
-    roster = NULL;
+    view.txn = NULL;
+    scan_scheduler_close(scheduler);
+    scheduler = NULL;
     return shop_teardown(state);
 }
 
@@ -194,14 +195,14 @@ static void test_index__has_a_job_for_each_platform_that_runs(void **state)
 
     (void)state;
     settle();
-    assert_int_equal(scan_roster_totals(roster, fixture->time_ms).waiting, 2);
-    assert_string_equal(scan_line_find(&roster->line, &arm)->platform, "linux/arm64");
+    assert_int_equal(scan_scheduler_totals(scheduler, fixture->time_ms).waiting, 2);
+    assert_string_equal(scan_line_find(&scheduler->line, &arm)->platform, "linux/arm64");
     finish(amd);
     finish(arm);
     database_ms++;
     assert_int_equal(take("a"), 0);
     lease(OTHER, &index);
-    scan_roster_review(now(), &index);
+    scan_scheduler_review(now(), &index);
     assert_int_equal(take("a"), 2);
 }
 
@@ -214,9 +215,9 @@ static void test_order__promotions_first_and_nothing_starves(void **state)
     settle();
     for (size_t i = 0; i < 5; i++) {
         fresh[i] = runnable_image(fixture, DEV, (char[]){(char)('a' + i), 0}, NULL);
-        scan_roster_review(now(), &fresh[i]);
+        scan_scheduler_review(now(), &fresh[i]);
     }
-    assert_true(scan_roster_request(now(), &(struct scan_image){text_of(DEV), &fresh[2], ""}));
+    assert_true(scan_scheduler_request(now(), &(struct scan_image){text_of(DEV), &fresh[2], ""}));
     assert_next("a", &fresh[2]);
     assert_next("b", &fresh[0]);
     assert_next("c", &fresh[1]);
@@ -262,7 +263,7 @@ static void test_request__is_not_lost_to_a_promotion(void **state)
 
     (void)state;
     finish(image);
-    assert_true(scan_roster_request(now(), &(struct scan_image){text_of(DEV), &image, ""}));
+    assert_true(scan_scheduler_request(now(), &(struct scan_image){text_of(DEV), &image, ""}));
     want(&image, 0, 0);
     want(NULL, 0, 0);
     assert_string_equal(reason_of(&image), "request");
@@ -278,7 +279,7 @@ static void test_request__reads_the_layers_even_if_the_list_is_being_matched(voi
     database_ms++;
     assert_next("a", &image);
     assert_int_not_equal(jobs[0].package_list.algorithm, 0);
-    assert_true(scan_roster_request(now(), &(struct scan_image){text_of(DEV), &image, ""}));
+    assert_true(scan_scheduler_request(now(), &(struct scan_image){text_of(DEV), &image, ""}));
     finish(image);
     assert_next("a", &image);
     assert_int_equal(jobs[0].package_list.algorithm, 0);
@@ -294,11 +295,11 @@ static void test_old_result__is_read_again_once_and_only_by_a_new_worker(void **
     lease(DEV, &image);
     finish(image);
     assert_int_equal(take("old"), 0);
-    assert_int_equal(scan_roster_totals(roster, fixture->time_ms).waiting, 0);
+    assert_int_equal(scan_scheduler_totals(scheduler, fixture->time_ms).waiting, 0);
     records_gaps = true;
     assert_next("new", &image);
     assert_int_equal(jobs[0].package_list.algorithm, 0);
-    scan_line_dismiss(&roster->line, text_of("new"));
+    scan_line_dismiss(&scheduler->line, text_of("new"));
     records_gaps = false;
     assert_int_equal(take("old"), 0);
     records_gaps = true;
@@ -312,10 +313,10 @@ static uint64_t report_database(uint64_t built_ms)
 {
     struct scanner_loaded loaded = {.built_ms[SCANNER_LOAD_DATABASE] = built_ms};
 
-    if (scan_roster_is_newest_abandoned(now(), built_ms)) {
-        loaded.abandoned_ms = desk.scanner.newest_database_ms;
+    if (scan_scheduler_is_newest_abandoned(now(), built_ms)) {
+        loaded.abandoned_ms = view.scanner.newest_database_ms;
     }
-    APPLY(command_scanner_loaded, &desk.scanner, &loaded);
+    APPLY(command_scanner_loaded, &view.scanner, &loaded);
     return now()->scanner.newest_database_ms;
 }
 
@@ -346,19 +347,19 @@ static void test_failure__goes_alone_and_last_and_ends_with_the_layers(void **st
     finish(good);
     database_ms++;
     assert_int_equal(take("a"), 2);
-    entry = scan_line_find(&roster->line, &bad);
-    assert_int_equal(scan_line_fail(&roster->line, entry), 1);
+    entry = scan_line_find(&scheduler->line, &bad);
+    assert_int_equal(scan_line_fail(&scheduler->line, entry), 1);
     assert_next("a", &bad); /* Which gives up the other. */
-    assert_int_equal(scan_line_fail(&roster->line, entry), 2);
+    assert_int_equal(scan_line_fail(&scheduler->line, entry), 2);
     assert_next("a", &good);
     finish(good);
     assert_next("a", &bad);
     assert_int_equal(jobs[0].package_list.algorithm, 0);
-    assert_int_equal(scan_line_fail(&roster->line, entry), SCAN_TRIES);
+    assert_int_equal(scan_line_fail(&scheduler->line, entry), SCAN_TRIES);
     scanner_give_up(fixture, &bad, "it hangs");
-    scan_roster_done(now(), &bad);
+    scan_scheduler_done(now(), &bad);
     assert_int_equal(take("a"), 0);
-    assert_int_equal(scan_roster_totals(roster, fixture->time_ms).failed, 1);
+    assert_int_equal(scan_scheduler_totals(scheduler, fixture->time_ms).failed, 1);
     database_ms = fixture->time_ms + 1;
     assert_int_equal(take("a"), 2);
 }
@@ -370,15 +371,15 @@ static void test_claim__ends_with_its_time_and_counts_as_a_try(void **state)
     (void)state;
     for (unsigned i = 0; i < SCAN_TRIES; i++) {
         assert_next((char[]){(char)('a' + i), 0}, &image);
-        scan_line_expire(&roster->line, fixture->time_ms + SCAN_CLAIM_MS - 1);
+        scan_line_expire(&scheduler->line, fixture->time_ms + SCAN_CLAIM_MS - 1);
         assert_int_equal(take("other"), 0);
-        assert_true(list_is_empty(&roster->line.lost));
+        assert_true(list_is_empty(&scheduler->line.lost));
         fixture->time_ms += SCAN_CLAIM_MS;
-        scan_line_expire(&roster->line, fixture->time_ms);
+        scan_line_expire(&scheduler->line, fixture->time_ms);
     }
-    assert_int_not_equal(scan_roster_totals(roster, fixture->time_ms).absent_since_ms, 0);
+    assert_int_not_equal(scan_scheduler_totals(scheduler, fixture->time_ms).absent_since_ms, 0);
     assert_int_equal(take("other"), 0);
-    assert_true(scan_line_find(&roster->line, &image)->is_lost);
+    assert_true(scan_line_find(&scheduler->line, &image)->is_lost);
 }
 
 static void test_job__is_checked_against_the_catalog(void **state)
@@ -438,17 +439,17 @@ static void test_survey__has_small_steps_bounded_memory_and_goes_round(void **st
         assert_int_equal(fixture_put(fixture, &put), OK);
     }
     assert_true(settle() >= SCAN_LINE_MAX / 100);
-    assert_int_equal(scan_roster_totals(roster, fixture->time_ms).waiting, SCAN_LINE_MAX + 1);
+    assert_int_equal(scan_scheduler_totals(scheduler, fixture->time_ms).waiting, SCAN_LINE_MAX + 1);
     assert_string_equal(reason_of(&last), "none");
     assert_int_equal(settle(), 0);
     /* These are needed again, as after the next database. */
-    waiting = &roster->line.waiting[SCAN_REASON_NEW];
-    while (roster->line.n_waiting[SCAN_REASON_NEW] >= SCAN_LINE_MAX / 2) {
-        scan_line_drop(&roster->line, container_of(waiting->next, struct line_entry, link));
+    waiting = &scheduler->line.waiting[SCAN_REASON_NEW];
+    while (scheduler->line.n_waiting[SCAN_REASON_NEW] >= SCAN_LINE_MAX / 2) {
+        scan_line_drop(&scheduler->line, container_of(waiting->next, struct line_entry, link));
     }
     settle();
     assert_string_equal(reason_of(&last), "new");
-    assert_int_equal(roster->line.n_waiting[SCAN_REASON_NEW], SCAN_LINE_MAX);
+    assert_int_equal(scheduler->line.n_waiting[SCAN_REASON_NEW], SCAN_LINE_MAX);
     /* A promotion goes first, however full the line is. */
     assert_int_equal(take("a"), 1);
     last = runnable_image(fixture, DEV, "promoted", NULL);

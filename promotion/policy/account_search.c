@@ -1,4 +1,4 @@
-#include "promotion/policy/roster.h"
+#include "promotion/policy/account_search.h"
 
 #include "base/json.h"
 #include "base/text/document.h"
@@ -56,8 +56,8 @@ static bool may_approve(struct catalog_txn *txn, struct bytes user,
 /* --- the accounts of an entry ----------------------------------------------------------------- */
 
 struct walk {
-    struct roster *roster;
-    roster_visit visit;
+    struct account_search *accounts;
+    account_search_visit visit;
     void *data;
     struct names groups; /* Those that were found so far. */
 };
@@ -75,16 +75,16 @@ static bool is_mapped(struct catalog_txn *txn, struct bytes group)
     return false;
 }
 
-bool roster_has_outside_groups(struct catalog_txn *txn)
+bool account_search_has_outside_groups(struct catalog_txn *txn)
 {
     return is_mapped(txn, BYTES_NONE);
 }
 
 /* Count a look at an account. False: there were too many. */
-static bool may_look(struct roster *roster)
+static bool may_look(struct account_search *accounts)
 {
-    roster->is_cut |= roster->looks_max > 0 && ++roster->n_looks > roster->looks_max;
-    return !roster->is_cut;
+    accounts->is_cut |= accounts->looks_max > 0 && ++accounts->n_looks > accounts->looks_max;
+    return !accounts->is_cut;
 }
 
 /* A group is only noted, and walked later. Returns false to end the walk. */
@@ -92,7 +92,7 @@ static bool walk_subject(struct walk *walk, struct bytes subject)
 {
     struct bytes prefix = BYTES_LITERAL(SUBJECT_GROUP);
 
-    if (!may_look(walk->roster)) {
+    if (!may_look(walk->accounts)) {
         return false;
     }
     if (!bytes_starts_with(subject, prefix)) {
@@ -107,7 +107,7 @@ static bool walk_group(struct walk *walk, struct bytes name)
     struct group_record group;
     struct bytes member;
 
-    if (name.size == 0 || catalog_group(walk->roster->txn, name, &group) != OK) {
+    if (name.size == 0 || catalog_group(walk->accounts->txn, name, &group) != OK) {
         return true;
     }
     NAME_FOR_EACH (member, group.members) {
@@ -115,24 +115,25 @@ static bool walk_group(struct walk *walk, struct bytes name)
             return false;
         }
     }
-    return !is_mapped(walk->roster->txn, name);
+    return !is_mapped(walk->accounts->txn, name);
 }
 
 static bool walk_everyone(struct walk *walk)
 {
     struct user_record user;
 
-    USER_FOR_EACH (user, walk->roster->txn) {
+    USER_FOR_EACH (user, walk->accounts->txn) {
         if (!walk_subject(walk, user.name)) {
             return false;
         }
     }
-    return !roster_has_outside_groups(walk->roster->txn);
+    return !account_search_has_outside_groups(walk->accounts->txn);
 }
 
-bool roster_walk(struct roster *roster, struct bytes entry, roster_visit visit, void *data)
+bool account_search_walk(struct account_search *accounts, struct bytes entry,
+                         account_search_visit visit, void *data)
 {
-    struct walk walk = {roster, visit, data};
+    struct walk walk = {accounts, visit, data};
     bool is_complete = entry.size == 0 ? walk_everyone(&walk) : walk_subject(&walk, entry);
 
     for (size_t i = 0; i < walk.groups.n && is_complete; i++) {
@@ -167,49 +168,50 @@ static bool add_person(void *data, struct bytes account)
 
 static bool add_approver(void *data, struct bytes account)
 {
-    struct roster *roster = data;
+    struct account_search *accounts = data;
 
-    if (may_approve(roster->txn, account, NULL)) {
-        json_array_append_new(roster->approvers, json_of_text(account));
+    if (may_approve(accounts->txn, account, NULL)) {
+        json_array_append_new(accounts->approvers, json_of_text(account));
     }
     return true;
 }
 
-void roster_release(struct roster *roster)
+void account_search_release(struct account_search *accounts)
 {
-    json_decref(roster->approvers);
+    json_decref(accounts->approvers);
 }
 
-size_t roster_find(struct roster *roster, const struct people_rule *rule,
-                   const struct repository_pattern *repositories, struct bytes *people, size_t most)
+size_t account_search_find(struct account_search *accounts, const struct people_rule *rule,
+                           const struct repository_pattern *repositories, struct bytes *people,
+                           size_t most)
 {
-    struct people_search search = {roster->txn, repositories, people, .most = most};
+    struct people_search search = {accounts->txn, repositories, people, .most = most};
     const json_t *entries = rule->users;
     bool is_complete = true;
 
     if (entries == NULL && repositories == NULL) {
-        is_complete = roster_walk(roster, BYTES_NONE, add_person, &search);
+        is_complete = account_search_walk(accounts, BYTES_NONE, add_person, &search);
     } else if (entries == NULL) {
         /* Many rules accept everyone with the permission, so all users are read only once. */
-        if (roster->approvers == NULL) {
-            roster->approvers = json_array();
-            (void)roster_walk(roster, BYTES_NONE, add_approver, roster);
+        if (accounts->approvers == NULL) {
+            accounts->approvers = json_array();
+            (void)account_search_walk(accounts, BYTES_NONE, add_approver, accounts);
         }
-        entries = roster->approvers;
-        is_complete = !roster_has_outside_groups(roster->txn);
+        entries = accounts->approvers;
+        is_complete = !account_search_has_outside_groups(accounts->txn);
     }
     for (size_t i = 0; i < json_array_size(entries) && is_complete; i++) {
-        is_complete =
-            roster_walk(roster, json_bytes(json_array_get(entries, i)), add_person, &search);
+        is_complete = account_search_walk(accounts, json_bytes(json_array_get(entries, i)),
+                                          add_person, &search);
     }
     return is_complete ? search.n : most;
 }
 
-bool roster_lacks(struct roster *roster, const struct people_rule *rule,
-                  const struct repository_pattern *repositories, struct reason *why)
+bool account_search_lacks(struct account_search *accounts, const struct people_rule *rule,
+                          const struct repository_pattern *repositories, struct reason *why)
 {
     struct bytes people[DOCUMENT_NAMES_MAX];
-    size_t n = roster_find(roster, rule, repositories, people, rule->min);
+    size_t n = account_search_find(accounts, rule, repositories, people, rule->min);
     char names[160];
 
     if (n == rule->min) {

@@ -1,4 +1,4 @@
-#include "node/api/cluster/lookout.h"
+#include "node/api/cluster/health_reporter.h"
 
 #include "base/assert.h"
 #include "base/bytes.h"
@@ -40,7 +40,7 @@
 /* The probes of one member. They rest while the log has no link to it, which the verdict knows. */
 struct contact {
     uint64_t member; /* 0: unused. */
-    struct lookout *lookout;
+    struct health_reporter *reporter;
     uint64_t due_ms, ping_due_ms;
     uint64_t answered_ms; /* 0: not since the log's link came up. */
     unsigned n_failures;  /* In a row. */
@@ -49,7 +49,7 @@ struct contact {
     struct stream knock;
 };
 
-struct lookout {
+struct health_reporter {
     struct worker *worker;
     struct periodic job;
     struct contact contacts[CONSENSUS_MEMBERS_MAX];
@@ -65,7 +65,7 @@ static bool is_reached(const struct contact *contact, uint64_t now)
 
 static void probe_done(struct contact *contact, bool is_answered)
 {
-    struct periodic *job = &contact->lookout->job;
+    struct periodic *job = &contact->reporter->job;
     uint64_t now = clock_monotonic_ms();
     bool is_news = !is_answered || !is_reached(contact, now);
 
@@ -111,12 +111,12 @@ static bool start_knock(struct worker *worker, struct contact *contact)
 
 /* Always on a new connection, because a firewall may let the open ones live. A ping's is not kept,
  * or the pool would fill with them. */
-static void probe(struct lookout *lookout, struct contact *contact, uint64_t now)
+static void probe(struct health_reporter *reporter, struct contact *contact, uint64_t now)
 {
     static const struct peer_events events = {.done = ping_done};
 
-    periodic_begin(&lookout->job);
-    if (now < contact->ping_due_ms && start_knock(lookout->worker, contact)) {
+    periodic_begin(&reporter->job);
+    if (now < contact->ping_due_ms && start_knock(reporter->worker, contact)) {
         contact->pending = PROBE_KNOCK;
         return;
     }
@@ -124,15 +124,15 @@ static void probe(struct lookout *lookout, struct contact *contact, uint64_t now
     contact->ping_due_ms = now + PING_MS;
     peer_ping_init(&contact->ping, contact->member, true, &events);
     peer_request_header(&contact->ping, "Connection", BYTES_LITERAL("close"));
-    peer_request_start(lookout->worker->peers, &contact->ping);
+    peer_request_start(reporter->worker->peers, &contact->ping);
 }
 
-static void add_contact(struct lookout *lookout, uint64_t member)
+static void add_contact(struct health_reporter *reporter, uint64_t member)
 {
     struct contact *unused = NULL;
 
     for (size_t i = 0; i < CONSENSUS_MEMBERS_MAX; i++) {
-        struct contact *contact = &lookout->contacts[i];
+        struct contact *contact = &reporter->contacts[i];
 
         if (contact->member == member) {
             return;
@@ -140,29 +140,29 @@ static void add_contact(struct lookout *lookout, uint64_t member)
         unused = contact->member == 0 ? contact : unused;
     }
     if (unused != NULL) {
-        *unused = (struct contact){.member = member, .lookout = lookout};
+        *unused = (struct contact){.member = member, .reporter = reporter};
     }
 }
 
-static void look_at_members(struct lookout *lookout, const struct consensus_status *log,
+static void look_at_members(struct health_reporter *reporter, const struct consensus_status *log,
                             struct member_report *report)
 {
     uint64_t now = clock_monotonic_ms();
 
     for (size_t i = 0; i < log->n_members; i++) {
         if (log->members[i].connected && log->members[i].member.id != log->id) {
-            add_contact(lookout, log->members[i].member.id);
+            add_contact(reporter, log->members[i].member.id);
         }
     }
     for (size_t i = 0; i < CONSENSUS_MEMBERS_MAX; i++) {
-        struct contact *contact = &lookout->contacts[i];
+        struct contact *contact = &reporter->contacts[i];
 
         if (!consensus_is_connected(log, contact->member)) {
             contact->member = contact->pending != PROBE_NONE ? contact->member : 0;
             continue;
         }
         if (contact->pending == PROBE_NONE && now >= contact->due_ms) {
-            probe(lookout, contact, now);
+            probe(reporter, contact, now);
         }
         if (is_reached(contact, now)) {
             report->reached[report->n_reached++] = contact->member;
@@ -192,7 +192,7 @@ static uint64_t own_troubles(struct worker *worker, const struct consensus_statu
     troubles |= jobs_have_trouble(log) ? TROUBLE_JOB_FAILS : 0;
     troubles |= log->has_damaged_snapshot ? TROUBLE_BAD_SNAPSHOT : 0;
     troubles |= log->states_differ > 0 ? TROUBLE_STATES_DIFFER : 0;
-    troubles |= readiness_has_content(worker->upkeep->readiness) ? 0 : TROUBLE_IN_ARREARS;
+    troubles |= readiness_has_content(worker->upkeep->readiness) ? 0 : TROUBLE_REPAIR_BACKLOG;
     for (size_t i = 0; i < log->n_members; i++) {
         if (log->members[i].has_twin) {
             return troubles | TROUBLE_SEES_CLONE | TROUBLE_ABOUT(log->members[i].member.id);
@@ -203,40 +203,41 @@ static uint64_t own_troubles(struct worker *worker, const struct consensus_statu
 
 static void tick(struct periodic *job)
 {
-    struct lookout *lookout = container_of(job, struct lookout, job);
+    struct health_reporter *reporter = container_of(job, struct health_reporter, job);
     struct member_report report = {.n_reached = 0};
     struct consensus_status log;
 
-    while (FAILPOINT_FAILS("api.lookout")) { /* Tests block the first worker this way. */
+    while (FAILPOINT_FAILS("api.health_reporter")) { /* Tests block the first worker this way. */
         uv_sleep(20);
     }
-    control_status(lookout->worker->control, &log);
-    report.troubles = own_troubles(lookout->worker, &log);
-    look_at_members(lookout, &log, &report);
-    control_report(lookout->worker->control, &report);
+    control_status(reporter->worker->control, &log);
+    report.troubles = own_troubles(reporter->worker, &log);
+    look_at_members(reporter, &log, &report);
+    control_report(reporter->worker->control, &report);
     periodic_after(job, LOOK_MS);
 }
 
 static void release(struct periodic *job)
 {
-    free(container_of(job, struct lookout, job));
+    free(container_of(job, struct health_reporter, job));
 }
 
-struct lookout *lookout_open(struct worker *first)
+struct health_reporter *health_reporter_open(struct worker *first)
 {
-    struct lookout *lookout = memory_zero(sizeof *lookout);
+    struct health_reporter *reporter = memory_zero(sizeof *reporter);
 
-    lookout->worker = first;
-    periodic_open(&lookout->job, JOB_HEALTH, first, tick, release);
-    periodic_after(&lookout->job, 0);
-    return lookout;
+    reporter->worker = first;
+    periodic_open(&reporter->job, JOB_HEALTH, first, tick, release);
+    periodic_after(&reporter->job, 0);
+    return reporter;
 }
 
-void lookout_close(struct lookout *lookout, void (*closed_cb)(void *data), void *data)
+void health_reporter_close(struct health_reporter *reporter, void (*closed_cb)(void *data),
+                           void *data)
 {
-    periodic_close(&lookout->job, closed_cb, data);
+    periodic_close(&reporter->job, closed_cb, data);
     for (size_t i = 0; i < CONSENSUS_MEMBERS_MAX; i++) {
-        struct contact *contact = &lookout->contacts[i];
+        struct contact *contact = &reporter->contacts[i];
 
         if (contact->pending == PROBE_PING) {
             peer_cancel(&contact->ping);

@@ -5,7 +5,7 @@
  * Nothing here has to survive a crash: until the log knows enough holders, the catalog keeps the
  * bytes, and the next round finds them again. */
 
-#include "node/content/filer.h"
+#include "node/content/flusher.h"
 
 #include "base/assert.h"
 #include "base/bytes.h"
@@ -63,7 +63,7 @@ struct round {
     struct reason why;
 };
 
-struct filer {
+struct flusher {
     struct periodic job;
     struct worker *worker;
     struct round *round; /* NULL: none is in progress. */
@@ -129,9 +129,9 @@ static void round_write(struct round *round, struct content *content)
     round->error = uploads_check_last_space(content->uploads, &round->why);
     round->has_space = round->error == OK;
     if (round->has_space) {
-        FAILPOINT("filer.before_write");
+        FAILPOINT("flusher.before_write");
         round->error = blob_save_many(content->blobs, round->files, round->n_files, &round->why);
-        FAILPOINT("filer.after_write");
+        FAILPOINT("flusher.after_write");
     }
     for (size_t i = 0; i < round->n_files; i++) {
         if (round->files[i].is_saved) {
@@ -142,16 +142,16 @@ static void round_write(struct round *round, struct content *content)
 
 static void round_work(struct pool_work *work)
 {
-    struct filer *filer = container_of(work, struct filer, work);
-    struct round *round = filer->round;
+    struct flusher *flusher = container_of(work, struct flusher, work);
+    struct round *round = flusher->round;
     struct catalog_txn txn;
 
-    round->as_of_ms = copy_time_begin(filer->worker);
-    catalog_read(filer->worker->catalog, &txn);
-    round_choose(round, &txn, filer->worker->self->id, &filer->failing);
+    round->as_of_ms = copy_time_begin(flusher->worker);
+    catalog_read(flusher->worker->catalog, &txn);
+    round_choose(round, &txn, flusher->worker->self->id, &flusher->failing);
     catalog_read_end(&txn);
     if (round->n_files > 0) {
-        round_write(round, filer->worker->content);
+        round_write(round, flusher->worker->content);
     }
     buffer_release(&round->contents);
 }
@@ -171,49 +171,49 @@ static uint64_t pause_after(const struct round *round)
                                                                                     : TICK_MS;
 }
 
-static void round_end(struct filer *filer)
+static void round_end(struct flusher *flusher)
 {
-    periodic_after(&filer->job, pause_after(filer->round));
-    free(filer->round);
-    filer->round = NULL;
+    periodic_after(&flusher->job, pause_after(flusher->round));
+    free(flusher->round);
+    flusher->round = NULL;
 }
 
-static void report(struct filer *filer);
+static void report(struct flusher *flusher);
 
 static void reported_cb(struct periodic_proposal *propose, enum error error,
                         const struct command_result *result)
 {
-    struct filer *filer = container_of(propose, struct filer, propose);
+    struct flusher *flusher = container_of(propose, struct flusher, propose);
 
-    if (periodic_is_closing(&filer->job)) {
+    if (periodic_is_closing(&flusher->job)) {
         return;
     }
     if (error != OK) {
-        periodic_after(&filer->job, TICK_MS); /* The files stay; only the report is repeated. */
+        periodic_after(&flusher->job, TICK_MS); /* The files stay; only the report is repeated. */
     } else if (result->error != OK) {
-        filer->round->is_refused = true; /* This member has left the cluster. */
-        round_end(filer);
+        flusher->round->is_refused = true; /* This member has left the cluster. */
+        round_end(flusher);
     } else {
-        filer->round->n_reported += filer->n_proposed;
-        report(filer);
+        flusher->round->n_reported += flusher->n_proposed;
+        report(flusher);
     }
 }
 
-static void report(struct filer *filer)
+static void report(struct flusher *flusher)
 {
-    struct round *round = filer->round;
+    struct round *round = flusher->round;
     size_t left = round->n_held - round->n_reported;
 
     /* While leadership moves, a proposal would delay the stop. */
-    if (left == 0 || self_is_draining(filer->worker->self)) {
-        round_end(filer);
+    if (left == 0 || self_is_draining(flusher->worker->self)) {
+        round_end(flusher);
         return;
     }
-    filer->n_proposed = left < REPORT_MAX ? left : REPORT_MAX;
-    command_blob_holders(periodic_command(&filer->propose), &filer->propose.id,
-                         filer->worker->self->id, round->held + round->n_reported,
-                         filer->n_proposed, true, round->as_of_ms);
-    periodic_propose(&filer->job, &filer->propose, "record the files of small content",
+    flusher->n_proposed = left < REPORT_MAX ? left : REPORT_MAX;
+    command_blob_holders(periodic_command(&flusher->propose), &flusher->propose.id,
+                         flusher->worker->self->id, round->held + round->n_reported,
+                         flusher->n_proposed, true, round->as_of_ms);
+    periodic_propose(&flusher->job, &flusher->propose, "record the files of small content",
                      reported_cb);
 }
 
@@ -230,18 +230,18 @@ static void note_failure(const struct round *round, struct repair *repair)
 
 static void written_cb(struct pool_work *work)
 {
-    struct filer *filer = container_of(work, struct filer, work);
-    const struct round *round = filer->round;
+    struct flusher *flusher = container_of(work, struct flusher, work);
+    const struct round *round = flusher->round;
 
-    if (round->error != OK && !filer->is_failing) {
+    if (round->error != OK && !flusher->is_failing) {
         LOG_WARN("small content remains in the Raft log, or is stored on other nodes: %s",
                  round->why.text);
     }
-    filer->is_failing =
-        failing_shards_end(&filer->failing, round->files, round->n_files, clock_monotonic_ms());
-    note_failure(round, filer->worker->content->repair);
-    if (periodic_end(&filer->job)) {
-        report(filer);
+    flusher->is_failing =
+        failing_shards_end(&flusher->failing, round->files, round->n_files, clock_monotonic_ms());
+    note_failure(round, flusher->worker->content->repair);
+    if (periodic_end(&flusher->job)) {
+        report(flusher);
     }
 }
 
@@ -249,45 +249,45 @@ static void written_cb(struct pool_work *work)
  * round would write files again that are long there, or collected. */
 static void caught_up_cb(struct control_read *read, enum error error)
 {
-    struct filer *filer = container_of(read, struct filer, read);
+    struct flusher *flusher = container_of(read, struct flusher, read);
 
-    if (!periodic_end(&filer->job)) {
+    if (!periodic_end(&flusher->job)) {
         return;
     }
     if (error != OK) {
-        periodic_after(&filer->job, TICK_MS);
+        periodic_after(&flusher->job, TICK_MS);
         return;
     }
-    filer->round = memory_zero(sizeof *filer->round);
-    filer->round->now_ms = agreed_stamp_ms(filer->worker);
-    buffer_init(&filer->round->contents, ROUND_BYTES);
+    flusher->round = memory_zero(sizeof *flusher->round);
+    flusher->round->now_ms = agreed_stamp_ms(flusher->worker);
+    buffer_init(&flusher->round->contents, ROUND_BYTES);
     /* So large a block goes back to the system. A smaller one would stay with each pool thread. */
-    buffer_reserve(&filer->round->contents, ROUND_BYTES);
-    failing_shards_begin(&filer->failing, clock_monotonic_ms());
-    periodic_begin(&filer->job);
-    pool_start(&filer->worker->loop, &filer->work, round_work, written_cb);
+    buffer_reserve(&flusher->round->contents, ROUND_BYTES);
+    failing_shards_begin(&flusher->failing, clock_monotonic_ms());
+    periodic_begin(&flusher->job);
+    pool_start(&flusher->worker->loop, &flusher->work, round_work, written_cb);
 }
 
-static bool is_round_due(const struct filer *filer)
+static bool is_round_due(const struct flusher *flusher)
 {
     struct catalog_txn txn;
     bool is_due;
 
-    catalog_read(filer->worker->catalog, &txn);
+    catalog_read(flusher->worker->catalog, &txn);
     is_due = catalog_has_unfiled(&txn);
     catalog_read_end(&txn);
-    return is_due && !self_is_draining(filer->worker->self) && !FAILPOINT_FAILS("filer.round");
+    return is_due && !self_is_draining(flusher->worker->self) && !FAILPOINT_FAILS("flusher.round");
 }
 
 static void tick(struct periodic *job)
 {
-    struct filer *filer = container_of(job, struct filer, job);
+    struct flusher *flusher = container_of(job, struct flusher, job);
 
-    if (filer->round != NULL) {
-        report(filer);
-    } else if (is_round_due(filer)) {
+    if (flusher->round != NULL) {
+        report(flusher);
+    } else if (is_round_due(flusher)) {
         periodic_begin(job);
-        control_read(filer->worker, &filer->read, caught_up_cb);
+        control_read(flusher->worker, &flusher->read, caught_up_cb);
     } else {
         periodic_after(job, TICK_MS);
     }
@@ -297,24 +297,24 @@ static void tick(struct periodic *job)
 
 static void release(struct periodic *job)
 {
-    struct filer *filer = container_of(job, struct filer, job);
+    struct flusher *flusher = container_of(job, struct flusher, job);
 
-    free(filer->round);
-    free(filer);
+    free(flusher->round);
+    free(flusher);
 }
 
-struct filer *filer_open(struct worker *worker)
+struct flusher *flusher_open(struct worker *worker)
 {
-    struct filer *filer = memory_zero(sizeof *filer);
+    struct flusher *flusher = memory_zero(sizeof *flusher);
 
     PRE(worker->number == 0);
-    filer->worker = worker;
-    periodic_open(&filer->job, JOB_SMALL_CONTENT, worker, tick, release);
-    periodic_after(&filer->job, TICK_MS);
-    return filer;
+    flusher->worker = worker;
+    periodic_open(&flusher->job, JOB_SMALL_CONTENT, worker, tick, release);
+    periodic_after(&flusher->job, TICK_MS);
+    return flusher;
 }
 
-void filer_close(struct filer *filer, void (*closed_cb)(void *data), void *data)
+void flusher_close(struct flusher *flusher, void (*closed_cb)(void *data), void *data)
 {
-    periodic_close(&filer->job, closed_cb, data);
+    periodic_close(&flusher->job, closed_cb, data);
 }

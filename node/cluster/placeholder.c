@@ -1,4 +1,4 @@
-#include "node/cluster/vacancy.h"
+#include "node/cluster/placeholder.h"
 
 #include "base/address.h"
 #include "base/assert.h"
@@ -36,13 +36,13 @@
 #define TEXT_MAX     (16u * 1024)
 
 struct port {
-    struct vacancy *vacancy;
+    struct placeholder *placeholder;
     struct tls_context *tls; /* NULL: plain. */
     uv_tcp_t tcp;
     bool is_open;
 };
 
-struct vacancy {
+struct placeholder {
     const struct config *config;
     uv_loop_t loop;
     uv_thread_t thread;
@@ -87,23 +87,23 @@ static void answer(struct visit *visit, unsigned status, bool has_body, json_t *
     json_decref(body_taken);
 }
 
-static json_t *waiting(struct vacancy *vacancy)
+static json_t *waiting(struct placeholder *placeholder)
 {
     json_t *body;
 
-    uv_mutex_lock(&vacancy->lock);
-    body = oci_error_body("UNAVAILABLE", REASON_NONE, vacancy->text, NULL);
-    uv_mutex_unlock(&vacancy->lock);
+    uv_mutex_lock(&placeholder->lock);
+    body = oci_error_body("UNAVAILABLE", REASON_NONE, placeholder->text, NULL);
+    uv_mutex_unlock(&placeholder->lock);
     return body;
 }
 
-static json_t *fenced(struct vacancy *vacancy)
+static json_t *fenced(struct placeholder *placeholder)
 {
     json_t *body;
 
-    uv_mutex_lock(&vacancy->lock);
-    body = json_deep_copy(vacancy->fence_answer);
-    uv_mutex_unlock(&vacancy->lock);
+    uv_mutex_lock(&placeholder->lock);
+    body = json_deep_copy(placeholder->fence_answer);
+    uv_mutex_unlock(&placeholder->lock);
     return body != NULL ? body : json_pack("{s:s}", "state", "fenced");
 }
 
@@ -120,19 +120,19 @@ static json_t *state_of(const struct config *config)
 
 static void answer_request(struct visit *visit, const struct http_message *request)
 {
-    struct vacancy *vacancy = visit->port->vacancy;
-    bool is_peer = visit->port == &vacancy->peers, has_body = request->method != HTTP_HEAD_;
+    struct placeholder *placeholder = visit->port->placeholder;
+    bool is_peer = visit->port == &placeholder->peers, has_body = request->method != HTTP_HEAD_;
     bool is_read = request->method == HTTP_GET_ || request->method == HTTP_HEAD_;
 
     if (is_read && is_peer && bytes_equal_string(request->path, DISCOVERY_PATH)) {
-        answer(visit, 200, has_body, state_of(vacancy->config));
-    } else if (is_peer && request->method == HTTP_POST_ && vacancy->fence_path[0] != '\0' &&
-               bytes_equal_string(request->path, vacancy->fence_path)) {
-        answer(visit, 200, has_body, fenced(vacancy));
+        answer(visit, 200, has_body, state_of(placeholder->config));
+    } else if (is_peer && request->method == HTTP_POST_ && placeholder->fence_path[0] != '\0' &&
+               bytes_equal_string(request->path, placeholder->fence_path)) {
+        answer(visit, 200, has_body, fenced(placeholder));
     } else if (is_read && !is_peer && bytes_equal_string(request->path, "/healthz")) {
         answer(visit, 200, has_body, json_pack("{s:s}", "status", "ok"));
     } else {
-        answer(visit, 503, has_body, waiting(vacancy));
+        answer(visit, 503, has_body, waiting(placeholder));
     }
 }
 
@@ -141,7 +141,7 @@ static void answer_request(struct visit *visit, const struct http_message *reque
 static void received_cb(struct stream *stream, struct bytes bytes)
 {
     struct visit *visit = stream->data;
-    const struct vacancy *vacancy = visit->port->vacancy;
+    const struct placeholder *placeholder = visit->port->placeholder;
     size_t size = 0, room = HEAD_MAX - visit->head.size;
     struct http_message request;
     struct reason why = {""};
@@ -162,7 +162,7 @@ static void received_cb(struct stream *stream, struct bytes bytes)
     }
     if (error == OK) {
         error = http_message_open(&request, bytes_slice(buffer_view(&visit->head), 0, size),
-                                  vacancy->config->http_prefix, &status, &why);
+                                  placeholder->config->http_prefix, &status, &why);
     }
     if (error != OK) {
         answer(visit, status, true, oci_error_body("UNSUPPORTED", REASON_NONE, why.text, NULL));
@@ -181,7 +181,7 @@ static void leave(struct visit *visit)
 {
     if (!list_is_empty(&visit->link)) {
         list_remove(&visit->link);
-        visit->port->vacancy->n_visits--;
+        visit->port->placeholder->n_visits--;
     }
 }
 
@@ -195,9 +195,9 @@ static void closed_cb(struct stream *stream, enum error why, const char *text)
     free(visit);
 }
 
-static void close_oldest(struct vacancy *vacancy)
+static void close_oldest(struct placeholder *placeholder)
 {
-    struct visit *visit = container_of(vacancy->visits.next, struct visit, link);
+    struct visit *visit = container_of(placeholder->visits.next, struct visit, link);
 
     leave(visit);
     stream_close(&visit->stream);
@@ -211,24 +211,24 @@ static void connection_cb(uv_stream_t *listener, int status)
                                                 .drained = nothing_cb,
                                                 .closed = closed_cb};
     struct port *port = listener->data;
-    struct vacancy *vacancy = port->vacancy;
+    struct placeholder *placeholder = port->placeholder;
     struct visit *visit;
 
     if (status < 0) {
         return;
     }
     visit = memory_zero(sizeof *visit);
-    if (stream_accept(&visit->stream, &vacancy->loop, listener, port->tls, HANDSHAKE_MS, &events) !=
-        OK) {
+    if (stream_accept(&visit->stream, &placeholder->loop, listener, port->tls, HANDSHAKE_MS,
+                      &events) != OK) {
         free(visit);
         return;
     }
     visit->stream.data = visit;
     visit->port = port;
     buffer_init(&visit->head, HEAD_MAX);
-    list_append(&vacancy->visits, &visit->link);
-    if (++vacancy->n_visits > VISITS_MAX) {
-        close_oldest(vacancy);
+    list_append(&placeholder->visits, &visit->link);
+    if (++placeholder->n_visits > VISITS_MAX) {
+        close_oldest(placeholder);
     }
 }
 
@@ -255,35 +255,36 @@ static enum error make_tls(struct tls_context **out, struct reason *why)
     return error;
 }
 
-static enum error port_open(struct vacancy *vacancy, struct port *port, const char *address,
+static enum error port_open(struct placeholder *placeholder, struct port *port, const char *address,
                             struct reason *why)
 {
-    enum error error =
-        stream_listen(&port->tcp, &vacancy->loop, address, false, VISITS_MAX, connection_cb, why);
+    enum error error = stream_listen(&port->tcp, &placeholder->loop, address, false, VISITS_MAX,
+                                     connection_cb, why);
 
-    port->vacancy = vacancy;
+    port->placeholder = placeholder;
     port->tcp.data = port;
     port->is_open = error == OK;
     return error;
 }
 
-static enum error ports_open(struct vacancy *vacancy, struct reason *why)
+static enum error ports_open(struct placeholder *placeholder, struct reason *why)
 {
-    const struct config *config = vacancy->config;
+    const struct config *config = placeholder->config;
     enum error error = config_has_acme(config)
-                           ? make_tls(&vacancy->clients.tls, why)
-                           : client_tls_open(config, &vacancy->clients.tls, why);
+                           ? make_tls(&placeholder->clients.tls, why)
+                           : client_tls_open(config, &placeholder->clients.tls, why);
 
     if (error == OK) {
-        error = port_open(vacancy, &vacancy->clients, config->listen, why);
+        error = port_open(placeholder, &placeholder->clients, config->listen, why);
     }
     if (error != OK || config->data_listen[0] == '\0') {
         return error;
     }
-    if (vacancy->peers.tls == NULL) {
-        error = make_tls(&vacancy->peers.tls, why);
+    if (placeholder->peers.tls == NULL) {
+        error = make_tls(&placeholder->peers.tls, why);
     }
-    return error == OK ? port_open(vacancy, &vacancy->peers, config->data_listen, why) : error;
+    return error == OK ? port_open(placeholder, &placeholder->peers, config->data_listen, why)
+                       : error;
 }
 
 static void port_close(struct port *port)
@@ -300,92 +301,92 @@ static void port_close(struct port *port)
 
 static void stop_cb(uv_async_t *stop)
 {
-    struct vacancy *vacancy = stop->data;
+    struct placeholder *placeholder = stop->data;
 
-    while (vacancy->n_visits > 0) {
-        close_oldest(vacancy);
+    while (placeholder->n_visits > 0) {
+        close_oldest(placeholder);
     }
-    port_close(&vacancy->clients);
-    port_close(&vacancy->peers);
+    port_close(&placeholder->clients);
+    port_close(&placeholder->peers);
     uv_close((uv_handle_t *)stop, NULL);
 }
 
 static void run(void *data)
 {
-    struct vacancy *vacancy = data;
+    struct placeholder *placeholder = data;
     sigset_t signals;
 
     /* Not every command ignores SIGPIPE. */
     sigemptyset(&signals);
     sigaddset(&signals, SIGPIPE);
     CHECK(pthread_sigmask(SIG_BLOCK, &signals, NULL) == 0);
-    CHECK(uv_run(&vacancy->loop, UV_RUN_DEFAULT) == 0);
+    CHECK(uv_run(&placeholder->loop, UV_RUN_DEFAULT) == 0);
 }
 
-/* Frees the vacancy after an error. */
-static enum error start(struct vacancy *vacancy, const struct config *config, const char *text,
-                        struct vacancy **out, struct reason *why)
+/* Frees the placeholder after an error. */
+static enum error start(struct placeholder *placeholder, const struct config *config,
+                        const char *text, struct placeholder **out, struct reason *why)
 {
     enum error error;
 
-    vacancy->config = config;
-    list_init(&vacancy->visits);
-    CHECK(uv_mutex_init(&vacancy->lock) == 0);
-    CHECK(uv_loop_init(&vacancy->loop) == 0);
-    CHECK(uv_async_init(&vacancy->loop, &vacancy->stop, stop_cb) == 0);
-    vacancy->stop.data = vacancy;
-    vacancy_tell(vacancy, text);
-    error = ports_open(vacancy, why);
-    CHECK(uv_thread_create(&vacancy->thread, run, vacancy) == 0);
+    placeholder->config = config;
+    list_init(&placeholder->visits);
+    CHECK(uv_mutex_init(&placeholder->lock) == 0);
+    CHECK(uv_loop_init(&placeholder->loop) == 0);
+    CHECK(uv_async_init(&placeholder->loop, &placeholder->stop, stop_cb) == 0);
+    placeholder->stop.data = placeholder;
+    placeholder_tell(placeholder, text);
+    error = ports_open(placeholder, why);
+    CHECK(uv_thread_create(&placeholder->thread, run, placeholder) == 0);
     if (error != OK) {
-        vacancy_close(vacancy);
-        vacancy = NULL;
+        placeholder_close(placeholder);
+        placeholder = NULL;
     }
-    *out = vacancy;
+    *out = placeholder;
     return error;
 }
 
-enum error vacancy_open(const struct config *config, const char *text, struct vacancy **out,
-                        struct reason *why)
+enum error placeholder_open(const struct config *config, const char *text, struct placeholder **out,
+                            struct reason *why)
 {
     return start(memory_zero(sizeof **out), config, text, out, why);
 }
 
-enum error vacancy_open_fenced(const struct config *config, const char *cluster,
-                               struct tls_context *tls, const char *text, struct vacancy **out,
-                               struct reason *why)
+enum error placeholder_open_fenced(const struct config *config, const char *cluster,
+                                   struct tls_context *tls, const char *text,
+                                   struct placeholder **out, struct reason *why)
 {
-    struct vacancy *vacancy = memory_zero(sizeof *vacancy);
+    struct placeholder *placeholder = memory_zero(sizeof *placeholder);
 
-    vacancy->peers.tls = tls;
-    snprintf(vacancy->fence_path, sizeof vacancy->fence_path, FENCE_PATH "/%s", cluster);
-    return start(vacancy, config, text, out, why);
+    placeholder->peers.tls = tls;
+    snprintf(placeholder->fence_path, sizeof placeholder->fence_path, FENCE_PATH "/%s", cluster);
+    return start(placeholder, config, text, out, why);
 }
 
-void vacancy_tell(struct vacancy *vacancy, const char *text)
+void placeholder_tell(struct placeholder *placeholder, const char *text)
 {
-    uv_mutex_lock(&vacancy->lock);
-    snprintf(vacancy->text, sizeof vacancy->text, "%s", text);
-    uv_mutex_unlock(&vacancy->lock);
+    uv_mutex_lock(&placeholder->lock);
+    snprintf(placeholder->text, sizeof placeholder->text, "%s", text);
+    uv_mutex_unlock(&placeholder->lock);
 }
 
-void vacancy_set_fence_answer(struct vacancy *vacancy, json_t *answer_taken)
+void placeholder_set_fence_answer(struct placeholder *placeholder, json_t *answer_taken)
 {
-    uv_mutex_lock(&vacancy->lock);
-    json_decref(vacancy->fence_answer);
-    vacancy->fence_answer = answer_taken;
-    uv_mutex_unlock(&vacancy->lock);
+    uv_mutex_lock(&placeholder->lock);
+    json_decref(placeholder->fence_answer);
+    placeholder->fence_answer = answer_taken;
+    uv_mutex_unlock(&placeholder->lock);
 }
 
-void vacancy_close(struct vacancy *vacancy)
+void placeholder_close(struct placeholder *placeholder)
 {
-    if (vacancy == NULL) {
+    if (placeholder == NULL) {
         return;
     }
-    CHECK(uv_async_send(&vacancy->stop) == 0);
-    CHECK(uv_thread_join(&vacancy->thread) == 0);
-    CHECK(uv_loop_close(&vacancy->loop) == 0);
-    uv_mutex_destroy(&vacancy->lock);
-    json_decref(vacancy->fence_answer);
-    free(vacancy);
+    CHECK(uv_async_send(&placeholder->stop) == 0);
+    CHECK(uv_thread_join(&placeholder->thread) == 0);
+    CHECK(uv_loop_close(&placeholder->loop) == 0);
+    uv_mutex_destroy(&placeholder->lock);
+    json_decref(placeholder->fence_answer);
+    free(placeholder);
 }

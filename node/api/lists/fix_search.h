@@ -1,5 +1,5 @@
-#ifndef NODE_API_LISTS_MENDING_H
-#define NODE_API_LISTS_MENDING_H
+#ifndef NODE_API_LISTS_FIX_SEARCH_H
+#define NODE_API_LISTS_FIX_SEARCH_H
 
 #include "base/digest.h"
 #include "node/api/version_tags.h"
@@ -8,19 +8,19 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Which release mends a vulnerability of an image: the first later one that is known to be without
+/* Which release fixes a vulnerability of an image: the first later one that is known to be without
  * it. It is looked for among the newest images of the same repository, then among those of each
  * earlier stage, as far as the caller may pull them. Later means a higher version of the same
  * variant or, without versions, a later arrival. */
 
-struct mending;
+struct fix_search;
 struct pipeline;
 struct scan_source;
 struct scan_witness;
 struct stage;
 
-/* The vulnerable image. All is borrowed until mending_close(). */
-struct mending_of {
+/* The vulnerable image. All is borrowed until fix_search_close(). */
+struct fix_search_image {
     struct tags_view in;
     struct digest digest;            /* Of the index, if it has one. */
     const struct pipeline *pipeline; /* NULL: none. */
@@ -29,11 +29,12 @@ struct mending_of {
     uint64_t now_ms;
 };
 
-struct mending *mending_open(const struct mending_of *image);
-void mending_close(struct mending *mending);
+struct fix_search *fix_search_open(const struct fix_search_image *image);
+void fix_search_close(struct fix_search *search);
 /* {"repository", "tag", "digest", "stage"}, or null. The caller owns it. */
-json_t *mending_json(struct mending *mending, const char *id, const struct scan_witness *witness);
+json_t *fix_search_json(struct fix_search *search, const char *id,
+                        const struct scan_witness *witness);
 /* The work so far, as in promotion/scans/image_scan.h. */
-size_t mending_cost(const struct mending *mending);
+size_t fix_search_cost(const struct fix_search *search);
 
 #endif

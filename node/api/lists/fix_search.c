@@ -1,4 +1,4 @@
-#include "node/api/lists/mending.h"
+#include "node/api/lists/fix_search.h"
 
 #include "base/bytes.h"
 #include "base/digest.h"
@@ -26,8 +26,8 @@
 #define TAGS_MAX     100u
 #define TAG_COST     256u
 
-struct mending {
-    struct mending_of image;
+struct fix_search {
+    struct fix_search_image image;
     json_t *version;  /* The image's; null: none. */
     json_t *releases; /* The later ones, as they are answered: the nearest first. */
     size_t cost;
@@ -47,14 +47,14 @@ static bool read_version(const json_t *tag, struct version *out)
     return json_is_string(tag) && version_parse(bytes_of_string(json_string_value(tag)), out);
 }
 
-static bool is_later(const struct mending *mending, const struct tags_view *in,
+static bool is_later(const struct fix_search *search, const struct tags_view *in,
                      const struct digest *digest, const json_t *tag)
 {
-    const struct mending_of *image = &mending->image;
+    const struct fix_search_image *image = &search->image;
     uint64_t own_ms;
     struct version own, other;
 
-    if (read_version(mending->version, &own) && read_version(tag, &other)) {
+    if (read_version(search->version, &own) && read_version(tag, &other)) {
         int order = version_compare(&other, &own);
 
         if (!bytes_equal(own.variant, other.variant)) {
@@ -80,13 +80,13 @@ static bool is_among(const struct digest *digest, const struct digest *digests, 
 }
 
 /* Append the later ones among the repository's newest images, the oldest first. */
-static void add_releases(struct mending *mending, struct bytes repository,
+static void add_releases(struct fix_search *search, struct bytes repository,
                          const struct stage *stage)
 {
     static const struct newest_place start = {0, {NULL, 0}};
-    const struct tags_view in = {mending->image.in.txn, NULL, repository};
-    struct digest seen[1 + RELEASES_MAX] = {mending->image.digest};
-    size_t first = json_array_size(mending->releases), n = 1, n_tags = 0;
+    const struct tags_view in = {search->image.in.txn, NULL, repository};
+    struct digest seen[1 + RELEASES_MAX] = {search->image.digest};
+    size_t first = json_array_size(search->releases), n = 1, n_tags = 0;
     struct newest_place place;
     struct tag_record tag;
 
@@ -103,9 +103,9 @@ static void add_releases(struct mending *mending, struct bytes repository,
         }
         seen[n++] = tag.digest;
         name = image_version_json(&in, &tag.digest);
-        if (is_later(mending, &in, &tag.digest, name)) {
+        if (is_later(search, &in, &tag.digest, name)) {
             json_array_insert_new(
-                mending->releases, first,
+                search->releases, first,
                 json_pack("{s:o, s:o, s:o, s:s?}", "repository", json_of_text(repository), "tag",
                           json_is_string(name) ? json_incref(name) : json_of_text(place.name),
                           "digest", json_of_digest(&tag.digest), "stage",
@@ -113,56 +113,57 @@ static void add_releases(struct mending *mending, struct bytes repository,
         }
         json_decref(name);
     }
-    mending->cost += n_tags * TAG_COST;
+    search->cost += n_tags * TAG_COST;
 }
 
-static void add_earlier_stage(struct mending *mending, const struct stage *stage)
+static void add_earlier_stage(struct fix_search *search, const struct stage *stage)
 {
-    const struct mending_of *image = &mending->image;
+    const struct fix_search_image *image = &search->image;
     struct buffer name;
 
     buffer_init(&name, NAME_MAX_SIZE + 1);
     if (repository_pattern_map(&image->stage->repos, &stage->repos, image->in.repository, &name,
                                NULL) == OK &&
         access_view_may(image->in.access, ACTION_PULL, buffer_view(&name))) {
-        add_releases(mending, buffer_view(&name), stage);
+        add_releases(search, buffer_view(&name), stage);
     }
     buffer_release(&name);
 }
 
-struct mending *mending_open(const struct mending_of *image)
+struct fix_search *fix_search_open(const struct fix_search_image *image)
 {
-    struct mending *mending = memory_alloc(sizeof *mending);
+    struct fix_search *search = memory_alloc(sizeof *search);
     const struct stage *stage = image->stage;
 
-    *mending = (struct mending){.image = *image,
-                                .version = image_version_json(&image->in, &image->digest),
-                                .releases = json_array()};
-    add_releases(mending, image->in.repository, stage);
+    *search = (struct fix_search){.image = *image,
+                                  .version = image_version_json(&image->in, &image->digest),
+                                  .releases = json_array()};
+    add_releases(search, image->in.repository, stage);
     for (size_t n = 0; stage != NULL && stage->from != NULL && n < STAGES_MAX; n++) {
         stage = stage->from;
-        add_earlier_stage(mending, stage);
+        add_earlier_stage(search, stage);
     }
-    return mending;
+    return search;
 }
 
-void mending_close(struct mending *mending)
+void fix_search_close(struct fix_search *search)
 {
-    json_decref(mending->version);
-    json_decref(mending->releases);
-    free(mending);
+    json_decref(search->version);
+    json_decref(search->releases);
+    free(search);
 }
 
-json_t *mending_json(struct mending *mending, const char *id, const struct scan_witness *witness)
+json_t *fix_search_json(struct fix_search *search, const char *id,
+                        const struct scan_witness *witness)
 {
-    struct image_scan scan = {.txn = mending->image.in.txn,
-                              .pipeline = mending->image.pipeline,
-                              .source = mending->image.source,
-                              .now_ms = mending->image.now_ms};
+    struct image_scan scan = {.txn = search->image.in.txn,
+                              .pipeline = search->image.pipeline,
+                              .source = search->image.source,
+                              .now_ms = search->image.now_ms};
     json_t *found = NULL;
 
-    for (size_t i = 0; i < json_array_size(mending->releases) && found == NULL; i++) {
-        json_t *release = json_array_get(mending->releases, i);
+    for (size_t i = 0; i < json_array_size(search->releases) && found == NULL; i++) {
+        json_t *release = json_array_get(search->releases, i);
         struct digest digest;
 
         scan.repository = json_member_bytes(release, "repository");
@@ -171,11 +172,11 @@ json_t *mending_json(struct mending *mending, const char *id, const struct scan_
             found = release;
         }
     }
-    mending->cost += scan.cost;
+    search->cost += scan.cost;
     return found != NULL ? json_incref(found) : json_null();
 }
 
-size_t mending_cost(const struct mending *mending)
+size_t fix_search_cost(const struct fix_search *search)
 {
-    return mending->cost;
+    return search->cost;
 }

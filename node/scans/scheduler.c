@@ -1,4 +1,4 @@
-#include "node/scans/roster.h"
+#include "node/scans/scheduler.h"
 
 #include "base/assert.h"
 #include "base/bytes.h"
@@ -21,31 +21,32 @@
 #define USERS_MAX      256u /* Repositories of one digest in a review; a survey finds the others. */
 #define STALE_MAX      256u /* Entries that one call may find out of date. */
 
-struct scan_roster *scan_roster_open(const struct scanner_record *scanner, uint64_t now_ms)
+struct scan_scheduler *scan_scheduler_open(const struct scanner_record *scanner, uint64_t now_ms)
 {
-    struct scan_roster *roster = memory_zero(sizeof *roster);
+    struct scan_scheduler *scheduler = memory_zero(sizeof *scheduler);
 
-    list_init(&roster->link);
-    roster->name = bytes_to_string(scanner->name);
-    roster->tool = scanner->tool;
-    roster->opened_ms = roster->newest_seen_ms = now_ms;
-    roster->survey.is_wanted = true;
-    scan_line_init(&roster->line);
-    return roster;
+    list_init(&scheduler->link);
+    scheduler->name = bytes_to_string(scanner->name);
+    scheduler->tool = scanner->tool;
+    scheduler->opened_ms = scheduler->newest_seen_ms = now_ms;
+    scheduler->survey.is_wanted = true;
+    scan_line_init(&scheduler->line);
+    return scheduler;
 }
 
-void scan_roster_close(struct scan_roster *roster)
+void scan_scheduler_close(struct scan_scheduler *scheduler)
 {
-    list_remove(&roster->link);
-    scan_line_release(&roster->line);
-    free(roster->name);
-    free(roster);
+    list_remove(&scheduler->link);
+    scan_line_release(&scheduler->line);
+    free(scheduler->name);
+    free(scheduler);
 }
 
-static struct scan_context context_of(const struct scan_desk *desk)
+static struct scan_context context_of(const struct scheduler_view *view)
 {
-    return (struct scan_context){desk->txn, desk->now_ms, &desk->scanner,
-                                 desk->roster->line.database_ms, desk->roster->line.records_gaps};
+    return (struct scan_context){view->txn, view->now_ms, &view->scanner,
+                                 view->scheduler->line.database_ms,
+                                 view->scheduler->line.records_gaps};
 }
 
 static struct line_entry *entry_of(struct list *link)
@@ -55,51 +56,51 @@ static struct line_entry *entry_of(struct list *link)
 
 /* --- single manifests ------------------------------------------------------------------------- */
 
-static void offer(const struct scan_desk *desk, const struct scan_need *need)
+static void offer(const struct scheduler_view *view, const struct scan_need *need)
 {
-    struct scan_roster *roster = desk->roster;
+    struct scan_scheduler *scheduler = view->scheduler;
 
-    if (!scan_line_offer(&roster->line, need, desk->now_ms)) {
-        roster->left_out[need->reason]++;
+    if (!scan_line_offer(&scheduler->line, need, view->now_ms)) {
+        scheduler->left_out[need->reason]++;
     }
 }
 
-static void offer_cb(void *desk, const struct scan_need *need)
+static void offer_cb(void *view, const struct scan_need *need)
 {
-    offer(desk, need);
+    offer(view, need);
 }
 
-static bool is_needed(const struct scan_desk *desk, const struct line_entry *entry)
+static bool is_needed(const struct scheduler_view *view, const struct line_entry *entry)
 {
-    struct scan_context context = context_of(desk);
+    struct scan_context context = context_of(view);
     struct scan_image image = line_entry_image(entry);
     struct manifest_record manifest;
     struct scan_need need;
 
-    return catalog_manifest(desk->txn, image.repository, image.digest, &manifest) == OK &&
-           scanner_covers(desk->txn, &desk->scanner, image.repository) &&
+    return catalog_manifest(view->txn, image.repository, image.digest, &manifest) == OK &&
+           scanner_covers(view->txn, &view->scanner, image.repository) &&
            scan_need_for(&context, &image, entry->reason, &need);
 }
 
-size_t scan_roster_review(const struct scan_desk *desk, const struct digest *digest)
+size_t scan_scheduler_review(const struct scheduler_view *view, const struct digest *digest)
 {
-    struct line_entry *entry = scan_line_find(&desk->roster->line, digest);
-    struct scan_context context = context_of(desk);
-    struct scan_desk copy = *desk;
+    struct line_entry *entry = scan_line_find(&view->scheduler->line, digest);
+    struct scan_context context = context_of(view);
+    struct scheduler_view copy = *view;
     struct bytes repository;
     size_t work = 1, n_users = 0;
 
-    if (entry != NULL && entry->worker == NULL && !is_needed(desk, entry)) {
-        scan_line_drop(&desk->roster->line, entry);
+    if (entry != NULL && entry->worker == NULL && !is_needed(view, entry)) {
+        scan_line_drop(&view->scheduler->line, entry);
     }
-    CONTENT_USER_FOR_EACH (repository, desk->txn, digest) {
+    CONTENT_USER_FOR_EACH (repository, view->txn, digest) {
         if (++n_users > USERS_MAX) {
-            scan_roster_want_survey(desk->roster);
+            scan_scheduler_want_survey(view->scheduler);
             break;
         }
-        if (scanner_covers(desk->txn, &desk->scanner, repository)) {
+        if (scanner_covers(view->txn, &view->scanner, repository)) {
             work += scan_needs_each(&context, repository,
-                                    scan_reason_of_tags(desk->txn, repository), digest, offer_cb,
+                                    scan_reason_of_tags(view->txn, repository), digest, offer_cb,
                                     &copy);
         }
     }
@@ -107,103 +108,104 @@ size_t scan_roster_review(const struct scan_desk *desk, const struct digest *dig
 }
 
 /* The image may still need a scan for another reason, or in another repository. */
-static void reconsider(const struct scan_desk *desk, struct line_entry *entry)
+static void reconsider(const struct scheduler_view *view, struct line_entry *entry)
 {
     struct digest digest = entry->digest;
 
-    scan_line_drop(&desk->roster->line, entry);
-    scan_roster_review(desk, &digest);
+    scan_line_drop(&view->scheduler->line, entry);
+    scan_scheduler_review(view, &digest);
 }
 
 /* --- the survey ------------------------------------------------------------------------------- */
 
-void scan_roster_want_survey(struct scan_roster *roster)
+void scan_scheduler_want_survey(struct scan_scheduler *scheduler)
 {
-    roster->survey.is_wanted = true;
+    scheduler->survey.is_wanted = true;
 }
 
-bool scan_roster_see_outdating(const struct scan_desk *desk)
+bool scan_scheduler_see_outdating(const struct scheduler_view *view)
 {
-    struct scan_roster *roster = desk->roster;
+    struct scan_scheduler *scheduler = view->scheduler;
 
-    if (roster->lists_from_ms == desk->scanner.lists_from_ms) {
+    if (scheduler->lists_from_ms == view->scanner.lists_from_ms) {
         return false;
     }
-    roster->lists_from_ms = desk->scanner.lists_from_ms;
-    roster->newest_seen_ms = desk->now_ms;
-    roster->line.database_ms = 0;
-    LIST_FOR_EACH (item, &roster->line.workers) {
+    scheduler->lists_from_ms = view->scanner.lists_from_ms;
+    scheduler->newest_seen_ms = view->now_ms;
+    scheduler->line.database_ms = 0;
+    LIST_FOR_EACH (item, &scheduler->line.workers) {
         container_of(item, struct scan_worker, link)->database_ms = 0;
     }
-    scan_roster_want_survey(roster);
+    scan_scheduler_want_survey(scheduler);
     return true;
 }
 
-static bool is_survey_wanted(const struct scan_roster *roster)
+static bool is_survey_wanted(const struct scan_scheduler *scheduler)
 {
     bool runs_short = false;
 
     for (size_t i = SCAN_REASON_NEW; i < SCAN_REASON_N; i++) {
-        runs_short |= roster->left_out[i] > 0 && roster->line.n_waiting[i] < SCAN_LINE_MAX / 2;
+        runs_short |= scheduler->left_out[i] > 0 &&
+                      scheduler->line.n_waiting[i] < SCAN_LINE_MAX / 2;
     }
-    return runs_short || roster->survey.is_wanted ||
-           roster->survey.database_ms != roster->line.database_ms ||
-           roster->survey.records_gaps != roster->line.records_gaps;
+    return runs_short || scheduler->survey.is_wanted ||
+           scheduler->survey.database_ms != scheduler->line.database_ms ||
+           scheduler->survey.records_gaps != scheduler->line.records_gaps;
 }
 
-bool scan_roster_is_settled(const struct scan_roster *roster)
+bool scan_scheduler_is_settled(const struct scan_scheduler *scheduler)
 {
-    return !roster->survey.is_running && !is_survey_wanted(roster);
+    return !scheduler->survey.is_running && !is_survey_wanted(scheduler);
 }
 
-static bool is_survey_due(const struct scan_roster *roster, uint64_t now_ms)
+static bool is_survey_due(const struct scan_scheduler *scheduler, uint64_t now_ms)
 {
-    const struct scan_survey *last = &roster->survey;
+    const struct scan_survey *last = &scheduler->survey;
     uint64_t took_ms = last->ended_ms > last->began_ms ? last->ended_ms - last->began_ms : 0;
 
     if (now_ms >= last->ended_ms + SURVEY_EVERY_MS) {
         return true;
     }
-    return is_survey_wanted(roster) &&
+    return is_survey_wanted(scheduler) &&
            (took_ms < SURVEY_LONG_MS || now_ms >= last->ended_ms + SURVEY_REST * took_ms);
 }
 
-static void survey_begin(struct scan_roster *roster, uint64_t now_ms)
+static void survey_begin(struct scan_scheduler *scheduler, uint64_t now_ms)
 {
-    struct table_key start = roster->survey.next_start;
+    struct table_key start = scheduler->survey.next_start;
 
-    roster->survey = (struct scan_survey){.is_running = true,
-                                          .start = start,
-                                          .at = start,
-                                          .next_start_reason = SCAN_REASON_N,
-                                          .began_ms = now_ms,
-                                          .database_ms = roster->line.database_ms,
-                                          .records_gaps = roster->line.records_gaps};
+    scheduler->survey = (struct scan_survey){.is_running = true,
+                                             .start = start,
+                                             .at = start,
+                                             .next_start_reason = SCAN_REASON_N,
+                                             .began_ms = now_ms,
+                                             .database_ms = scheduler->line.database_ms,
+                                             .records_gaps = scheduler->line.records_gaps};
     for (enum scan_reason i = SCAN_REASON_NEW; i < SCAN_REASON_N; i++) {
-        scan_line_doubt(&roster->line, i);
+        scan_line_doubt(&scheduler->line, i);
     }
 }
 
-static void survey_end(struct scan_roster *roster, uint64_t now_ms)
+static void survey_end(struct scan_scheduler *scheduler, uint64_t now_ms)
 {
     for (size_t i = SCAN_REASON_NEW; i < SCAN_REASON_N; i++) {
-        LIST_FOR_EACH (item, &roster->line.waiting[i]) {
+        LIST_FOR_EACH (item, &scheduler->line.waiting[i]) {
             if (!entry_of(item)->is_offered) {
-                scan_line_drop(&roster->line, entry_of(item));
+                scan_line_drop(&scheduler->line, entry_of(item));
             }
         }
     }
-    memcpy(roster->left_out, roster->survey.left_out, sizeof roster->left_out);
-    roster->survey.is_running = false;
-    roster->survey.ended_ms = now_ms;
+    memcpy(scheduler->left_out, scheduler->survey.left_out, sizeof scheduler->left_out);
+    scheduler->survey.is_running = false;
+    scheduler->survey.ended_ms = now_ms;
 }
 
 static void survey_offer_cb(void *data, const struct scan_need *need)
 {
-    const struct scan_desk *desk = data;
-    struct scan_survey *survey = &desk->roster->survey;
+    const struct scheduler_view *view = data;
+    struct scan_survey *survey = &view->scheduler->survey;
 
-    if (scan_line_offer(&desk->roster->line, need, desk->now_ms)) {
+    if (scan_line_offer(&view->scheduler->line, need, view->now_ms)) {
         return;
     }
     survey->left_out[need->reason]++;
@@ -233,24 +235,24 @@ static bool survey_advance(struct scan_survey *survey, struct catalog_txn *txn)
            bytes_compare(table_key_view(&next), table_key_view(&survey->start)) <= 0;
 }
 
-void scan_roster_survey(const struct scan_desk *desk, size_t work)
+void scan_scheduler_survey(const struct scheduler_view *view, size_t work)
 {
-    struct scan_survey *survey = &desk->roster->survey;
-    struct scan_context context = context_of(desk);
-    struct scan_desk copy = *desk;
+    struct scan_survey *survey = &view->scheduler->survey;
+    struct scan_context context = context_of(view);
+    struct scheduler_view copy = *view;
     struct table_key judged = {0}; /* The repository that the next two are about. */
     enum scan_reason of_tags = SCAN_REASON_OLD;
     bool is_covered = false;
 
-    if (!survey->is_running && is_survey_due(desk->roster, desk->now_ms)) {
-        survey_begin(desk->roster, desk->now_ms);
+    if (!survey->is_running && is_survey_due(view->scheduler, view->now_ms)) {
+        survey_begin(view->scheduler, view->now_ms);
     }
     for (size_t done = 0; survey->is_running && done < work; done++) {
         struct bytes key, repository;
         struct digest digest;
 
-        if (!survey_advance(survey, desk->txn)) {
-            survey_end(desk->roster, desk->now_ms);
+        if (!survey_advance(survey, view->txn)) {
+            survey_end(view->scheduler, view->now_ms);
             return;
         }
         key = table_key_view(&survey->at);
@@ -258,8 +260,8 @@ void scan_roster_survey(const struct scan_desk *desk, size_t work)
         key_take_digest(&key, &digest);
         if (!bytes_equal(repository, table_key_view(&judged))) {
             judged = key_of_name(repository);
-            is_covered = scanner_covers(desk->txn, &desk->scanner, repository);
-            of_tags = is_covered ? scan_reason_of_tags(desk->txn, repository) : SCAN_REASON_OLD;
+            is_covered = scanner_covers(view->txn, &view->scanner, repository);
+            of_tags = is_covered ? scan_reason_of_tags(view->txn, repository) : SCAN_REASON_OLD;
         }
         if (is_covered) {
             done += scan_needs_each(&context, repository, of_tags, &digest, survey_offer_cb, &copy);
@@ -269,16 +271,16 @@ void scan_roster_survey(const struct scan_desk *desk, size_t work)
 
 /* --- promotions and requests ------------------------------------------------------------------ */
 
-void scan_roster_want(const struct scan_desk *desk, const struct scan_wanted *wanted)
+void scan_scheduler_want(const struct scheduler_view *view, const struct scan_wanted *wanted)
 {
     struct scan_image image = {wanted->repository, wanted->digest, wanted->platform};
-    struct scan_context context = context_of(desk);
+    struct scan_context context = context_of(view);
     struct scan_record row;
     struct scan_need need;
 
     /* Neither of these would end the wait, so the image would be scanned over and over. */
     if ((context.database_ms != 0 && context.database_ms < wanted->database_from_ms) ||
-        (catalog_scan(desk->txn, image.digest, desk->scanner.name, &row) == OK && row.has_failure &&
+        (catalog_scan(view->txn, image.digest, view->scanner.name, &row) == OK && row.has_failure &&
          row.failure.time_ms >= wanted->since_ms)) {
         return;
     }
@@ -287,16 +289,16 @@ void scan_roster_want(const struct scan_desk *desk, const struct scan_wanted *wa
             need.database_from_ms = wanted->database_from_ms;
         }
         /* Without room, it comes with a later renewal. */
-        (void)scan_line_offer(&desk->roster->line, &need, desk->now_ms);
+        (void)scan_line_offer(&view->scheduler->line, &need, view->now_ms);
     }
 }
 
-void scan_roster_end_unwanted(const struct scan_desk *desk)
+void scan_scheduler_end_unwanted(const struct scheduler_view *view)
 {
-    struct scan_context context = context_of(desk);
+    struct scan_context context = context_of(view);
 
     /* A review changes no other entry of this list. */
-    LIST_FOR_EACH (item, &desk->roster->line.waiting[SCAN_REASON_PROMOTION]) {
+    LIST_FOR_EACH (item, &view->scheduler->line.waiting[SCAN_REASON_PROMOTION]) {
         struct line_entry *entry = entry_of(item);
         struct scan_image image = line_entry_image(entry);
         struct scan_need need;
@@ -305,52 +307,52 @@ void scan_roster_end_unwanted(const struct scan_desk *desk)
             continue;
         }
         if (entry->is_requested && scan_need_for(&context, &image, SCAN_REASON_REQUEST, &need)) {
-            scan_line_move(&desk->roster->line, entry, &need);
+            scan_line_move(&view->scheduler->line, entry, &need);
         } else {
-            reconsider(desk, entry);
+            reconsider(view, entry);
         }
     }
 }
 
-bool scan_roster_is_newest_abandoned(const struct scan_desk *desk, uint64_t database_ms)
+bool scan_scheduler_is_newest_abandoned(const struct scheduler_view *view, uint64_t database_ms)
 {
-    if (database_ms >= desk->scanner.newest_database_ms) {
-        desk->roster->newest_seen_ms = desk->now_ms;
+    if (database_ms >= view->scanner.newest_database_ms) {
+        view->scheduler->newest_seen_ms = view->now_ms;
     }
-    return desk->roster->newest_seen_ms + SCAN_ABSENT_MS <= desk->now_ms;
+    return view->scheduler->newest_seen_ms + SCAN_ABSENT_MS <= view->now_ms;
 }
 
-bool scan_roster_request(const struct scan_desk *desk, const struct scan_image *image)
+bool scan_scheduler_request(const struct scheduler_view *view, const struct scan_image *image)
 {
-    struct scan_context context = context_of(desk);
+    struct scan_context context = context_of(view);
     struct scan_need need;
 
     return scan_need_for(&context, image, SCAN_REASON_REQUEST, &need) &&
-           scan_line_offer(&desk->roster->line, &need, desk->now_ms);
+           scan_line_offer(&view->scheduler->line, &need, view->now_ms);
 }
 
 /* --- work ------------------------------------------------------------------------------------- */
 
 /* A tool can only match a list that the same version made. A person who asks, and the last try,
  * get the layers read, in case the list is the trouble. */
-static bool may_match_list(const struct scan_desk *desk, const struct scan_worker *worker,
+static bool may_match_list(const struct scheduler_view *view, const struct scan_worker *worker,
                            const struct line_entry *entry, const struct scan_record *row)
 {
     return bytes_equal_string(row->result.tool_version, worker->tool_version) &&
            !entry->is_requested && entry->n_failed < SCAN_TRIES - 1 &&
-           !scan_list_is_outdated(&desk->scanner, row) &&
+           !scan_list_is_outdated(&view->scanner, row) &&
            !(worker->records_gaps && scan_lacks_gaps(row));
 }
 
-static struct scan_job job_of(const struct scan_desk *desk, const struct scan_worker *worker,
+static struct scan_job job_of(const struct scheduler_view *view, const struct scan_worker *worker,
                               const struct line_entry *entry)
 {
     struct scan_job job = {.image = line_entry_image(entry)};
     struct scan_record row;
 
-    if (catalog_scan(desk->txn, &entry->digest, desk->scanner.name, &row) == OK && row.has_result) {
+    if (catalog_scan(view->txn, &entry->digest, view->scanner.name, &row) == OK && row.has_result) {
         job.fingerprint = row.result.fingerprint;
-        if (may_match_list(desk, worker, entry, &row)) {
+        if (may_match_list(view, worker, entry, &row)) {
             job.package_list = row.result.package_list;
         }
     }
@@ -363,10 +365,10 @@ static bool fits_batch(const struct scan_job *job, const struct line_entry *entr
     return job->package_list.algorithm != 0 && entry->n_failed == 0;
 }
 
-static size_t fill_batch(const struct scan_desk *desk, struct scan_worker *worker,
+static size_t fill_batch(const struct scheduler_view *view, struct scan_worker *worker,
                          enum scan_reason reason, struct scan_job jobs[SCAN_BATCH_MAX])
 {
-    struct scan_line *line = &desk->roster->line;
+    struct scan_line *line = &view->scheduler->line;
     size_t n = 1, n_seen = 0;
 
     LIST_FOR_EACH (item, &line->waiting[reason]) {
@@ -375,21 +377,21 @@ static size_t fill_batch(const struct scan_desk *desk, struct scan_worker *worke
         if (n == SCAN_BATCH_MAX || ++n_seen > STALE_MAX) {
             break;
         }
-        jobs[n] = job_of(desk, worker, entry);
+        jobs[n] = job_of(view, worker, entry);
         if (fits_batch(&jobs[n], entry) && scan_worker_can_help(worker, entry) &&
-            is_needed(desk, entry)) {
+            is_needed(view, entry)) {
             entry->reads_layers = false;
-            scan_line_claim(line, worker, entry, desk->now_ms);
+            scan_line_claim(line, worker, entry, view->now_ms);
             n++;
         }
     }
     return n;
 }
 
-size_t scan_roster_take(const struct scan_desk *desk, struct scan_worker *worker,
-                        struct scan_job jobs[SCAN_BATCH_MAX], bool *has_more)
+size_t scan_scheduler_take(const struct scheduler_view *view, struct scan_worker *worker,
+                           struct scan_job jobs[SCAN_BATCH_MAX], bool *has_more)
 {
-    struct scan_line *line = &desk->roster->line;
+    struct scan_line *line = &view->scheduler->line;
 
     *has_more = false;
     for (size_t i = 0; i < STALE_MAX; i++) {
@@ -398,21 +400,21 @@ size_t scan_roster_take(const struct scan_desk *desk, struct scan_worker *worker
         if (entry == NULL) {
             return 0;
         }
-        if (is_needed(desk, entry)) {
-            jobs[0] = job_of(desk, worker, entry);
+        if (is_needed(view, entry)) {
+            jobs[0] = job_of(view, worker, entry);
             entry->reads_layers = jobs[0].package_list.algorithm == 0;
-            scan_line_claim(line, worker, entry, desk->now_ms);
-            return fits_batch(&jobs[0], entry) ? fill_batch(desk, worker, entry->reason, jobs) : 1;
+            scan_line_claim(line, worker, entry, view->now_ms);
+            return fits_batch(&jobs[0], entry) ? fill_batch(view, worker, entry->reason, jobs) : 1;
         }
-        reconsider(desk, entry);
+        reconsider(view, entry);
     }
     *has_more = true;
     return 0;
 }
 
-void scan_roster_done(const struct scan_desk *desk, const struct digest *digest)
+void scan_scheduler_done(const struct scheduler_view *view, const struct digest *digest)
 {
-    struct scan_line *line = &desk->roster->line;
+    struct scan_line *line = &view->scheduler->line;
     struct line_entry *entry = scan_line_find(line, digest);
 
     /* Somebody has asked while its list was matched, which does not answer the request. */
@@ -421,24 +423,24 @@ void scan_roster_done(const struct scan_desk *desk, const struct digest *digest)
     } else if (entry != NULL) {
         /* A newer database has come meanwhile. Only a survey sees the use of the image's index. */
         if (entry->worker != NULL && entry->worker->database_ms < line->database_ms) {
-            scan_roster_want_survey(desk->roster);
+            scan_scheduler_want_survey(view->scheduler);
         }
-        scan_line_finish(line, entry, desk->now_ms);
+        scan_line_finish(line, entry, view->now_ms);
     }
-    scan_roster_review(desk, digest);
+    scan_scheduler_review(view, digest);
 }
 
 /* --- figures ---------------------------------------------------------------------------------- */
 
-struct scan_totals scan_roster_totals(const struct scan_roster *roster, uint64_t now_ms)
+struct scan_totals scan_scheduler_totals(const struct scan_scheduler *scheduler, uint64_t now_ms)
 {
-    const struct scan_line *line = &roster->line;
+    const struct scan_line *line = &scheduler->line;
     struct scan_totals totals = {.failed = line->n_waiting[SCAN_REASON_FAILED] +
-                                           roster->left_out[SCAN_REASON_FAILED],
+                                           scheduler->left_out[SCAN_REASON_FAILED],
                                  .n_able = scan_line_count_able(line, now_ms)};
 
     for (size_t i = 0; i < SCAN_REASON_FAILED; i++) {
-        totals.waiting += line->n_waiting[i] + roster->left_out[i];
+        totals.waiting += line->n_waiting[i] + scheduler->left_out[i];
         if (line->n_waiting[i] > 0) {
             uint64_t since_ms = entry_of(line->waiting[i].next)->since_ms;
 
@@ -453,7 +455,7 @@ struct scan_totals scan_roster_totals(const struct scan_roster *roster, uint64_t
         }
     }
     if (line->asked_ms == 0) {
-        totals.absent_since_ms = roster->opened_ms;
+        totals.absent_since_ms = scheduler->opened_ms;
     } else if (line->asked_ms + SCAN_ABSENT_MS <= now_ms) {
         totals.absent_since_ms = line->asked_ms;
     }

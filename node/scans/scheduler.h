@@ -1,5 +1,5 @@
-#ifndef NODE_SCANS_ROSTER_H
-#define NODE_SCANS_ROSTER_H
+#ifndef NODE_SCANS_SCHEDULER_H
+#define NODE_SCANS_SCHEDULER_H
 
 #include "base/bytes.h"
 #include "base/digest.h"
@@ -37,7 +37,7 @@ struct scan_survey {
     size_t left_out[SCAN_REASON_N]; /* So far. */
 };
 
-struct scan_roster {
+struct scan_scheduler {
     struct list link; /* The owner's. */
     char *name;
     enum scanner_tool tool;
@@ -52,45 +52,46 @@ struct scan_roster {
     struct scan_survey survey;
 };
 
-/* A roster at one moment, with its scanner's record. */
-struct scan_desk {
-    struct scan_roster *roster;
+/* A scheduler at one moment, with its scanner's record. */
+struct scheduler_view {
+    struct scan_scheduler *scheduler;
     struct catalog_txn *txn;
     struct scanner_record scanner;
     uint64_t now_ms;
 };
 
-struct scan_roster *scan_roster_open(const struct scanner_record *scanner, uint64_t now_ms);
-void scan_roster_close(struct scan_roster *roster);
+struct scan_scheduler *scan_scheduler_open(const struct scanner_record *scanner, uint64_t now_ms);
+void scan_scheduler_close(struct scan_scheduler *scheduler);
 
 /* --- following the catalog; a size_t is the work done, in manifests --------------------------- */
 
 /* Changes were missed, or settings have changed. */
-void scan_roster_want_survey(struct scan_roster *roster);
+void scan_scheduler_want_survey(struct scan_scheduler *scheduler);
 /* If the scanner's results have been outdated since the last call, forget the databases that its
  * workers had, and return true. */
-bool scan_roster_see_outdating(const struct scan_desk *desk);
+bool scan_scheduler_see_outdating(const struct scheduler_view *view);
 /* Go on with the survey, if one is due, for about this much work. */
-void scan_roster_survey(const struct scan_desk *desk, size_t work);
+void scan_scheduler_survey(const struct scheduler_view *view, size_t work);
 /* Is no survey running or due? */
-bool scan_roster_is_settled(const struct scan_roster *roster);
+bool scan_scheduler_is_settled(const struct scan_scheduler *scheduler);
 /* A manifest with this digest has come or gone, or one of its tags or leases. */
-size_t scan_roster_review(const struct scan_desk *desk, const struct digest *digest);
+size_t scan_scheduler_review(const struct scheduler_view *view, const struct digest *digest);
 
 /* To renew what promotions wait for: scan_line_doubt(), the first for each, then the second. */
-void scan_roster_want(const struct scan_desk *desk, const struct scan_wanted *wanted);
-void scan_roster_end_unwanted(const struct scan_desk *desk);
+void scan_scheduler_want(const struct scheduler_view *view, const struct scan_wanted *wanted);
+void scan_scheduler_end_unwanted(const struct scheduler_view *view);
 
 /* --- work ------------------------------------------------------------------------------------- */
 
 /* A worker with a database of this time asks for work. Returns true if no worker has had the
  * scanner's newest database for SCAN_ABSENT_MS. Promotions would wait for that one in vain. */
-bool scan_roster_is_newest_abandoned(const struct scan_desk *desk, uint64_t database_ms);
+bool scan_scheduler_is_newest_abandoned(const struct scheduler_view *view, uint64_t database_ms);
 
 /* Somebody asks for a scan, which reads the layers. False: too many requests wait. */
-bool scan_roster_request(const struct scan_desk *desk, const struct scan_image *image) MUST_USE;
+bool scan_scheduler_request(const struct scheduler_view *view,
+                            const struct scan_image *image) MUST_USE;
 
-/* Valid as long as the desk. */
+/* Valid as long as the view. */
 struct scan_job {
     struct scan_image image;
     struct digest package_list; /* algorithm 0: read the layers. */
@@ -99,10 +100,10 @@ struct scan_job {
 
 /* Claim the worker's next jobs: one for layers, or several for package lists. Returns their number.
  * *has_more: there is none so far, but another call may find one. */
-size_t scan_roster_take(const struct scan_desk *desk, struct scan_worker *worker,
-                        struct scan_job jobs[SCAN_BATCH_MAX], bool *has_more);
+size_t scan_scheduler_take(const struct scheduler_view *view, struct scan_worker *worker,
+                           struct scan_job jobs[SCAN_BATCH_MAX], bool *has_more);
 /* The image's result or failure is in the catalog. */
-void scan_roster_done(const struct scan_desk *desk, const struct digest *digest);
+void scan_scheduler_done(const struct scheduler_view *view, const struct digest *digest);
 
 /* --- figures ---------------------------------------------------------------------------------- */
 
@@ -113,6 +114,6 @@ struct scan_totals {
     size_t n_able;            /* Workers that are present, and have a database. */
 };
 
-struct scan_totals scan_roster_totals(const struct scan_roster *roster, uint64_t now_ms);
+struct scan_totals scan_scheduler_totals(const struct scan_scheduler *scheduler, uint64_t now_ms);
 
 #endif

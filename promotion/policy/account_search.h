@@ -1,5 +1,5 @@
-#ifndef PROMOTION_POLICY_ROSTER_H
-#define PROMOTION_POLICY_ROSTER_H
+#ifndef PROMOTION_POLICY_ACCOUNT_SEARCH_H
+#define PROMOTION_POLICY_ACCOUNT_SEARCH_H
 
 #include "base/bytes.h"
 #include "base/error.h"
@@ -15,7 +15,7 @@ struct people_rule;
 struct repository_pattern;
 
 /* Set txn and looks_max, and zero the rest. */
-struct roster {
+struct account_search {
     struct catalog_txn *txn;
     size_t looks_max; /* How often it may look at an account; 0: without limit. */
     bool is_cut;      /* That was not enough, so its answers mean nothing. */
@@ -24,25 +24,26 @@ struct roster {
     json_t *approvers; /* The names of all users who may approve somewhere; NULL: not read yet. */
 };
 
-void roster_release(struct roster *roster);
+void account_search_release(struct account_search *accounts);
 
 /* Returns false to end the walk. The name is borrowed from the transaction or the entry. */
-typedef bool (*roster_visit)(void *data, struct bytes account);
+typedef bool (*account_search_visit)(void *data, struct bytes account);
 /* Visit the accounts that an entry of a rule stands for. The entry is a user, "group:NAME", or
  * empty for everyone. A member of several groups is visited for each. Returns false if there may be
  * more accounts, because the walk was ended or an identity provider decides who belongs to it. */
-bool roster_walk(struct roster *roster, struct bytes entry, roster_visit visit, void *data);
+bool account_search_walk(struct account_search *accounts, struct bytes entry,
+                         account_search_visit visit, void *data);
 /* True if an identity provider can give users permissions when they log in. */
-bool roster_has_outside_groups(struct catalog_txn *txn);
+bool account_search_has_outside_groups(struct catalog_txn *txn);
 
 /* Find up to `most` different people who fit the rule, and may approve for some of the repositories
- * (NULL: they need no right). Returns their number; the names last as long as roster and rule. It
+ * (NULL: they need no right). Returns their number; the names last as long as accounts and rule. It
  * returns `most`, without that many names, if an identity provider may supply the others. */
-size_t roster_find(struct roster *roster, const struct people_rule *rule,
-                   const struct repository_pattern *repositories, struct bytes *people,
-                   size_t most);
+size_t account_search_find(struct account_search *accounts, const struct people_rule *rule,
+                           const struct repository_pattern *repositories, struct bytes *people,
+                           size_t most);
 /* Are there fewer of them than the rule wants? why: "it wants 2 of alice, bob, and ...". */
-bool roster_lacks(struct roster *roster, const struct people_rule *rule,
-                  const struct repository_pattern *repositories, struct reason *why);
+bool account_search_lacks(struct account_search *accounts, const struct people_rule *rule,
+                          const struct repository_pattern *repositories, struct reason *why);
 
 #endif
