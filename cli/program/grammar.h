@@ -14,6 +14,7 @@ struct cli_word {
     const char *name;
     /* A noun: what it stands for. A command of one word: what it is short for, or NULL. */
     const char *meaning;
+    bool is_common; /* A noun that `caisson --help` explains. */
 };
 
 extern const struct cli_word cli_nouns[];

@@ -55,15 +55,12 @@ const struct cli_variable_help cli_variables_help[] = {
 };
 
 /* Print the heading of a word's section, unless it is the last one printed. */
-static bool begin_section(const struct cli_word *word, const char **last, const char *before,
-                          int width)
+static void begin_section(const struct cli_word *word, const char **last)
 {
-    if (*last != NULL && strcmp(*last, word->section) == 0) {
-        return false;
+    if (*last == NULL || strcmp(*last, word->section) != 0) {
+        *last = word->section;
+        printf("\n%s\n", word->section);
     }
-    *last = word->section;
-    printf("%s%-*s", before, width, word->section);
-    return true;
 }
 
 static void print_single_words(const struct cli_command *commands, int width)
@@ -74,7 +71,7 @@ static void print_single_words(const struct cli_command *commands, int width)
         const struct cli_command *command = cli_command_named(commands, word->name, NULL);
 
         if (command != NULL) {
-            fputs(begin_section(word, &section, "\n", 0) ? "\n" : "", stdout);
+            begin_section(word, &section);
             printf("  %-*s  %s\n", width, command->name, command->summary);
         }
     }
@@ -82,39 +79,30 @@ static void print_single_words(const struct cli_command *commands, int width)
 
 static void print_topic_names(void)
 {
-    printf("Help topics   ");
     for (const struct cli_topic *topic = cli_topics; topic->name != NULL; topic++) {
-        printf("  %s", topic->name);
+        printf("%s%s", topic != cli_topics ? "  " : "", topic->name);
     }
-    printf(";  see: caisson help TOPIC\n");
 }
 
 void cli_help_overview(const struct cli_command *commands)
 {
-    const char *section = NULL;
-
     printf("Caisson, a container registry that stays up when a server dies.\n\n"
            "Usage: caisson COMMAND [OPTIONS]      caisson NOUN VERB [NAME] [OPTIONS]\n");
     print_single_words(commands, 12);
-    printf("\nNouns");
+    printf("\nCommon nouns, with verbs such as list, show, create, update and delete\n");
     for (const struct cli_word *noun = cli_nouns; noun->name != NULL; noun++) {
-        if (cli_noun_meant(commands, noun->name) != NULL ||
-            cli_command_named(commands, noun->name, NULL) != NULL) {
-            (void)begin_section(noun, &section, "\n  ", 12);
-            printf("  %s", noun->name);
+        if (noun->is_common && cli_noun_meant(commands, noun->name) != NULL) {
+            printf("  %-12s  %s\n", noun->name, noun->meaning);
         }
     }
-    printf("\n\n"
-           "Verbs           list  show  create  update  delete;  more: caisson help NOUN\n");
-    print_topic_names();
     printf("\n"
-           "Options\n"
-           "  --server URL  default: CAISSON_URL, or the server of your last login\n"
-           "  -o FORMAT     table, wide (all columns), json or yaml; -q prints only names\n"
-           "  --dry-run     show what would change\n"
-           "  --yes         do not ask for confirmation\n"
-           "\n"
-           "caisson help COMMAND    caisson help --all    caisson completion SHELL\n");
+           "More help\n"
+           "  caisson help NOUN       the verbs of a noun\n"
+           "  caisson help COMMAND    the options of a command, with examples\n"
+           "  caisson help --all      all commands, such as those for groups and retention\n"
+           "  caisson help TOPIC      ");
+    print_topic_names();
+    printf("\n");
 }
 
 void cli_help_all(const struct cli_command *commands)
@@ -129,18 +117,18 @@ void cli_help_all(const struct cli_command *commands)
         if (cli_command_is_offered(command) &&
             cli_word_find(cli_single_words, command->name) == NULL) {
             noun = noun != NULL ? noun : &(const struct cli_word){.section = "Others"};
-            fputs(begin_section(noun, &section, "\n", 0) ? "\n" : "", stdout);
+            begin_section(noun, &section);
             printf("  %-20s  %s\n", command->name, command->summary);
         }
     }
-    printf("\n");
+    printf("\nTopics of `caisson help TOPIC`:  ");
     print_topic_names();
-    printf("\n"
+    printf("\n\n"
            "Common options\n"
            "%s\n"
            "Nouns may be plural; repo, ls and rm stand for repository, list and delete.\n"
            "Common options can come before or after the command.\n"
-           "More: caisson help COMMAND, caisson --version\n"
+           "More: caisson help COMMAND, caisson completion SHELL, caisson --version\n"
            "The manual page: caisson help --man | man -l -\n",
            cli_common_usage);
 }

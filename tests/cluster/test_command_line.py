@@ -15,7 +15,9 @@ def fits(text):
 def test_the_first_screen_is_short_and_leads_to_every_command(run):
     done = run("--help")
     assert done.returncode == 0 and len(done.stdout.splitlines()) <= 45 and fits(done.stdout)
-    assert {name.split()[0] for name in offered(run)} <= set(done.stdout.split())
+    nouns = re.findall(r"^  (\S+) +\S+ \S", done.stdout.partition("Common nouns")[2].partition("\n\n")[0], re.M)
+    assert len(nouns) == 12 and set(nouns) < {name.split()[0] for name in offered(run)}, nouns
+    assert "caisson help --all" in done.stdout
     assert fits(run("help", "--all").stdout) and fits(run("help", "exit-codes").stdout)
 
 
