@@ -2,7 +2,8 @@
 #define PROMOTION_WORDING_REMEDY_WORDINGS_H
 
 /* The tables of promotion/wording/remedy.h, from the stored wording of a text to the one that users
- * see.
+ * see. The tables are frozen: add no row, and remove none, because old logs and receipts need them.
+ * A new text in the replicated state is a code with values, which is worded when it is shown.
  *
  * A stored wording is a pattern. It must match from the start of the text to its end, or to a "; ",
  * after which the rest is reworded in the same way. The first row that matches is used. A text that

@@ -164,6 +164,26 @@ static void test_remedy__each_stored_wording_is_in_the_sources(void **state)
     assert_int_equal(n_lost, 0);
 }
 
+/* Every row makes the display of all texts slower, and depends on the exact words of a source
+ * file. Do not raise these numbers: store a code with its values, and word it when it is shown. */
+static void test_remedy__the_tables_are_frozen(void **state)
+{
+    const struct {
+        const struct wording *rows;
+        size_t n;
+    } tables[] = {{remedy_details, 108}, {remedy_fixes, 63}, {remedy_errors, 35}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof tables / sizeof tables[0]; i++) {
+        size_t n = 0;
+
+        while (tables[i].rows[n].stored != NULL) {
+            n++;
+        }
+        assert_int_equal(n, tables[i].n);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -172,6 +192,7 @@ int main(void)
         cmocka_unit_test(test_remedy__an_error_keeps_what_it_quotes),
         cmocka_unit_test(test_remedy__a_view_keeps_its_stored_texts),
         cmocka_unit_test(test_remedy__each_stored_wording_is_in_the_sources),
+        cmocka_unit_test(test_remedy__the_tables_are_frozen),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
