@@ -239,6 +239,15 @@ def test_ca_file_as_windows_saves_it(run, tmp_path):
             done = run("user", "list", "--server", f"https://127.0.0.1:{port}", "--ca-file", saved)
             assert done.returncode == (0 if is_whole else 64), done
             assert is_whole or f"CAs cannot be read: {saved} is damaged" in done.stderr, done
+        saved.write_bytes(ssl.PEM_cert_to_DER_cert(text))
+        (tmp_path / "password").write_text("password")
+        server = ("--server", f"https://127.0.0.1:{port}")
+        request = {"kind": "CredentialProviderRequest", "apiVersion": "credentialprovider.kubelet.k8s.io/v1",
+                   "image": "registry.example/app", "serviceAccountToken": "a.b.c"}
+        for words in (("health", *server), ("credential-provider", *server),
+                      ("login", server[1], "--user", "ann", "--password-file", tmp_path / "password")):
+            done = run(*words, "--ca-file", saved, input=json.dumps(request), env={"HOME": str(tmp_path)})
+            assert done.returncode == 64 and f"{saved} is damaged" in done.stderr, done
 
 
 @contextlib.contextmanager
