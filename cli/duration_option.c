@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/nearest.h"
 #include "base/text/duration.h"
+#include "base/text/user_value.h"
 #include "cli/cli.h"
 #include "cli/report.h"
 
@@ -46,11 +47,10 @@ static bool is_long_term(const struct cli_command *command, const char *name)
 const char *cli_duration_option(const struct cli_command *command, const struct cli_option *option,
                                 const char *value)
 {
-    static char rewritten[REWRITTEN_MAX][DURATION_TEXT_MAX];
+    static char rewritten[REWRITTEN_MAX][USER_VALUE_TEXT_MAX];
     static size_t n_rewritten;
     size_t n = strspn(value, "0123456789");
     unsigned long count = n > 0 && n <= 3 ? strtoul(value, NULL, 10) : 0;
-    uint64_t ms;
 
     if (!option->is_duration) {
         return value;
@@ -60,10 +60,10 @@ const char *cli_duration_option(const struct cli_command *command, const struct 
         cli_note("%s %s means %lu minute%s; for %lu month%s, write %lud", option->name, value,
                  count, cli_plural((int64_t)count), count, cli_plural((int64_t)count), count * 30);
     }
-    if (value[n] != 'y' || n_rewritten == REWRITTEN_MAX ||
-        duration_parse_as(bytes_of_string(value), ANY_LENGTH | DURATION_YEARS, &ms, NULL) != OK) {
+    if (n_rewritten == REWRITTEN_MAX ||
+        bytes_equal_string(user_duration_rewrite(bytes_of_string(value), rewritten[n_rewritten]),
+                           value)) {
         return value;
     }
-    duration_format_exact(ms, rewritten[n_rewritten]);
     return rewritten[n_rewritten++];
 }

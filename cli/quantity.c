@@ -6,10 +6,8 @@
 #include "base/text/duration.h"
 #include "cli/output.h"
 
-#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
 const char *quantity_size(uint64_t bytes, char text[QUANTITY_TEXT_MAX])
 {
@@ -66,26 +64,6 @@ const char *quantity_duration(uint64_t ms, char text[QUANTITY_TEXT_MAX])
 {
     duration_format(ms, text);
     return text;
-}
-
-enum error cli_size_parse(const char *text, uint64_t *bytes, struct reason *why)
-{
-    enum error error = byte_size_parse(bytes_of_string(text), INT64_MAX, bytes, why);
-    int n = (int)strspn(text, "0123456789"), letter = toupper((unsigned char)text[n]);
-    char whole[BYTE_SIZE_TEXT_MAX];
-
-    /* "10Gi", as in Kubernetes. The shared parser cannot accept it, because it reads pipelines. */
-    if (error == ERROR_INVALID && bytes_ends_with(bytes_of_string(text), BYTES_LITERAL("i")) &&
-        snprintf(whole, sizeof whole, "%sB", text) < (int)sizeof whole &&
-        byte_size_parse(bytes_of_string(whole), INT64_MAX, bytes, NULL) == OK) {
-        return OK;
-    }
-    if (error != ERROR_INVALID || n == 0 || strspn(text + n, "kKmMgGtT") != 1 ||
-        text[(size_t)n + 1 + strspn(text + n + 1, "iIbB")] != '\0') {
-        return error;
-    }
-    return fail(why, error, "\"%.40s\" is not a valid size: write %.*s%ciB or %.*s%cB", text, n,
-                text, letter, n, text, letter == 'K' ? 'k' : letter);
 }
 
 uint64_t cli_time_of(const json_t *value)

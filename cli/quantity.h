@@ -30,10 +30,6 @@ const char *quantity_age_at(uint64_t wall_ms, uint64_t now_ms, char text[QUANTIT
 /* "1h30m", "4s". */
 const char *quantity_duration(uint64_t ms, char text[QUANTITY_TEXT_MAX]);
 
-/* Read the size in an option, as byte_size_parse() does, or as "10Gi". For "10G", why suggests what
- * may be meant. */
-enum error cli_size_parse(const char *text, uint64_t *bytes, struct reason *why) MUST_USE;
-
 /* A time in an answer, as RFC 3339 or as milliseconds since 1970; 0 for anything else. */
 uint64_t cli_time_of(const json_t *value);
 

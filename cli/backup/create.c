@@ -10,6 +10,7 @@
 #include "base/failpoint.h"
 #include "base/json.h"
 #include "base/memory.h"
+#include "base/text/user_value.h"
 #include "cli/backup/backup.h"
 #include "cli/backup/backup_store.h"
 #include "cli/backup/blob_list.h"
@@ -525,7 +526,8 @@ static int read_options(struct creation *creation)
          creation->n_kept == 0)) {
         return cli_fail(CLI_USAGE, "--keep must be a number of at least 1");
     }
-    if (given.rate_text != NULL && cli_size_parse(given.rate_text, &creation->rate, &why) != OK) {
+    if (given.rate_text != NULL &&
+        user_size_parse(bytes_of_string(given.rate_text), INT64_MAX, &creation->rate, &why) != OK) {
         return cli_fail(CLI_USAGE, "--rate, in bytes per second: %s", why.text);
     }
     if (given.rate_text != NULL && creation->rate < RATE_MIN) {

@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/text/user_value.h"
 #include "store/catalog/member_labels.h"
 
 #include <string.h>
@@ -31,10 +32,12 @@ enum error cli_labels_read(const struct cli_labels *given, struct label_change *
         }
     }
     if (given->votes != NULL) {
-        if (strcmp(given->votes, "yes") != 0 && strcmp(given->votes, "no") != 0) {
+        bool votes;
+
+        if (user_bool_parse(bytes_of_string(given->votes), &votes, NULL) != OK) {
             return fail(why, ERROR_INVALID, "--votes must be yes or no");
         }
-        change->votes = strcmp(given->votes, "yes") == 0 ? VOTES_YES : VOTES_NO;
+        change->votes = votes ? VOTES_YES : VOTES_NO;
     }
     return OK;
 }

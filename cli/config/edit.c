@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/text/duration.h"
+#include "base/text/user_value.h"
 #include "cli/client.h"
 #include "cli/options.h"
 #include "cli/quantity.h"
@@ -34,8 +35,8 @@ static json_t *place_of(json_t *body, const struct edit_member *member)
 /* NULL: why says what is wrong. */
 static json_t *value_read(enum edit_type type, const char *text, struct reason *why)
 {
-    bool is_yes = strcmp(text, "yes") == 0 || strcmp(text, "true") == 0;
     uint64_t number = 0;
+    bool is_yes;
 
     switch (type) {
     case EDIT_NUMBER:
@@ -44,12 +45,12 @@ static json_t *value_read(enum edit_type type, const char *text, struct reason *
                    ? json_integer((json_int_t)number)
                    : NULL;
     case EDIT_SIZE:
-        return cli_size_parse(text, &number, why) == OK ? json_integer((json_int_t)number) : NULL;
-    case EDIT_YES_NO:
-        (void)fail(why, ERROR_INVALID, "expected yes or no, not '%.60s'", text);
-        return is_yes || strcmp(text, "no") == 0 || strcmp(text, "false") == 0
-                   ? json_boolean(is_yes)
+        return user_size_parse(bytes_of_string(text), INT64_MAX, &number, why) == OK
+                   ? json_integer((json_int_t)number)
                    : NULL;
+    case EDIT_YES_NO:
+        return user_bool_parse(bytes_of_string(text), &is_yes, why) == OK ? json_boolean(is_yes)
+                                                                          : NULL;
     case EDIT_TEXT:
     case EDIT_FILE:
         break;

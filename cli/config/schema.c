@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#define DURATION "^(0|([0-9]+(w|d|h|m|s|ms))+)$"
+#define DURATION "^(0|([0-9]+(y|w|d|h|m|s|ms))+)$"
 
 static json_t *object_schema(const struct form_field *fields, const char *gate_type);
 
@@ -39,7 +39,7 @@ static json_t *type_schema(const struct form_field *field)
     case FORM_NUMBER:
         return json_pack("{s:s}", "type", "integer");
     case FORM_BOOL:
-        return json_pack("{s:s}", "type", "boolean");
+        return json_pack("{s:[bbss]}", "enum", true, false, "yes", "no");
     case FORM_DURATION:
         return json_pack("{s:[ss], s:s, s:i}", "type", "string", "integer", "pattern", DURATION,
                          "maximum", 0);
@@ -55,6 +55,7 @@ static json_t *type_schema(const struct form_field *field)
     case FORM_NAMED:
         return json_pack("{s:s, s:o}", "type", "object", "additionalProperties",
                          items_schema(field));
+    case FORM_NUMBER_OR_DURATION:
     case FORM_ANY:
     case FORM_SHOWN:
         break;

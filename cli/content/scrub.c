@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "base/text/user_value.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
@@ -115,7 +116,8 @@ static int run_run(const struct cli_args *args)
     if (code != CLI_OK) {
         return code;
     }
-    if (given.rate != NULL && cli_size_parse(given.rate, &rate, &why) != OK) {
+    if (given.rate != NULL &&
+        user_size_parse(bytes_of_string(given.rate), INT64_MAX, &rate, &why) != OK) {
         return cli_fail(CLI_USAGE, "--rate, in bytes per second: %s", why.text);
     }
     if (args->is_dry_run) {

@@ -33,7 +33,7 @@ static const char introduction[] =
     "  Times are in UTC.\n"
     "- Sizes, durations and times use [the same "
     "formats](configuration.md#sizes-durations-and-times)\n"
-    "  everywhere. Options also accept `1y` for 365 days and `10Gi` for `10GiB`.\n"
+    "  everywhere.\n"
     "\n"
     "| for | nouns |\n"
     "|---|---|";

@@ -110,9 +110,6 @@ static enum error read_scalar(struct reading *reading, const struct config_key *
                                 : "must not be empty; remove this line to use the default");
         return fail_at(reading, value, key->name, why);
     }
-    if (value->kind == YAML_KIND_BOOL && (key->type == KEY_BOOL || key->type == KEY_OPEN)) {
-        text = text[0] == 't' || text[0] == 'T' ? "true" : "false";
-    }
     if (value->kind == YAML_KIND_INTEGER && (key->type == KEY_UINT || key->type == KEY_SIZE) &&
         yaml_node_integer(value, &integer)) { /* Written as 0x10. */
         snprintf(number, sizeof number, "%lld", (long long)integer);
@@ -129,8 +126,7 @@ static enum error read_list(struct reading *reading, const struct config_key *ke
     enum error error = OK;
 
     if (value->kind != YAML_KIND_LIST) {
-        (void)fail(why, ERROR_INVALID, "must be a list of addresses");
-        return fail_at(reading, value, key->name, why);
+        return read_scalar(reading, key, value, why);
     }
     for (const struct yaml_item *item = value->items; error == OK && item != NULL;
          item = item->next) {

@@ -3,7 +3,6 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
-#include "base/text/byte_size.h"
 #include "base/text/duration.h"
 #include "node/core/config.h"
 #include "node/core/config_value.h"
@@ -18,6 +17,7 @@ const struct config_key config_keys[] = {
 #define KEY(name, field, type, ...)                                                                \
     {name, KEY_##type, offsetof(struct config, field), sizeof(((struct config *)NULL)->field),     \
      __VA_ARGS__},
+#include "base/text/user_value.h"
 #include "node/core/config_keys.def"
 #undef KEY
     {0},
@@ -95,8 +95,10 @@ static enum error set_number(const struct config_key *key, void *field, const ch
     bool is_size = key->type == KEY_SIZE;
     uint64_t most = key->most > 0 ? key->most : UINT64_MAX, number;
     struct bytes text = bytes_of_string(value);
-    enum error error = is_size            ? byte_size_parse(text, UINT64_MAX, &number, NULL)
-                       : key->unit_ms > 0 ? duration_parse_count(text, key->unit_ms, &number)
+    char days[USER_VALUE_TEXT_MAX];
+    enum error error = is_size            ? user_size_parse(text, UINT64_MAX, &number, NULL)
+                       : key->unit_ms > 0 ? duration_parse_count(user_duration_rewrite(text, days),
+                                                                 key->unit_ms, &number)
                                           : bytes_to_uint(text, &number);
 
     if (error == ERROR_INVALID) {
@@ -161,7 +163,7 @@ enum error config_key_set(const struct config_key *key, struct config *config, c
     case KEY_SECRET_FILE:
         return set_secret(key, field, value, why);
     case KEY_BOOL:
-        return config_value_bool(field, value, why);
+        return user_bool_parse(bytes_of_string(value), field, why);
     case KEY_OPEN:
         return config_value_open(field, value, why);
     case KEY_UINT:

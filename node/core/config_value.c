@@ -3,6 +3,7 @@
 #include "base/address.h"
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/text/user_value.h"
 
 #include <ctype.h>
 #include <curl/curl.h>
@@ -40,14 +41,6 @@ enum error config_value_name(char *field, size_t size, const char *value, struct
     return config_value_text(field, size, value, why);
 }
 
-enum error config_value_bool(bool *field, const char *value, struct reason *why)
-{
-    *field = strcmp(value, "true") == 0;
-    return *field || strcmp(value, "false") == 0
-               ? OK
-               : fail(why, ERROR_INVALID, "must be true or false, not '%.64s'", value);
-}
-
 enum error config_value_open(enum open_access *field, const char *value, struct reason *why)
 {
     bool is_true = false;
@@ -56,7 +49,7 @@ enum error config_value_open(enum open_access *field, const char *value, struct 
         *field = OPEN_LOOPBACK;
         return OK;
     }
-    if (config_value_bool(&is_true, value, NULL) != OK) {
+    if (user_bool_parse(bytes_of_string(value), &is_true, NULL) != OK) {
         return fail(why, ERROR_INVALID, "must be true or false, or loopback, not '%.64s'", value);
     }
     *field = is_true ? OPEN_EVERYBODY : OPEN_NOBODY;

@@ -32,7 +32,6 @@ enum error config_value_proxy(char *field, size_t size, const char *value,
 /* Append a host name or an address to the list in field. */
 enum error config_value_add_host(char *field, size_t size, const char *value,
                                  struct reason *why) MUST_USE;
-enum error config_value_bool(bool *field, const char *value, struct reason *why) MUST_USE;
 enum error config_value_open(enum open_access *field, const char *value,
                              struct reason *why) MUST_USE;
 enum error config_value_level(enum log_level *field, const char *value,

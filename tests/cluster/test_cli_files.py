@@ -2,6 +2,7 @@
 they compare all settings."""
 import json
 import subprocess
+import time
 
 import jsonschema
 import pytest
@@ -174,6 +175,28 @@ def test_a_new_spelling_changes_no_digest(node, tmp_path):
     assert "gate young: max_age" in node.call(1, "/api/v1/pipelines/shop", "PUT", wrong).error()[1]
     (tmp_path / "shop.json").write_text(json.dumps(SHOP))
     assert "already has this document" in ask(node, "pipeline", "apply", tmp_path / "shop.json").stdout
+
+
+def test_files_take_the_spellings_of_options(node, schema):
+    """Nodes of earlier versions could not read them, so they must not be stored."""
+    def documents(year, size, no, one, only):
+        gates = [{"id": "a", "type": "soak", "min": year, "mandatory": no},
+                 {"id": "b", "type": "size", "max_image": size, "applies_to": one}]
+        return [{"kind": "pipeline", "name": "typed", "stages": [
+                    {"name": "dev", "repositories": "typed-dev/*", "write": "open"},
+                    {"name": "prod", "repositories": "typed/*", "write": "promotion-only", "from": "dev",
+                     "gates": gates}]},
+                {"kind": "quota", "name": "typed/**", "max_bytes": size},
+                {"kind": "retention", "name": "typed", "repositories": one, "keep": {"within": year}},
+                {"kind": "exception", "name": "typed", "vulnerability": "CVE-2026-1", "repositories": only,
+                 "until": time.strftime("%F", time.gmtime(time.time() + 3 * 86400)), "reason": "no"}]
+
+    written = documents("1y", "10Gi", "no", "image", ["typed/*"])
+    assert all(schema.is_valid(document) for document in written[:3])
+    for document, usual in zip(written, documents("365d", "10GiB", False, ["image"], "typed/*")):
+        assert SAME not in apply(node, document)
+        assert SAME in apply(node, usual)
+        ask(node, document["kind"], "delete", document["name"], "--yes")
 
 
 def test_old_forms_mix_with_the_new_one(node, tmp_path):

@@ -95,9 +95,6 @@ def test_help_has_a_valid_example_of_every_gate(run):
     types = re.findall(r"^([a-z-]+)(?::|$)", text, re.M)
     assert {"age", "window"} <= set(types) and types == re.findall(r"- \{id: \S+ type: ([a-z-]+)", examples)
     assert lint(examples).returncode == 0, lint(examples)
-    # Older nodes could not read a stored pipeline with the units that only options accept.
-    assert "365d" in lint("    - {id: a, type: soak, min: 1y}\n").stderr
-    assert "not a valid size" in lint("    - {id: a, type: size, max_image: 10Gi}\n").stderr
     for topic in ("gates", "patterns"):
         assert topic in run("--help").stdout.split()
         assert max(map(len, run("help", topic).stdout.splitlines())) <= 80

@@ -161,6 +161,23 @@ static void test_config__values_are_those_of_yaml(void **state)
     assert_int_equal(config.join_peers.n, 1);
 }
 
+static void test_config__values_have_the_spellings_of_options(void **state)
+{
+    struct config config;
+    struct reason why;
+
+    (void)state;
+    assert_int_equal(load("open: yes\nscrub_rate: 10Mi\nquarantine_days: 1y\n"
+                          "join: {token: x, votes: No, peers: 10.0.0.1:1}\n",
+                          &config, &why),
+                     OK);
+    assert_int_equal(config.open, OPEN_EVERYBODY);
+    assert_int_equal(config.scrub_rate, 10 << 20);
+    assert_int_equal(config.quarantine_days, 365);
+    assert_false(config.join_votes);
+    assert_int_equal(config.join_peers.n, 1);
+}
+
 static void test_config__what_clients_see_of_the_http_server(void **state)
 {
     struct config config;
@@ -240,14 +257,14 @@ static void test_config__errors_name_line_and_key(void **state)
     expect_error("workers: many\n", ":1: ", "workers: must be a whole number");
     expect_error("workers: 0\n", ":1: ", "from 1 to 64");
     expect_error("workers: [1]\n", ":1: ", "single value");
-    expect_error("open: yes\n", ":1: ", "true or false");
+    expect_error("open: maybe\n", ":1: ", "true or false");
     expect_error("a: b\n", ":1: ", "unknown key");
     expect_error("join:\n  tokn: x\n", ":2: ", "join.tokn");
     expect_error("join:\n  tokn: x\n",
                  "the valid keys are: ", "token, token_file, secret_file, peers");
     expect_error("join: x\n", ":1: ", "mapping");
     expect_error("join.token: x\n", ":1: ", "unknown key");
-    expect_error("join:\n  peers: 10.0.0.1:1\n", ":2: ", "list");
+    expect_error("join:\n  peers:\n", ":2: ", "must not be empty");
     expect_error("join:\n  peers:\n    - nonsense\n", ":3: ", "join.peers");
     expect_error("listen: localhost:5000\n", ":1: ", "listen");
     expect_error("- 1\n- 2\n", ":1: ", "mapping");
@@ -343,6 +360,7 @@ int main(void)
         cmocka_unit_test(test_config__open_is_a_boolean_or_loopback),
         cmocka_unit_test(test_config__names_where_others_reach_it),
         cmocka_unit_test(test_config__values_are_those_of_yaml),
+        cmocka_unit_test(test_config__values_have_the_spellings_of_options),
         cmocka_unit_test(test_config__what_clients_see_of_the_http_server),
         cmocka_unit_test(test_config__errors_name_line_and_key),
         cmocka_unit_test(test_config__missing_directory_and_file_are_named),

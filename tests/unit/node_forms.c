@@ -195,9 +195,56 @@ static void try_empty_values(const struct form_kind *kind, const json_t *documen
     }
 }
 
+/* The field takes the other spellings of its type, and the API gets the usual one. */
+static void try_spellings(const struct form_kind *kind, const json_t *document, json_t *object,
+                          const struct form_field *field, const char *path)
+{
+    /* The parser of pipelines has always taken one text here, and stores it as it is. */
+    static const char kept[] = " pipeline.stages.from *.builder_ids *.build_types *.verifier_ids ";
+    const struct {
+        enum form_type type;
+        const char *written, *sent;
+    } cases[] = {
+        {FORM_BOOL, "\"no\"", "false"},
+        {FORM_BOOL, "\"Yes\"", "true"},
+        {FORM_DURATION, "\"1y2w\"", "\"379d\""},
+        {FORM_DURATION, "\"2w\"", "\"2w\""},
+        {FORM_NUMBER_OR_DURATION, "\"1y\"", "\"365d\""},
+        {FORM_NUMBER_OR_DURATION, "2", "2"},
+        {FORM_SIZE, "\"1.5Gi\"", "\"1.5GiB\""},
+        {FORM_SIZE, "\"1024MiB\"", "\"1024MiB\""},
+        {FORM_TEXT, "\"no\"", "\"no\""},
+        {FORM_TEXT, "[\"1y\"]", kind->is_verbatim ? "[\"1y\"]" : "\"1y\""},
+        {FORM_TEXTS, "\"no\"", is_in(kept, path) ? "\"no\"" : "[\"no\"]"},
+    };
+
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        json_t *written, *wanted, *sent;
+        struct reason why = {""};
+
+        if (cases[i].type != field->type) {
+            continue;
+        }
+        written = json_loads(cases[i].written, JSON_DECODE_ANY, NULL);
+        wanted = json_loads(cases[i].sent, JSON_DECODE_ANY, NULL);
+        sent = form_value_read(kind, field, written);
+        json_object_set_new(object, field->name, written);
+        if (form_check(kind, document, &why) != OK || !json_equal(sent, wanted)) {
+            fail_msg("%s: %s: %s", path, cases[i].written, why.text);
+        }
+        json_object_del(object, field->name);
+        json_decref(wanted);
+        json_decref(sent);
+    }
+}
+
+typedef void field_trial(const struct form_kind *kind, const json_t *document, json_t *object,
+                         const struct form_field *field, const char *path);
+
 /* gate_depth: how many gates are around the object, which is a part of the document. */
-static size_t walk_fields(const struct form_kind *kind, const json_t *document, json_t *object,
-                          const struct form_field *fields, const char *outer, int gate_depth)
+static size_t walk_fields(field_trial *try, const struct form_kind *kind, const json_t *document,
+                          json_t *object, const struct form_field *fields, const char *outer,
+                          int gate_depth)
 {
     size_t n = 0;
 
@@ -207,7 +254,7 @@ static size_t walk_fields(const struct form_kind *kind, const json_t *document, 
         char path[128];
 
         snprintf(path, sizeof path, "%s.%s", outer, field->name);
-        try_empty_values(kind, document, object, field, path);
+        try(kind, document, object, field, path);
         if (field->fields == NULL || (has_gates && gate_depth == 2)) {
             continue;
         }
@@ -216,25 +263,36 @@ static size_t walk_fields(const struct form_kind *kind, const json_t *document, 
                             field->type == FORM_OBJECTS ? json_pack("[o]", inner)
                             : field->type == FORM_NAMED ? json_pack("{s:o}", "one", inner)
                                                         : inner);
-        n += walk_fields(kind, document, inner, field->fields, has_gates ? "*" : path,
+        n += walk_fields(try, kind, document, inner, field->fields, has_gates ? "*" : path,
                          gate_depth + has_gates);
         json_object_del(object, field->name);
     }
     return n;
 }
 
-static void test_forms__every_empty_key_is_refused_unless_it_is_harmless(void **state)
+static void try_every_field(field_trial *try)
 {
     size_t n = 0;
 
-    (void)state;
     FORM_KIND_FOR_EACH (kind) {
         json_t *document = json_pack("{s:s}", "kind", kind->noun);
 
-        n += walk_fields(kind, document, document, kind->fields, kind->noun, 0);
+        n += walk_fields(try, kind, document, document, kind->fields, kind->noun, 0);
         json_decref(document);
     }
     assert_true(n > 400);
+}
+
+static void test_forms__every_empty_key_is_refused_unless_it_is_harmless(void **state)
+{
+    (void)state;
+    try_every_field(try_empty_values);
+}
+
+static void test_forms__every_field_takes_the_spellings_of_options(void **state)
+{
+    (void)state;
+    try_every_field(try_spellings);
 }
 
 int main(void)
@@ -245,6 +303,7 @@ int main(void)
         cmocka_unit_test(test_forms__both_spellings_are_one_pipeline),
         cmocka_unit_test(test_forms__sentences_get_the_new_words),
         cmocka_unit_test(test_forms__every_empty_key_is_refused_unless_it_is_harmless),
+        cmocka_unit_test(test_forms__every_field_takes_the_spellings_of_options),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

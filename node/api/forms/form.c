@@ -4,6 +4,7 @@
 #include "base/json.h"
 #include "base/nearest.h"
 #include "base/text/byte_size.h"
+#include "base/text/user_value.h"
 #include "promotion/gates/gate_kinds.h"
 
 #include <stdio.h>
@@ -43,7 +44,7 @@ bool form_gate_has(const char *type, const struct form_field *field)
 struct translation {
     json_t *(*object)(struct translation *translation, const struct form_field *fields,
                       const json_t *object);
-    bool is_verbatim;
+    const struct form_kind *kind;
     enum error error;
     struct reason *why;
 };
@@ -114,16 +115,51 @@ static json_t *read_grant(struct translation *translation, const char *key, json
     return out != NULL ? out : json_null();
 }
 
+static json_t *text_of(json_t *value,
+                       struct bytes (*rewrite)(struct bytes, char[USER_VALUE_TEXT_MAX]))
+{
+    char rewritten[USER_VALUE_TEXT_MAX];
+
+    return json_is_string(value) ? json_of_text(rewrite(json_bytes(value), rewritten))
+                                 : json_incref(value);
+}
+
+json_t *form_value_read(const struct form_kind *kind, const struct form_field *field, json_t *value)
+{
+    json_t *first = json_array_get(value, 0);
+    bool is_true;
+
+    switch (field->type) {
+    case FORM_TEXT:
+        return json_incref(
+            !kind->is_verbatim && json_array_size(value) == 1 && json_is_string(first) ? first
+                                                                                       : value);
+    case FORM_TEXTS:
+    case FORM_GRANTS:
+        return json_is_string(value) && !field->keeps_one_text ? json_pack("[O]", value)
+                                                               : json_copy(value);
+    case FORM_BOOL:
+        return user_bool_parse(json_bytes(value), &is_true, NULL) == OK ? json_boolean(is_true)
+                                                                        : json_incref(value);
+    case FORM_DURATION:
+    case FORM_NUMBER_OR_DURATION:
+        return text_of(value, user_duration_rewrite);
+    case FORM_SIZE:
+        return text_of(value, user_size_rewrite);
+    default:
+        return json_incref(value);
+    }
+}
+
 static json_t *read_value(struct translation *translation, const struct form_field *field,
                           json_t *value)
 {
-    bool is_list = field->type == FORM_TEXTS || field->type == FORM_GRANTS;
     json_t *out;
 
-    if (!is_list || translation->is_verbatim) {
+    if (field->fields != NULL) {
         return translate_objects(translation, field, value);
     }
-    out = json_is_string(value) ? json_pack("[O]", value) : json_copy(value);
+    out = form_value_read(translation->kind, field, value);
     for (size_t i = 0; field->type == FORM_GRANTS && i < json_array_size(out); i++) {
         json_array_set_new(out, i, read_grant(translation, field->name, json_array_get(out, i)));
     }
@@ -160,7 +196,7 @@ static json_t *read_object(struct translation *translation, const struct form_fi
 enum error form_read(const struct form_kind *kind, const json_t *document, json_t **out,
                      struct reason *why)
 {
-    struct translation translation = {read_object, kind->is_verbatim, OK, why};
+    struct translation translation = {read_object, kind, OK, why};
 
     *out = read_object(&translation, kind->fields, document);
     if (translation.error != OK) {
@@ -222,7 +258,7 @@ static json_t *write_value(struct translation *translation, const struct form_fi
 {
     json_t *out;
 
-    if (field->type == FORM_SIZE && !translation->is_verbatim) {
+    if (field->type == FORM_SIZE && !translation->kind->is_verbatim) {
         return write_size(value);
     }
     if (field->type != FORM_GRANTS) {
@@ -263,7 +299,7 @@ static json_t *write_object(struct translation *translation, const struct form_f
     for (const struct form_field *field = fields; field->name != NULL; field++) {
         value = json_object_get(object, form_api_name(field));
         if (value == NULL || field->type == FORM_SHOWN ||
-            (json_is_null(value) && !translation->is_verbatim)) {
+            (json_is_null(value) && !translation->kind->is_verbatim)) {
             continue;
         }
         value = write_value(translation, field, value);
@@ -284,24 +320,18 @@ static json_t *write_object(struct translation *translation, const struct form_f
 
 json_t *form_write(const struct form_kind *kind, const json_t *object)
 {
-    struct translation translation = {write_object, kind->is_verbatim};
+    struct translation translation = {write_object, kind};
 
     return write_object(&translation, kind->fields, object);
 }
 
 json_t *form_describe(const struct form_field *fields)
 {
-    static const char *const types[FORM_SHOWN] = {[FORM_TEXT] = "text",
-                                                  [FORM_TEXTS] = "texts",
-                                                  [FORM_NUMBER] = "number",
-                                                  [FORM_BOOL] = "bool",
-                                                  [FORM_DURATION] = "duration",
-                                                  [FORM_SIZE] = "size",
-                                                  [FORM_GRANTS] = "grants",
-                                                  [FORM_OBJECT] = "object",
-                                                  [FORM_OBJECTS] = "objects",
-                                                  [FORM_NAMED] = "named",
-                                                  [FORM_ANY] = "any"};
+    static const char *const types[FORM_SHOWN] = {
+        [FORM_TEXT] = "text",       [FORM_TEXTS] = "texts",       [FORM_NUMBER] = "number",
+        [FORM_BOOL] = "bool",       [FORM_DURATION] = "duration", [FORM_NUMBER_OR_DURATION] = "any",
+        [FORM_SIZE] = "size",       [FORM_GRANTS] = "grants",     [FORM_OBJECT] = "object",
+        [FORM_OBJECTS] = "objects", [FORM_NAMED] = "named",       [FORM_ANY] = "any"};
     json_t *out = json_array();
 
     for (const struct form_field *field = fields; field->name != NULL; field++) {

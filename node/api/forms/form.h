@@ -19,11 +19,12 @@
  * data, such as claims and annotations, are in no table, and stay as they are. */
 
 enum form_type {
-    FORM_TEXT,
-    FORM_TEXTS, /* A list. Outside of pipelines, one text may stand for it. */
+    FORM_TEXT,  /* Outside of pipelines, a list with one text may stand for it. */
+    FORM_TEXTS, /* A list. One text may stand for it. */
     FORM_NUMBER,
     FORM_BOOL,
     FORM_DURATION,
+    FORM_NUMBER_OR_DURATION,
     FORM_SIZE,
     FORM_GRANTS,  /* A list of "ACTIONS:PATTERN", or of the API's objects. */
     FORM_OBJECT,  /* With `fields`. */
@@ -54,6 +55,8 @@ struct form_field {
     const char *unless;              /* Beside this member, the default is another. */
     const char *words; /* A text is one of these, a duration or an object may be: "a b". */
     enum form_empty empty;
+    /* In a pipeline: one text is stored as it is, since a list would change the digest. */
+    bool keeps_one_text;
 };
 
 struct form_kind {
@@ -66,7 +69,7 @@ struct form_kind {
     /* The object that every cluster has, as JSON with its defaults; NULL: there is none. */
     const char *always;
     bool may_lack_name; /* Then it is about the whole cluster. */
-    bool is_verbatim;   /* Stored as written, so values are neither checked nor changed. */
+    bool is_verbatim;   /* Stored as written, and checked by its own parser. */
 };
 
 /* In order of dependency; ends with a row of zeros. */
@@ -85,6 +88,12 @@ const struct form_field *form_field_find(const struct form_field *fields, const 
 const char *form_api_name(const struct form_field *field);
 /* Does a gate of this type have the field? True for all if there is no such type. */
 bool form_gate_has(const char *type, const struct form_field *field);
+
+/* The value as the API takes it, if a file has another spelling: "1y", "10Gi" or "no" (see
+ * base/text/user_value.h), or one text and a list in place of each other. Otherwise it is the same
+ * value. The caller owns a reference. */
+json_t *form_value_read(const struct form_kind *kind, const struct form_field *field,
+                        json_t *value);
 
 /* Check the keys of a document and the types of its values. ERROR_INVALID with a sentence that
  * begins with the key: "stages[prod].gates[soak].mni: ...". */

@@ -78,9 +78,11 @@ static const char *expected(const struct form_field *field, const json_t *value)
 
     switch (field->type) {
     case FORM_TEXT:
-        return json_is_string(value) ? NULL : "a string: put it in quotes";
+        return json_is_string(value)  ? NULL
+               : json_is_array(value) ? "one string, not a list"
+                                      : "a string: put it in quotes";
     case FORM_TEXTS:
-        return json_is_string(value) || are_texts(value) ? NULL : "a list of strings";
+        return are_texts(value) ? NULL : "a list of strings";
     case FORM_NUMBER:
         return json_is_integer(value) ? NULL : "a whole number";
     case FORM_BOOL:
@@ -96,10 +98,10 @@ static const char *expected(const struct form_field *field, const json_t *value)
                    ? NULL
                    : "a size such as 500MB or 20GiB";
     case FORM_GRANTS:
-        return json_is_string(value) || json_is_array(value) ? NULL
-                                                             : "a list such as [\"pull:lib/**\"]";
+        return json_is_array(value) ? NULL : "a list such as [\"pull:lib/**\"]";
     case FORM_OBJECT:
         return json_is_object(value) ? NULL : "a mapping of keys to values";
+    case FORM_NUMBER_OR_DURATION:
     case FORM_OBJECTS:
     case FORM_NAMED:
     case FORM_ANY:
@@ -233,12 +235,14 @@ static enum error check_objects(const struct check *check, const struct form_fie
 }
 
 static enum error check_type(const struct check *check, const struct form_field *field,
-                             const json_t *value, const char *place)
+                             json_t *value, const char *place)
 {
-    const char *wanted = check->kind->is_verbatim || json_is_null(value) || is_word(field, value)
+    json_t *read = form_value_read(check->kind, field, value);
+    const char *wanted = check->kind->is_verbatim || json_is_null(read) || is_word(field, read)
                              ? NULL
-                             : expected(field, value);
+                             : expected(field, read);
 
+    json_decref(read);
     return wanted == NULL ? OK
                           : fail(check->why, ERROR_INVALID, "%s: this must be %s", place, wanted);
 }

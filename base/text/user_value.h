@@ -1,0 +1,29 @@
+#ifndef BASE_TEXT_USER_VALUE_H
+#define BASE_TEXT_USER_VALUE_H
+
+#include "base/bytes.h"
+#include "base/error.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* The further spellings that options and files accept: "1y", "10Gi", "yes" and "no".
+ *
+ * The parsers in duration.h, byte_size.h and document.h cannot accept them, because they also read
+ * the log, which nodes of earlier versions must understand in the same way. So a value is rewritten
+ * before it is sent or stored. */
+
+#define USER_VALUE_TEXT_MAX 48
+
+/* Reads true, false, yes or no, in any case. ERROR_INVALID: it is none of these. */
+enum error user_bool_parse(struct bytes text, bool *value, struct reason *why) MUST_USE;
+/* Like byte_size_parse(), but also reads "10Gi". For "10G", why suggests what may be meant. */
+enum error user_size_parse(struct bytes text, uint64_t most, uint64_t *size,
+                           struct reason *why) MUST_USE;
+
+/* Both return text itself, unless it has one of these spellings. Then they return a view of
+ * rewritten, which ends with a NUL: "365d" for "1y", and "10GiB" for "10Gi". */
+struct bytes user_duration_rewrite(struct bytes text, char rewritten[USER_VALUE_TEXT_MAX]);
+struct bytes user_size_rewrite(struct bytes text, char rewritten[USER_VALUE_TEXT_MAX]);
+
+#endif
