@@ -277,39 +277,47 @@ def nodes_with_one_name(folder, password):
             node.wait()
 
 
+@pytest.fixture(name="folder")
+def _folder():
+    """Like tmp_path, but where other clusters keep their files. If the disk of tmp_path is nearly full or slow, the
+    first line of `status` warns of that instead."""
+    with tempfile.TemporaryDirectory(prefix="caisson-test.", dir=caisson.CLUSTERS) as path:
+        yield pathlib.Path(path)
+
+
 @pytest.mark.slow
-def test_nodes_with_one_name_and_one_certificate(cluster, tmp_path):
-    person, program = Person(tmp_path, ("admin", "password-of-admin")), caisson.BINARY
+def test_nodes_with_one_name_and_one_certificate(cluster, folder):
+    person, program = Person(folder, ("admin", "password-of-admin")), caisson.BINARY
     cluster.push_image(1, "one-name", "1", "one")
     source = {"CAISSON_URL": cluster.url(1), "CAISSON_USER": cluster.admin[0], "CAISSON_PASSWORD": cluster.admin[1]}
-    person.must(program, "image", "export", "one-name:1", "--to", tmp_path / "image", **source)
-    (tmp_path / "signer").write_text(person.must(program, "signing-key", "show", "--all", **source))
-    with nodes_with_one_name(tmp_path, person.login[1]) as (nodes, ports):
-        person.log_in(f"https://{NAME}:{ports[0]}", "--ca-file", tmp_path / "certificate.pem")
+    person.must(program, "image", "export", "one-name:1", "--to", folder / "image", **source)
+    (folder / "signer").write_text(person.must(program, "signing-key", "show", "--all", **source))
+    with nodes_with_one_name(folder, person.login[1]) as (nodes, ports):
+        person.log_in(f"https://{NAME}:{ports[0]}", "--ca-file", folder / "certificate.pem")
         third = ("--server", f"https://127.0.0.1:{ports[2]}")
         assert "PASSED" in person.must(program, "drill", "run", "--hold", "1s", "--calm", "500ms", *third)
-        said = person.call(program, "doctor", "--config", tmp_path / "2.yaml", "--user", "admin",
-                           "--password-file", tmp_path / "password").stdout
+        said = person.call(program, "doctor", "--config", folder / "2.yaml", "--user", "admin",
+                           "--password-file", folder / "password").stdout
         assert "configuration" in said and "does not respond" not in said, said
         nodes[0].kill()
-        done = person.call(program, "image", "import", tmp_path / "image", "--trust", tmp_path / "signer")
+        done = person.call(program, "image", "import", folder / "image", "--trust", folder / "signer")
         assert done.returncode == 0 and "using https://127.0.0.1:" in done.stderr, done
-        person.must(program, "backup", "create", tmp_path / "backup", *third)
+        person.must(program, "backup", "create", folder / "backup", *third)
 
         def restart(i):
             nodes[i - 1].kill()
             nodes[i - 1].wait()
-            nodes[i - 1] = subprocess.Popen([program, "serve", "--config", tmp_path / f"{i}.yaml"])
+            nodes[i - 1] = subprocess.Popen([program, "serve", "--config", folder / f"{i}.yaml"])
 
-        by_name = ("--server", f"https://{NAME}:{ports[2]}", "--ca-file", tmp_path / "certificate.pem")
-        without_tls = re.sub(r"tls: .*\n", "", (tmp_path / "1.yaml").read_text())
-        other = tmp_path / "other"
+        by_name = ("--server", f"https://{NAME}:{ports[2]}", "--ca-file", folder / "certificate.pem")
+        without_tls = re.sub(r"tls: .*\n", "", (folder / "1.yaml").read_text())
+        other = folder / "other"
         other.mkdir()
         make_certificate(other, "other", "DNS:other")
         for tls, warning in ((f"tls: {{certificate: {other}/certificate.pem, key: {other}/key.pem}}\n",
                               f"Warning: clients of {by_name[1]} cannot use node-1"),
                              ("", "Warning: node-1 has no TLS certificate")):
-            (tmp_path / "1.yaml").write_text(without_tls + tls)
+            (folder / "1.yaml").write_text(without_tls + tls)
             restart(1)
             caisson.wait_until(lambda text=warning: (status := person.call(program, "status", *by_name)).returncode == 0
                                and status.stdout.startswith(text), 60, warning)
@@ -320,24 +328,24 @@ def test_nodes_with_one_name_and_one_certificate(cluster, tmp_path):
             said = next((line for line in drill.stdout if "node-1 does not list" in line), "")
             drill.kill()  # It would wait for half a minute.
         assert "the same certificate as the others" in said, said
-        done = person.call(program, "user", "list", *third, XDG_RUNTIME_DIR=str(tmp_path))  # The key is gone.
+        done = person.call(program, "user", "list", *third, XDG_RUNTIME_DIR=str(folder))  # The key is gone.
         assert f"run: caisson login https://{NAME}:{ports[0]}" in done.stderr, done
 
         for node in nodes[:2]:
             node.kill()
             node.wait()
-        admin = (*third, "--user", "admin", "--password-file", tmp_path / "password")
+        admin = (*third, "--user", "admin", "--password-file", folder / "password")
         caisson.wait_until(lambda: "and join again" in person.call(program, "status", *admin).stdout, 30, "no quorum")
 
         # The cluster is restored on the first machine, and the third one starts with its old data.
-        shutil.rmtree(tmp_path / "node-1")
-        person.must(program, "backup", "restore", tmp_path / "backup", "--data-dir", tmp_path / "node-1", "--name",
+        shutil.rmtree(folder / "node-1")
+        person.must(program, "backup", "restore", folder / "backup", "--data-dir", folder / "node-1", "--name",
                     "node-1", *(word for offset, option in enumerate(("--listen", "--raft-listen", "--data-listen"))
                                 for word in (option, f"127.0.0.1:{ports[0] + 100 * offset}")))
         restart(1)
         restart(3)
         advice = "another cluster runs at the address of node-1: if the cluster was restored"
-        caisson.wait_until(lambda: advice in person.call(program, "health", "--config", tmp_path / "3.yaml").stderr, 60,
+        caisson.wait_until(lambda: advice in person.call(program, "health", "--config", folder / "3.yaml").stderr, 60,
                            "the old node says why it is not ready")
         caisson.wait_until(lambda: f"WARNING: {advice}" in person.call(program, "status", *admin).stdout, 60, advice)
         said = person.call(program, "doctor", *admin).stdout
@@ -347,7 +355,7 @@ def test_nodes_with_one_name_and_one_certificate(cluster, tmp_path):
         done = person.call(program, "status")
         # The search waits in case the link is slow. The limit is 6 seconds, and one more for a busy machine.
         assert done.returncode == 5 and 5.5 < time.monotonic() - began < 7, done
-        done = person.call(program, "backup", "create", tmp_path / "backup", *admin)
+        done = person.call(program, "backup", "create", folder / "backup", *admin)
         assert done.returncode == 5 and "does not respond" in done.stderr and time.monotonic() - began < 14, done
 
 
