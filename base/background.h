@@ -28,7 +28,8 @@
 #define BACKGROUND_CLIENT_JOBS     256
 #define BACKGROUND_VISITOR_THREADS 1
 #define BACKGROUND_VISITOR_JOBS    64
-#define BACKGROUND_JOBS            1024 /* Of all clients, including the jobs that run. */
+/* The limit for all clients together, including running jobs. */
+#define BACKGROUND_JOBS 1024
 
 /* Any other number identifies a client. */
 #define BACKGROUND_VISITORS 0

@@ -15,7 +15,7 @@ enum digest_algorithm { DIGEST_SHA256 = 1, DIGEST_SHA512 = 2 };
 
 struct digest {
     uint8_t algorithm; /* enum digest_algorithm; 0: none. */
-    uint8_t size;      /* Of raw: 32 or 64. */
+    uint8_t size;      /* The number of bytes used in raw: 32 or 64. */
     uint8_t raw[DIGEST_RAW_MAX];
 };
 

@@ -28,7 +28,7 @@ struct disk_watch {
     uv_mutex_t lock; /* Never held during a call to the disk. */
     uv_cond_t wake;
     /* Under the lock. Of the last two probes, the newer one is first. */
-    uint64_t began_ms; /* Of the probe under way; 0: none. */
+    uint64_t began_ms; /* When the running probe began; 0: none is running. */
     uint64_t took_ms[2];
     int failures[2];
     const char *failed_directory;

@@ -36,7 +36,7 @@ void log_line(enum log_level level, const char *format, ...) __attribute__((form
 #define LOG_ADDRESS_HEADER "X-Caisson-Client" /* In requests between members. */
 struct log_origin {
     char id[LOG_ORIGIN_MAX + 1];
-    char address[LOG_ADDRESS_MAX + 1]; /* Of the client, without a port; empty: unknown. */
+    char address[LOG_ADDRESS_MAX + 1]; /* The client's address without a port; empty: unknown. */
     struct turn_cause cause;           /* The route or job that the work counts for. */
 };
 extern const struct log_origin log_origin_none;

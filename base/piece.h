@@ -38,7 +38,7 @@ struct piece_queue {
     size_t size; /* Unread bytes. */
     /* Private. */
     struct list items;
-    size_t taken; /* Of the first piece. */
+    size_t taken; /* The bytes already read from the first piece. */
 };
 
 void piece_queue_init(struct piece_queue *queue);

@@ -10,7 +10,7 @@
 #define MARK BYTES_LITERAL("\xef\xbb\xbf")
 
 struct encoding {
-    size_t width; /* Of a unit, in bytes. */
+    size_t width; /* The size of a code unit, in bytes. */
     bool is_big_endian;
 };
 

@@ -38,7 +38,7 @@ struct name {
     size_t n_found, chosen;
     bool is_looking, is_answered;
     uint64_t asked_ms, answered_ms, due_ms, used_ms;
-    char error[80]; /* Of the last lookup; "": it succeeded. */
+    char error[80]; /* Why the last lookup failed; "": it succeeded. */
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;

@@ -21,7 +21,7 @@ struct time_zone_change {
 struct time_zone {
     int standard, summer; /* Minutes east of UTC. */
     bool has_summer;
-    struct time_zone_change start, end; /* Of summer time. */
+    struct time_zone_change start, end; /* When summer time starts and ends. */
 };
 
 /* ERROR_INVALID with a sentence. Days of the year ("J60") are not supported. */

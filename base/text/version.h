@@ -31,7 +31,7 @@ struct version {
     struct bytes variant; /* "alpine3.20", without the dash; empty: none. */
     /* Private. */
     bool has_bare_revision;   /* 1.2.3-4, which some mean as a pre-release. */
-    struct bytes identifiers; /* Of a pre-release of VERSION_SEMVER. */
+    struct bytes identifiers; /* The pre-release identifiers of a VERSION_SEMVER version. */
 };
 
 /* Read a tag as people write it: 1.4.2, v1.4, 17, 1.4.2-rc.1, 1.4.2rc1, 1.27.3-alpine3.20,
