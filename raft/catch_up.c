@@ -17,7 +17,7 @@
 #include <raft.h>
 
 #define ENTRY_OVERHEAD 128u /* About what libraft and the allocator add to an entry, in bytes. */
-#define PART_BYTES     (256u * 1024)      /* Of one request. */
+#define PART_BYTES     (256u * 1024)      /* A request takes entries until it has this size. */
 #define BACKLOG_BYTES  (1024u * 1024)     /* libraft handles a smaller backlog well. */
 #define WINDOW_BYTES   (4u * 1024 * 1024) /* Sent and not confirmed: 50 MiB/s at 80 ms. */
 #define ASK_MS         250u               /* Between two questions whether a restore has ended. */

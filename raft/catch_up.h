@@ -30,7 +30,7 @@ struct catch_up_member {
     uint64_t id; /* 0: the slot is free. */
     enum catch_up_phase phase;
     uint64_t base;       /* The member has, or is about to have, everything up to this index. */
-    uint64_t base_term;  /* Of that entry. */
+    uint64_t base_term;  /* The term of the entry at base. */
     uint64_t sent;       /* FEEDING: the last entry that was sent, */
     uint64_t sent_bytes; /* and the size of those after base. */
     uint64_t moved_ms;   /* The start of the phase, or the last progress in it. */

@@ -374,10 +374,10 @@ struct member_status {
 struct consensus_status {
     uint64_t id, leader; /* leader is 0 if no leader is known. */
     enum consensus_role role;
-    enum member_health health; /* Of this member. */
+    enum member_health health; /* This member's health. */
     struct log_progress progress;
     uint64_t last_term;                      /* The term of the entry at progress.last_index. */
-    uint64_t fsync_p50_us, fsync_p99_us;     /* Of the log's last 1,024 syncs. */
+    uint64_t fsync_p50_us, fsync_p99_us;     /* Percentiles of the log's last 1,024 sync times. */
     uint64_t fsync_count, fsync_sum_us;      /* Since the process started. */
     uint64_t fsync_classes[FSYNC_CLASSES_N]; /* The counts for each class (raft/disk/numbers.h). */
     int64_t clock_offset_ms; /* The time that an entry would get now, minus the monotonic clock. */

@@ -110,7 +110,7 @@ struct guard {
     struct raft_message timeout_now; /* Waits for the disk; type 0: none. */
     char timeout_now_from[GUARD_ADDRESS_MAX];
     struct guard_put *put;                   /* The snapshot on its way to the disk. */
-    struct raft_configuration configuration; /* Of the newest snapshot. */
+    struct raft_configuration configuration; /* The configuration in the newest snapshot. */
     raft_index configuration_index;
 };
 

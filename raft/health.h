@@ -57,7 +57,7 @@ void health_decide(const struct health_evidence *evidence, struct health *health
 void health_tick(struct consensus *consensus);
 /* A disk that keeps a member waiting for so long is slow. */
 uint64_t health_stall_ms(const struct consensus *consensus);
-/* Of any member. HEALTH_UNKNOWN if its last report is old. */
+/* Return the health of any member, or HEALTH_UNKNOWN if its last report is old. */
 enum member_health health_of(const struct consensus *consensus, uint64_t id);
 /* A member of an earlier version does not judge itself. Make its new report HEALTH_BEHIND if its
  * reports show that entries have waited for seconds to be applied there. */

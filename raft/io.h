@@ -39,10 +39,10 @@ struct io {
     struct list held;       /* Messages that wait for the vote. */
     struct list sends;      /* Snapshots on their way to peers. */
     uint64_t refused_by,
-        refused_ms;         /* The last transfer that failed: see io_snapshot_is_backing_off(). */
-    uint64_t suspect_index; /* Of the last snapshot whose transfer may have failed because of its
-                               file. */
-    struct io_put *put;     /* The snapshot that is being written or installed. */
+        refused_ms; /* The last transfer that failed: see io_snapshot_is_backing_off(). */
+    /* The index of the last snapshot whose transfer may have failed because of its file. */
+    uint64_t suspect_index;
+    struct io_put *put; /* The snapshot that is being written or installed. */
     struct io_incoming *incoming;
     struct snapshot_content content;
     raft_io_tick_cb tick;

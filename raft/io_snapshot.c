@@ -238,7 +238,7 @@ struct io_incoming {
     struct io *io;
     uv_sem_t answered;
     uint64_t index, term;
-    /* Of the waiting call. */
+    /* The next fields hold the arguments and the result of the waiting call. */
     struct bytes piece;
     struct reason *why;
     enum error status;

@@ -11,8 +11,8 @@
  *   elsewhere       waiting -> ask the leader for an index; one question serves all that wait
  *   then            settled until the local machine has applied the index -> callback
  *
- * Of three voters one answer is enough, so the one that was quickest lately is asked alone. All are
- * asked each heartbeat, when it does not answer, or when its link goes down. Another member's
+ * With three voters one answer is enough, so the one that was quickest lately is asked alone. All
+ * are asked each heartbeat, when it does not answer, or when its link goes down. Another member's
  * question also counts as an answer, for its own reads.
  *
  * One round and one question are under way at a time; reads that arrive meanwhile join the next. A

@@ -25,7 +25,7 @@ struct slow_disk {
     /* Private. */
     uint64_t index, since_ms; /* Stored by the others, but not here; 0: none. */
     uint64_t led_ms;          /* When this member became leader; 0: it is not. */
-    uint64_t first_ms;        /* Of the counted waits. */
+    uint64_t first_ms;        /* The time of the first wait that is counted in times. */
     unsigned times;
     uint64_t again_ms; /* The earliest time for another hand-over for a bad disk. */
 };

@@ -16,7 +16,7 @@ struct snapshot_watch {
     uint64_t began_ms, due_ms; /* By the loop's clock. due_ms is 0 before the first tick. */
     uint64_t rest_until_ms;    /* A failed transfer causes no check before this time. */
     uint64_t interval_ms;
-    uint64_t content_index; /* Of the last snapshot whose content was checked too. */
+    uint64_t content_index; /* The index of the last snapshot whose content was checked too. */
 };
 
 /* Call this at each tick of a running member. */

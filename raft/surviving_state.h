@@ -28,7 +28,7 @@ struct surviving_state_options {
 
 struct surviving_state {
     uint64_t committed;             /* Entries up to this index are known to be committed. */
-    uint64_t last_index, last_term; /* Of the last entry in the state. */
+    uint64_t last_index, last_term; /* The index and term of the last entry in the state. */
     uint64_t last_ms;               /* Its time, by the cluster's clock; 0: unknown. */
     /* The last readable entry from `before` on. Both are 0 if there is none. */
     uint64_t given_up_index, given_up_term;
@@ -37,7 +37,7 @@ struct surviving_state {
     uint64_t lost_index;
     unsigned voters;       /* In the newest configuration; */
     bool is_voter;         /* is this member one of them? */
-    uint64_t segment_size; /* Of the log's last segment; 0: unknown. */
+    uint64_t segment_size; /* The size of the log's last segment; 0: unknown. */
 };
 
 /* Brings the machine to the newest state that the directory has: it restores the newest intact
@@ -52,11 +52,11 @@ enum error surviving_state_apply(const struct surviving_state_options *options,
 
 struct surviving_state_founder {
     const char *directory; /* Without log/ and snapshots/. */
-    const char *cluster;   /* Of the new one. */
+    const char *cluster;   /* The new cluster's id. */
     uint64_t id;
     const char *address;    /* Where peers will reach this member. */
     struct machine machine; /* Its state begins the new log. */
-    uint64_t term;          /* Of the machine's last applied entry. */
+    uint64_t term;          /* The term of the machine's last applied entry. */
     uint64_t segment_size;  /* 0: LOG_SEGMENT_DEFAULT. */
 };
 

@@ -12,7 +12,7 @@
 struct log_beginning {
     const char *cluster;
     uint64_t member;
-    uint64_t next_index;   /* Of its first entry: 1, or the one after a snapshot. */
+    uint64_t next_index;   /* The first entry's index: 1, or the one after a snapshot. */
     uint64_t term;         /* 0, or at least the snapshot's. */
     size_t entry_max;      /* As in struct storage_options, but not 0; */
     uint64_t segment_size; /* the same. */

@@ -20,13 +20,13 @@ struct replay {
     const char *directory, *cluster;
     uint64_t member;
     struct log_loaded *out;
-    size_t capacity; /* Of out->entries. */
-    void **batches;  /* Of each segment; NULL: none. */
+    size_t capacity; /* The number of entries that out->entries has room for. */
+    void **batches;  /* The batch of each segment; NULL: none. */
     struct segment_image image;
     size_t first; /* Position in out->entries of the first entry of the image. */
     struct log_position position;
     bool is_sealed;
-    struct batch_view last; /* Of the current segment. */
+    struct batch_view last; /* The last batch of the current segment. */
     bool has_last;
     size_t begin; /* The segment to begin with: the oldest one, unless is_salvage is set. */
     /* Change nothing on the disk, and keep the entries before any damage. */

@@ -30,11 +30,11 @@ void segment_list_truncate(struct segment_list *list, uint64_t index);
 struct log_loaded {
     struct raft_entry *entries; /* raft_malloc'd, with one batch per segment. */
     size_t n;
-    uint64_t start_index; /* Of entries[0], or of the next entry. */
+    uint64_t start_index; /* The index of entries[0], or of the next entry. */
     struct segment_list segments;
     struct segment_header open; /* The segment for new entries. */
     struct log_position position;
-    int fd; /* Of it. */
+    int fd; /* The file descriptor of the open segment. */
     unsigned repaired;
 };
 

@@ -214,7 +214,7 @@ static void commit_batch(struct log_thread *log)
     give_back(log);
 }
 
-/* Of the waiting votes, the last one replaces the others. */
+/* If several votes are waiting, the last one replaces the others. */
 static void store_votes(struct log_thread *log)
 {
     const struct log_request *last;

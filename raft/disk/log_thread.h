@@ -77,7 +77,7 @@ struct log_thread {
     struct log_base base;     /* Under the lock. */
     struct log_losses losses; /* Under the lock. */
     /* Only for the log thread while it runs. */
-    dev_t device, snapshot_device; /* Of the two directories at the start. */
+    dev_t device, snapshot_device; /* The devices of the two directories at the start. */
     const char *directory, *snapshot_directory;
     uint64_t lost_base; /* The index of the last snapshot whose loss was logged. */
     struct vote_file *vote;

@@ -46,8 +46,8 @@ enum { RECORD_TRUNCATE = 0x101, RECORD_RESTART, RECORD_SEAL };
 /* The place of the next batch, and its predecessor. */
 struct log_position {
     uint64_t offset;     /* In the file. */
-    uint64_t sequence;   /* Of the next batch; the first ever is 1. */
-    uint64_t next_index; /* Of the next entry. */
+    uint64_t sequence;   /* The next batch's number; the first ever is 1. */
+    uint64_t next_index; /* The next entry's index. */
     uint32_t chain;      /* CRC of the batch before; 0 at the very first. */
 };
 

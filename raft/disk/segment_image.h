@@ -24,7 +24,7 @@ struct batch_view {
     struct bytes records;
     uint32_t n;
     uint64_t sequence;
-    uint64_t offset, size; /* Of the whole batch in the file. */
+    uint64_t offset, size; /* The offset and size of the whole batch in the file. */
 };
 
 struct record {

@@ -25,7 +25,7 @@
 struct snapshot_reader {
     int fd;
     char *path;
-    uint64_t offset; /* Of the bytes after the chunk. */
+    uint64_t offset; /* The file offset of the bytes after the chunk. */
     uint32_t crc;
     uint8_t *chunk;
     size_t chunk_size, chunk_used;

@@ -135,7 +135,8 @@ struct storage_snapshot {
     struct snapshot_about about;
     struct snapshot_content content;
     uint64_t keep_from;
-    uint64_t damaged_index, damaged_term; /* Of the snapshot that this one replaces; 0: none. */
+    /* The index and term of the damaged snapshot that this one replaces; 0: none. */
+    uint64_t damaged_index, damaged_term;
     bool checks_content;
     enum error status;
     struct reason why;
@@ -148,8 +149,8 @@ struct storage_status {
     uint64_t snapshot_index;           /* 0: none. */
     uint64_t log_bytes;                /* Segments and spare on disk. */
     uint64_t snapshot_bytes;           /* The newest. */
-    uint64_t syncs;                    /* Of the log since open. */
-    uint64_t sync_p50_us, sync_p99_us; /* Of the last 1,024. */
+    uint64_t syncs;                    /* The number of log syncs since the storage was opened. */
+    uint64_t sync_p50_us, sync_p99_us; /* Percentiles of the last 1,024 sync times. */
     uint64_t sync_sum_us, sync_classes[FSYNC_CLASSES_N];
     bool is_low_space;
     uint64_t repaired; /* Records that open restored from their second copy. */

@@ -47,7 +47,7 @@ struct storage {
     struct log_thread log;    /* From storage_load() on. */
     uint64_t next_index;
     struct snapshot_about newest; /* index 0: there is none. */
-    uint64_t damaged_index;       /* Of the snapshot that last failed its check; 0: none. */
+    uint64_t damaged_index; /* The index of the snapshot that last failed its check; 0: none. */
     struct incoming incoming;
     struct storage_snapshot *awaits_vote; /* An installation that has not begun; counts as a job. */
     /* The percentiles after so many syncs: sorting at each tick would keep an idle node busy. */

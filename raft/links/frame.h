@@ -85,7 +85,7 @@ enum error frame_append(struct buffer *out, unsigned kind, struct bytes body) MU
 /* The first frame in both directions. */
 struct hello {
     uint64_t id;
-    uint64_t incarnation; /* Of the process: drawn when it starts. */
+    uint64_t incarnation; /* A random number that the process draws when it starts. */
     char cluster[HELLO_CLUSTER_MAX + 1];
     char address[HELLO_ADDRESS_MAX + 1]; /* The sender's address for peers. */
 };
@@ -102,7 +102,7 @@ enum error frame_decode_number(struct bytes body, uint64_t *number, struct reaso
  * everything before offset (last: the snapshot was delivered). The first byte of an ack's data is
  * the number of pieces that may be on their way. Earlier versions send no data, and ignore it. */
 struct snapshot_piece {
-    uint64_t number; /* Of the transfer: from the announcement. */
+    uint64_t number; /* The transfer's number, from the announcement. */
     uint64_t offset;
     bool last;
     struct bytes data; /* Borrowed when decoded; at most SNAPSHOT_PIECE_MAX. */
@@ -116,7 +116,7 @@ enum error frame_decode_piece(struct bytes body, struct snapshot_piece *out,
 /* Sent before the pieces, together with the message (without its data). */
 struct snapshot_offer {
     uint64_t number;
-    uint64_t size; /* Of the file. */
+    uint64_t size; /* The size of the snapshot file, in bytes. */
 };
 
 enum error frame_encode_offer(struct buffer *out, const struct snapshot_offer *offer,

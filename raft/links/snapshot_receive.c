@@ -41,7 +41,7 @@ struct snapshot_receive {
     uint64_t arrived, written;
     struct list pieces;
     bool finishing;
-    struct waiting_piece *writing; /* Of the running job. */
+    struct waiting_piece *writing; /* The piece that the running job writes. */
     bool working;
     uv_work_t work;
     enum error error;

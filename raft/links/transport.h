@@ -144,7 +144,7 @@ typedef void (*snapshot_send_cb)(struct snapshot_send *send, enum error error);
 
 struct transport_peer {
     bool up;                /* Our link to it is up. */
-    uint64_t round_trip_us; /* Of the last ping; 0: none yet. */
+    uint64_t round_trip_us; /* The last ping's round-trip time; 0: none yet. */
     uint64_t heard_ms_ago;  /* Any bytes, on either link; UINT64_MAX: never. */
     uint64_t heard_ms;      /* The same as a time of the monotonic clock; 0: never. */
     /* Since a slow transfer last moved: from the peer, and to it. UINT64_MAX: never. */

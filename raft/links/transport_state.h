@@ -76,7 +76,7 @@ struct transport {
     struct list finished; /* snapshot_send whose callback is due. */
     uint64_t forgotten[TRANSPORT_FORGOTTEN_MAX];
     unsigned n_forgotten;
-    uint64_t number; /* Of the last snapshot sent. */
+    uint64_t number; /* The transfer number of the last snapshot sent. */
     uint64_t ping_due_ms;
     uint64_t unread_since_ms;  /* transport_set_unread_since() */
     uint64_t refused_since_ms; /* Start of the count n_refused: raft/links/duplicate_member.c. */
