@@ -243,7 +243,8 @@ static enum error save_at_once(struct blob_store *store, struct small_blob *blob
                                struct reason *why)
 {
     int fd = openat(store->uploads, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    enum error error = OK, refused = OK; /* Of all blobs; of the first that got no name. */
+    /* error applies to all blobs. refused is the error of the first blob that got no name. */
+    enum error error = OK, refused = OK;
     struct staged *staged;
 
     if (fd < 0) {

@@ -24,9 +24,9 @@ struct table_file;
 /* The position of the apply loop, stored as record "state" of TABLE_META and therefore in the state
  * hash. */
 struct apply_state {
-    uint64_t index, term;   /* Of the last entry with commands. */
+    uint64_t index, term;   /* The index and term of the last entry with commands. */
     uint64_t stamp_ms;      /* Given to the last command. */
-    uint64_t next_sequence; /* Of stored results: TABLE_COMMAND_ORDER's key. */
+    uint64_t next_sequence; /* The next stored result's key in TABLE_COMMAND_ORDER. */
 };
 
 /* A quota that the current command has exceeded; see store/catalog/content/quota.h. */

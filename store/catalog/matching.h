@@ -29,7 +29,7 @@ bool repository_globs_may_meet(struct bytes a, struct bytes b);
 /* The same for TABLE_REPOSITORIES or TABLE_USAGE, for callers that need the values. Close it with
  * match_walk_close(). The glob is borrowed. */
 struct match_walk {
-    struct bytes value; /* Of the current row. */
+    struct bytes value; /* The current row's value. */
     size_t n_read;      /* The names that were compared with the glob so far. */
     /* Private. */
     struct table_cursor cursor;

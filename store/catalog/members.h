@@ -58,7 +58,7 @@ enum error catalog_cluster(struct catalog_txn *txn, struct cluster_record *out) 
 
 /* --- for the catalog's own files -------------------------------------------------------------- */
 
-/* Of the cluster's record in TABLE_META. */
+/* The key of the cluster's record in TABLE_META. */
 #define CLUSTER_RECORD_KEY BYTES_LITERAL("cluster")
 
 /* The form in commands. */

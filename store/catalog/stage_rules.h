@@ -28,7 +28,7 @@ struct stage_rule {
     RECORD_FOR_EACH (rule, table_cursor_under(txn, TABLE_RULES, BYTES_NONE), stage_rule_next)
 bool stage_rule_next(struct table_cursor *cursor, struct stage_rule *out);
 
-/* Those of one pipeline. */
+/* The rules of one pipeline. */
 #define STAGE_RULE_FOR_EACH_OF(rule, txn, pipeline)                                                \
     RECORD_FOR_EACH (rule, stage_rule_cursor(txn, pipeline), stage_rule_next)
 struct table_cursor stage_rule_cursor(struct catalog_txn *txn, struct bytes pipeline);

@@ -13,7 +13,7 @@
  * a signal, or an assertion of LMDB. The next start then rebuilds the catalog, as after a crash. */
 
 struct table_walk {
-    enum table table;        /* Of the current record. */
+    enum table table;        /* The table of the current record. */
     struct table_cursor row; /* Its key and value, which are borrowed from the view. */
     uint64_t n, n_in_table;  /* The records so far, including the current one. */
     /* Private. */

@@ -25,11 +25,11 @@ struct user_record;
  * nothing; the account must exist in any case, and must not be blocked. */
 struct credential {
     uint64_t ends_ms;
-    uint64_t revision;                  /* Of the user: tokens end with any change of the record. */
+    uint64_t revision; /* The user's revision. Tokens expire with any change of the record. */
     uint8_t mark[USER_MARK_SIZE];       /* user_mark(), for passwords and sessions. */
     uint8_t key[KEY_HASH_SIZE];         /* The hash of a person's or a robot's key. */
     uint8_t session[SESSION_ID_SIZE];   /* The id of a browser's session. */
-    char issuer[PROVIDER_NAME_MAX + 1]; /* Of a client's certificate... */
+    char issuer[PROVIDER_NAME_MAX + 1]; /* The issuer of a client's certificate... */
     uint64_t issuer_revision;           /* ...and the revision of its settings. */
 };
 

@@ -25,7 +25,7 @@ struct command_id;
 #define FORMER_CAS_MAX 4u
 
 struct former_ca {
-    uint64_t index;           /* Of the entry that replaced it. */
+    uint64_t index;           /* The index of the log entry that replaced this CA. */
     struct bytes certificate; /* PEM. */
     struct bytes bridge;      /* PEM: the key of the next CA, signed by this one. */
     uint64_t replaced_ms;

@@ -38,8 +38,8 @@ enum confirmation_event {
 struct confirmation_news {
     enum confirmation_event event;
     struct bytes provider, id;
-    /* Of the record that the news is about, so that it cannot undo a later login; 0: there was
-     * none. Logins have CONFIRMATION_ANY. */
+    /* The revision of the record that the news is about, so that the news cannot undo a later
+     * login; 0: there was no record. Logins have CONFIRMATION_ANY. */
     uint64_t revision;
     struct bytes token;  /* Replaces the stored one; empty: that one stays. */
     struct bytes groups; /* With CONFIRMATION_GIVEN: as in struct external_identity. */

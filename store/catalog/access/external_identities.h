@@ -46,7 +46,7 @@ enum error catalog_external_identity(struct catalog_txn *txn, struct bytes user,
 /* A user's identities, by provider. Borrowed from the transaction. */
 #define EXTERNAL_IDENTITY_FOR_EACH(person, txn, user)                                              \
     RECORD_FOR_EACH (person, external_cursor(txn, user), external_next)
-/* Those of all users, by name, from user on (at most ACTOR_MAX bytes; empty: all). */
+/* The identities of all users, by name, from user on (at most ACTOR_MAX bytes; empty: all). */
 #define EXTERNAL_IDENTITY_FOR_EACH_FROM(person, txn, user)                                         \
     RECORD_FOR_EACH (person, table_cursor(txn, TABLE_EXTERNAL, user, 0), external_next)
 struct table_cursor external_cursor(struct catalog_txn *txn, struct bytes user);

@@ -18,7 +18,7 @@ struct names;
 #define SUBJECT_MAX        140
 #define GROUP_NAME_MAX     128
 #define GROUP_MEMBERS_MAX  10000u
-#define GROUP_MEMBERS_SIZE (128u * 1024) /* Of their packed list. */
+#define GROUP_MEMBERS_SIZE (128u * 1024) /* The size limit for the packed list of members. */
 #define GROUP_DEPTH_MAX    8u            /* Groups in groups. */
 /* Groups that list the same member directly: removing it rewrites all their lists in one
  * command. */

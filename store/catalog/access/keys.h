@@ -19,7 +19,7 @@ struct command_id;
 #define KEY_NAME_MAX    193u                       /* OWNER@LABEL. */
 #define KEY_LIFE_MAX    (30ull * 24 * 3600 * 1000) /* Milliseconds. */
 #define KEY_LIMITS_SIZE 8192u
-#define KEYS_MAX        50u /* Of one owner. */
+#define KEYS_MAX        50u /* The most keys of one owner. */
 
 struct login_key {
     struct bytes hash; /* SHA-256 of the key's text. */

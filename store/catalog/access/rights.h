@@ -55,11 +55,11 @@ enum action {
 
 struct rights {
     unsigned allowed, denied; /* enum action, or-ed. */
-    bool is_administrator;    /* Of the cluster: nothing is refused. */
+    bool is_administrator;    /* The subject administers the cluster, so nothing is refused. */
     bool is_known;            /* Set by subject_rights(): the subject exists. */
 };
 
-#define GRANTS_SIZE_MAX (64u * 1024) /* Of a packed list. */
+#define GRANTS_SIZE_MAX (64u * 1024) /* The size limit for a packed list of grants, in bytes. */
 #define NO_GRANTS       BYTES_LITERAL("\x90")
 
 struct grant {

@@ -25,7 +25,7 @@ struct trust_rule {
     struct bytes issuer;
     struct bytes claims;       /* JSON: an object of strings; a token must have all of them. */
     struct bytes person_claim; /* Its value is the issuer's id of a job's person; empty: none. */
-    uint64_t life_ms;          /* Of the keys that jobs get. */
+    uint64_t life_ms;          /* The lifetime of the keys that jobs get. */
 };
 
 /* Borrowed from the transaction. */

@@ -60,12 +60,13 @@ bool object_write_is_due(struct catalog_txn *txn, const struct digest *digest);
 struct blobs_count catalog_count_cache(struct catalog_txn *txn, uint64_t member);
 
 struct objects_count {
-    struct blobs_count stored;     /* Has an object. */
-    struct blobs_count cold;       /* Of that: may leave the disks. */
-    struct blobs_count needed;     /* Of that: on too few disks to do without its object. */
+    struct blobs_count stored; /* Has an object. */
+    struct blobs_count cold;   /* The part of stored that may leave the disks. */
+    /* The part of stored that is on too few disks to do without its object. */
+    struct blobs_count needed;
     struct blobs_count waiting;    /* Wants an object, has none, and is on a disk. */
     struct blobs_count missing;    /* Its object is lost, and it wants one or is on no disk. */
-    struct blobs_count unreadable; /* Of that: the bucket does not return it. */
+    struct blobs_count unreadable; /* The part of missing that the bucket does not return. */
     struct blobs_count dead;       /* Names that wait to be deleted. */
 };
 void catalog_count_objects(struct catalog_txn *txn, struct objects_count *out);

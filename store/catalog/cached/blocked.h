@@ -15,7 +15,7 @@
 struct command_id;
 struct command_result;
 
-#define BLOCKED_MAX 10000u /* Of all remotes. */
+#define BLOCKED_MAX 10000u /* The most blocked digests of all remotes together. */
 
 struct blocked {
     struct digest digest;

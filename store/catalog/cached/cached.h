@@ -45,7 +45,7 @@ struct cached_image {
     size_t n_tags;
     const struct cached_blob *blobs; /* Skipped if no manifest of the repository names them. */
     size_t n_blobs;
-    uint64_t as_of_ms; /* Of the blobs' holders, as for blob.commit. */
+    uint64_t as_of_ms; /* When the blobs' holders were known to have them, as for blob.commit. */
 };
 
 /* Store an image. ERROR_DENIED: a digest is blocked (blocked.h), or a quota has no room even after

@@ -233,7 +233,7 @@ struct wanted {
 struct taking {
     const struct command_context *context;
     struct bytes repository;
-    uint64_t pulled_ms;      /* Of the image; parts that were pulled later stay. */
+    uint64_t pulled_ms; /* When the image was last pulled. Parts that were pulled later stay. */
     struct buffer manifests; /* struct wanted, ... */
     struct buffer blobs;     /* struct digest, ... */
     struct evict_result *gone;

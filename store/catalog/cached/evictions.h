@@ -29,7 +29,7 @@ struct quota_breach;
 
 /* An image to evict, as it was when it was chosen. */
 struct eviction {
-    uint8_t name[NAME_MAX_SIZE]; /* Of its repository. */
+    uint8_t name[NAME_MAX_SIZE]; /* The name of the image's repository. */
     size_t name_size;
     struct digest digest;
     uint64_t pulled_ms;

@@ -14,7 +14,8 @@ struct reference;
 /* Content that is about to be pushed. */
 struct arrival {
     struct bytes repository;
-    const struct reference *references; /* Of a manifest: they stay, whoever else has them. */
+    /* A manifest's references. They stay, whoever else has them. */
+    const struct reference *references;
     size_t n_references;
 };
 

@@ -8,10 +8,11 @@
 struct catalog_txn;
 struct unpacker;
 
-#define BUCKET_NAME_MAX         255u
-#define BUCKET_PREFIX_MAX       255u /* Also of adopt_prefix. */
-#define BUCKET_ENDPOINT_MAX     255u /* Also of public_endpoint. */
-#define BUCKET_WORD_MAX         63u  /* Of region, storage_class and encryption. */
+#define BUCKET_NAME_MAX     255u
+#define BUCKET_PREFIX_MAX   255u /* Also of adopt_prefix. */
+#define BUCKET_ENDPOINT_MAX 255u /* Also of public_endpoint. */
+/* The maximum length of region, storage_class and encryption. */
+#define BUCKET_WORD_MAX         63u
 #define BUCKET_KMS_KEY_MAX      512u
 #define BUCKET_NETWORKS_MAX     2048u
 #define KEEP_DELETED_DEFAULT_MS (UINT64_C(7) * 24 * 3600 * 1000)

@@ -78,7 +78,7 @@ bool cache_check_quota(struct catalog_txn *txn, struct bytes glob, uint64_t max_
 
 /* An existing manifest of a new cache. */
 struct present {
-    uint8_t name[NAME_MAX_SIZE]; /* Of its repository. */
+    uint8_t name[NAME_MAX_SIZE]; /* The name of the manifest's repository. */
     size_t name_size;
     struct digest digest;
     uint64_t since_ms;

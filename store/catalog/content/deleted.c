@@ -32,8 +32,9 @@
 #define GAPS_SIZE      (REFERENCES_MAX * (DIGEST_RAW_MAX + 4u) + 8u)
 #define RECORD_SIZE                                                                                \
     (TAGS_SIZE + GAPS_SIZE + MEDIA_TYPE_MAX + 2u * ACTOR_MAX + ORIGIN_SIZE_MAX + 64u)
-#define DEPTH_BEFORE  4u  /* The depth limit below LEVEL_VERIFIED. */
-#define INTERVALS_MAX 16u /* Of a tag's history, searched for its former place. */
+#define DEPTH_BEFORE 4u /* The depth limit below LEVEL_VERIFIED. */
+/* The most intervals of a tag's history that are searched for its former place. */
+#define INTERVALS_MAX 16u
 /* This only bounds the recursion. It is far above the limit for pushes, because a repository may
  * hold deeper indexes, and their deletion must be reversible, too. */
 #define RESTORE_DEPTH_MAX 100u

@@ -20,7 +20,8 @@ struct unpacker;
  * (lease_holders.h), and then has the until_ms 0. */
 #define LEASE_FOR_EACH(lease, txn, repository, digest, now_ms)                                     \
     WALK_FOR_EACH (lease, lease_walk, lease_walk(txn, repository, digest, now_ms))
-/* Those of a repository, or all, after this lease; its repository empty: from the start. */
+/* The leases of one repository, or of all, that follow the lease `after`. If the repository of
+ * `after` is empty, the walk begins at the start. */
 #define LEASE_FOR_EACH_AFTER(lease, txn, repository, after, now_ms)                                \
     WALK_FOR_EACH (lease, lease_walk, lease_walk_after(txn, repository, after, now_ms))
 struct lease_walk {

@@ -14,7 +14,7 @@
 
 struct object_name {
     struct digest digest;
-    uint64_t number; /* Of a new object: random, and above OBJECT_ADOPTED. */
+    uint64_t number; /* A new object gets a random number above OBJECT_ADOPTED. */
 };
 
 enum object_state {
@@ -76,7 +76,7 @@ enum fault_cause { FAULT_ARCHIVED, FAULT_REFUSED, FAULT_FAILING, FAULT_CAUSES };
 
 struct object_fault {
     enum fault_cause cause;
-    uint64_t offset;               /* Of the first byte that could not be read. */
+    uint64_t offset;               /* The offset of the first byte that could not be read. */
     char text[FAULT_TEXT_MAX + 1]; /* The bucket's status and code, for all who may pull. */
 };
 

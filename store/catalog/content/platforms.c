@@ -55,7 +55,7 @@ struct walk {
     struct catalog_txn *txn;
     struct platforms *out;
     struct digest_set found, queued;
-    struct buffer queue; /* Of struct digest. */
+    struct buffer queue; /* An array of struct digest. */
     size_t n_entries;
 };
 

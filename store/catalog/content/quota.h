@@ -29,12 +29,12 @@ struct quota_breach;
 struct usage {
     uint64_t bytes; /* Blobs and manifests. */
     uint64_t tags;
-    uint64_t unnamed; /* Of bytes: blobs that no manifest names. */
+    uint64_t unnamed; /* The part of bytes that is in blobs that no manifest names. */
 };
 
 struct quota {
     uint64_t max_bytes, max_tags; /* QUOTA_NONE: unlimited. */
-    struct usage used;            /* Of the matching repositories, including unnamed content. */
+    struct usage used; /* What the matching repositories use, including unnamed content. */
 };
 
 void catalog_usage(struct catalog_txn *txn, struct bytes repository, struct usage *out);

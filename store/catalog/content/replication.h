@@ -87,7 +87,7 @@ void group_walk_close(struct group_walk *walk);
  * content wants no copy. */
 struct replication_count {
     uint64_t blobs;            /* Content of all kinds. */
-    uint64_t bytes;            /* Of one copy of each. */
+    uint64_t bytes;            /* The total size, counting one copy of each. */
     uint64_t under_replicated; /* On fewer members than wanted and possible. */
     uint64_t misplaced;        /* On enough members, but some must still copy or drop it. */
     uint64_t lost;             /* On no member. */

@@ -13,7 +13,8 @@ struct command_context;
 
 struct tag_record {
     struct digest digest;
-    uint64_t index; /* Of the entry that set this digest; setting it again changes nothing. */
+    /* The index of the log entry that set this digest. Setting it again changes nothing. */
+    uint64_t index;
     uint64_t time_ms;
     struct bytes actor;
     struct tag_date date;

@@ -24,7 +24,8 @@ struct event_record {
     /* The number of an audit record, which has all else. 0: a tag has changed. */
     uint64_t audit;
     struct bytes action; /* Its kind, which is still known after the trail was cut. Borrowed. */
-    /* Of a tag; borrowed from the transaction. promotion is empty unless one has moved it. */
+    /* The next fields describe a tag's change, and are borrowed from the transaction. promotion is
+     * empty unless a promotion has moved the tag. */
     struct bytes repository, tag, actor, promotion;
     bool has_digest, has_previous; /* No digest: the tag is gone. No previous one: it is new. */
     struct digest digest, previous;

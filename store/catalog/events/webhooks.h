@@ -19,7 +19,7 @@ struct command_id;
 #define WEBHOOK_NAME_MAX     63u /* Also of the names of files and of the header. */
 #define WEBHOOK_URL_MAX      2000u
 #define WEBHOOK_REGISTRY_MAX 255u
-#define WEBHOOK_PATTERNS_MAX 32u /* Of events, and of repositories. */
+#define WEBHOOK_PATTERNS_MAX 32u /* The most event patterns, and the most repository patterns. */
 
 enum webhook_format {
     WEBHOOK_CLOUDEVENTS,

@@ -29,7 +29,7 @@
 #include <stdlib.h>
 #include <uv.h>
 
-#define NAME_SIZE   64u /* Of a table, at most. */
+#define NAME_SIZE   64u /* The maximum length of a table's name. */
 #define BLOCKS      4u
 #define BLOCK_SIZE  ((size_t)256 << 10)
 #define BATCH_BYTES ((size_t)8 << 20) /* Put in one LMDB transaction. */
@@ -54,7 +54,7 @@ struct stream {
     struct reason *why;
     enum error error;
     struct buffer rest;          /* The start of a frame that did not fit in the last block. */
-    uint64_t hash[4], n;         /* Of all records so far. */
+    uint64_t hash[4], n;         /* The hash and the number of all records so far. */
     uint64_t index;              /* The head may name no later one. */
     enum table table;            /* TABLE_N: before the first, or in an unknown one. */
     char unknown[NAME_SIZE + 1]; /* The name of the last unknown table; "": there was none. */

@@ -27,7 +27,7 @@ struct inventory_head {
     uint64_t time_ms;    /* The cluster's time of day when the state was taken. */
     struct digest state; /* The SHA-256 of the state's file. */
     bool has_bucket;
-    uint64_t keep_deleted_ms; /* Of the bucket. */
+    uint64_t keep_deleted_ms; /* How long the bucket keeps deleted objects. */
 };
 
 struct inventory_item {

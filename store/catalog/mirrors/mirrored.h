@@ -22,7 +22,7 @@ struct mirror_settings;
 
 /* Used instead of a repository for the list of repositories that match a mirror's patterns. */
 #define MIRROR_LIST             "/"
-#define MIRROR_REPOSITORIES_MAX 2000u /* Of one mirror. */
+#define MIRROR_REPOSITORIES_MAX 2000u /* The most repositories of one mirror. */
 #define MIRROR_TROUBLE_MAX      400u
 #define MIRROR_WINDOW_MS        (6ull * 3600 * 1000) /* For counting pulls, as Docker Hub does. */
 
@@ -39,7 +39,7 @@ struct mirrored {
     struct bytes tags;    /* Packed: MIRRORED_TAG_FOR_EACH. */
 };
 
-/* Of all mirrors, by repository. Borrowed from the transaction. */
+/* The records of all mirrors, by repository. They are borrowed from the transaction. */
 #define MIRRORED_FOR_EACH(record, txn)                                                             \
     RECORD_FOR_EACH (record, table_cursor_under(txn, TABLE_MIRRORED, BYTES_NONE), mirrored_next)
 bool mirrored_next(struct table_cursor *cursor, struct mirrored *out);
@@ -68,7 +68,7 @@ uint64_t mirror_pulls_left(const struct mirror_state *state, const struct mirror
 /* A summary of one mirror. */
 struct mirror_progress {
     char name[64];
-    uint64_t revision;     /* Of its settings. */
+    uint64_t revision;     /* The revision of the mirror's settings. */
     uint64_t repositories; /* Without MIRROR_LIST. */
     uint64_t tags, failed; /* failed: failed syncs, including that for MIRROR_LIST. */
     /* All syncs succeeded and brought no image, which makes each of them a failure. */
@@ -86,7 +86,7 @@ uint64_t mirror_lag_s(const struct mirror_progress *progress, uint64_t now_ms);
 /* The result of a sync of one repository. */
 struct mirror_sync {
     struct bytes mirror, repository;
-    uint64_t revision; /* Of the settings used. */
+    uint64_t revision; /* The revision of the settings that the sync used. */
     uint64_t began_ms; /* In the log's time. */
     /* The compared tags are at least as new as this: tags are cached for a while. */
     uint64_t as_of_ms;

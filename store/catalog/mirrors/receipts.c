@@ -17,7 +17,8 @@
 #include "store/catalog/remotes/remotes.h"
 #include "store/catalog/table.h"
 
-#define IMAGES_SIZE (RECEIPT_DIGESTS_MAX * (DIGEST_RAW_MAX + 4u) + 8) /* Of a packed list. */
+/* The size limit for a packed list of image digests, in bytes. */
+#define IMAGES_SIZE (RECEIPT_DIGESTS_MAX * (DIGEST_RAW_MAX + 4u) + 8)
 
 /* images: their packed list. */
 static enum error record_read(struct catalog_txn *txn, struct bytes id, struct receipt *out,

@@ -24,7 +24,7 @@ struct command_id;
 #define RECEIPTS_QUOTA      (64u * 1024 * 1024)
 
 struct receipt {
-    struct bytes id;       /* Of the promotion in the other cluster. */
+    struct bytes id;       /* The promotion's id in the other cluster. */
     struct bytes remote;   /* The source of the images. */
     struct bytes envelope; /* JSON (DSSE), from the other cluster. */
     uint64_t time_ms;      /* The time of arrival. */

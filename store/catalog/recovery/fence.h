@@ -17,7 +17,7 @@ struct command_id;
 struct fence_target {
     uint64_t id; /* In the old cluster. */
     struct bytes name, data_address;
-    struct bytes notice; /* That of the take-over from its cluster. */
+    struct bytes notice; /* The notice of the take-over from this target's cluster. */
 };
 
 struct fence_record {

@@ -141,7 +141,7 @@ size_t catalog_open_old_nodes(struct catalog_txn *txn, struct old_node out[OLD_N
     return n;
 }
 
-/* Of two logs that end in the same term, the shorter one is the beginning of the longer one. A log
+/* If two logs end in the same term, the shorter one is the beginning of the longer one. A log
  * that is committed beyond the end of another one lacks only entries that were never committed. */
 bool old_node_covers(const struct old_node *node, const struct old_node *other)
 {

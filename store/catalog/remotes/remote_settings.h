@@ -42,7 +42,7 @@ struct remote_settings {
     uint64_t max_bytes;              /* Beyond this, evict the least recently pulled. */
     uint64_t gone_ms;                /* How long to keep a tag that is gone upstream. */
     uint64_t rate;                   /* Bytes a second from the upstream; 0: no limit. */
-    unsigned copies;                 /* Of its content in the cluster. */
+    unsigned copies;                 /* How many copies of its content the cluster keeps. */
     bool is_direct;                  /* May people pull from it, or only promotions? */
     bool is_offline;                 /* Never contact the upstream. */
     json_t *json;                    /* Private: owns the texts. */

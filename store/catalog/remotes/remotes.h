@@ -34,7 +34,7 @@ struct remote_record {
     struct bytes name;     /* One component of a repository name: "hub". */
     struct bytes settings; /* JSON: remote_settings_read(). */
     uint64_t revision;     /* Grows with each change, for caches of the parsed settings. */
-    unsigned copies;       /* Of its content, as in the settings. */
+    unsigned copies;       /* The number of copies of its content, as in the settings. */
     bool is_ending;        /* Being deleted: it neither fetches nor serves anything. */
     /* While frozen, existing tags neither move nor disappear. */
     uint64_t frozen_ms; /* Start of the freeze; 0: not frozen. */

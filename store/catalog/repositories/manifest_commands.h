@@ -36,7 +36,7 @@ struct manifest_put {
     bool allow_missing;           /* Sparse: referenced content may be missing. */
     enum tag_condition condition; /* On the one tag. */
     struct digest expected;
-    struct tag_date date; /* Of the tags of a copy. Needs LEVEL_GUARANTEES. */
+    struct tag_date date; /* The date for the tags of a copied image. It needs LEVEL_GUARANTEES. */
     /* Instead of holders and as_of_ms: store/catalog/content/unfiled.h. */
     struct bytes content;
 };

@@ -64,7 +64,8 @@ struct retention_scope {
     /* Private. */
     struct catalog_txn *txn;
     struct bytes repository;
-    size_t sizes[RETENTION_RULES_MAX]; /* Of each rule's longest pattern for the repository. */
+    /* The size of each rule's longest pattern that matches the repository. */
+    size_t sizes[RETENTION_RULES_MAX];
     /* The tag patterns of all these rules, and the end of each rule's part: unpacked, because they
      * are matched with thousands of tags. */
     struct bytes globs[RETENTION_RULES_MAX * KEEP_PATTERNS_MAX];

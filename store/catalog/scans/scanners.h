@@ -52,7 +52,8 @@ struct scanner_record {
      * (node/scans/scheduler.h) or an older one replaces it, and a change of the tool, key or
      * database resets it. */
     uint64_t newest_database_ms;
-    struct digest newest_database; /* Of its manifest; algorithm 0: unknown. */
+    /* The digest of that database's manifest; algorithm 0: unknown. */
+    struct digest newest_database;
     /* The log's time of the last change of the key, database or java_database, or at which a
      * database was replaced by one that is not newer. A result that is not later must be made again
      * from the layers, and gives way to the next one, whatever the times of their databases. */
@@ -97,13 +98,15 @@ bool scanner_put_read(struct unpacker *body, unsigned level, struct scanner_reco
  * Errors as above, and ERROR_NOT_FOUND: it shall be a scanner no more, and is none. */
 void command_scanner_set(struct buffer *out, const struct command_id *id, struct bytes actor,
                          struct bytes account, bool is_scanner);
-/* Of its success: the scanner is still there, with fewer results. Send the command again. */
+/* Call this after the command has succeeded. True: the scanner is still there, with fewer results,
+ * so send the command again. */
 bool scanner_set_has_more(const struct command_result *result);
 
 /* What a worker has loaded. */
 struct scanner_loaded {
-    struct digest digests[SCANNER_LOAD_N]; /* Of the manifests; algorithm 0: none, or unknown. */
-    uint64_t built_ms[SCANNER_LOAD_N];     /* 0: none. */
+    /* The digests of the loaded manifests; algorithm 0: none, or unknown. */
+    struct digest digests[SCANNER_LOAD_N];
+    uint64_t built_ms[SCANNER_LOAD_N]; /* 0: none. */
     /* Not 0: no worker has the database of this time any more, so an older one may replace it as
      * the newest. */
     uint64_t abandoned_ms;

@@ -23,9 +23,9 @@
 #define SCAN_DETAILS_MAX  ((size_t)64 * 1024)
 #define SCAN_NAMES_MAX    ((size_t)128 * 1024)
 #define SCAN_TEXT_MAX     128u  /* A version, a system, a fingerprint. */
-#define SCAN_CAUSE_MAX    1000u /* Of a failure. */
+#define SCAN_CAUSE_MAX    1000u /* The size limit for the cause of a failure, in bytes. */
 #define SCAN_EXCERPT_MAX  4096u /* In bytes. */
-#define SCAN_EXCERPTS_MAX 64u   /* Of one row: more than a stage has gates. */
+#define SCAN_EXCERPTS_MAX 64u   /* The most excerpts in one row: more than a stage has gates. */
 #define SCAN_ENDS_MAX     500u  /* Rows that end with their scanner in one command. */
 
 struct kept_result {
@@ -38,7 +38,7 @@ struct kept_result {
     /* JSON, as in facts (promotion/evidence/report.c). scan.same does not rewrite it: its "time"
      * and "dbTime" give way to the times above. */
     struct bytes details;
-    struct bytes fingerprint;   /* Of the findings; only ever compared. */
+    struct bytes fingerprint;   /* The findings' fingerprint, which is only ever compared. */
     struct digest package_list; /* algorithm 0: none. */
     /* From LEVEL_VERIFIED on, the findings and the names of the packages are blobs
      * (promotion/evidence/scan_blobs.h); details is then only a summary, and installed is empty.

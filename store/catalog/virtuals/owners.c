@@ -22,7 +22,8 @@
 
 #include <stdio.h>
 
-#define WHOLE_MAX (VIRTUAL_NAME_MAX + 1u + NAME_MAX_SIZE + 32u) /* Of a repository's name. */
+/* The maximum size of a repository's full name, in bytes. */
+#define WHOLE_MAX (VIRTUAL_NAME_MAX + 1u + NAME_MAX_SIZE + 32u)
 
 static struct bytes first_part(struct bytes repository)
 {

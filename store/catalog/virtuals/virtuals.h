@@ -24,7 +24,7 @@ struct command_result;
 #define VIRTUALS_MAX        100u
 #define VIRTUAL_NAME_MAX    63u
 #define VIRTUAL_MEMBERS_MAX 16u
-#define VIRTUAL_CLAIMS_SIZE (32u * 1024) /* Of all members' claims, packed. */
+#define VIRTUAL_CLAIMS_SIZE (32u * 1024) /* The limit for all members' packed claims. */
 
 struct virtual_member {
     struct bytes name;

@@ -12,7 +12,7 @@ struct shown;
 
 /* The settings without the name: none for a scanner without a tool. The caller owns the object. */
 json_t *scanner_settings_json(const struct scanner_record *record);
-/* Of the type show_record (store/catalog/audit/changes/records.h). */
+/* This function has the type show_record (store/catalog/audit/changes/records.h). */
 void show_scanner(struct shown *out, struct bytes key, struct bytes value, struct bytes other);
 
 #endif

@@ -17,7 +17,7 @@ struct webhook_record;
 /* The settings that are set, without the name; the URL ends with WEBHOOK_URL_REST if it has more
  * than scheme and host. The caller owns the object. */
 json_t *webhook_settings_json(const struct webhook_record *record);
-/* Of the type show_record (store/catalog/audit/changes/records.h). */
+/* These functions have the type show_record (store/catalog/audit/changes/records.h). */
 void show_webhook(struct shown *out, struct bytes key, struct bytes value, struct bytes other);
 void show_resend(struct shown *out, struct bytes key, struct bytes value, struct bytes other);
 
