@@ -51,9 +51,10 @@
  * repositories count as changed in the next search. */
 
 /* The index follows its parts after a few round trips. A mistake about a version is for ever. */
-#define REST_MS             3000u
-#define VERSION_REST_MS     6000u
-#define LATER_TAGS_READ_MAX 64u /* Of one image. Other tags join its promotion afterwards. */
+#define REST_MS         3000u
+#define VERSION_REST_MS 6000u
+/* The most tags that are read for one image. Other tags join its promotion afterwards. */
+#define LATER_TAGS_READ_MAX 64u
 /* Parsing a pipeline costs about as much as reading this many rows. */
 #define POLICY_WORK 100u
 

@@ -15,7 +15,7 @@ struct digest;
 
 struct retention_change {
     bool is_rule, is_history, is_deletion;
-    struct bytes name; /* Of the rule, or the pattern of repositories (empty: all others). */
+    struct bytes name; /* The rule's name, or the pattern of repositories (empty: all others). */
     struct retention_rule rule; /* The new one. */
     uint64_t kept_ms;           /* The new time; 0: for ever. */
     struct history_lifetimes history;

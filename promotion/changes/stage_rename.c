@@ -18,7 +18,7 @@
 
 struct succession {
     struct catalog_txn *txn;
-    struct bytes name; /* Of the pipeline. */
+    struct bytes name; /* The pipeline's name. */
     const struct pipeline *before, *after;
     /* By the positions of an earlier and a later stage. */
     bool overlaps[STAGES_MAX][STAGES_MAX];

@@ -174,8 +174,9 @@ struct tally {
     struct catalog_txn *txn;
     const struct pending_change *pending;
     struct policy_change *change;
-    struct buffer pipelines;     /* The packed names of those that the pending change concerns. */
-    struct policy_result result; /* Of the first one whose people have not agreed yet. */
+    struct buffer pipelines; /* The packed names of those that the pending change concerns. */
+    /* The result for the first pipeline whose people have not agreed yet. */
+    struct policy_result result;
     struct outcome *outcome;
 };
 

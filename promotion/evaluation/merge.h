@@ -19,7 +19,7 @@ struct attachment_merge {
     struct bytes promotion;
     struct bytes source, target, tag;
     struct digest ours, theirs; /* The manifests under the tag in source and target. */
-    /* Of the new manifest: digest, size, types, annotations, subject, references, holders. */
+    /* The new manifest's digest, size, types, annotations, subject, references and holders. */
     const struct manifest_put *put;
 };
 

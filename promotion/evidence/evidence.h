@@ -32,15 +32,17 @@ struct trust;
  * and OpenVEX, and take the newest report of each scanner and signer instead of each scanner. */
 #define EVIDENCE_REPORTS_LEVEL 3u
 
-#define EVIDENCE_PAYLOAD_MAX     ((size_t)40 * 1024 * 1024)     /* Signed content; a report. */
-#define EVIDENCE_BLOB_MAX        (EVIDENCE_PAYLOAD_MAX * 3 / 2) /* In base64, with its envelope. */
-#define EVIDENCE_VALUES_MAX      1000000                        /* In one JSON document. */
-#define EVIDENCE_ANNOTATIONS_MAX ((size_t)64 * 1024)            /* Of one layer. */
-#define EVIDENCE_SIGNATURES_MAX  100 /* Of one subject, counted over all calls. */
-#define EVIDENCE_DETAILS_MAX     ((size_t)64 * 1024)
-#define EVIDENCE_PACKAGES_MAX    ((size_t)256 * 1024) /* The details of an SBOM. */
-#define EVIDENCE_PREDICATE_MAX   512                  /* Characters of a predicateType. */
-#define EVIDENCE_FACT_MAX        (EVIDENCE_PACKAGES_MAX + 8 * 1024) /* One, packed. */
+#define EVIDENCE_PAYLOAD_MAX ((size_t)40 * 1024 * 1024)     /* Signed content; a report. */
+#define EVIDENCE_BLOB_MAX    (EVIDENCE_PAYLOAD_MAX * 3 / 2) /* In base64, with its envelope. */
+#define EVIDENCE_VALUES_MAX  1000000                        /* In one JSON document. */
+/* The size limit for one layer's annotations. */
+#define EVIDENCE_ANNOTATIONS_MAX ((size_t)64 * 1024)
+/* The most signatures for one subject, counted over all calls. */
+#define EVIDENCE_SIGNATURES_MAX 100
+#define EVIDENCE_DETAILS_MAX    ((size_t)64 * 1024)
+#define EVIDENCE_PACKAGES_MAX   ((size_t)256 * 1024) /* The details of an SBOM. */
+#define EVIDENCE_PREDICATE_MAX  512                  /* Characters of a predicateType. */
+#define EVIDENCE_FACT_MAX       (EVIDENCE_PACKAGES_MAX + 8 * 1024) /* One, packed. */
 
 /* The feature level from which '*' stands for any characters in the predicate type and the
  * annotations that a gate wants. */
@@ -85,13 +87,13 @@ struct evidence_fact {
     struct digest statement;
     enum evidence_format format;
     enum signer_kind signer_kind;
-    struct bytes signer;           /* Id of a key or an identity in the trust; empty: unsigned. */
-    struct digest key;             /* SHA-256 of the SubjectPublicKeyInfo; algorithm 0: unsigned. */
-    struct bytes issuer, identity; /* Of a certificate: the issuer of the login, if any, and the
-                                    * owner as URI, mail address or X.509 subject. Empty: a key
-                                    * alone. */
-    struct bytes predicate_type;   /* As signed; for an unsigned document its media type; "" for a
-                                    * signature. */
+    struct bytes signer; /* Id of a key or an identity in the trust; empty: unsigned. */
+    struct digest key;   /* SHA-256 of the SubjectPublicKeyInfo; algorithm 0: unsigned. */
+    /* A certificate's login issuer, if any, and its owner as a URI, mail address or X.509 subject.
+     * Both are empty for a key without a certificate. */
+    struct bytes issuer, identity;
+    struct bytes predicate_type; /* As signed; for an unsigned document its media type; "" for a
+                                  * signature. */
     uint64_t verified_at_ms;
     uint64_t valid_until_ms; /* 0: as long as trust and verifier do not change. */
     uint64_t trust_revision, verifier_revision;

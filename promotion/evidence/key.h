@@ -14,7 +14,7 @@ struct signature_claim;
 struct public_key {
     EVP_PKEY *key;
     const char *hash; /* NULL: Ed25519. */
-    size_t raw_size;  /* Of r and s side by side; 0: not ECDSA. */
+    size_t raw_size;  /* The size of r and s side by side, in bytes; 0: not ECDSA. */
     struct digest spki;
 };
 

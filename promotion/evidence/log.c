@@ -23,7 +23,7 @@
 
 /* The signature that the entry must be about. */
 struct logged {
-    char hash[DIGEST_HEX_MAX]; /* Of the payload. */
+    char hash[DIGEST_HEX_MAX]; /* The payload's hash, in hexadecimal. */
     struct bytes signature, certificate;
 };
 

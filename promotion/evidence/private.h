@@ -20,7 +20,7 @@ struct evidence_layer {
     const struct evidence_source *source;
     const struct trust *trust;
     struct evidence_facts *out;
-    const json_t *descriptor; /* Of the layer: mediaType, annotations. */
+    const json_t *descriptor; /* The layer's descriptor, with mediaType and annotations. */
     struct bytes media_type;
     struct digest blob;
     struct digest statement; /* See struct evidence_fact. */
@@ -54,7 +54,7 @@ struct statement {
     const char *predicate_type;
     const json_t *predicate;
     const json_t *subject;     /* The statement's entry for the image. */
-    const json_t *annotations; /* Of the subject; NULL: none. */
+    const json_t *annotations; /* The subject's annotations; NULL: none. */
 };
 
 #endif

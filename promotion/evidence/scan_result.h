@@ -19,7 +19,7 @@
 #define SCAN_ENVELOPE_MAX  (SCAN_STATEMENT_MAX / 3 * 4 + 1024)
 #define SCAN_PACKAGES_MAX  ((size_t)4 * 1024 * 1024) /* A package list, as gzip. */
 #define SCAN_UNCHANGED_MAX 1000                      /* Images in one statement. */
-#define SCAN_LABEL_MAX     64                        /* Of a tool's version, and of a system. */
+#define SCAN_LABEL_MAX     64 /* The maximum length of a tool's version, and of a system's name. */
 
 /* The packages of an image, for searches: lines of "NAME\tVERSION\n", which have no other control
  * characters. If some did not fit, the last line is SCAN_INSTALLED_CUT. */

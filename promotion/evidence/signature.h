@@ -5,7 +5,7 @@
 
 /* Ed25519 (RFC 8032): raw keys and signatures. */
 
-#define SIGNATURE_KEY_SIZE 32 /* Of private and of public keys. */
+#define SIGNATURE_KEY_SIZE 32 /* The size of a private or a public key, in bytes. */
 #define SIGNATURE_SIZE     64
 
 /* Make a key pair. For the proposer of a command, never in apply. */

@@ -43,8 +43,8 @@
 struct refusal;
 struct trust;
 
-#define TRUST_KEYS_MAX        64 /* Of keys, and of identities. */
-#define TRUST_AUTHORITIES_MAX 16 /* Of roots, of timestamps, and of logs. */
+#define TRUST_KEYS_MAX        64 /* The most keys, and the most identities. */
+#define TRUST_AUTHORITIES_MAX 16 /* The most roots, timestamp authorities or logs. */
 #define TRUST_ID_MAX          64
 #define TRUST_ISSUER_MAX      255
 #define TRUST_IDENTITY_MAX    511

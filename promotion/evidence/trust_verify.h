@@ -29,7 +29,7 @@ struct trust_key {
     const char *id;
     const json_t *entry;
     struct public_key key;
-    struct validity validity; /* Of a log. */
+    struct validity validity; /* The period in which a log's key is valid. */
 };
 
 /* A CA for signers, or for timestamps. */

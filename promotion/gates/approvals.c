@@ -36,10 +36,11 @@
 /* "approvals": enough distinct people of the given groups have approved exactly this plan. A
  * person counts for each rule that they fit; with "distinct", for one of them. */
 
-#define RULES_MAX   SEATS_RULES_MAX
-#define ALL_RULES   ((1u << RULES_MAX) - 1)
-#define PEOPLE_SIZE 768 /* Of the people in a sentence, which leaves room for the command. */
-#define CHANGE_SIZE 512 /* Of what has changed since an approval. */
+#define RULES_MAX SEATS_RULES_MAX
+#define ALL_RULES ((1u << RULES_MAX) - 1)
+/* The size of the list of people in a sentence. It leaves room for the command. */
+#define PEOPLE_SIZE 768
+#define CHANGE_SIZE 512 /* The size of the text that says what has changed since an approval. */
 
 _Static_assert(APPROVALS_MAX <= SEATS_PEOPLE_MAX &&
                    RULES_MAX * DOCUMENT_NAMES_MAX <= SEATS_PEOPLE_MAX,

@@ -36,7 +36,7 @@
  * It is the same whether a repository, a tag or a digest is missing. */
 
 #define CHARTS_MAX    PROMOTION_ITEMS_MAX
-#define IMAGES_MAX    10000u /* Of all charts in a promotion. */
+#define IMAGES_MAX    10000u /* The most images in all charts of a promotion together. */
 #define FULL_NAME_MAX 512u
 /* Helm sets this annotation whenever it copies those of Chart.yaml. */
 #define TITLE "org.opencontainers.image.title"

@@ -12,7 +12,7 @@
 
 #define ALPHANUMERIC "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 
-/* Those of Artifact Hub, of Helm's proposal HIP-15, and of Bitnami. */
+/* The annotations that Artifact Hub, Helm's proposal HIP-15 and Bitnami use to list images. */
 const char *const chart_list_names[CHART_LISTS_N] = {"artifacthub.io/images", "helm.sh/images",
                                                      "images"};
 
@@ -69,8 +69,9 @@ static bool parse_reference(struct bytes text, struct chart_image *out)
 struct list_reader {
     chart_image_visit visit;
     void *data;
-    size_t dash_column; /* Of all entries, or NO_COLUMN before the first. */
-    size_t key_column;  /* Of the current entry, or NO_COLUMN before its first key. */
+    size_t dash_column; /* The column of every entry's dash, or NO_COLUMN before the first entry. */
+    /* The column of the current entry's keys, or NO_COLUMN before its first key. */
+    size_t key_column;
     size_t line, entry_line;
     bool lacks_image; /* The current entry has had no image yet. */
     bool is_skipping; /* The last key was not "image", so its value may continue. */

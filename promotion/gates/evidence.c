@@ -215,7 +215,7 @@ static void visit_manifest(void *data, const struct image_manifest *manifest)
     }
     scan_evidence_end(&one, part_of(walk, &one, manifest->is_root));
     findings_release(&one.findings);
-    /* Of equally bad images, people see the first. */
+    /* If several images are equally bad, people see the first. */
     if (manifest->is_root || out.result > before->result) {
         evidence_hint(&one, manifest, walk->item);
     }

@@ -44,7 +44,7 @@ struct stage;
 struct gate_document {
     const json_t *object;   /* The gate itself. */
     const json_t *pipeline; /* The whole document. */
-    const json_t *groups;   /* Of the pipeline; NULL: none. */
+    const json_t *groups;   /* The pipeline's groups; NULL: none. */
     const char *place;      /* "stage prod, gate soak", for sentences. */
     unsigned level;         /* The feature level by whose rules it is read. */
 };

@@ -62,7 +62,7 @@ struct registry_tally {
     size_t n_counted, n_awaited;  /* Results within the limits, and those still to come. */
     struct registry_scan awaited; /* The first of the latter. */
     char nothing[256];            /* Why a result about an image is no proof; "": there is none. */
-    struct refused_gaps refused;  /* Of the first result that is incomplete. */
+    struct refused_gaps refused;  /* The refused gaps in the first incomplete result. */
     const char *incomplete;       /* The name of its scanner. */
     bool is_no_image;
     char note[256]; /* Why another scanner does not count. */

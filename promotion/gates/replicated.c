@@ -112,8 +112,8 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
 
 struct copies_count {
     size_t digests, lacking, unproven;
-    size_t cold;                /* Of those that lack copies: in the bucket, and not reserved. */
-    const struct digest *first; /* The first blob that lacks copies or their proofs. */
+    size_t cold; /* How many of the lacking blobs are in the bucket and not reserved. */
+    const struct digest *first;        /* The first blob that lacks copies or their proofs. */
     const struct promotion_item *item; /* The image that it belongs to. */
 };
 

@@ -162,7 +162,7 @@ static bool is_sbom(const struct evidence_case *one, const struct evidence_fact 
         return has_known_type(fact);
     }
     details = fact_details(one, fact);
-    /* Of an SBOM that was too long to store, only the type of its statement tells the format. */
+    /* If an SBOM was too long to store, only the type of its statement tells the format. */
     is_one = details == NULL && catalog_level(one->input->txn) < LEVEL_VERIFIED;
     json_array_foreach(settings->formats, i, wanted)
     {

@@ -40,7 +40,7 @@ enum objection { NO_OBJECTION, DENIED, TOO_LARGE, OVER_LIMIT };
 /* The first thing that a gate refuses in a report. */
 struct judgement {
     enum objection objection;
-    size_t severity, kind, n; /* Of OVER_LIMIT; kind is an enum fixable. */
+    size_t severity, kind, n; /* The details of OVER_LIMIT; kind is an enum fixable. */
     char names[ENTRY_MAX];    /* The denied entry, or the first ones that were counted. */
 };
 

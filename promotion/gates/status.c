@@ -182,7 +182,7 @@ static bool is_replaced(const struct gate_input *input, const struct digest *dig
     return false;
 }
 
-/* Of two reports that both stand, the one that is not a success decides, or else the newer one. */
+/* If two reports both stand, the one that is not a success decides, or else the newer one. */
 static bool outweighs(struct catalog_txn *txn, const struct status_record *a,
                       const struct status_record *b)
 {

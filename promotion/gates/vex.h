@@ -25,9 +25,10 @@ struct vex {
     const struct promotion_item *item; /* The image of of_root. */
     struct vex_list of_root, of_image; /* of_image: empty for the root. */
     const char *platform;              /* "linux/arm64"; "": unknown. */
-    bool knows_spellings;              /* Of platforms: the cluster has LEVEL_GUARANTEES. */
-    bool is_of_index;                  /* The root is an index. */
-    size_t n_steps;                    /* Work so far, which is limited. */
+    /* The cluster has LEVEL_GUARANTEES, so it knows the different spellings of a platform. */
+    bool knows_spellings;
+    bool is_of_index; /* The root is an index. */
+    size_t n_steps;   /* Work so far, which is limited. */
     /* After VEX_EXCUSED: {signer, document, status} of the statement that decided. Borrowed. */
     json_t *origin;
 };

@@ -19,7 +19,7 @@
 #define ACTOR_PREFIX "mirror "
 #define RELAYED      " (relayed)"
 #define HOPS_MAX     2u
-#define HOLDS_SPARE  100u /* Of HOLDS_MAX: for this site's own. */
+#define HOLDS_SPARE  100u /* This part of HOLDS_MAX is reserved for this site's own holds. */
 
 /* The id of a followed hold has two parts. Its first characters follow from the hold's meaning. The
  * others are letters that stand for the id of the followed cluster, or digits if that is unknown.

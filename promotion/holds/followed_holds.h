@@ -36,7 +36,8 @@ struct hold_change {
     bool is_lifted; /* Then only id counts. */
     struct digest digest;
     bool blocks_pull, is_everywhere;
-    char repositories[NAME_MAX_SIZE + 1]; /* Of a team's quarantine there; otherwise "". */
+    /* The repositories of a team's quarantine at the other site; otherwise "". */
+    char repositories[NAME_MAX_SIZE + 1];
     unsigned hops; /* 1: it was set at the followed site; 2: at one that that site follows. */
     char reason[HOLD_REASON_MAX + 1];
 };

@@ -70,7 +70,7 @@ static bool is_open_to_people(const struct evaluation *evaluation, const struct 
     return false;
 }
 
-/* Those of all gates: they may approve in any order. */
+/* Return the approvers of all gates, because they may approve in any order. */
 static json_t *approvers_of(const struct command_context *context,
                             const struct promotion *promotion, const struct evaluation *evaluation)
 {

@@ -74,7 +74,8 @@ struct promotion_watch {
     size_t next;        /* Where the next turn begins. Any place in the list is correct. */
     uint64_t spaced_ms; /* The earliest time for the next of the evaluations that are spaced. */
     uint64_t woken_ms;  /* The time of the last turn. */
-    /* Of the current turn: topics that changed (0: empty slot), and other changes. */
+    /* The current turn's changes: the topics that changed (0: empty slot), and flags for the
+     * rest. */
     uint64_t *slots;
     bool has_topics, is_listed, are_copies, is_all;
 };

@@ -141,7 +141,7 @@ uint64_t policy_save(const struct command_context *context, const struct pipelin
 
     number = policy_find(context->txn, name, &before) == OK ? before.number + 1 : 1;
     while (policy_find_number(context->txn, name, number, &before) == OK) {
-        number++; /* Of a deleted pipeline with this name. */
+        number++; /* A deleted pipeline with this name has used the number. */
     }
     buffer_init(&document, POLICY_DOCUMENT_MAX);
     pipeline_write(pipeline, &document);

@@ -14,7 +14,7 @@ struct pipeline;
 struct verdict_scope;
 
 struct policy_record {
-    struct bytes name; /* Of the pipeline. */
+    struct bytes name; /* The pipeline's name. */
     uint64_t number;   /* Counts the documents of the pipeline from 1. */
     struct digest revision;
     struct bytes document; /* Canonical JSON. */

@@ -26,9 +26,9 @@ struct table_key;
 #define CHANGE_PEOPLE_MAX 64
 
 struct policy_change {
-    struct digest revision, base; /* Of the new document, and of the one it replaces. */
+    struct digest revision, base; /* The digests of the new document and of the one it replaces. */
     struct bytes document;        /* Canonical. */
-    struct bytes subject;         /* Of a pending change, from its key; empty for a document. */
+    struct bytes subject; /* A pending change's subject, from its key; empty for a document. */
     struct bytes author;
     struct bytes rights; /* That the author relied on: those of the command's auth context. */
     uint64_t time_ms, until_ms;
@@ -71,8 +71,8 @@ enum error policy_changes_parse(const json_t *object, const json_t *groups, stru
 
 /* Result of pipeline.put and pipeline.decide, and of any pending change that waits. */
 struct policy_result {
-    uint64_t number;        /* Of the document in force. */
-    struct digest revision; /* Of the new document. */
+    uint64_t number;        /* The number of the document in force. */
+    struct digest revision; /* The digest of the new document. */
     uint64_t given, wanted; /* given < wanted: the change waits. Both 0: it is in force. */
     char pipeline[PIPELINE_NAME_MAX +
                   1]; /* The one that a pending change waits for; otherwise empty. */

@@ -39,7 +39,7 @@ struct search {
     } *queue; /* The manifests, in the order found. */
     size_t n_queued;
     bool is_before; /* The cluster is below LEVEL_GUARANTEES; the sentences are stored, too. */
-    unsigned depth; /* Of the entries being found. */
+    unsigned depth; /* The depth of the entries that are being found. */
     enum error error;
     struct reason *why;
 };
@@ -333,7 +333,7 @@ void closure_release(struct closure *closure)
 
 struct gated_images {
     const struct closure *closure;
-    bool *is_gated; /* Of each entry. */
+    bool *is_gated; /* One flag for each entry of the closure. */
 };
 
 static void visit_gated(void *data, const struct image_manifest *manifest)

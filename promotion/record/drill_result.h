@@ -31,7 +31,7 @@ struct drill_fact {
 struct drill_record {
     struct bytes id; /* A ULID. */
     struct bytes actor, document, signature;
-    uint64_t time_ms, index; /* Of the log entry. */
+    uint64_t time_ms, index; /* The time and index of the log entry. */
     bool is_passed;          /* It met its own limits, and nothing was lost or stale. */
     struct drill_fact facts[DRILL_KINDS_MAX];
     size_t n_facts;

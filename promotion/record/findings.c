@@ -89,7 +89,8 @@ static void add_referrers_and_tagged(struct catalog_txn *txn, struct bytes repos
     struct digest referrer;
 
     REFERRER_FOR_EACH (referrer, manifest, txn, repository, subject) {
-        /* Those of this index are added below; those of other builds do not move with it. */
+        /* This index's build attestations are added below. Those of other builds do not move with
+         * it. */
         if (!manifest_is_build_attestation(txn, &manifest) && !add_attached(out, &referrer)) {
             break;
         }
@@ -175,7 +176,8 @@ static void add_finding(struct findings *out, const struct finding *finding,
         }
         if (fact.details.size > EVIDENCE_DETAILS_MAX) {
             out->packages += fact.details.size;
-            /* Of too many long SBOMs, the last ones count as present but cannot be searched. */
+            /* If there are too many long SBOMs, the last ones count as present but cannot be
+             * searched. */
             if (out->packages > FINDINGS_DETAILS_MAX) {
                 fact.details = BYTES_LITERAL("{\"truncated\":true}");
             }

@@ -228,7 +228,7 @@ struct search {
     struct manifest_record *foreign; /* The promoted manifests with foreign layers. */
     size_t n_foreign;
     struct digest_set manifests;    /* All that are promoted. */
-    struct digest_set fingerprints; /* Of the images among them. */
+    struct digest_set fingerprints; /* The fingerprints of the images among them. */
 };
 
 static bool refers_to(const struct manifest_record *manifest, const struct digest *digest)

@@ -31,7 +31,7 @@ enum hold_kind {
 
 #define HOLD_REASON_MAX 512
 #define HOLDS_MAX       1000
-/* Of these, the freezes and quarantines of all teams, and those of one account. */
+/* Within HOLDS_MAX, these limit the freezes and quarantines of all teams, and of one account. */
 #define TEAM_HOLDS_MAX    400
 #define ACCOUNT_HOLDS_MAX 100
 

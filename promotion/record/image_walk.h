@@ -24,7 +24,7 @@ struct image_manifest {
     const char *platform;
     bool is_index; /* It names other manifests. */
     bool is_root;
-    uint64_t bytes;       /* Of the manifest, its config and its layers. */
+    uint64_t bytes;       /* The total size of the manifest, its config and its layers. */
     uint64_t layer_bytes; /* Size of the largest layer. */
     size_t layers;
     bool has_external; /* It has a foreign layer, which need not be pushed. */

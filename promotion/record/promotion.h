@@ -17,7 +17,7 @@ struct unpacker;
 #define PROMOTION_ID_SIZE     26  /* A ULID: sorts by its time of creation. */
 #define PROMOTION_ITEMS_MAX   200 /* That enter a stage. As many may leave it in a rollback. */
 #define PROMOTION_SIZE_MAX    (2 * PROMOTION_ITEMS_MAX)
-#define PROMOTION_TAGS_MAX    16 /* Of one item. */
+#define PROMOTION_TAGS_MAX    16 /* The most tags of one item. */
 #define PROMOTION_TEXT_MAX    1024
 #define PROMOTION_REFUSAL_MAX 2048 /* Its text, which may be that of a gate. */
 #define PROMOTION_KEY_MAX     128
@@ -82,7 +82,7 @@ struct promotion_item {
     struct promotion_tag tags[PROMOTION_TAGS_MAX];
     size_t n_tags;
     struct closure closure; /* Set by planning; empty in a record that was only loaded. */
-    bool keeps_release;     /* Of an item that leaves: only its tags are deleted. */
+    bool keeps_release;     /* For an item that leaves the stage, only its tags are deleted. */
 };
 
 /* The automatic promotions that a rollback holds. Records store these numbers. */
@@ -203,7 +203,7 @@ struct promotion_range {
 /* The ids (struct bytes) of the promotions in a range. Borrowed from the transaction. */
 #define PROMOTION_FOR_EACH(id, txn, range)                                                         \
     RECORD_FOR_EACH (id, promotion_cursor(txn, range), promotion_id_next)
-/* Those of the open ones, oldest first. */
+/* The ids of the open promotions, oldest first. */
 #define OPEN_PROMOTION_FOR_EACH(id, txn)                                                           \
     PROMOTION_FOR_EACH (id, txn, &(struct promotion_range){.is_open = true})
 struct table_cursor promotion_cursor(struct catalog_txn *txn, const struct promotion_range *range);

@@ -13,7 +13,7 @@
 
 struct receipted_stage {
     struct bytes pipeline, name;
-    struct bytes pattern;  /* Of its repositories. */
+    struct bytes pattern;  /* The pattern of the stage's repositories. */
     struct bytes receipts; /* The repository for them. */
     uint64_t since_ms;     /* Since when it has been that repository. */
     /* Revisions below this one have yet to be searched for images; 0: none. */
@@ -23,7 +23,7 @@ struct receipted_stage {
 /* Borrowed from the transaction. */
 bool receipted_stage_find(struct catalog_txn *txn, struct bytes pipeline, struct bytes name,
                           struct receipted_stage *out);
-/* Those of a pipeline; empty: of all. */
+/* The stages of one pipeline, or of all pipelines if pipeline is empty. */
 #define RECEIPTED_STAGE_FOR_EACH(stage, txn, pipeline)                                             \
     RECORD_FOR_EACH (stage, receipted_stage_cursor(txn, pipeline), receipted_stage_next)
 struct table_cursor receipted_stage_cursor(struct catalog_txn *txn, struct bytes pipeline);
@@ -39,7 +39,7 @@ void receipted_stages_delete(struct catalog_txn *txn, struct bytes pipeline);
 struct receipted_image {
     struct digest id; /* receipted_image_name() */
     struct bytes pipeline, stage, receipts;
-    uint64_t since_ms; /* That of its stage, when it entered. */
+    uint64_t since_ms; /* The stage's since_ms when the image entered it. */
     struct bytes repository, promotion;
     struct digest root;
     struct bytes parts; /* Packed; see RECEIPTED_PART_FOR_EACH. */
@@ -56,7 +56,7 @@ bool receipted_image_load(struct catalog_txn *txn, const struct digest *id,
 void receipted_image_release(struct receipted_image *image);
 /* Store it, and list it under its parts if it is active. */
 void receipted_image_save(struct catalog_txn *txn, const struct receipted_image *image);
-/* Of one that is not active. */
+/* Delete an image that is not active. */
 void receipted_image_delete(struct catalog_txn *txn, const struct receipted_image *image);
 
 #define RECEIPTED_PART_FOR_EACH(part, image) PACKED_FOR_EACH (part, (image)->parts, receipted_part)
@@ -66,7 +66,7 @@ bool receipted_part(struct unpacker *in, struct digest *out);
 /* The ids of all images after this one (algorithm 0: from the first). */
 #define RECEIPTED_IMAGE_FOR_EACH(id, txn, after)                                                   \
     RECORD_FOR_EACH (id, receipted_image_cursor(txn, after), receipted_id_next)
-/* Those of the active images that have this part. */
+/* The ids of the active images that have this part. */
 #define RECEIPTED_USER_FOR_EACH(id, txn, part)                                                     \
     RECORD_FOR_EACH (id, receipted_user_cursor(txn, part), receipted_id_next)
 struct table_cursor receipted_image_cursor(struct catalog_txn *txn, const struct digest *after);
@@ -81,7 +81,8 @@ void receipted_set_waiting(struct catalog_txn *txn, const struct receipted_image
                            bool is_waiting);
 uint64_t receipted_count_waiting(struct catalog_txn *txn);
 bool receipted_is_waiting(struct catalog_txn *txn, const struct receipted_image *image);
-/* Those of the newest promotion first, after the row with this key (empty: from the start). */
+/* The waiting images, those of the newest promotion first. The cursor starts after the row with
+ * this key (empty: from the start). */
 struct table_cursor receipted_waiting_cursor(struct catalog_txn *txn, struct bytes after);
 
 #endif

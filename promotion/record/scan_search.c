@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define VERSIONS_MAX 50u /* Of one package in one image. */
+#define VERSIONS_MAX 50u /* The most versions that are listed for one package in one image. */
 
 /* --- entries ---------------------------------------------------------------------------------- */
 

@@ -27,7 +27,7 @@ struct status_record {
     struct bytes reporter;
     enum status_state state;
     struct bytes url, description;
-    uint64_t time_ms;  /* Of the report. */
+    uint64_t time_ms;  /* When the status was reported. */
     uint64_t until_ms; /* The report expires then; 0: never. */
     struct verdict_scope scope;
 };

@@ -22,7 +22,8 @@ const char *release_change_name(enum release_change change)
 
 /* --- two images ------------------------------------------------------------------------------- */
 
-/* Of the tags with a digit, the first one that is no channel, or else the first channel. */
+/* Return the first tag that has a digit and is no channel, or else the first channel with a
+ * digit. */
 static struct bytes name_without_version(const struct releases *releases,
                                          const struct digest *digest)
 {

@@ -17,7 +17,7 @@
 
 struct comparison {
     struct releases *source, *target;
-    const struct release *leader; /* Of the source. */
+    const struct release *leader; /* The source's leading release. */
     struct release_difference *out;
 };
 

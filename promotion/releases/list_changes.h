@@ -16,7 +16,7 @@ struct release_list;
 struct list_change {
     uint64_t time_ms, index;
     struct bytes promotion; /* Empty for the list that the migration stored. */
-    uint64_t preview_index; /* That of the promotion's struct rollback_terms. */
+    uint64_t preview_index; /* The preview_index of the promotion's struct rollback_terms. */
     /* An automatic promotion brought further tags of the release that the change before brought.
      * Rollbacks and retention count both as one change. */
     bool is_follow_up;

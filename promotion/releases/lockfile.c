@@ -60,7 +60,8 @@ static bool choose_tagged(const struct choosing *choosing, struct lockfile_choic
 static bool choose_current(const struct choosing *choosing, struct release_list *list,
                            struct lockfile_choice *out)
 {
-    struct last_tag tags[RELEASES_MAX] = {0}; /* Of the release at the same place in the list. */
+    /* Each entry belongs to the release at the same position in the list. */
+    struct last_tag tags[RELEASES_MAX] = {0};
     const struct release *leader, *chosen;
     struct environment_tag tag;
     size_t n = 0;

@@ -9,7 +9,8 @@
 
 #include <stdio.h>
 
-#define IMPLIED_MOVES_MAX 256u /* Of each tag that a rollback moves. */
+/* The most moves that are examined for each tag that a rollback moves. */
+#define IMPLIED_MOVES_MAX 256u
 
 /* --- withdrawals ------------------------------------------------------------------------------ */
 

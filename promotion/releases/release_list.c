@@ -190,8 +190,8 @@ static size_t count_lines(const struct release_list *list)
     return n;
 }
 
-/* Of releases that entered together, the one that users would name: a final version without a
- * variant, if there is one. */
+/* Rank releases that entered together. The highest rank goes to the one that users would name: a
+ * final version without a variant, if there is one. */
 static unsigned prominence(const struct release *release)
 {
     struct version version;

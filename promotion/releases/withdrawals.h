@@ -45,7 +45,7 @@ struct withdrawals {
     struct bytes repository;
     /* Private. */
     bool is_read, has_records;
-    struct buffer unrecorded; /* Of struct withdrawal, until the repository is migrated. */
+    struct buffer unrecorded; /* An array of struct withdrawal, until the repository is migrated. */
 };
 struct withdrawal withdrawals_find(struct withdrawals *withdrawals, const struct digest *digest,
                                    const struct environment_instant *instant);

@@ -17,7 +17,7 @@
 /* This runs in apply, so a change of these numbers needs a feature level. */
 #define FIRST_TAGS     4u
 #define WORK_MAX       50000u /* A repository or a tag counts as 1. */
-#define BYTES_PER_WORK 256u   /* Of annotations that are parsed. */
+#define BYTES_PER_WORK 256u   /* Parsing this many bytes of annotations counts as 1. */
 
 struct search {
     struct catalog_txn *txn;

@@ -24,7 +24,7 @@
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
 
-#define WORK_MAX 1000u /* Of one search, in manifests. */
+#define WORK_MAX 1000u /* The work limit for one search, measured in manifests. */
 /* Packed references of the manifests in one entry: a few thousand digests, each of which costs
  * apply an update. The last manifest may exceed it. */
 #define EXPIRE_BYTES (64u * 1024)

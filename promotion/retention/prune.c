@@ -34,7 +34,7 @@
 #include "store/catalog/table.h"
 
 #define BYTES_PER_WORK 2048u
-#define PIPELINE_WORK  32u /* Of parsing one. */
+#define PIPELINE_WORK  32u /* The work that parsing one pipeline counts as. */
 
 struct pruning {
     struct catalog_txn *txn;

@@ -43,7 +43,7 @@ struct retention_plan {
     uint8_t repository[NAME_MAX_SIZE];
     size_t repository_size;
     char rule[RETENTION_RULE_NAME_MAX + 1];
-    uint64_t changed_ms; /* Of the rule. */
+    uint64_t changed_ms; /* When the rule was last changed. */
     size_t next_rule;    /* The rule's number among those of the repository, from 1. */
     /* The newest tags, by name. */
     struct plan_name *newest;

@@ -152,7 +152,7 @@ static struct keep_verdict by_pull(const struct question *question)
                                        pulled_ms + pulls_apart_ms(period_ms) + period_ms);
 }
 
-/* Of two reasons by time, the one that lasts longer. */
+/* Return whichever of two time-based reasons lasts longer. */
 static struct keep_verdict later(struct keep_verdict a, struct keep_verdict b)
 {
     return a.reason == KEEP_REASON_NONE || (a.until_ms != 0 && b.until_ms > a.until_ms) ? b : a;

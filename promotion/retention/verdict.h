@@ -55,7 +55,7 @@ struct deletion {
     /* Read only: the number of searches for a protection. */
     size_t n_searches;
     /* Private. */
-    struct protection protection; /* Of the last repository. */
+    struct protection protection; /* The protection of the last repository. */
     bool has_protection;
 };
 

@@ -25,7 +25,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define COST_MAX      ((size_t)8 * 1024 * 1024) /* Of one image. */
+#define COST_MAX      ((size_t)8 * 1024 * 1024) /* The cost limit for one image. */
 #define LIST_MAX      ((size_t)7 * 1024 * 1024) /* Bytes of the listed findings. */
 #define MANIFEST_COST 4096u
 #define WALK_COST     256u
@@ -113,7 +113,7 @@ static void take_fact(struct reading *reading, const struct evidence_case *one,
 
     report.signer = fact->signer;
     report.details = details;
-    /* Of a report that was too long to store, only the scanner is known. */
+    /* If a report was too long to store, only its scanner is known. */
     reading->is_cut = reading->is_cut || json_object_get(details, "vulnerabilities") == NULL;
     reading->take(reading, &report);
     json_decref(details);

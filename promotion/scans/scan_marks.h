@@ -13,7 +13,8 @@
 struct command_context;
 struct write_rule;
 
-#define SCAN_MARKS_MAX   1000u /* Of one repository in 30 days; a further one ends the oldest. */
+/* The most marks for one repository in 30 days. A further mark removes the oldest. */
+#define SCAN_MARKS_MAX   1000u
 #define SCAN_SINGLES_MAX 1000u /* See scan_marks_take_singles(). */
 
 /* The marks of one repository, while they are changed. */

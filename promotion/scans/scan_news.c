@@ -210,7 +210,7 @@ static json_t *take_fresh(const struct news *news, struct bytes repository, cons
         struct bytes name = json_member_bytes(change, "vulnerability");
         char count[32];
 
-        /* Of those that are only counted, the number has to do as a name. */
+        /* Vulnerabilities that are only counted have no name, so their number serves as one. */
         snprintf(count, sizeof count, "%zu %lld", severity_index(change),
                  (long long)json_member_int(change, "count", 0));
         if (scan_marks_add(&marks, name.size > 0 ? name : bytes_of_string(count),

@@ -14,7 +14,7 @@
 
 struct search {
     struct gate_input input;
-    const char *gate; /* Of the stage: the one in input may be a part of it. */
+    const char *gate; /* The stage's gate. The gate in input may be only a part of it. */
     struct bytes repository;
     struct pipeline *pipeline;
     scan_wanted_visit visit;

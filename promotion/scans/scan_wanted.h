@@ -16,7 +16,7 @@ struct promotion;
 struct scan_wanted {
     const char *gate; /* Its id in the stage. */
     struct bytes scanner, repository;
-    const struct digest *digest; /* Of one platform's image, never of an index. */
+    const struct digest *digest; /* The digest of one platform's image, never of an index. */
     const char *platform;        /* "linux/arm64"; "": unknown. */
     uint64_t since_ms;           /* When the promotion was requested. */
     /* Only a result from a database of this time or later helps; 0: any. */

@@ -24,7 +24,7 @@ struct effect {
     struct catalog_txn *txn;
     const struct promotion *promotion;
     struct bytes repository;
-    uint64_t time_ms; /* Of the commit. */
+    uint64_t time_ms; /* The time of the commit. */
     struct release_list before, after;
     json_t *fates[FATES]; /* Lists of releases. */
 };

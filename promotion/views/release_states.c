@@ -8,7 +8,8 @@
 
 #include <stdlib.h>
 
-#define CHANGES_MAX 1000u /* Of one repository. Older replacements have no known revision. */
+/* The most changes that are read for one repository. Older replacements have no known revision. */
+#define CHANGES_MAX 1000u
 
 struct release_states {
     struct releases releases;
@@ -84,7 +85,8 @@ static json_t *current_json(const struct releases *releases, const struct releas
 
 /* --- replaced releases ------------------------------------------------------------------------ */
 
-/* Of the releases that a change brought, one that can be compared with the old one, or else any. */
+/* Return a release that the change brought, if possible one that can be compared with the old
+ * one. */
 static const struct release *successor_of(const struct release *old,
                                           const struct release_list *after, uint64_t time_ms)
 {
