@@ -48,7 +48,7 @@ enum identity_kind { IDENTITY_ANONYMOUS, IDENTITY_TRUSTED, IDENTITY_USER, IDENTI
 
 struct identity {
     enum identity_kind kind;
-    size_t size; /* Of name. */
+    size_t size; /* The length of name, in bytes. */
     char name[ACTOR_MAX + 1];
     bool is_offline; /* The user's directory does not answer: see access_decide(). */
     /* The limits of the token (node/access/token.h), or NULL. Borrowed. */

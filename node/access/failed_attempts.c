@@ -30,7 +30,7 @@
 struct attempt {
     uint8_t password[8];
     uint64_t vote;
-    uint64_t time_ms; /* Of the last event; 0: the place is free. */
+    uint64_t time_ms; /* The time of the last event; 0: the slot is free. */
     bool is_refused;
 };
 

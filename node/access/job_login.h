@@ -20,7 +20,7 @@ struct job_login {
     struct bytes token;  /* Borrowed until the callback. */
     struct bytes wanted; /* The rule to use if several match; may be any text. Borrowed. */
     /* Results. */
-    char user[ACTOR_MAX + 1]; /* Of the rule. */
+    char user[ACTOR_MAX + 1]; /* The user of the matching rule. */
     uint64_t revision;        /* The user's. */
     uint64_t ends_ms;         /* When the token or the key expires. */
     uint64_t life_ms;         /* Lifetime of keys for this job. */

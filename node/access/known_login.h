@@ -21,7 +21,7 @@ struct known_login {
     size_t header_size; /* 0: there was no login. */
     uint8_t user[ACTOR_MAX];
     size_t user_size;
-    uint64_t revision; /* Of the user whose password was right; 0 for a key. */
+    uint64_t revision; /* The revision of the user whose password was right; 0 for a key. */
     uint64_t until_ms; /* When a directory must be asked again (monotonic clock); 0: never. */
     bool is_key, is_limited;
     uint8_t key_hash[32];

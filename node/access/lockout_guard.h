@@ -49,7 +49,7 @@ struct guess_vote {
     /* Private. */
     struct lockout_guard *guard;
     struct worker *worker;
-    uint64_t id;                       /* Of this round; never 0. */
+    uint64_t id;                       /* The id of this round; never 0. */
     uint64_t self, members[PEERS_MAX]; /* Those that are not silent. */
     size_t n_members, n_listed;        /* In the cluster; in members. */
     size_t at, n_failed;               /* The next one to ask; those that gave no verdict. */

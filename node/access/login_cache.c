@@ -26,7 +26,7 @@
 struct slot {
     uint8_t mac[32];
     char user[ACTOR_MAX + 1]; /* The account; "" for a wrong one. */
-    uint64_t revision;        /* Of the account. */
+    uint64_t revision;        /* The account's revision. */
     uint64_t until_ms;
     uint64_t offline_until_ms; /* Until when it counts while the directory is silent. */
     uint64_t mappings;         /* login_check.mappings of the check. */

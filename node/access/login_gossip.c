@@ -33,7 +33,7 @@ static const char signs[GOSSIP_KINDS] = {
 struct login_gossip {
     uv_mutex_t lock;                           /* Protects everything except requests. */
     char items[LOGIN_GOSSIP_WAIT * ITEM_SIZE]; /* To be sent. */
-    uint64_t votes[LOGIN_GOSSIP_WAIT];         /* Of each item; 0: none. */
+    uint64_t votes[LOGIN_GOSSIP_WAIT];         /* The vote for each item; 0: none. */
     size_t n;
     bool is_sending;
     size_t n_pending; /* Members that have not answered. Only used on the sending worker's loop. */

@@ -36,10 +36,11 @@ struct login_check;
 struct worker;
 
 #define LOGINS_HASHES_MAX 2
-#define LOGINS_QUEUE_MAX  64  /* Of accounts that did not log in recently. */
-#define LOGINS_KNOWN_MAX  256 /* Repeated passwords; twice as many with accounts that did. */
-#define LOGINS_CACHE_MAX  1024
-#define LOGINS_WRONG_MS   30000
+/* The most waiting checks for accounts that did not log in recently. */
+#define LOGINS_QUEUE_MAX 64
+#define LOGINS_KNOWN_MAX 256 /* Repeated passwords; twice as many with accounts that did. */
+#define LOGINS_CACHE_MAX 1024
+#define LOGINS_WRONG_MS  30000
 
 struct logins; /* One per node, in its access cache. */
 
@@ -75,7 +76,7 @@ struct login_check {
     json_t *job;       /* After OK: the job (node/access/job_key.h); the owner frees it. */
     /* Private. */
     struct worker *worker;
-    uint64_t begun_ms; /* Of the monotonic clock. */
+    uint64_t begun_ms; /* When the check began, by the monotonic clock. */
     struct credentials credentials;
     uint8_t key[32]; /* The HMAC of a password, or the hash of a key. */
     uint8_t salt[16], hash[32];
@@ -85,7 +86,7 @@ struct login_check {
     uint64_t mappings;
     bool is_known, is_right, is_key;
     bool is_limited;                /* The key may do less than its owner. */
-    bool is_token;                  /* Of a job (node/access/job_login.h). */
+    bool is_token;                  /* The password is a job's token (node/access/job_login.h). */
     bool is_signed;                 /* Its issuer signed it, but it has ended or is not for us. */
     bool is_person;                 /* is_delayed refers to a person whom a directory knows. */
     bool must_change;               /* A directory's password is right, but temporary or expired. */

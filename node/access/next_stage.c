@@ -102,7 +102,7 @@ bool next_stage_is_frozen(struct catalog_txn *txn, struct bytes repository, uint
 struct tag_question {
     struct bytes tag;
     const struct digest *digest;
-    struct reason *why; /* Of the first refusal. */
+    struct reason *why; /* The reason for the first refusal. */
     bool is_filled;
 };
 

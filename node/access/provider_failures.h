@@ -14,7 +14,7 @@
 
 struct provider_failure {
     uint64_t n;           /* Since the node started. */
-    uint64_t at_ms;       /* Of the last one, by the wall clock; 0: there was none. */
+    uint64_t at_ms;       /* The wall-clock time of the last failure; 0: there was none. */
     uint64_t over_ms;     /* When it was last seen not to fail so; 0: never. */
     bool is_standing;     /* See provider_failure_stands(). */
     struct reason reason; /* UTF-8, without control characters. */

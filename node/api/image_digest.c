@@ -13,7 +13,7 @@
 
 #define NAMING_MAX 500000u /* Manifests and references that each of the two searches may read. */
 
-/* Of the manifests that name a digest, the one that came last: reports are about new images. */
+/* The newest manifest that names a digest. It is chosen because reports are about new images. */
 struct newest {
     struct digest digest; /* Algorithm 0: none. */
     uint64_t since_ms;

@@ -49,7 +49,7 @@ struct run {
     enum error view_error;     /* The result of a long view. */
     struct buffer answer_text; /* The answer of a long view, if has_answer_text. */
     bool has_answer_text;
-    json_t *patterns; /* Those of the body, once they are checked. */
+    json_t *patterns; /* The patterns in the request's body, once they are checked. */
     unsigned n_conflicts;
     unsigned n_batches;     /* The commands after which there was more to change. */
     unsigned rest_ms;       /* The pause that is due before the next batch. */

@@ -28,7 +28,7 @@ struct pattern_scope {
 
 struct setting_pattern {
     struct bytes glob;
-    const char *member; /* Of the setting: "deny". */
+    const char *member; /* The setting's JSON member, such as "deny". */
     const char *what;   /* For sentences: "deny rule". */
     bool is_protective;
     bool is_local;         /* False: it is about names at an upstream, or within a virtual one. */

@@ -66,7 +66,7 @@ struct loss {
     /* The object was wrong, so the end of this needs a verdict. */
     bool was_wrong;
     unsigned n_rechecks;
-    /* Of a check. The hasher exists in LOSS_CHECKING. */
+    /* The next fields belong to a check of the object. The hasher exists in LOSS_CHECKING. */
     struct hasher hasher;
     uint64_t size, n_read;
     struct periodic pause;

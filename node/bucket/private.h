@@ -12,7 +12,7 @@
 
 /* The state that the files of this folder share. */
 
-/* Of owner.c. */
+/* The state of owner.c, which reads who owns the bucket. */
 struct owner_watch {
     struct s3_request request;
     struct buffer file;

@@ -60,7 +60,7 @@ struct put {
     int fd;
     struct hasher hasher;
     struct chunk_sums sums;
-    uint8_t md5[S3_MD5_SIZE]; /* Of the part that was read last. */
+    uint8_t md5[S3_MD5_SIZE]; /* The MD5 of the part that was read last. */
     enum error read_error;
     struct reason read_why;
 };

@@ -49,7 +49,7 @@ struct range_read {
     struct s3_request request;
     struct buffer bytes; /* The file of sums, or a window. */
     size_t wanted;       /* The size of that. */
-    /* Of the last step. ERROR_CORRUPT: the sums are of no use. */
+    /* The result of the last step. ERROR_CORRUPT: the sums are of no use. */
     enum error error;
     struct reason why;
 };

@@ -28,8 +28,8 @@ struct reads {
     struct cold cold;
     struct worker *home;
     struct downloads *downloads;
-    atomic_uint n_ranges; /* Of ranges.c: those under way, on all workers. */
-    /* Of loss.c. */
+    atomic_uint n_ranges; /* The number of running reads of ranges.c, on all workers. */
+    /* The next fields belong to loss.c. */
     struct list losses;
     struct object_name suspects[SUSPECTS_MAX]; /* Were read with wrong content once. */
     unsigned next_suspect;

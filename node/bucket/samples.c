@@ -53,8 +53,8 @@ struct object_read {
     size_t n_members;
     /* While it is under way. */
     struct s3_request request;
-    struct hasher hasher; /* Of the sample. */
-    struct hasher whole;  /* Of all that is read, with the algorithm of the blob. */
+    struct hasher hasher; /* Hashes the sample. */
+    struct hasher whole;  /* Hashes all that is read, with the blob's algorithm. */
     uint64_t n_received;
     struct list waiting;
     /* After its success. */

@@ -33,7 +33,7 @@ enum survey_class {
     SURVEY_UNREADABLE, /* It is archived or refused, or reading it keeps failing. */
     /* Other keys. */
     SURVEY_PENDING,       /* Begun or dead. */
-    SURVEY_NO_SUMS,       /* Those of a good object are absent. */
+    SURVEY_NO_SUMS,       /* The file with the sums of a good object is absent. */
     SURVEY_UNKNOWN,       /* This cluster wrote it. */
     SURVEY_UPLOAD,        /* A multipart upload of this cluster that nobody will finish or abort. */
     SURVEY_OTHER_CLUSTER, /* Unknown, and another cluster wrote it, which may need it. */
@@ -56,7 +56,7 @@ struct survey_result {
     size_t n_findings;
     enum lifecycle_finding lifecycle;
     struct reason why_unchecked; /* For LIFECYCLE_UNCHECKED. */
-    /* Of a survey with retries. */
+    /* The remaining fields are set by a survey with retries. */
     struct digest resume;  /* The option `after` for the next one. */
     uint64_t wasted_bytes; /* Read of objects that did not come back. */
 };

@@ -41,10 +41,10 @@ struct survey {
     struct buffer owner_file;
     void (*after_owner)(struct survey *survey);
     /* Listing. */
-    char *token; /* Of the next page; NULL: there is none. */
+    char *token; /* The continuation token for the next page; NULL: there is none. */
     uint64_t *marks;
     size_t n_marks;
-    struct stray *strays; /* Of this page. */
+    struct stray *strays; /* The stray keys on this page. */
     size_t n_strays;
     bool is_at_uploads;
     /* Checking. */

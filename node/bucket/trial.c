@@ -121,7 +121,7 @@ struct trial {
     int fd; /* -1: not made yet. */
     uint64_t part_size, size;
     char mark[MARK_SIZE + 1];
-    /* Of a read of the content: the next byte, and whether one was wrong. */
+    /* While the content is read back: the next byte's offset, and whether a byte was wrong. */
     uint64_t position;
     bool differs;
     /* What is to be cleaned up. */

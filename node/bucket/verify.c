@@ -46,7 +46,7 @@
 struct verifier {
     struct bucket *bucket;
     struct periodic job; /* Its tick ends the wait of a take-over. */
-    uint64_t week;       /* Of the last tick. */
+    uint64_t week;       /* The number of the week in which the last tick ran. */
     uint64_t settled;    /* bucket->moves when owner.json was last seen, or claimed. */
     bool is_running;
     struct survey *survey; /* NULL: none is under way. */

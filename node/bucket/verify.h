@@ -31,7 +31,7 @@ struct verify_order {
     struct survey_options options;
     const struct bucket_record *place; /* Copied. */
     bool takes_over;
-    struct bytes actor; /* Of a take-over or a prune, for the audit trail. */
+    struct bytes actor; /* Who ordered a take-over or a prune, for the audit trail. */
 };
 
 /* --- from any thread --- */
@@ -39,7 +39,7 @@ struct verify_order {
 /* The run begins on the home worker. ERROR_BUSY: another is under way. */
 enum error bucket_verify_start(struct bucket *bucket, const struct verify_order *order,
                                struct verify_report *out, struct reason *why) MUST_USE;
-/* Of the newest run, at most a second old. False: this node has had none. */
+/* Get the report on the newest run, at most a second old. False: this node has had no run. */
 bool bucket_verify_report(struct bucket *bucket, struct verify_report *out);
 /* The keys that the last complete run of this node found unknown or foreign. */
 uint64_t bucket_unknown_objects(struct bucket *bucket);

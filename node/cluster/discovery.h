@@ -31,7 +31,7 @@ enum peer_state {
 struct discovered {
     enum peer_state state;
     char name[64];    /* Unless silent. */
-    char cluster[33]; /* Of a member. */
+    char cluster[33]; /* The id of the cluster, if the peer is a member. */
     /* The member knows the shared secret, and token joins its cluster. The caller wipes it. */
     bool is_proven;
     char token[JOIN_TOKEN_MAX];

@@ -20,7 +20,7 @@ struct saving {
     const char *directory;
     struct catalog_txn *txn;
     char layout[DATA_PATH_SIZE];
-    json_t *entries; /* Of index.json. */
+    json_t *entries; /* The entries for index.json. */
     struct digest_set seen, missing;
     size_t n_missing;
     struct buffer left_out;

@@ -41,7 +41,7 @@
 /* The last entry that both clusters have. */
 struct parting {
     uint64_t index;
-    uint64_t stamp_ms; /* That of its last command, or an earlier one. */
+    uint64_t stamp_ms; /* The stamp of the entry's last command, or an earlier stamp. */
 };
 
 static void note_shared(struct parting *parting, uint64_t stamp_ms)

@@ -26,7 +26,7 @@
  * The last three are absent without images, and the last four in a dry run. */
 
 struct fork_report {
-    const char *directory;   /* Of a member whose log is not open. */
+    const char *directory;   /* The data directory of a member whose log is not open. */
     const char (*peers)[80]; /* Members of the new cluster, to ask if the member has no notice. */
     size_t n_peers;
     bool is_locked;         /* The caller holds the lock of the directory. */

@@ -50,7 +50,7 @@ struct placeholder {
     struct port clients, peers;
     struct list visits; /* The oldest first. */
     size_t n_visits;
-    uv_mutex_t lock; /* Of text and fence_answer. */
+    uv_mutex_t lock; /* Protects text and fence_answer. */
     char text[1024];
     char fence_path[80]; /* "" unless it is a fenced member. */
     json_t *fence_answer;

@@ -62,7 +62,7 @@ struct recover {
     struct cluster_recovery *recovery;
     const char *directory;
     struct node_identity old;
-    struct cluster_files files; /* Of the new member, in recovery/. */
+    struct cluster_files files; /* The new member's files, in recovery/. */
     struct buffer ca_key;
     struct join_token token;
     struct buffer notice; /* Empty if the old members are not to be fenced. */
@@ -71,7 +71,8 @@ struct recover {
     struct catalog *catalog;
     struct surviving_state surviving;
     json_t *uncommitted, *given_up;
-    uint64_t index; /* Of the last applied entry; new ones continue after the log's end. */
+    /* The index of the last applied entry. New entries continue after the log's end. */
+    uint64_t index;
 };
 
 /* --- the new member --------------------------------------------------------------------------- */

@@ -18,7 +18,7 @@ struct node_identity;
 struct recover_survey {
     const char *directory;
     const struct node_identity *self; /* In the old cluster. */
-    struct log_end state;             /* Of this member's whole log. */
+    struct log_end state;             /* The end of this member's whole log. */
     uint64_t before;                  /* As for survey_is_newer(). */
     /* The results. */
     struct reason refusal; /* It is empty if the recovery may go on without --force. */

@@ -32,7 +32,7 @@ struct cluster_restore {
     uint64_t bytes_in_bucket;   /* Out: of the content that blobs lacks, and that has an object. */
     /* Valid between begin and finish. */
     struct catalog *catalog;  /* The state, which lists the content. */
-    struct blob_store *blobs; /* Of the new node. */
+    struct blob_store *blobs; /* The new node's blob store. */
     /* Private. */
     const struct command_row *rows[COMMAND_ROWS_MAX];
     uint64_t term;
@@ -41,7 +41,7 @@ struct cluster_restore {
 /* A snapshot in the format of store/catalog/machine/catalog_snapshot.h. read returns 0 bytes at the
  * end. */
 struct restore_state {
-    uint64_t index; /* Of its last entry. */
+    uint64_t index; /* The index of the last log entry in the snapshot. */
     enum error (*read)(void *data, void *out, size_t size, size_t *n);
     void *data;
 };

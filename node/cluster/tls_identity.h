@@ -32,9 +32,9 @@ enum error tls_identity_context(const struct tls_identity *tls_identity, const c
 
 /* The cluster's CAs in the catalog (store/catalog/access/authorities.h). PEM texts. */
 struct cluster_cas {
-    struct buffer certificate, key; /* Of the present one. */
+    struct buffer certificate, key; /* The certificate and key of the present CA. */
     struct buffer all, bridges;     /* all: an identity's ca; bridges: follow a certificate. */
-    uint64_t time_ms;               /* Of the newest command in the log. */
+    uint64_t time_ms;               /* The time of the newest command in the log. */
     uint64_t since;                 /* Log index of the present CA, or 0. */
 };
 

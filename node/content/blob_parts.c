@@ -15,7 +15,7 @@
 #define HEAD_MAX 256
 
 struct blob_parts {
-    uint64_t size; /* Of the blob. */
+    uint64_t size; /* The size of the whole blob, in bytes. */
     char boundary[33];
     size_t n, next;
     struct blob_range ranges[BLOB_PARTS_MAX];

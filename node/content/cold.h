@@ -47,7 +47,7 @@ static inline uint64_t cold_sample_offset(uint64_t size)
 struct cold_sample {
     struct digest digest;
     uint64_t object; /* Its number. */
-    uint64_t size;   /* Of the blob. */
+    uint64_t size;   /* The size of the whole blob, in bytes. */
     uint64_t member; /* Who needs it. */
     bool is_quick;   /* The sample is enough, even if the object's digest was never checked. */
     /* Never called before sample() returns. OK: the object has that size, and hash is the SHA-256

@@ -1,7 +1,7 @@
 /* A holder hashes its file. One of an older version cannot be asked for that, so it sends the file,
  * or its last byte for a quick check, and compares that with its sums on the way.
  *
- * Of an object, a sample is read and compared with this node's file. The first time, the reader
+ * A sample of an object is read and compared with this node's file. The first time, the reader
  * also checks the digest of the whole object (node/content/cold.h).
  *
  *   hash the file's end --> ask the member that reads this object for all --same--> confirmed
@@ -63,7 +63,8 @@ struct confirmation {
     struct copy_check check;
     struct cold_sample sample;
     struct pool_work work;
-    struct digest own_hash; /* Of the sample in this node's file; algorithm 0: it has no file. */
+    /* The hash of the sample in this node's file; algorithm 0: it has no file. */
+    struct digest own_hash;
     enum error own_error;
 };
 

@@ -34,7 +34,8 @@ struct content {
     /* Fetches missing content: node/content/repair.h. NULL once it is closed. */
     struct repair *repair;
     struct cold *cold; /* node/content/cold.h; NULL in unit tests. */
-    /* Of this worker, used only on its thread; opened and closed here. */
+    /* The next fields belong to this worker. Only its thread uses them, and they are opened and
+     * closed here. */
     struct open_blobs *open_blobs;    /* node/content/open_blobs.h; NULL: readers share nothing. */
     struct manifest_cache *manifests; /* node/content/manifest_load.h */
     struct forgets *forgets;          /* node/content/forget.h */

@@ -76,7 +76,7 @@ struct copies {
     struct pool_work save; /* The pool uses only the next two fields; slots continue meanwhile. */
     enum error save_status;
     struct reason save_why;
-    struct placement placement; /* Of the active site, at the start of the job. */
+    struct placement placement; /* The active site's placement when the job started. */
     bool is_local_counted;      /* This node is not in the standby site. */
     size_t needed, zones_needed, wanted, in_flight;
     size_t n_hedged;  /* Further members to ask if the first ones are slow. */

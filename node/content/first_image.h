@@ -16,8 +16,9 @@ struct manifest;
 #define IMAGE_CONFIG_MAX (1024u * 1024)
 
 struct first_image {
-    struct bytes annotations; /* Of an index's image, or empty. Borrowed from the transaction. */
-    struct digest config;     /* Algorithm 0: none, or one above IMAGE_CONFIG_MAX. */
+    /* The annotations of an index's image, or empty. They are borrowed from the transaction. */
+    struct bytes annotations;
+    struct digest config; /* Algorithm 0: none, or one above IMAGE_CONFIG_MAX. */
 };
 
 struct first_image first_image_find(struct catalog_txn *txn, struct bytes repository,

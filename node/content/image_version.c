@@ -17,7 +17,7 @@
 #include "store/catalog/name.h"
 
 /* Limits for one entry of a list. */
-#define TAGS_MAX  32u /* Of one image. */
+#define TAGS_MAX  32u /* Tags of one image. */
 #define USERS_MAX 16u /* Repositories that have the image. */
 
 /* What speaks for a tag as the version; a later one outweighs all before it. */

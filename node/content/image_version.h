@@ -23,7 +23,7 @@ struct tags_view {
 struct version_choice {
     struct tags_view in;
     const struct digest *digest;
-    unsigned rank; /* Of the best tag of this repository; 0: it has only channels. */
+    unsigned rank; /* The rank of this repository's best tag; 0: it has only channels. */
     /* Private. */
     struct bytes best;
     unsigned n;

@@ -22,7 +22,7 @@ typedef void (*repair_fetch_cb)(struct repair_fetch *fetch, enum error error, ui
 struct repair_fetch {
     struct transfer_limit *limit; /* Set by the owner before the start. */
     struct repair_parts *parts;   /* The same: where a failed fetch leaves what it has received. */
-    uint64_t size;                /* Of the content; also set by the owner. */
+    uint64_t size;                /* The content's size, which the owner also sets. */
     bool has_object;              /* The same: if no holder gives it, the bucket may. */
     bool can_wait;                /* The same: fetch_can_wait(). */
     bool is_put_off;              /* It ended, but is likely to succeed in a moment. */
@@ -45,7 +45,7 @@ struct repair_fetch {
     bool is_canceled, is_asking, is_appending, is_paused, is_downloaded;
     bool is_resumed;    /* The upload began with the part of an earlier fetch. */
     enum error status;  /* Result of the disk writes. */
-    enum error outcome; /* Of the last request. */
+    enum error outcome; /* The result of the last request. */
     repair_fetch_cb cb;
 };
 

@@ -41,7 +41,7 @@ enum client_tls_when {
 /* The content of the two files. The key is read only if the certificate could be. */
 struct client_tls_pair {
     struct buffer certificate, key;
-    enum error error; /* That of the last read. */
+    enum error error; /* The result of the last read. */
     struct reason why;
 };
 

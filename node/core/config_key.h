@@ -27,7 +27,7 @@ enum config_type {
     KEY_SIZE,   /* A number of bytes, such as 20GiB. */
     KEY_LEVEL,  /* enum log_level */
     KEY_FORMAT, /* enum log_format */
-    KEY_PREFIX, /* Of paths: "/registry/". */
+    KEY_PREFIX, /* A prefix of URL paths, such as "/registry/". */
     KEY_PROXY,  /* The URL of an HTTP proxy. */
     /* Lists. */
     KEY_PLACES,
@@ -39,11 +39,12 @@ enum config_type {
 struct config_key {
     const char *name; /* "tls.certificate" */
     enum config_type type;
-    size_t offset, size; /* Of its field in struct config. */
+    size_t offset, size; /* The offset and size of the key's field in struct config. */
     const char *initial; /* The default; NULL: 0 or "". */
     uint64_t least, most;
-    uint64_t unit_ms; /* Of a number that counts time, for which a duration may stand. */
-    bool is_live;     /* SIGHUP changes it in a running node. */
+    /* The unit of a number that counts time. A duration may be written instead of that number. */
+    uint64_t unit_ms;
+    bool is_live; /* SIGHUP changes it in a running node. */
 };
 
 /* Ends with a row without a name. */

@@ -35,7 +35,7 @@ struct secret_program {
     bool has_exited, has_ended, is_late;
 };
 
-/* Of the process, as SIGCHLD is. */
+/* Programs are counted for the whole process, because SIGCHLD is process-wide too. */
 static atomic_uint n_programs;
 
 static void handle_close_cb(uv_handle_t *handle)

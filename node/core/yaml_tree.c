@@ -110,7 +110,7 @@ struct reader {
     struct yaml_cost cost; /* So far. */
     void *anchors;         /* Nodes by their anchors, for tsearch(). */
     unsigned depth;
-    bool is_key, is_prose; /* Of the next scalar. */
+    bool is_key, is_prose; /* These describe the next scalar. */
     enum error error;
     struct reason *why;
 };

@@ -35,10 +35,10 @@ struct yaml_cost {
 struct yaml_node {
     enum yaml_kind kind;
     size_t line; /* From 1. */
-    /* Of a scalar: without quotes, followed by a NUL that is not counted. */
+    /* A scalar's text, without quotes. It is followed by a NUL that size does not count. */
     char *text;
     size_t size;
-    struct yaml_item *items; /* Of a list or map, in order. Keys may be repeated. */
+    struct yaml_item *items; /* The items of a list or map, in order. Keys may be repeated. */
     /* Private. */
     char *anchor;
     struct yaml_cost cost;
@@ -54,7 +54,7 @@ struct yaml_item {
 
 struct yaml_tree {
     const struct yaml_node *root; /* NULL: the file has no value, at most comments. */
-    size_t line;                  /* Of the error; 0: unknown. */
+    size_t line;                  /* The line of the error; 0: unknown. */
     bool names_line;              /* The reason of the error begins with that line already. */
     /* Private. */
     struct yaml_node *newest;

@@ -19,7 +19,7 @@ struct fetch {
     struct worker *worker;
     struct follower *follower;
     struct growing_file_reader reader;
-    uint64_t offset;       /* Of the next byte to wait for. */
+    uint64_t offset;       /* The offset of the next byte to wait for. */
     struct pool_work work; /* While it runs, the following fields belong to the pool. */
     uint8_t *piece;
     size_t piece_size;

@@ -23,7 +23,7 @@ struct catalog_txn;
 
 #define LANE_PAUSE_MIN_MS 1000u
 #define LANE_PAUSE_MAX_MS 300000u
-#define LANE_ASKED_MAX_MS 3600000u /* Of Retry-After. */
+#define LANE_ASKED_MAX_MS 3600000u /* The longest pause that Retry-After can request. */
 /* A position that only passed unwanted events is stored after this many: seldom, but long before
  * the next leader would think that they were dropped. */
 #define LANE_UNSTORED_MAX 1000u
@@ -39,7 +39,7 @@ struct catalog_txn;
 
 /* The search for an event that the receiver takes, while it refuses the one whose turn it is. */
 struct lane_search {
-    unsigned refusals;           /* Of that event. */
+    unsigned refusals;           /* How often the receiver has refused that event. */
     unsigned probes_left;        /* Before the next pause. */
     uint64_t probed;             /* The events up to this number were refused, or are unwanted. */
     bool is_at_end;              /* No event was left to probe. */

@@ -7,7 +7,7 @@
 
 /* An event in words, for chats and terminals: "shop/web 1.4.2 waits for managers to enter prod". */
 
-#define EVENT_TYPE_PREFIX  "caisson." /* Of the type of a CloudEvent. */
+#define EVENT_TYPE_PREFIX  "caisson." /* The type of each CloudEvent begins with this. */
 #define EVENT_SENTENCE_MAX 1024u
 
 /* Append what a CloudEvent of event_cloudevent() says, as one line of plain text without control

@@ -151,13 +151,13 @@ struct exchange {
     struct route_match match;
     struct request_name *names;       /* All that were resolved, the newest first; owned. */
     const struct request_name *named; /* The route's, one of them; NULL: it has none. */
-    enum remote_state remote;         /* Of match.repository, see exchange_serve_from(). */
-    char *mirror_path;                /* The path below /mirror/ on a mirror's port; owned. */
-    char *dry_run_path;               /* The route's path, if this is a dry run; owned. */
-    json_t *preview;                  /* See dry_run_add(); NULL: nothing. */
-    bool is_mirror;                   /* Requested below /mirror/. */
-    bool is_settled;                  /* http_listener_options.settle has had its answers. */
-    bool shows_repository;            /* The refusal may name it: node/http/hidden_names.h. */
+    enum remote_state remote; /* The remote state of match.repository; see exchange_serve_from(). */
+    char *mirror_path;        /* The path below /mirror/ on a mirror's port; owned. */
+    char *dry_run_path;       /* The route's path, if this is a dry run; owned. */
+    json_t *preview;          /* See dry_run_add(); NULL: nothing. */
+    bool is_mirror;           /* Requested below /mirror/. */
+    bool is_settled;          /* http_listener_options.settle has had its answers. */
+    bool shows_repository;    /* The refusal may name it: node/http/hidden_names.h. */
     /* See node/http/view.h. */
     unsigned n_views;
     enum freshness freshness; /* That this request has waited for... */
@@ -178,8 +178,9 @@ struct exchange {
     struct credential credential; /* See node/http/caller.h, as for the next three. */
     struct buffer rights;         /* Those that were relied on; none for GET and HEAD. */
     bool is_admitted, has_proposed;
-    uint64_t settings_seen;             /* See exchange_expect_settings(). */
-    uint64_t checked_index, checked_ms; /* Of the last check, or of the request's start. */
+    uint64_t settings_seen; /* See exchange_expect_settings(). */
+    /* The log index and time of the last check, or of the request's start. */
+    uint64_t checked_index, checked_ms;
     struct access_refresh refresh;
     bool is_refreshed;         /* A refusal is reconsidered at most once. */
     struct log_origin request; /* The id is never empty. */
@@ -198,7 +199,7 @@ struct exchange {
     size_t body_held; /* Size of body as counted by the worker. */
     bool is_paused;
 
-    struct buffer headers; /* Of the response. */
+    struct buffer headers; /* The response's headers. */
     unsigned status;
     /* Announced size of the response's body; -1: chunked or until the connection ends. */
     int64_t length;

@@ -259,7 +259,9 @@ enum error router_match_name(const struct router *router, enum http_method metho
                              struct bytes path, struct path_part name, struct route_match *out)
 {
     uint64_t start = first_bytes(path);
-    size_t n_literals = 0; /* Of matching rows, since others may have other methods. */
+    /* The number of literals in the first matching row. The search goes on among the rows with as
+     * many, because they may have other methods. */
+    size_t n_literals = 0;
     struct path parts = {.n = 0};
 
     *out = (struct route_match){0};

@@ -47,7 +47,7 @@ struct lane {
     struct periodic_proposal propose;
     /* Private. Tags that earlier turns handled: turns that asked the registry, and others. */
     size_t n_asked, n_read;
-    size_t n_passed; /* Those of them that this turn has skipped. */
+    size_t n_passed; /* How many of those tags this turn has skipped. */
     size_t capacity;
     bool has_more;
 };

@@ -16,7 +16,7 @@
 /* Helm refuses charts beyond these two sizes. */
 #define UNPACKED_MAX ((size_t)100 * 1024 * 1024)
 #define FILE_MAX     ((size_t)5 * 1024 * 1024)
-#define NESTING_MAX  8u /* Of archives in archives. */
+#define NESTING_MAX  8u /* The maximum depth of archives in archives. */
 #define FOLDER       "charts/"
 
 struct reading {

@@ -27,9 +27,9 @@ struct expiry {
 void expiry_find(struct worker *worker, struct expiry *expiry, struct bytes repository,
                  const struct manifest *manifest, void (*cb)(struct expiry *expiry));
 
-/* Of the n tags that the request pushed in the entry at index, copy those to out that its caller
- * may let expire, and return their number. Expiry removes a tag: without the action delete, these
- * are only the tags that the push itself created. */
+/* The request pushed n tags in the entry at index. Copy those that its caller may let expire to
+ * out, and return their number. Expiry removes a tag: without the action delete, these are only the
+ * tags that the push itself created. */
 size_t expiry_allowed_tags(struct exchange *exchange, const struct bytes *tags, size_t n,
                            uint64_t index, struct bytes *out);
 

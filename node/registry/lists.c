@@ -48,7 +48,7 @@ struct page {
     /* For a list from the catalog. */
     enum error (*fill)(struct page *page, struct catalog_txn *txn);
     size_t left;    /* The names that it may still examine. */
-    uint64_t index; /* Of the state that it has read. */
+    uint64_t index; /* The log index of the state that it has read. */
     enum error error;
 };
 

@@ -117,7 +117,7 @@ struct push {
     bool is_in_log; /* The entry has the content, which is durable with it. */
     bool is_checking_copy, is_finding_expiry; /* The operations beside the states. */
     bool is_only_new; /* The caller may not move the tag, so this node added the condition. */
-    uint64_t index;   /* Of the entry; 0: not applied yet. */
+    uint64_t index;   /* The log index of the push's entry; 0: not applied yet. */
     unsigned n_tries;
 };
 

@@ -42,10 +42,10 @@ struct pull {
     struct digest digest;
     char media_type[256];
     uint64_t size;
-    bool is_use; /* Of the image, as retention sees it. */
+    bool is_use; /* Retention counts this pull as a use of the image. */
     bool is_attachment, looked_again, grace_is_short;
     bool wants_stored, lacks_parts; /* node/registry/stored.h */
-    struct reason why;              /* Of pullable_find(). */
+    struct reason why;              /* Why pullable_find() failed. */
     struct pullable found;
     struct manifest_load load;
     struct grace_keep keep;

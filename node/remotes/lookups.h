@@ -35,7 +35,7 @@ struct lookup {
     struct list age, waiting;
     bool is_expired;   /* The answer is stale before its time is over. */
     bool serves_stale; /* The answer is for callers that arrive before the fetch ends. */
-    uint64_t revision; /* Of the remote when the answer arrived. */
+    uint64_t revision; /* The remote's revision when the answer arrived. */
     /* The tag's digest in the log when its fetch owner was asked; algorithm 0: none. */
     struct digest logged;
     uint64_t answered_ms;

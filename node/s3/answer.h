@@ -11,9 +11,10 @@ struct s3_reply {
     enum s3_operation operation;
     const char *key;
     unsigned status;
-    struct bytes body;     /* Empty for the content of an object. */
-    const char *region;    /* The bucket's, if it names another than was signed for; else "". */
-    int64_t clock_ahead_s; /* Of this machine, by the header Date; 0: unknown. */
+    struct bytes body;  /* Empty for the content of an object. */
+    const char *region; /* The bucket's, if it names another than was signed for; else "". */
+    /* How far this machine's clock is ahead of the Date header; 0: unknown. */
+    int64_t clock_ahead_s;
     bool has_etag;
     bool expires; /* The header x-amz-expiration names a date. */
 };
@@ -24,7 +25,7 @@ struct s3_answer {
     size_t n_entries;
     char *upload, *token;
     bool has_more, is_set;
-    /* Of a refusal; see struct s3_request. */
+    /* The remaining fields describe a refusal; see struct s3_request. */
     bool is_archived;
     size_t message_at;
 };

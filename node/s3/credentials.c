@@ -45,7 +45,7 @@ struct s3_credentials {
     bool is_renewing, is_doubted;
     bool awaits_file; /* The renewal is a read of the file. */
     bool is_file_new; /* That read has ended, and no request has used it yet. */
-    enum error error; /* Of the last renewal. */
+    enum error error; /* The result of the last renewal. */
     struct reason why;
 };
 

@@ -140,7 +140,7 @@ struct s3_ask {
     const uint8_t *md5;
     const char *upload;
     unsigned part;               /* From 1. */
-    const struct s3_etag *etags; /* Of parts 1 to n_etags. */
+    const struct s3_etag *etags; /* The ETags of parts 1 to n_etags. */
     size_t n_etags;
     /* For S3_LIST, the token of the previous page. NULL or "" requests the first page. */
     const char *token;

@@ -37,7 +37,7 @@ struct scan_worker {
     uint64_t database_ms; /* 0: it has none. */
     bool records_gaps;
     uint64_t asked_ms;
-    uint64_t number; /* Of its last greeting. */
+    uint64_t number; /* The number in the worker's last greeting. */
     struct list claims;
     uint64_t until_ms;    /* The end of its claims. */
     uint64_t progress_ms; /* When it got them, or last finished one. */

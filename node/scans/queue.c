@@ -46,7 +46,7 @@
 
 struct scan_queue {
     struct worker *worker;
-    /* Of the first worker's thread. */
+    /* Only the first worker's thread uses the next two fields. */
     struct periodic job;
     struct periodic_proposal failure;
     /* Under the lock. */

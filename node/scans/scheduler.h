@@ -95,7 +95,7 @@ bool scan_scheduler_request(const struct scheduler_view *view,
 struct scan_job {
     struct scan_image image;
     struct digest package_list; /* algorithm 0: read the layers. */
-    struct bytes fingerprint;   /* Of the last result; empty: none. */
+    struct bytes fingerprint;   /* The last result's fingerprint; empty: none. */
 };
 
 /* Claim the worker's next jobs: one for layers, or several for package lists. Returns their number.

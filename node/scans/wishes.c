@@ -13,7 +13,7 @@
 
 struct reading {
     struct scan_wishes *wishes;
-    uint64_t hash; /* Of the promotion's key. */
+    uint64_t hash; /* The hash of the promotion's key. */
     scan_wanted_visit visit;
     void *data;
 };

@@ -26,7 +26,9 @@ struct cli_checksum {
 struct cli_file {
     /* Private. */
     struct cli_checksum checksum;
-    enum error error;      /* Of the last look, so that strangers cannot fill the log with it. */
+    /* The result of the last look at the file. An error is logged only when it changes, so that
+     * strangers cannot fill the log. */
+    enum error error;
     struct cli_look *look; /* NULL: no job is looking at the file. */
     struct cli_open *open; /* NULL: its newest version is not being sent. */
 };

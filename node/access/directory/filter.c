@@ -55,7 +55,8 @@ enum error filter_tidy(char *text, struct reason *why)
 {
     struct {
         size_t n, most;
-    } parts[DEPTH_MAX] = {{0, 1}}; /* Of each open list; the text itself is a list of one. */
+        /* The parts of each open list are counted here. The text itself is a list of one part. */
+    } parts[DEPTH_MAX] = {{0, 1}};
     const char *at = text + strspn(text, FILTER_SPACES);
     size_t depth = 0;
 

@@ -25,7 +25,8 @@ struct directory_traits {
     char group_base[DN_MAX];
     const char *login_attribute, *user_filter; /* Borrowed from the settings. */
     bool has_ppolicy;                          /* OpenLDAP with the overlay that locks accounts. */
-    bool is_global_catalog; /* Of an Active Directory: its entries lack accountExpires. */
+    /* The server is an Active Directory global catalog, whose entries lack accountExpires. */
+    bool is_global_catalog;
     /* The names of an Active Directory's domain: "corp.example.com", "CORP". "": not known. */
     char domain[256], short_domain[32];
 };

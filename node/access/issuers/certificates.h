@@ -34,7 +34,7 @@ void certificate_authorities(struct catalog_txn *txn, struct buffer *out);
 
 struct certificate_check {
     char issuer[PROVIDER_NAME_MAX + 1]; /* The issuer that vouches for it; "": none. */
-    uint64_t revision;                  /* Of the issuer's settings. */
+    uint64_t revision;                  /* The revision of the issuer's settings. */
     json_t *claims;                     /* If there is one; the owner frees it (json_decref). */
     struct trust_rule rule;             /* After OK; borrowed from the transaction. */
     struct reason why;                  /* After an error. */
@@ -53,7 +53,8 @@ struct certificate_login {
     uint64_t issuer_revision, user_revision;
     /* Private. */
     uint64_t checked_ms;
-    uint64_t trust_revision; /* That of all issuers and rules, if it does not count. */
+    /* The revision of all issuers and rules, if the certificate does not count. */
+    uint64_t trust_revision;
 };
 /* True if the earlier result still holds, be it a login or a refusal. */
 bool certificate_login_counts(const struct certificate_login *login, struct catalog_txn *txn,

@@ -22,7 +22,7 @@ struct search {
     const struct jwt *jwt;
     char unknown[PROVIDER_NAME_MAX + 1]; /* An issuer with that URL, but without the token's key. */
     bool is_named;                       /* An issuer has the URL in the token. */
-    enum fit fit, unknown_fit;           /* Of check->provider, and of unknown. */
+    enum fit fit, unknown_fit;           /* How well check->provider and unknown fit the token. */
     enum error error;
 };
 

@@ -42,7 +42,7 @@ struct issuer_client {
     unsigned status;        /* 0: none came. */
     json_t *body;           /* NULL: not a JSON object. */
     struct bytes code;      /* Its "error", such as invalid_grant; empty: none. */
-    enum failure_kind kind; /* Of an error. FAILURE_PERSON: only the grant was refused. */
+    enum failure_kind kind; /* The kind of failure. FAILURE_PERSON: only the grant was refused. */
     bool is_refused;        /* The error is about our id or secret. */
     struct reason why;
     enum client_auth auth; /* How the secret was sent. */

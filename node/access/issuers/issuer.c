@@ -15,7 +15,7 @@
 #include <string.h>
 
 #define SEAL     "issuer"
-#define WORD_MAX 255u /* Of an id, or a claim's name. */
+#define WORD_MAX 255u /* The maximum size of an id or a claim's name, in bytes. */
 
 static const char *const new_settings[] = {
     "device_client_id", "client_auth", "name_claim", "groups_claim", "recheck", "lapse", NULL};

@@ -28,7 +28,7 @@
 /* A kind of key. */
 struct kind {
     const char *type, *curve;
-    size_t half; /* Of an EC key: the bytes of a coordinate. */
+    size_t half; /* For an EC key, the size of one coordinate in bytes. */
     EVP_PKEY *(*make)(const struct kind *kind, const json_t *jwk);
 };
 

@@ -25,8 +25,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define RECHECK_MS  (15ull * 60 * 1000)
-#define LAPSE_MS    (30ull * 24 * 3600 * 1000) /* That of the longest key. */
+#define RECHECK_MS (15ull * 60 * 1000)
+/* The default for the setting "lapse" equals the longest lifetime of a key. */
+#define LAPSE_MS    (30ull * 24 * 3600 * 1000)
 #define LEAST_MS    1000u
 #define TOKEN_MAX   (CONFIRMATION_TOKEN_SIZE - SEAL_EXTRA - 1)
 #define NAMES_SHOWN 3

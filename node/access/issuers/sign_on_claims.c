@@ -108,7 +108,7 @@ static void add_groups(const json_t *claims, const char *name, json_t *set,
 static json_t *sent_groups(const struct issuer *issuer, const json_t *claims,
                            struct sign_on_claims *out)
 {
-    /* Of most providers; GitLab; Amazon Cognito; Entra's app roles. */
+    /* The group claims of most providers, GitLab, Amazon Cognito and Entra (app roles). */
     static const char *const usual[] = {"groups", "groups_direct", "cognito:groups", "roles", NULL};
     const char *const chosen[] = {issuer->groups_claim, NULL};
     const json_t *claim = chosen[0] != NULL ? claim_find(claims, chosen[0]) : NULL;

@@ -151,7 +151,7 @@ static void write_user(struct api_call *call, struct user_record user)
 struct hashing {
     struct bytes password; /* Borrowed from the body. */
     bool has_old, is_done;
-    uint8_t old_salt[16], old_hash[32]; /* Of the record. */
+    uint8_t old_salt[16], old_hash[32]; /* The salt and hash in the user's stored record. */
     uint8_t salt[16], hash[32];
 };
 

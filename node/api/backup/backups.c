@@ -94,7 +94,7 @@ struct state_copy {
     bool has_inventory;
     uint64_t time_ms;     /* When the view was opened. */
     uint64_t state_size;  /* Without the inventory. */
-    struct hasher hasher; /* Of the state. */
+    struct hasher hasher; /* Computes the digest of the state. */
     int fd;
     enum error error;
     struct reason why;

@@ -42,7 +42,7 @@ struct layer {
 struct search {
     struct layer layer;
     struct exchange *exchange;
-    struct worker *worker; /* Of the exchange. */
+    struct worker *worker; /* The worker that runs the exchange. */
     struct task task;
     struct s3_request request;
     enum error error;

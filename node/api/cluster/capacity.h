@@ -14,9 +14,10 @@ struct capacity {
     double shares[MEMBERS_MAX];
     /* False if a member with a share has not reported its disk. The rest is 0 then. */
     bool is_known;
-    uint64_t usable_bytes; /* Of one copy of the content, including what is stored already. */
-    uint64_t disk_bytes;   /* The sum over the members with a share. */
-    size_t limiting;       /* The index of the member whose disk fills first. */
+    /* The room for content, counting one copy and including what is already stored. */
+    uint64_t usable_bytes;
+    uint64_t disk_bytes; /* The sum over the members with a share. */
+    size_t limiting;     /* The index of the member whose disk fills first. */
 };
 
 /* Returns the bytes that content may take on a disk, or CAPACITY_UNREPORTED if total_bytes is 0. */

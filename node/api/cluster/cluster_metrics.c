@@ -103,7 +103,7 @@ static void label(struct buffer *out, const char *metric_name, const char *membe
 
 static const struct member_metric {
     const char *name, *help;
-    size_t offset; /* Of a uint64_t in struct member_status. */
+    size_t offset; /* The offset of a uint64_t in struct member_status. */
 } member_metrics[] = {
     {"caisson_member_applied_index", "Highest log index that the node reports as applied.",
      offsetof(struct member_status, progress.applied_index)},

@@ -42,7 +42,8 @@ struct member_view {
     unsigned weight;
     bool is_nonvoting; /* As the operator wants it. role shows whether it has a vote now. */
     bool is_standby;   /* It is then not meant to vote now, whatever is_nonvoting says. */
-    uint64_t held_blobs, held_bytes; /* Of a witness, without its cache of the bucket. */
+    /* What a witness stores, not counting its cache of the bucket. */
+    uint64_t held_blobs, held_bytes;
     uint64_t match_index;
     uint64_t round_trip_us;
     /* Validity of its certificates; zeros: unknown, or no certificate. */
@@ -85,9 +86,9 @@ struct cluster_view {
     struct capacity capacity;
     /* The highest number of copies that a push waits for, in any repository. */
     unsigned write_quorum;
-    uint64_t kept_free;                /* free_space_mark of this node. */
-    struct repair_status repair;       /* Of this node; zeros in a program without repair. */
-    struct collector_status collector; /* Of this node. */
+    uint64_t kept_free;          /* free_space_mark of this node. */
+    struct repair_status repair; /* This node's repair status; zeros in a program without repair. */
+    struct collector_status collector; /* The status of this node's collector. */
     uint64_t history_records[HISTORY_PARTS];
     uint64_t receipts_pending; /* Images that wait for the receipts of their stage. */
     uint64_t last_event;

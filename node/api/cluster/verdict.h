@@ -32,7 +32,7 @@ enum problem_kind {
     PROBLEM_STATES_DIFFER,
     PROBLEM_DAMAGED_SNAPSHOT,
     PROBLEM_CANNOT_WRITE,
-    PROBLEM_LOST_FILES,    /* Of the log or the identity. */
+    PROBLEM_LOST_FILES,    /* Files of the log or the identity are lost. */
     PROBLEM_MISSING_BLOBS, /* The log lists copies that the node does not have. */
     PROBLEM_LOG_LINK,
     PROBLEM_CONTENT_LINK,

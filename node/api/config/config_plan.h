@@ -32,7 +32,7 @@ struct config_plan {
     uint64_t seen; /* catalog_settings_index() of the view. */
     struct config_step *steps;
     size_t n;
-    json_t *patterns; /* Those of the steps, as setting_patterns_check() has seen them. */
+    json_t *patterns; /* The patterns of the steps, as setting_patterns_check() has seen them. */
     json_t *refused;  /* config_plan_step_detail() of the object that caused an error, or NULL. */
 };
 

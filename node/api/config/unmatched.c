@@ -14,12 +14,12 @@
 
 #include <string.h>
 
-#define LISTED_MAX 1000u /* Of each of the two lists below. */
+#define LISTED_MAX 1000u /* The most entries in each of the two lists below. */
 
 struct search {
     struct pattern_scope scope;
     void (*visit)(void *search, const struct setting_pattern *pattern);
-    struct bytes from, to; /* Of a rename. */
+    struct bytes from, to; /* The old and the new name in a rename. */
     struct pattern_counter counter;
     json_t *notes; /* By pattern, because many settings have the same one. */
     json_t *problems, *others;

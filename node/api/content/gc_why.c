@@ -45,7 +45,7 @@ struct why {
     struct deletion deletion;
     struct bytes repository;
     json_t *repositories, *names; /* names: of the current repository. */
-    size_t size;                  /* Of the repositories as JSON, in bytes. */
+    size_t size;                  /* The size of the repositories as JSON, in bytes. */
     struct naming naming;
     bool is_kept, is_cut;
 };

@@ -52,7 +52,7 @@ struct patterns {
 struct reader {
     struct patterns types, repositories;
     uint64_t after; /* The last event that was examined. */
-    /* Of a stream. */
+    /* The remaining fields are for streams. */
     bool is_stream, has_begun;
     uint64_t told;      /* The last number that it has sent. */
     uint64_t quorum_ms; /* When this node was last seen with a quorum. */

@@ -48,7 +48,7 @@ struct form_field {
     const char *name;
     enum form_type type;
     const char *about;               /* For editors. */
-    const struct form_field *fields; /* Of its objects. */
+    const struct form_field *fields; /* The fields of the objects that this field holds. */
     const char *api;                 /* Its name in the API, which files may use too; NULL: name. */
     const char *usual;               /* The default as JSON, which an export omits; NULL: none. */
     const char *unless;              /* Beside this member, the default is another. */
@@ -75,7 +75,7 @@ extern const struct form_kind form_kinds[];
     for (const struct form_kind *(kind) = form_kinds; (kind)->noun != NULL; (kind)++)
 
 extern const struct form_field form_pipeline_fields[];
-/* Of all types of gates; gate_type_at() tells which belong to which. */
+/* The fields of all gate types. gate_type_at() tells which fields belong to which type. */
 extern const struct form_field form_gate_fields[];
 
 /* The first row with this noun or list; NULL: none. */

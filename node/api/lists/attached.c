@@ -18,7 +18,8 @@
 #include <string.h>
 
 #define SUBJECTS_MAX 64
-#define LAYERS_MAX   1000 /* Of one manifest: each is compared with all that are listed. */
+/* The layers of one manifest are limited, because each is compared with all listed ones. */
+#define LAYERS_MAX 1000
 
 /* --- from the catalog ------------------------------------------------------------------------- */
 

@@ -42,7 +42,7 @@ struct board {
     struct moving *moving;
     struct page page;
     json_t *cells; /* By the name of their repository. */
-    /* Of the walk. */
+    /* The remaining fields are the state of the walk. */
     size_t stage;
     struct bytes last; /* The repository that gave the last image. */
     bool is_more;

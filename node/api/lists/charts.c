@@ -39,7 +39,7 @@
  * annotations that `helm push` adds to the manifest. It has only what the catalog knows: of a
  * remote the cached charts. Helm sorts the versions itself. */
 
-#define VERSIONS_MAX 1000u /* Of a chart: the newest. */
+#define VERSIONS_MAX 1000u /* Only this many of a chart's newest versions are listed. */
 #define CHARTS_MAX   20000u
 #define INDEX_MAX    ((size_t)8 * 1024 * 1024)
 #define ANNOTATION   "org.opencontainers.image."
@@ -54,14 +54,15 @@ struct listing {
     struct exchange *exchange;
     struct catalog_txn *txn;
     struct access_view access;
-    struct bytes folder;       /* Empty: all repositories. */
-    struct bytes virtual_name; /* Of the virtual repository that the folder is in, if any. */
-    size_t n;                  /* Number of charts. */
-    json_t *found;             /* Name of a chart -> path of a repository -> [version, ...] */
-    json_t *of_remotes;        /* Only in a virtual repository: path -> [version, ...] */
-    json_t *reserved;          /* Likewise: the names of local charts, listed or not, as keys. */
-    json_t *unsure;            /* Likewise: [name, ...] with charts whose member is undecided. */
-    bool may_ask; /* If a name is unsure, the index is built after asking the remotes. */
+    struct bytes folder; /* Empty: all repositories. */
+    /* The name of the virtual repository that the folder is in, if any. */
+    struct bytes virtual_name;
+    size_t n;           /* Number of charts. */
+    json_t *found;      /* Name of a chart -> path of a repository -> [version, ...] */
+    json_t *of_remotes; /* Only in a virtual repository: path -> [version, ...] */
+    json_t *reserved;   /* Likewise: the names of local charts, listed or not, as keys. */
+    json_t *unsure;     /* Likewise: [name, ...] with charts whose member is undecided. */
+    bool may_ask;       /* If a name is unsure, the index is built after asking the remotes. */
     /* The current repository. */
     struct bytes repository;
     struct bytes named;  /* Its name in the index, which may be in a virtual repository. */

@@ -48,8 +48,9 @@
 #define ANSWER_MS 5000u /* An answer begins no further image after this time. */
 /* The work on the releases that fix one image, as in promotion/scans/image_scan.h. */
 #define FIX_SEARCH_COST_MAX ((size_t)16 * 1024 * 1024)
-#define REPOSITORIES_MAX    200u /* Of one image. */
-/* Of one image, in all its repositories together. They are listed in one step and on one page. */
+#define REPOSITORIES_MAX    200u /* The most repositories that are examined for one image. */
+/* The most findings for one image, in all its repositories together. They are listed in one step
+ * and on one page. */
 #define FINDINGS_MAX 10000u
 
 /* One step of a search. */
@@ -276,7 +277,8 @@ static bool is_searched(struct catalog_txn *txn, const struct verdict_scope *sco
            verdict_is_visible(listing->exchange, txn, scope, &listing->subject);
 }
 
-/* Of the current image, or of its index, whose findings are listed when it is the current one. */
+/* Visit the facts about the current image or its index. The index's findings are listed only when
+ * the index itself is the current image. */
 static void visit_facts(void *data, const struct finding_place *place, struct bytes facts)
 {
     struct listing *listing = data;

@@ -22,7 +22,7 @@ struct stage;
 /* The vulnerable image. All is borrowed until fix_search_close(). */
 struct fix_search_image {
     struct tags_view in;
-    struct digest digest;            /* Of the index, if it has one. */
+    struct digest digest;            /* The digest of the image's index, if it has one. */
     const struct pipeline *pipeline; /* NULL: none. */
     const struct stage *stage;       /* NULL likewise. */
     struct scan_source *source;

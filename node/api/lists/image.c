@@ -40,7 +40,7 @@ struct request {
     struct pullable configs[2];  /* Theirs; algorithm 0: none to show. */
     size_t n, next;
     struct manifest_load load;
-    struct digest digest;       /* Of the first image. */
+    struct digest digest;       /* The digest of the first image. */
     struct scan_reader *reader; /* NULL: its vulnerabilities were not asked for. */
     struct buffer text;         /* The answer with vulnerabilities. */
 };

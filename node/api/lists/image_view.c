@@ -27,7 +27,7 @@ struct choosing {
     json_t *platforms;
     struct digest chosen; /* Algorithm 0: none yet. */
     char platform[PLATFORM_TEXT_MAX + 1];
-    enum fit fit; /* Of the chosen one. */
+    enum fit fit; /* How well the chosen image fits the wanted platform. */
 };
 
 static enum fit fit_of(struct bytes platform, struct bytes wanted)

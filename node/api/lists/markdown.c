@@ -18,7 +18,7 @@ struct builder {
     size_t depth;                         /* May be beyond the limit. */
     size_t n_elements, addresses_size;
     struct buffer text; /* Since the last element began or ended. */
-    bool is_in_tag;     /* Of HTML. */
+    bool is_in_tag;     /* The text ends inside an HTML tag. */
     bool is_cut;
 };
 

@@ -45,8 +45,8 @@ enum format { FORMAT_NONE, FORMAT_PLAIN, FORMAT_MARKDOWN };
 struct request {
     struct exchange *exchange;
     json_t *source;                   /* NULL: nothing was found. */
-    struct pullable file;             /* Of an attachment. */
-    enum format format;               /* Of the file; FORMAT_NONE: there is none. */
+    struct pullable file;             /* The file of an attached README. */
+    enum format format;               /* The file's format; FORMAT_NONE: there is no file. */
     struct buffer text;               /* The description. */
     struct reason attachment_problem; /* Why a README was passed over; empty if none was. */
     /* The archive of the newest chart is tried before the file and the text above. */
@@ -139,7 +139,7 @@ static bool is_better(struct rank a, struct rank b)
     return a.format != b.format ? a.format > b.format : a.since_ms > b.since_ms;
 }
 
-/* Of several, take the newest of the best format. */
+/* If several READMEs are attached, take the newest one in the best format. */
 static void find_attached(struct search *search, struct bytes tag, const struct digest *image)
 {
     struct request *request = search->request;

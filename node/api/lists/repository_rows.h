@@ -19,8 +19,8 @@ enum repository_column {
 
 /* A repository, or a folder. Names are borrowed. */
 struct repository_row {
-    struct bytes name;     /* That of a folder ends with '/'. */
-    struct bytes common;   /* Of a folder: the deepest one that holds all its repositories. */
+    struct bytes name;     /* A folder's name ends with '/'. */
+    struct bytes common;   /* For a folder, the deepest folder that holds all its repositories. */
     uint64_t repositories; /* In a folder, at any depth; 0: this is a repository. */
     uint64_t values[REPOSITORY_COLUMNS]; /* Times are in ms; 0: never. */
 };

@@ -58,7 +58,7 @@ struct read_ahead {
     json_t *expected; /* The digests that are still to be read, as keys. */
     void *next;       /* An iterator of expected. */
     json_t *texts;    /* By digest. */
-    size_t size;      /* Of the texts, in bytes. */
+    size_t size;      /* The total size of the texts, in bytes. */
     uint64_t deadline_ms;
     struct background_job local;    /* Reads those that this node has. */
     struct lane lanes[AHEAD_LANES]; /* Read the others. */

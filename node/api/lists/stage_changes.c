@@ -521,7 +521,7 @@ enum error stage_changes_get(struct api_call *call)
 /* One target of a promotion. */
 struct target {
     const struct promotion *promotion;
-    struct bytes name;        /* Of its service. */
+    struct bytes name;        /* The name of the target's service. */
     struct releases releases; /* Before the promotion. */
     bool is_whole;            /* None of them was cut from the history. */
 };

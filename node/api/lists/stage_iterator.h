@@ -22,7 +22,7 @@ struct stage_iterator {
     void (*finished)(struct stage_iterator *iterator, const struct stage_step *step);
     /* Private. */
     char pipeline[PIPELINE_NAME_MAX + 1]; /* The current one, or the last one that is done. */
-    struct digest revision;               /* Of the current one; algorithm 0: it is done. */
+    struct digest revision; /* The current pipeline's revision; algorithm 0: it is done. */
     size_t stage;
 };
 

@@ -93,9 +93,9 @@ struct stage_listing {
     uint64_t n, deadline_ms;
     uint64_t n_severe,
         n_unrated; /* With the requested severity; otherwise with unrated findings. */
-    size_t size;   /* Of the images as JSON, in bytes. */
+    size_t size;   /* The size of the images as JSON, in bytes. */
     json_t *images;
-    const struct access_view *access; /* Of the current step. */
+    const struct access_view *access; /* The caller's permissions during the current step. */
 };
 
 /* The view. Its state is a struct stage_listing, for stage_images_release(). */

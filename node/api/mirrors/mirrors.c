@@ -27,7 +27,7 @@
 
 struct showing {
     struct catalog_txn *txn;
-    struct mirror_progress progress[MIRRORS_MAX]; /* Of all mirrors, by name. */
+    struct mirror_progress progress[MIRRORS_MAX]; /* The progress of all mirrors, by name. */
     size_t n;
     uint64_t now_ms;
 };

@@ -20,8 +20,8 @@ struct catalog_txn;
 struct mirror_record;
 
 struct mirror_body {
-    struct buffer settings; /* Of the mirror, as stored. */
-    struct buffer remote;   /* Of its remote, as stored; empty: the remote stays unchanged. */
+    struct buffer settings; /* The mirror's settings, as stored. */
+    struct buffer remote;   /* Its remote's settings, as stored; empty: they stay unchanged. */
 };
 
 /* Read a body for the mirror of this name. made: the body of its remote if that is created together

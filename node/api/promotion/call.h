@@ -66,7 +66,7 @@ typedef void (*promotion_call_applied)(struct promotion_call *call, enum error e
 struct promotion_call {
     struct exchange *exchange;
     enum promotion_call_kind kind;
-    char id[PROMOTION_ID_SIZE + 1]; /* Of the promotion. */
+    char id[PROMOTION_ID_SIZE + 1]; /* The promotion's id. */
     uint64_t deadline_ms;           /* Monotonic; how long to wait for an open promotion. */
     struct linked_call *linked;     /* NULL unless the call is about a list of promotions. */
     /* Create. */

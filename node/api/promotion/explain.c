@@ -58,7 +58,7 @@ enum error promotion_explain(struct api_call *call)
 
 /* --- the wait for a scan ---------------------------------------------------------------------- */
 
-/* Of the scans that a gate waits for, the one that will take longest. */
+/* The scan that will take longest among those that a gate waits for. */
 struct slowest {
     struct scan_visit *visit;
     struct bytes gate;

@@ -185,7 +185,7 @@ static enum error freeze_post(struct api_call *call)
     return error;
 }
 
-#define PATTERNS_MAX 20u /* Of one request for a quarantine. */
+#define PATTERNS_MAX 20u /* The most patterns in one request for a quarantine. */
 
 /* A hold has one pattern, so a team's quarantine without a scope becomes one hold for each of the
  * team's patterns that has the content. */

@@ -35,7 +35,7 @@ struct linked_call {
     json_t *promotions;              /* The documents so far. */
     struct promotion_answer answer;  /* For the promotions so far, without a document. */
     struct linked_decision decision; /* Borrows from the call. */
-    json_t *results;                 /* Of the decision, for each promotion except the first. */
+    json_t *results; /* The decision's result for each promotion except the first. */
 };
 
 /* Set call->linked for a request with a list of stages. Returns ERROR_UNSUPPORTED if the cluster's

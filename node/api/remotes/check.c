@@ -113,7 +113,7 @@ const struct api_operation remote_refresh = {.body = API_BODY_JSON,
 
 /*   the exchange's worker --> the first worker, where upstreams are asked: step by step --> back
  *
- * Of an index, the first image is checked. */
+ * For an index, only the first image is checked. */
 
 #define CHECK_BLOB_BYTES 1024u
 
@@ -121,7 +121,7 @@ enum check_step { CHECK_TAG, CHECK_MANIFEST, CHECK_IMAGE, CHECK_BLOB, CHECK_REFE
 
 struct check {
     struct exchange *exchange;
-    struct worker *worker; /* Of the exchange. */
+    struct worker *worker; /* The worker that runs the exchange. */
     struct task task;
     struct target target;
     struct upstream_request request;

@@ -27,7 +27,7 @@
 
 /* --- attempted pulls -------------------------------------------------------------------------- */
 
-#define WANTED_SIZE_MAX (512u * 1024) /* Of one member's answer. */
+#define WANTED_SIZE_MAX (512u * 1024) /* The size limit for one member's answer, in bytes. */
 
 static void list_release(void *data)
 {

@@ -174,7 +174,7 @@ static enum error remote_list(struct api_call *call)
 
 /* --- their health ----------------------------------------------------------------------------- */
 
-#define HEALTH_SIZE_MAX (REMOTES_MAX * 2048u) /* Of one member's answer. */
+#define HEALTH_SIZE_MAX (REMOTES_MAX * 2048u) /* The size limit for one member's answer. */
 
 static void health_free(void *data)
 {

@@ -20,8 +20,9 @@
 #include <string.h>
 
 /* Digests to count in one repository, since they are in memory together. */
-#define COUNTED_MAX  1000000u
-#define EXAMPLES_MAX 10u /* Of unranked tags that stay, and again of those that go. */
+#define COUNTED_MAX 1000000u
+/* The most examples of unranked tags that stay, and of those that are deleted. */
+#define EXAMPLES_MAX 10u
 
 /* --- size ------------------------------------------------------------------------------------- */
 

@@ -36,7 +36,7 @@ struct listing {
     struct catalog_txn *txn;
     struct bytes repository;
     struct list_page page;
-    struct digest last; /* Of a position AT_DIGEST. */
+    struct digest last; /* The digest to continue after, if the page's position is AT_DIGEST. */
     /* For deleted images. */
     uint64_t after_ms;
     json_t *list;

@@ -65,7 +65,7 @@ struct listing {
     struct access_view access;
     uint64_t share; /* Rows of each list for one scanner. */
     unsigned naming_left;
-    /* Of the current scanner. */
+    /* The remaining fields describe the current scanner. */
     struct scheduler_view view;
     uint64_t n_rows, n_judged;
     bool is_cut;

@@ -37,11 +37,12 @@ struct catalog_check {
     struct periodic job;
     struct catalog *catalog;
     bool is_requested, is_requested_pass;
-    uint64_t began_ms, interval_ms; /* Of the last walk, including those of snapshots. */
-    uint64_t n_passed;              /* The last value of table_walks_passed(). */
-    struct catalog_view *view;      /* NULL between passes. */
-    uint64_t index;                 /* Of the view. */
-    uv_work_t work;                 /* While it runs, the pool owns the view and the rest. */
+    /* When the last walk began, and the interval until the next. Walks for snapshots count too. */
+    uint64_t began_ms, interval_ms;
+    uint64_t n_passed;         /* The last value of table_walks_passed(). */
+    struct catalog_view *view; /* NULL between passes. */
+    uint64_t index;            /* The log index of the view. */
+    uv_work_t work;            /* While it runs, the pool owns the view and the rest. */
     struct table_walk walk;
     uint64_t cpu_ns;
     bool is_over, is_deleted;

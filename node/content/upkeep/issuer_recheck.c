@@ -65,7 +65,7 @@ struct turn {
     char user[ACTOR_MAX + 1];
     uint8_t id[EXTERNAL_ID_MAX];
     size_t id_size;
-    uint64_t revision; /* Of the confirmation; 0: there is none. */
+    uint64_t revision; /* The confirmation's revision; 0: there is no confirmation. */
     bool was_in_doubt, is_overdue;
     bool lacks_userinfo; /* That endpoint was needed, and refused. */
     struct refresh refresh;
@@ -86,7 +86,7 @@ struct pass {
     json_t *refused_first; /* tally.refused of the first round, once the second has begun. */
     struct control_propose propose;
     pass_step recorded;
-    uint64_t index; /* Of the last record. */
+    uint64_t index; /* The log index of the last record. */
     issuer_recheck_cb cb;
     void *data;
 };

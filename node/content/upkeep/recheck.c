@@ -61,7 +61,7 @@ struct recheck {
     struct periodic job;
     uv_mutex_t lock; /* Guards plans, for recheck_ages(). */
     struct plan plans[PLANS_MAX];
-    struct plan *plan;        /* Of the directory that is being asked; NULL: none. */
+    struct plan *plan;        /* The plan of the directory that is being asked; NULL: none. */
     struct plan *issuer_plan; /* Likewise of an issuer. */
     char last[ACTOR_MAX + 1]; /* The next batch starts after this user. */
     /* People of this pass who keep their access: the directory shows their state, or hides it. */

@@ -33,7 +33,7 @@ struct operator_file {
 };
 
 struct file_copy {
-    enum error error; /* That of the kind's function, or ERROR_TIMEOUT. */
+    enum error error; /* The result of the kind's function, or ERROR_TIMEOUT. */
     struct reason why;
     struct buffer text;
     bool is_program; /* The text is then empty. */

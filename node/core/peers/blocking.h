@@ -50,7 +50,7 @@ struct blocking_request {
     enum blocking_redirects redirects;
     uint64_t connect_ms;
     uint64_t patience_ms; /* See struct dial_options. */
-    uint64_t timeout_ms;  /* Of the whole request; 0: none. */
+    uint64_t timeout_ms;  /* The time limit for the whole request; 0: none. */
     uint64_t silence_s;   /* Longest time without a byte; 0: no limit. */
 };
 

@@ -8,7 +8,7 @@
 
 struct content_range {
     uint64_t first;
-    int64_t size; /* Of the whole content; -1: unknown. */
+    int64_t size; /* The size of the whole content; -1: unknown. */
 };
 
 /* Read "bytes 100-199/5000"; the size may be a star. False: another form, or several ranges. */

@@ -31,7 +31,7 @@ struct request_facts {
     const struct log_origin *origin; /* The request's id, and the client's address. */
     enum request_kind kind;
     struct bytes user, method, path, agent; /* path: without the query, which may hold secrets. */
-    struct bytes digest;                    /* Of the answer's content; empty: none. */
+    struct bytes digest;                    /* The digest of the answer's content; empty: none. */
     const char *why;                        /* The client's error message; "": none. */
     uint64_t peer;                          /* The member that forwarded or sent it; 0: a client. */
     unsigned status;                        /* 499: the client disconnected before the answer. */

@@ -23,7 +23,7 @@ struct search {
     size_t images_max;
     struct digest *lost;
     size_t n;
-    json_t *missing; /* Of the current manifest; NULL: nothing so far. */
+    json_t *missing; /* What the current manifest lacks; NULL: nothing so far. */
 };
 
 static int compare(const void *a, const void *b)

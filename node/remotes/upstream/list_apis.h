@@ -12,7 +12,8 @@
  * the name of a container, and {gitlab} for the URL of GitLab. */
 struct list_api {
     const char *name; /* For messages. */
-    /* Of the challenge of the one registry that has it, and no other API; NULL: any may have it. */
+    /* The service in the challenge of the only registry that has this API. That registry has no
+     * other API. NULL: any registry may have this API. */
     const char *service;
     const char *path;
     enum api_login login;
@@ -29,7 +30,7 @@ struct list_api {
 
 /* What is known about the registry and the request. No member is NULL. */
 struct list_facts {
-    const char *realm, *service; /* Of its challenge; "": it has no token service. */
+    const char *realm, *service; /* Both come from its challenge; "": it has no token service. */
     const char *below;           /* "team/app"; "": all repositories. */
     const char *each;
     bool has_login;

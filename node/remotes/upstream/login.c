@@ -31,7 +31,7 @@
 
 #define ANSWER_MAX        ((size_t)64 * 1024)
 #define AUTHORIZATION_MAX ((size_t)48 * 1024)
-#define TOKENS_MAX        1024u /* Of a registry. */
+#define TOKENS_MAX        1024u /* The most cached tokens for one registry. */
 #define HOPS_MAX          5u    /* Redirects of a token service. */
 #define LIFE_S            60    /* Default lifetime of a token. */
 #define LIFE_MAX_S        (24 * 3600)
@@ -48,11 +48,11 @@ struct cached_token {
     enum step step;
     bool has_waited; /* It has just returned from STEP_SOURCE. */
     struct list waits;
-    char *url; /* Of the running request to the token service, after n_hops redirects. */
+    char *url; /* The URL of the running request to the token service, after n_hops redirects. */
     unsigned n_hops;
     struct hop *hop;
     struct buffer answer;
-    unsigned status; /* Of the answer; 0: none. */
+    unsigned status; /* The answer's HTTP status; 0: there is no answer. */
     /* The token itself; header NULL: none. */
     char *header;
     uint64_t serial, until_ms;

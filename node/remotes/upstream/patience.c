@@ -7,8 +7,9 @@
 
 #define FAILURES_MAX 5u /* Waits after failures, each twice as long: 15 s together. */
 #define WAIT_MAX_MS  (UINT64_C(15) * 60 * 1000)
-#define LIMIT_MAX_MS (UINT64_C(60) * 60 * 1000) /* Of all waits without any progress. */
-#define SAID_MS      3000u                      /* Longer waits are announced. */
+/* The limit for all waits together while there is no progress. */
+#define LIMIT_MAX_MS (UINT64_C(60) * 60 * 1000)
+#define SAID_MS      3000u /* Longer waits are announced. */
 
 /* No answer, half of one, or a server's error that may pass. */
 static bool is_outage(const struct upstream_transfer *transfer)

@@ -13,7 +13,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define FULL_BYTES  ((size_t)384 * 1024) /* Of a blob's buffer: the request pauses. */
+/* The request pauses when a blob's buffer holds this much. */
+#define FULL_BYTES  ((size_t)384 * 1024)
 #define WORTH_BYTES ((size_t)128 * 1024) /* Fewer wake the caller only after SLOW_NS. */
 #define SLOW_NS     (UINT64_C(200) * 1000 * 1000)
 

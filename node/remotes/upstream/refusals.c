@@ -15,7 +15,8 @@
 
 #include <stdio.h>
 
-#define LOGINS_MAX 3u /* Of one request, if each challenge asks for another scope. */
+/* The most logins for one request, if each challenge asks for another scope. */
+#define LOGINS_MAX 3u
 
 /* --- not there, or refused -------------------------------------------------------------------- */
 

@@ -19,7 +19,8 @@ struct preset;
 struct secret_program;
 
 #define REGISTRY_CONNECTIONS 8u
-/* Of these, connections for blobs, which take long: requests about tags always find a free one. */
+/* Blobs take long, so they may use only this many of the connections. Requests about tags then
+ * always find a free one. */
 #define REGISTRY_BLOBS    6u
 #define REGISTRY_FAILURES 5u /* Consecutive failures before a pause. */
 /* Requests wait for the end of a pause after 429 that is at most this long. */
@@ -59,8 +60,8 @@ struct registry {
     uint64_t login_until_ms;    /* From then on, it is only for those that waited for it. */
     struct file_read login_read;
     struct secret_program *program; /* NULL: none is running. */
-    uint64_t login_revision;        /* That of the settings when the read of the file began. */
-    uint64_t serial;                /* Number of the last token. */
+    uint64_t login_revision; /* The revision of the settings when the read of the file began. */
+    uint64_t serial;         /* Number of the last token. */
     struct list tokens;
     /* The only repository for which the registry refused its own token since the last success; "":
      * several, NULL: none. */

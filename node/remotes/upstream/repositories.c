@@ -40,9 +40,10 @@ struct listing {
     /* The API that is being read, or its `each`. */
     size_t next_api;
     const struct list_api *api, *part;
-    bool has_page, is_modest; /* Of the part. is_modest: asks for no size of pages. */
-    json_t *containers;       /* Names that are still to be listed. */
-    /* Of all APIs. */
+    /* Both describe the part. is_modest: its requests ask for no page size. */
+    bool has_page, is_modest;
+    json_t *containers; /* Names that are still to be listed. */
+    /* The next fields cover all APIs. */
     const struct list_api *answered; /* The last one with a complete list; NULL: none. */
     struct buffer told;              /* Their refusals. */
     json_t *told_apis;               /* An object whose keys are the names of the APIs in told. */

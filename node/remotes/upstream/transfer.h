@@ -63,7 +63,7 @@ struct upstream_transfer {
     struct hop *hop;
     struct login_wait login;
     uint64_t serial;        /* Number of the token sent with it; 0: none. */
-    bool is_own, is_bearer; /* Of that token: see struct login_token. */
+    bool is_own, is_bearer; /* Both describe that token: see struct login_token. */
     unsigned n_hops, n_tries;
     unsigned n_logins; /* Since the last progress. */
     enum transfer_proof proof;
@@ -72,13 +72,14 @@ struct upstream_transfer {
     struct buffer body; /* Everything except the content of blobs, ... */
     size_t body_max;    /* ... up to this size; is_cut: there was more. */
     bool is_cut;
-    /* Of a blob: the missing bytes, from position up to end (UINT64_MAX: all). */
+    /* The next fields are for blobs. The bytes from position up to end (UINT64_MAX: all) are still
+     * missing. */
     uint64_t position, end, skip;
     bool is_content; /* The current answer is the blob itself. */
     bool has_header; /* events->header() was called. */
     bool is_paused;  /* By the owner; is_slowed: by the remote's rate. */
     bool is_slowed;
-    /* Of a list. */
+    /* The next fields are for lists. */
     char *page; /* The URL of the page to get; NULL: the first. */
     unsigned n_pages, n_starts;
     bool is_unsized; /* The registry chooses the size of pages. */
@@ -87,12 +88,12 @@ struct upstream_transfer {
     bool is_tag_page; /* The current answer is read by tag_page, ... */
     struct tag_page tag_page;
     size_t page_bytes, page_tags; /* ... which got this much so far. */
-    struct listing *listing;      /* Of UPSTREAM_REPOSITORIES. */
-    /* Of api_start(). */
+    struct listing *listing;      /* The state of an UPSTREAM_REPOSITORIES request. */
+    /* The next fields are for api_start(). */
     bool is_api;
     const struct page_form *form;
     char *next;
-    /* Of a command, since the last progress: patience.c. */
+    /* A command's failures and waits since the last progress; see patience.c. */
     struct transfer_patience {
         unsigned n_failures;
         uint64_t since_ms;

@@ -27,18 +27,20 @@ struct upstream_transfer;
 struct worker;
 
 #define UPSTREAM_MANIFEST_MAX ((size_t)4 * 1024 * 1024)
-#define UPSTREAM_LIST_MAX     ((size_t)8 * 1024 * 1024) /* Of all pages together. */
-#define UPSTREAM_TAGS_MAX     500000                    /* Of a list. */
-#define UPSTREAM_PAGES_MAX    10000                     /* Of a list. */
-#define UPSTREAM_TYPE_MAX     128
+/* The size limit for all pages of a list together, in bytes. */
+#define UPSTREAM_LIST_MAX  ((size_t)8 * 1024 * 1024)
+#define UPSTREAM_TAGS_MAX  500000 /* The most tags in one list. */
+#define UPSTREAM_PAGES_MAX 10000  /* The most pages in one list. */
+#define UPSTREAM_TYPE_MAX  128
 
 enum upstream_kind {
     /* The digest of the tag (or digest), by HEAD, which does not count as a pull. */
     UPSTREAM_TAG,
-    UPSTREAM_MANIFEST,     /* A complete, checked manifest by tag or digest. */
-    UPSTREAM_BLOB,         /* Streamed by piece(). The caller checks the digest. */
-    UPSTREAM_TAGS,         /* All tags of the repository. */
-    UPSTREAM_REFERRERS,    /* Of a digest; from the tag "sha256-..." if the API is missing. */
+    UPSTREAM_MANIFEST, /* A complete, checked manifest by tag or digest. */
+    UPSTREAM_BLOB,     /* Streamed by piece(). The caller checks the digest. */
+    UPSTREAM_TAGS,     /* All tags of the repository. */
+    /* A digest's referrers. They come from the tag "sha256-..." if the API is missing. */
+    UPSTREAM_REFERRERS,
     UPSTREAM_REPOSITORIES, /* All that the login may see. ERROR_UNSUPPORTED: no API tells. */
     UPSTREAM_DOCUMENT,     /* JSON from the API of another Caisson, by its path. */
     UPSTREAM_KINDS
@@ -62,7 +64,7 @@ struct upstream_answer {
     struct digest digest; /* UPSTREAM_TAG, UPSTREAM_MANIFEST. */
     /* For the same kinds: the media type; "" if the upstream sent none. */
     char type[UPSTREAM_TYPE_MAX];
-    int64_t size; /* Of the complete manifest or blob; -1: unknown. */
+    int64_t size; /* The size of the complete manifest or blob; -1: unknown. */
     /* UPSTREAM_MANIFEST, UPSTREAM_DOCUMENT: the unchanged content. Valid during done(). */
     struct bytes body;
     /* UPSTREAM_TAGS, UPSTREAM_REPOSITORIES: strings. UPSTREAM_REFERRERS: descriptors, an empty
@@ -74,9 +76,11 @@ struct upstream_answer {
     bool is_hidden;
     bool is_quarantined; /* With ERROR_DENIED: the upstream is a Caisson, and blocks the content. */
     bool lacks_api;      /* UPSTREAM_REFERRERS of a command: the registry has none at all. */
-    unsigned status;     /* Of the last answer; 0: there was none, or only half of one. */
+    /* The last answer's HTTP status; 0: there was no answer, or only half of one. */
+    unsigned status;
     unsigned token_status; /* Instead, if no token came: of the token service's answer. */
-    const char *next;  /* Of api_start(): the URL of the next page, or NULL. Valid during done(). */
+    /* For api_start(), the URL of the next page, or NULL. It is valid during done(). */
+    const char *next;
     uint64_t retry_ms; /* After an error: do not ask again before this time. 0: any time. */
 };
 
