@@ -10,7 +10,7 @@
  * type. */
 static const struct gate_help {
     const char *type, *meaning;
-    const char *id, *settings; /* Of the example. */
+    const char *id, *settings; /* The id and the settings of the example gate. */
 } gates[] = {
     {"age", "The image is neither too new nor too old.", "fresh", " min_age: 1h, max_age: 30d"},
     {"annotations", "The manifest has the required annotations, and no denied ones.", "owned",
