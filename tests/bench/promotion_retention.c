@@ -30,7 +30,7 @@
 #include <string.h>
 
 #define REPOSITORY  BYTES_LITERAL("dev/web")
-#define TAGS        1000u /* Of one manifest. */
+#define TAGS        1000u /* The number of tags on one manifest. */
 #define NEWEST      5u
 #define COMMAND_MAX (512u * 1024)
 

@@ -32,7 +32,7 @@ struct evidence_fixture {
     struct bytes blobs[128]; /* Owned. */
     size_t n_blobs;
     json_t *document, *layers;
-    const char *artifact_type; /* Of the manifest; NULL: none. */
+    const char *artifact_type; /* The manifest's artifact type; NULL: none. */
     struct trust *opened;      /* Borrowed, replaces the document; may be NULL. */
     struct evidence_facts facts;
     struct reason why;

@@ -25,7 +25,7 @@
 
 struct fake_content {
     char repository[64], reference[200]; /* As the upstream names them. */
-    const char *type;                    /* Of a manifest; NULL: a blob. */
+    const char *type;                    /* A manifest's media type; NULL: this is a blob. */
     struct bytes bytes;
 };
 

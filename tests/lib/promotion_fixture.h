@@ -76,7 +76,7 @@ int shop_teardown(void **state);
 struct bytes shop_id(const char *name, char memory[PROMOTION_ID_SIZE + 1]);
 
 struct shop_result {
-    enum error error; /* Of the command. */
+    enum error error; /* The result of the command itself. */
     enum error status;
     char code[64], text[512];
     bool is_repeat;

@@ -9,8 +9,9 @@
  * '+', as in "1.4.2+stable". */
 
 struct release_result {
-    struct shop_result last; /* Of the creation if that failed, and otherwise of the commit. */
-    char name[16];           /* For shop_commit() and shop_load(). */
+    /* The result of the creation if that failed, and otherwise of the commit. */
+    struct shop_result last;
+    char name[16]; /* For shop_commit() and shop_load(). */
     bool is_committed;
 };
 

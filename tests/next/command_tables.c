@@ -61,7 +61,7 @@ static unsigned early_level(void)
     return text != NULL ? (unsigned)strtoul(text, NULL, 10) : 0;
 }
 
-/* Those of the early version, whose own level comes by the first. */
+/* Keep only the commands that the early version has. The first row reports that version's level. */
 static size_t keep_early(const struct command_row **rows, size_t n)
 {
     static struct command_row early[COMMAND_ROWS_MAX];

@@ -30,7 +30,7 @@ struct end {
     bool ready, ended, closed;
     unsigned drained;
     uint64_t received, sent, to_send;
-    uint32_t sum; /* Of what was received, in order. */
+    uint32_t sum; /* A checksum of the received bytes that depends on their order. */
     enum error error;
     char text[160];
 };

@@ -159,7 +159,7 @@ static void test_tls_chain__takes_the_one_uri_of_a_client(void **state)
         assert_string_equal(buffer_string(&uri),
                             cases[i].error == OK ? "spiffe://example.org/web" : "");
         buffer_release(&uri);
-        /* Of the same name, but with another key. */
+        /* This CA has the same name, but another key. */
         assert_int_not_equal(judge(&client, NULL, &stranger, &uri), OK);
         buffer_release(&uri);
         release(&client);

@@ -167,7 +167,8 @@ static const struct expected {
     {GET, "/api/v1/groups", ACCESS_ADMIN},
     {GET | PUT | DELETE, "/api/v1/groups/{group}", ACCESS_ADMIN},
     {GET | POST, "/api/v1/access/subjects/{subject}", ACCESS_ADMIN},
-    {GET, "/api/v1/access/explain", ACCESS_LOGIN}, /* Of others: administrators. */
+    /* On the next route, only administrators may ask about other users. */
+    {GET, "/api/v1/access/explain", ACCESS_LOGIN},
     {GET, "/api/v1/access/own", ACCESS_LOGIN},
     {GET, "/api/v1/access/shortfalls", ACCESS_ADMIN},
     {GET | POST, "/api/v1/join-tokens", ACCESS_ADMIN},
@@ -230,7 +231,8 @@ static const struct expected {
     {GET | PUT | DELETE, "/api/v1/retention/{retention}", ACCESS_ADMIN},
     {GET | POST, "/api/v1/retention-preview", ACCESS_ADMIN},
     {POST, "/api/v1/retention-preview/batch", ACCESS_ADMIN},
-    {GET, "/api/v1/statistics", ACCESS_LOGIN}, /* Of remotes: administrators. */
+    /* On the next route, only administrators see the statistics of remotes. */
+    {GET, "/api/v1/statistics", ACCESS_LOGIN},
     {GET, "/api/v1/scans", ACCESS_LOGIN},
     {POST, "/api/v1/scans/next", ACCESS_LOGIN},
     {POST, "/api/v1/scans/request", ACCESS_LOGIN},

@@ -91,7 +91,7 @@ static int close_fixture(void **state)
 {
     struct fixture *fixture = *state;
 
-    fixture->server.replies = nothing; /* Those of the test are gone. */
+    fixture->server.replies = nothing; /* The test's own replies no longer exist. */
     outbound_close(fixture->outbound, closed_cb, fixture);
     uv_close((uv_handle_t *)&fixture->timer, NULL);
     small_server_close(&fixture->server);

@@ -16,7 +16,7 @@ struct call {
     enum open_access open;
     const char *listen, *peer, *host;
     bool is_forwarded;
-    const char *words; /* Of the refusal; NULL: may do everything. */
+    const char *words; /* Words that the refusal contains; NULL: the caller may do everything. */
 };
 
 static void expect(const struct call *call)

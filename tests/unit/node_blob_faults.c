@@ -116,7 +116,7 @@ struct pusher {
     uint8_t *data;
     atomic_uint pushed; /* Answered with 201. */
     atomic_bool is_enough, is_over;
-    long status; /* Of the last one. */
+    long status; /* The HTTP status of the last push. */
 };
 
 static void push_until_enough(void *data)

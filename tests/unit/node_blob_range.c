@@ -53,7 +53,7 @@ static void test_range__what_cannot_be_had(void **state)
     for (size_t i = 0; i < sizeof headers / sizeof headers[0]; i++) {
         assert_int_equal(blob_range_read(bytes_of_string(headers[i]), SIZE, &range), ERROR_RANGE);
     }
-    /* Of nothing the whole is answered. */
+    /* An empty blob is answered whole. */
     assert_int_equal(blob_range_read(BYTES_LITERAL("bytes=0-"), 0, &range), OK);
     assert_false(range.is_partial);
     assert_int_equal(blob_range_read(BYTES_LITERAL("bytes=-1"), 0, &range), OK);

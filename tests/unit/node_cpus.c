@@ -67,7 +67,7 @@ static void test_cpus__a_quota_of_version_2_counts(void **state)
     assert_int_equal(cpus_available(scratch.path), 1);
     put("/sys/fs/cgroup/system.slice/caisson.service/cpu.max", "6400000 100000\n");
     assert_int_equal(cpus_available(scratch.path), all < 64 ? all : 64);
-    /* Of the slice above it. */
+    /* The quota of the parent slice counts too. */
     put("/sys/fs/cgroup/system.slice/cpu.max", "100000 100000\n");
     assert_int_equal(cpus_available(scratch.path), 1);
 }

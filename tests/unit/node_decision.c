@@ -292,7 +292,7 @@ static void put_many(struct catalog_fixture *fixture)
     }
 }
 
-/* Of this thread: other programs do not count. */
+/* Return this thread's CPU time, so that other programs do not count. */
 static uint64_t processor_us(void)
 {
     struct timespec time;

@@ -21,7 +21,8 @@
 #define FILE_SIZE (3u * 1024 * 1024 + 17)
 
 static struct http_server server;
-static int file_fd, cold_fd; /* Of the second nothing was sent before its one test. */
+/* Only one test sends cold_fd, so nothing of that file was sent before. */
+static int file_fd, cold_fd;
 
 /* --- handlers --------------------------------------------------------------------------------- */
 

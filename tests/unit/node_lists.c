@@ -41,7 +41,7 @@ static void test_page__goes_on_from_the_place_that_it_gave(void **state)
 
 /* --- images ----------------------------------------------------------------------------------- */
 
-/* Of two layers, as image_view_make() leaves it. */
+/* Return the view of an image with two layers, as image_view_make() leaves it. */
 static struct image_view view_of(const char *second, const char *config)
 {
     struct image_view view = {

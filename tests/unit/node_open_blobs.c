@@ -23,7 +23,7 @@ struct fixture {
     struct blob_store *store;
     uv_loop_t loop;
     struct open_blobs *blobs;
-    struct digest digests[2]; /* Of two blobs. */
+    struct digest digests[2];
 };
 
 static int fixture_setup(void **state)

@@ -203,7 +203,7 @@ static struct secret {
 static struct reading {
     struct file_read read;
     const struct secret *secret; /* NULL: the pipe. */
-    unsigned version;            /* That of the secret when the read began. */
+    unsigned version;            /* The secret's version when the read began. */
     bool is_awaited;
 } readings[N_READS];
 

@@ -69,7 +69,7 @@ static void test_health__a_later_success_ends_it(void **state)
     check(earlier, REFUSED, bad);
 }
 
-/* Of a member of another version. */
+/* A member of another version may send such reports. */
 static void test_health__what_makes_no_sense_is_nothing(void **state)
 {
     static const char *const odd[] = {"[1, 2]", "{\"hub\": 7}", "{\"hub\": {}}",

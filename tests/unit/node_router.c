@@ -131,7 +131,7 @@ static void test_router__rows_without_access_are_not_valid(void **state)
     assert_true(route_is_valid(&row));
     row.access = (enum access)0;
     assert_false(route_is_valid(&row));
-    row.access = ACCESS_PULL; /* Of which repository? */
+    row.access = ACCESS_PULL; /* The route names no repository to pull from. */
     assert_false(route_is_valid(&row));
     row.access = ACCESS_PUBLIC;
     row.methods = 0;

@@ -519,7 +519,7 @@ static void put_rule(void)
     assert_int_equal(fixture_apply(&fixture, &command), OK);
 }
 
-static uv_loop_t content_loop; /* That of the server begins with the server. */
+static uv_loop_t content_loop; /* The server's own loop does not exist until the server starts. */
 
 static int set_up(void **state)
 {

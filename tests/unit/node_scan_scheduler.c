@@ -22,7 +22,7 @@ static struct scan_scheduler *scheduler;
 static struct buffer command;
 static struct command_id id;
 static struct scan_job jobs[SCAN_BATCH_MAX];
-static uint64_t database_ms; /* Of the worker. */
+static uint64_t database_ms; /* When the worker's database was built. */
 static const char *version;
 static bool records_gaps;
 

@@ -46,8 +46,9 @@ static void test_stage_report__a_check_is_kept_or_counted_as_lost(void **state)
     static const struct {
         unsigned level;
         const char *gate;
-        const char *reporter, *context; /* Of a report after the commit. */
-        const char *url;                /* Of the first check in the stage's report; "": none. */
+        /* These describe a status that is reported after the commit. */
+        const char *reporter, *context;
+        const char *url; /* The URL of the first check in the stage's report; "": none. */
         int n_lost;
     } rows[] = {
         {SHOP_LEVEL_OWN, CHECK_OF("e2e"), "alice", "e2e", "first", 0},

@@ -86,7 +86,7 @@ static void test_versions__many_come_in_pages(void **state)
     fixture_end(&fixture);
 }
 
-/* Of repositories that are too large to be sorted whole. */
+/* Check a page as it is selected in repositories that are too large to be sorted whole. */
 static void check_page(struct catalog_fixture *fixture, const char *part, const char *after,
                        size_t n, const char *expected)
 {

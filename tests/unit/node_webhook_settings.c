@@ -69,7 +69,7 @@ static void report(const struct webhook_state *state)
     assert_int_equal(fixture_apply(&fixture, &command), OK);
 }
 
-/* Of its texts, only the sizes stay valid. */
+/* Return the webhook's stored state. Its texts are no longer valid, but their sizes are. */
 static struct webhook_state stored(void)
 {
     struct webhook_state state;

@@ -183,7 +183,7 @@ static void test_approvers__are_those_whose_approval_counts(void **state)
 struct advice_case {
     const char *gate, *requester;
     bool shows_members;
-    const char *start, *part; /* Of the advice. */
+    const char *start, *part; /* How the advice begins, and a text that it contains. */
 };
 
 static void expect_advice(struct catalog_fixture *fixture, const struct advice_case *cases,

@@ -364,7 +364,7 @@ static struct shop_result roll_back(struct catalog_fixture *fixture, const char 
     return shop_result_of(fixture, &command);
 }
 
-/* Of the one hold that there is; good until the next call. */
+/* Return the id of the only hold. It is valid until the next call. */
 static struct bytes hold_id(struct catalog_fixture *fixture)
 {
     static char id[PROMOTION_ID_SIZE];

@@ -271,7 +271,8 @@ static void test_bypass__each_direct_write_is_refused(void **state)
     put.n_tags = 1;
     assert_int_equal(fixture_put(fixture, &put), ERROR_PROMOTION_ONLY); /* By tag. */
     put.digest = image;
-    assert_int_equal(fixture_put(fixture, &put), ERROR_PROMOTION_ONLY); /* Of what is there. */
+    /* Pushing the image that is already there is refused too. */
+    assert_int_equal(fixture_put(fixture, &put), ERROR_PROMOTION_ONLY);
     put = fixture_put_of(gated, "index");
     put.media_type = text_of(INDEX_TYPE);
     put.references = &child;

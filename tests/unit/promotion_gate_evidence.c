@@ -24,9 +24,9 @@ struct row;
 struct trial {
     struct catalog_fixture fixture;
     const struct row *row;
-    const char *answers, *tag; /* Of the request; NULL: none, and 1.0. */
+    const char *answers, *tag; /* The request's answers (NULL: none) and tag (NULL: 1.0). */
     bool is_requested;
-    enum error status; /* Of the request. */
+    enum error status; /* The result of the request. */
 };
 
 enum flaw { MISSING, STALE, PARTIAL, TRUNCATED, UNREADABLE, FLAWS };
@@ -40,7 +40,8 @@ struct row {
     const char *type, *settings;
     void (*good)(struct trial *trial);
     struct cell cells[FLAWS];
-    const char *predicate_type, *members; /* Of good signed evidence, and of its details. */
+    /* The predicate type of good signed evidence, and the members of its details. */
+    const char *predicate_type, *members;
 };
 
 /* --- images and requests ---------------------------------------------------------------------- */

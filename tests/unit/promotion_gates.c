@@ -107,7 +107,8 @@ static void test_size__is_not_what_the_manifest_says(void **state)
     assert_string_equal(attempt(fixture, "A", "2.0"), "IMAGE_TOO_LARGE");
     guard(fixture, "size", "\"maxLayer\":\"2kB\"");
     assert_string_equal(attempt(fixture, "B", "2.0"), "LAYER_TOO_LARGE");
-    /* Of foreign layers nothing else is known; together they are not less than one of them. */
+    /* For foreign layers, only the stated sizes are known. Their sum must not be less than one of
+     * them. */
     put.digest = digest_of_text("foreign");
     put.references = layers + 1;
     put.n_references = 2;

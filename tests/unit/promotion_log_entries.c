@@ -29,7 +29,7 @@ struct scene {
     struct x509_pair root, signer, other;
     EVP_PKEY *log, *strange_log;
     bool is_log_over; /* The trust has the log only for an earlier time. */
-    int index;        /* Of the entry in its log. */
+    int index;        /* The entry's index in its log. */
 };
 
 static int setup(void **state)

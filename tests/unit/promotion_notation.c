@@ -18,7 +18,7 @@
 struct jws {
     const char *headers; /* NULL: those of ES256. */
     const char *target;  /* Its members; NULL: those of the subject. */
-    const char *curve;   /* Of the signer's key, */
+    const char *curve;   /* The curve of the signer's key, */
     unsigned rsa_bits;   /* or RSA. */
     const char *hash;    /* NULL: SHA256. */
     bool is_old_padding; /* PKCS#1 v1.5. */

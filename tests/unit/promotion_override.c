@@ -197,7 +197,7 @@ static void test_override__a_second_one_adds_to_the_first(void **state)
         unsigned level;
         const char *first, *second;
         uint64_t first_ms, second_ms;
-        const char *code; /* Of the commit, an hour later. */
+        const char *code; /* The code with which the commit ends an hour later. */
     } cases[] = {
         {SHOP_LEVEL_OWN, "size", "soak", 0, 0, ""},
         {LEVEL_VERIFIED, "size", "soak", 0, 0, "IMAGE_TOO_LARGE"},

@@ -181,7 +181,7 @@ static size_t count_intervals(struct catalog_fixture *fixture, const char *repos
 }
 
 struct size {
-    size_t records, bytes; /* Of keys and values. */
+    size_t records, bytes; /* bytes counts both keys and values. */
 };
 
 /* All tables but those that keep a fixed number of the latest records, or of days. */

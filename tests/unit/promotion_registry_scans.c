@@ -65,7 +65,7 @@ static void request(struct catalog_fixture *fixture)
 
 struct wishes {
     size_t n;
-    struct digest digest; /* Of the last. */
+    struct digest digest; /* The digest in the last wish. */
     uint64_t database_from_ms;
 };
 

@@ -29,7 +29,7 @@ static const char *const channels[] = {"stable", "next", "latest"};
 
 struct image {
     struct digest digest;
-    char tags[64]; /* Those of its build. */
+    char tags[64]; /* The tags that the image's build gave it. */
 };
 
 /* A stage at one of its revisions. */

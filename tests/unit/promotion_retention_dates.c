@@ -65,7 +65,7 @@ static void test_dates__decide_what_is_newest(void **state)
     copy(fixture, "c", 3000);
     copy(fixture, "a", 1000);
     expect_order(fixture, "d c b a ");
-    assert_int_equal(retention_run(fixture), 1); /* Of equals, none goes. */
+    assert_int_equal(retention_run(fixture), 1); /* No tag that ties for a kept place is deleted. */
     expect_order(fixture, "d c b ");
 }
 

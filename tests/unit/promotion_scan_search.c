@@ -37,7 +37,7 @@ static size_t search(const char *id, const char *package, char text[200])
     assert_int_equal(scan_query_read(bytes_of_string(id), bytes_of_string(package), &query, NULL),
                      OK);
     scan_query_match(&query, details, list);
-    scan_query_match(&query, details, list); /* Of another signer: the same once. */
+    scan_query_match(&query, details, list); /* Another signer's equal report adds no entry. */
     n = json_array_size(list);
     assert_true(n == 0 || scan_query_may_match(&query, bytes_of_string(report)));
     first = json_array_get(list, 0);
@@ -124,7 +124,8 @@ static size_t search_installed(const char *package, const char *installed, bool 
     query.is_for_installed = true;
     scan_query_match(&query, details, list);
     scan_query_match_installed(&query, bytes_of_string(installed), list);
-    scan_query_match_installed(&query, bytes_of_string(installed), list); /* Of another scanner. */
+    /* Another scanner's equal list adds no entry. */
+    scan_query_match_installed(&query, bytes_of_string(installed), list);
     n = json_array_size(list);
     assert_int_equal(json_is_true(json_object_get(json_array_get(list, n - 1), "is_cut")), is_cut);
     json_decref(list);

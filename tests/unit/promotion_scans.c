@@ -444,7 +444,7 @@ static void test_vulnerabilities__keep_all_aliases(void **state)
         parts);
 }
 
-/* Of 1,500 with two ids each, the ids are kept in short. */
+/* A report has 1,500 vulnerabilities with two ids each. The ids are kept in a short form. */
 static void test_vulnerabilities__of_a_long_report_keep_their_ids_in_short(void **state)
 {
     json_t *result = json_array(), *details = json_object();
@@ -471,7 +471,8 @@ static void test_vulnerabilities__of_a_long_report_keep_their_ids_in_short(void 
     json_decref(scanner);
 }
 
-/* Of 20,000 unimportant ones only their number is kept, of the others all. */
+/* A report has 20,000 vulnerabilities. The unimportant ones are only counted, and the others are
+ * kept in full. */
 static void test_vulnerabilities__of_a_huge_report_are_counted(void **state)
 {
     json_t *result = json_array(), *details = json_object();

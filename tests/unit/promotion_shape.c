@@ -94,7 +94,7 @@ static void test_shape__of_an_index(void **state)
                               "\"platforms\":{\"require\":[\"linux/amd64\",\"linux/s390x\"]}",
                               "multi"),
                         "PLATFORM_MISSING");
-    /* Of one image the platform is not known: it does not pass for want of knowledge. */
+    /* The platform of a single image is not known, so the image does not pass. */
     assert_string_equal(
         judge(fixture, "shape", "\"platforms\":{\"require\":[\"linux/amd64\"]}", "amd64"),
         "PLATFORM_MISSING");

@@ -94,7 +94,7 @@ static void test_stage_rename__revisions_follow_the_repositories(void **state)
 {
     static const struct {
         const char *first, *second; /* Documents; the first may be NULL. */
-        const char *warning;        /* Of the second. */
+        const char *warning;        /* The warning that the second document causes. */
         uint64_t prod, eu, us;
         unsigned level;
     } rows[] = {
@@ -150,7 +150,7 @@ static void freeze(struct catalog_fixture *fixture, const char *pipeline)
 static void test_stage_rename__a_freeze_never_ends_silently(void **state)
 {
     static const struct {
-        const char *pipeline; /* Of the freeze of prod. */
+        const char *pipeline; /* The pipeline for which prod is frozen. */
         const char *document;
         enum error error;
         const char *frozen; /* The stage that refuses a promotion afterwards. */

@@ -265,7 +265,7 @@ static void test_vulnerabilities__an_unsigned_report_is_named(void **state)
                            "the attached application/sarif+json does not count: nobody signed it"));
 }
 
-/* Of some, only the number was kept. */
+/* For some vulnerabilities, only their number was kept. */
 static void test_vulnerabilities__without_names_count(void **state)
 {
     static const char scan[] =

@@ -93,7 +93,7 @@ struct world {
     uint64_t random;
     /* The time that has passed. A jump ahead that nobody corrects counts as such. */
     uint64_t elapsed_ms;
-    int64_t error_ms;    /* Of the clocks, until their correction. */
+    int64_t error_ms;    /* How wrong the clocks are, until their correction. */
     uint64_t highest_ms; /* The latest time that the clocks have shown. */
     uint64_t restored_ms;
     unsigned silent_until_day;

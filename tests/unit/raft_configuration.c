@@ -92,7 +92,7 @@ static void test_configuration__a_change_that_was_cut_behind_a_snapshot_is_gone(
     receive_voters(&lone, 2, 9, 1, SERVERS + 1);
     lone_stored(&lone);
     assert_voters(&lone, SERVERS + 1, 1, 10);
-    /* Of an older leader: nothing is cut. */
+    /* A message from an older leader truncates nothing. */
     lone_receive(&lone, 1, 9, 1, 1, 8, 9);
     assert_voters(&lone, SERVERS + 1, 1, 10);
     /* libraft reads through NULL here without the guard. */

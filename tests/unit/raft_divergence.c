@@ -20,7 +20,7 @@
 static struct {
     struct consensus *consensus;
     struct raft_server servers[3];
-    uint64_t index, hash; /* Of the machine. */
+    uint64_t index, hash; /* The state machine's index and hash. */
 } member;
 
 static uint64_t machine_applied_index(void *data)
@@ -104,7 +104,7 @@ static void test_divergence__equal_states_are_nothing_to_tell(void **state)
     tell(2, DIVERGENCE_INTERVAL, 7);
     assert_int_equal(code_after(DIVERGENCE_INTERVAL, 7), 0);
     assert_int_equal(divergence_count(member.consensus), 0);
-    tell(2, DIVERGENCE_INTERVAL - 1, 8); /* Of which this one knows nothing. */
+    tell(2, DIVERGENCE_INTERVAL - 1, 8); /* This member knows no hash for that index. */
     assert_int_equal(divergence_count(member.consensus), 0);
 }
 

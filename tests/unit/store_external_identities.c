@@ -305,7 +305,7 @@ static enum error confirm(struct catalog_fixture *fixture, enum confirmation_eve
     return fixture_apply(fixture, &command);
 }
 
-/* Of alice, after checking its token. */
+/* Check the token of alice's confirmation, and return the confirmation. */
 static struct confirmation confirmation_with(struct catalog_fixture *fixture, const char *token)
 {
     const struct external_identity alice = {.user = text_of("alice"), .provider = text_of("corp")};
@@ -413,7 +413,7 @@ static void start_with_issuer(struct catalog_fixture *fixture)
 static void test_lapse__ends_an_account_that_has_no_other_login(void **state)
 {
     static const struct {
-        enum provider_kind other; /* Of a second provider that knows the person. */
+        enum provider_kind other; /* The kind of a second provider that knows the person. */
         bool is_confirmed_there, has_password, stays;
     } cases[] = {
         {PROVIDER_ISSUER, .stays = false},

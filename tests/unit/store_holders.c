@@ -74,7 +74,7 @@ static size_t lacking(struct catalog_fixture *fixture, unsigned copies)
     return n;
 }
 
-/* Of a cluster where every member should hold everything. */
+/* Count the blobs that the node lacks, if every member should hold everything. */
 static size_t missing(struct catalog_fixture *fixture, uint64_t node)
 {
     struct table_key cursor = {.size = 0};

@@ -25,7 +25,7 @@ struct fixture {
     struct test_directory directory;
     struct blob_store *store;
     uv_loop_t loop;
-    enum error status; /* Of the last operation. */
+    enum error status; /* The result of the last operation. */
     struct reason why;
     bool is_done;
 };

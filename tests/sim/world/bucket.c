@@ -34,7 +34,7 @@ struct object {
     bool *is_there; /* Its key in the bucket, which bugs share between names. */
     uint64_t seen_us;
     struct host *writer; /* NULL: nothing was sent. */
-    uint64_t life;       /* Of the writer. */
+    uint64_t life;       /* The writer's life, which identifies its process. */
     uint64_t told_us;    /* When the writer hears that the PUT is done; UINT64_MAX: never again. */
     uint64_t delete_us;  /* When the last DELETE was sent. */
     bool is_deleted;     /* It was answered. */

@@ -13,7 +13,7 @@
 struct host;
 
 struct applied {
-    char hash[65]; /* Of the state after this entry; "": nobody was there yet. */
+    char hash[65]; /* The hash of the state after this entry; "": no host has applied it yet. */
 };
 
 struct checks {

@@ -46,10 +46,10 @@ struct operation {
     enum error error; /* Once done. */
     struct command_id id;
     struct buffer command; /* Empty until it is first proposed. */
-    struct digest digest;  /* Of value. */
+    struct digest digest;  /* The digest of the manifest that value numbers. */
     bool is_in_history;    /* Its value is in the tag's history at the end. */
     unsigned attempts;
-    uint64_t ticket; /* Of the time-out that counts. */
+    uint64_t ticket; /* Identifies the current time-out. Older ones are ignored. */
     unsigned host;   /* Where the last attempt went. */
     bool is_stuck_to_host;
     void (*build)(struct operation *operation);
@@ -71,7 +71,7 @@ struct clients {
     unsigned n_promotions;
     bool is_over; /* No new operations. */
     uint64_t n_done;
-    uint64_t grace_ms; /* Of content that nobody needs. */
+    uint64_t grace_ms; /* The grace period for content that nobody needs. */
     /* Admin's steps. */
     unsigned setup_step;
     bool is_set_up;

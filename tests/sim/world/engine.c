@@ -42,7 +42,8 @@ struct fiber {
     void (*main)(void *data);
     void *data;
     const void *channel;
-    uint64_t ticket; /* Of the one event that may resume it; older ones are void. */
+    /* Identifies the one event that may resume the fiber. Older events are ignored. */
+    uint64_t ticket;
     uint8_t *stack;
     void *fake_stack; /* The address sanitizer's. */
     jmp_buf place;

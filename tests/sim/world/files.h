@@ -33,8 +33,8 @@ struct file {
 /* A disk's, and what its process knows. */
 struct files {
     struct file items[CONTENTS];
-    uint64_t heard_ms; /* Of the log's time. */
-    uint64_t life;     /* Of the process that the rest is about. */
+    uint64_t heard_ms; /* The latest log time that the host has heard of. */
+    uint64_t life;     /* Identifies the process that the remaining fields are about. */
     struct drop cursor;
     struct grace_watch graces;
     uint64_t log_ms, steady_us; /* The newest entry's time, and when it was seen. */

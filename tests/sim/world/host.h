@@ -30,7 +30,7 @@ struct host {
     struct network *network;
     unsigned number;
     unsigned site;         /* Where it stands: changes when the machine moves. */
-    uint64_t node_id;      /* Of its data directory; 0: none yet. */
+    uint64_t node_id;      /* The node id in its data directory; 0: none yet. */
     uint64_t life;         /* Counts processes. */
     bool is_up;            /* A process runs. */
     bool is_without_power; /* Nothing answers. */
@@ -41,7 +41,7 @@ struct host {
     bool is_stopping;
     bool may_stop; /* A fault of its disk may make it stop itself. */
     uint64_t paused_until;
-    int64_t clock_offset_us; /* Of its wall clock. */
+    int64_t clock_offset_us; /* The offset of the host's wall clock. */
     unsigned dies_in; /* Syncs of its TLS identity, the last of which it does not live to see. */
     struct loop loop;
     struct disk disk;
@@ -59,12 +59,13 @@ struct host {
     uv_timer_t members_timer;
     char catalog_directory[80];
     uint64_t last_applied;
-    struct node *node;     /* Its parts that identities.c runs; those of the last process stay. */
-    int64_t tls_offset_ms; /* Of the clock for certificates to the steady one; 0: not known. */
+    struct node *node; /* Its parts that identities.c runs; those of the last process stay. */
+    /* The offset of the clock for certificates from the steady clock; 0: not known. */
+    int64_t tls_offset_ms;
     struct surviving_state surviving; /* While a recovery reads it. */
     bool recovers;                    /* Its next process begins a new cluster with what it has. */
     bool is_recovered;                /* It did. */
-    struct proposal announcement;     /* Of its new address. */
+    struct proposal announcement;     /* The proposal that announces its new address. */
     bool is_announcing;
     /* Whether its catalog has the present addresses of all hosts, and since which index. */
     bool knows_places;

@@ -33,7 +33,7 @@
 #include <string.h>
 
 #define PEM_MAX    (64u * 1024)
-#define FLIGHTS    8        /* Of a handshake, with room to spare. */
+#define FLIGHTS    8        /* The number of flights in a handshake, with room to spare. */
 #define SKEW_MS    7200000u /* Clocks of hosts differ by less. */
 #define MINUTE_MS  60000u
 #define FLIGHT_MAX (1u << 20)

@@ -36,7 +36,7 @@ struct loop {
     bool is_stopped;
 };
 
-/* Of a new process: no handles. */
+/* Open the loop of a new process. It has no handles. */
 void loop_open(struct loop *loop);
 /* Turn until loop_stop(); in a fiber of the host. after_turn may be NULL. */
 void loop_run(struct host *host, void (*after_turn)(struct host *host));

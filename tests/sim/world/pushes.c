@@ -35,7 +35,7 @@ struct request {
     struct copying copying;
     struct proposal proposal;
     struct read_index read;
-    unsigned slot;   /* Of the layer. */
+    unsigned slot;   /* The layer's placement slot. */
     bool is_renewal; /* PUSH_ASK: it is there, once its grace period is renewed. */
 };
 

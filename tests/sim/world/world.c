@@ -140,7 +140,8 @@ static void recover_one(void)
     }
     recovered = &world.hosts[draw(0, world.n_hosts - 1)];
     trace_line("recovery: of h%u", recovered->number);
-    memset(world.checks.leaders, 0, sizeof world.checks.leaders); /* Those of another cluster. */
+    /* The recorded leaders belong to the old cluster. */
+    memset(world.checks.leaders, 0, sizeof world.checks.leaders);
     host_recover(recovered);
     if (!world_run_until(is_recovered, LIVENESS_US)) {
         violation("recovery: h%u does not lead a cluster of its own with index %llu",

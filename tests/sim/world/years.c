@@ -18,7 +18,7 @@
 /* Running members have renewed their certificates after half of five years, and have a moment for
  * that between two leaps. */
 #define MONTHS_MAX 20u
-#define SYNCS_MAX  16u /* Of one renewal. */
+#define SYNCS_MAX  16u /* The most disk syncs in one renewal. */
 /* Longer than a certificate is valid. */
 #define MONTHS_ALONE 66u
 
