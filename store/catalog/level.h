@@ -45,13 +45,13 @@ struct catalog_txn;
  * - repositories can be read-only (store/catalog/content/read_only.h), and settings change
  *   together (store/catalog/config/bundle.h). */
 #define LEVEL_OPERATIONS 6u
-/* From this level on, apply keeps the rules that hold between features
- * (docs/decisions/0009-levels.md lists them). */
+/* The next three levels each change many rules of apply. Search for a constant to find them.
+ * From this level on, apply keeps the rules that hold between features. */
 #define LEVEL_GUARANTEES 7u
 /* From this level on, apply refuses what it cannot check completely, such as an index that is
- * nested too deeply (docs/decisions/0009-levels.md lists the changes). */
+ * nested too deeply. */
 #define LEVEL_VERIFIED 8u
-/* The level of version 0.9 (docs/decisions/0009-levels.md lists the changes). */
+/* The level of version 0.9. */
 #define LEVEL_RELEASES 9u
 #define LEVEL_MAX      1000000u
 #define VERSION_MAX    63

@@ -20,11 +20,7 @@ TARGETS = ["question", "benchmark", "compared with", "result", *DETAILS]
 OLDER = "tables from earlier runs"
 NOT_MEASURED = "not measured"
 # The README repeats the rows of PAGE that have these names.
-HEADLINES = ("a release of 20 services", "a release of 20 services behind HAProxy",
-             "a release of 20 services, with syncs of 2 ms",
-             "push of 100 MB on links of 1 Gbit/s", "the next write after the leader is killed",
-             "the next write after the leader is paused", "push of 100 MB in five layers",
-             "pull of 100 MB in five layers", "push of a new top layer of 2.5 MB", "tag writes, 16 clients",
+HEADLINES = ("a release of 20 services", "the next write after the leader is killed", "push of 100 MB in five layers",
              "memory of an idle node")
 RATE = "a second"
 ALL_CORES = "all cores busy"  # This limit rises when the nodes need less CPU time, so it lowers no aim.
