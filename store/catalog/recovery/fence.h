@@ -6,8 +6,8 @@
 
 /* What a cluster that began with a take-over still owes the members of the old cluster: a notice
  * that ends their service there (docs/decisions/0076-take-over.md). The record belongs to one
- * cluster id, so a cluster that is recovered or restored from this one does not inherit it. One
- * that takes over from this one does. */
+ * cluster id, so a cluster that is restored from a backup does not inherit it. One that fences this
+ * one's members, after a take-over or a recovery, does. */
 
 struct command_id;
 
