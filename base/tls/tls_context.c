@@ -159,7 +159,13 @@ static enum error use_identity(SSL_CTX *ssl, const struct tls_options *options, 
     EVP_PKEY_free(key);
     ERR_clear_error();
     if (!used) {
-        return fail(why, ERROR_INVALID, "the private key does not match the certificate");
+        STACK_OF(X509) *chain = NULL;
+
+        (void)SSL_CTX_get0_chain_certs(ssl, &chain);
+        return fail(why, ERROR_INVALID, "the private key does not match the certificate%s",
+                    sk_X509_num(chain) > 0
+                        ? ": in a chain, the server's own certificate must come first"
+                        : "");
     }
     return OK;
 }

@@ -372,6 +372,7 @@ static void test_tls_context_open__says_what_is_wrong(void **state)
     struct fixture *fixture = *state;
     struct tls_options options = {.role = TLS_PEER, .cluster = CLUSTER};
     struct tls_context *context;
+    struct buffer reversed;
     struct reason why;
 
     assert_int_equal(tls_context_open(&options, &context, &why), ERROR_INVALID);
@@ -380,8 +381,15 @@ static void test_tls_context_open__says_what_is_wrong(void **state)
     options.key = buffer_view(&fixture->two.key);
     options.ca = buffer_view(&fixture->ca.certificate);
     assert_int_equal(tls_context_open(&options, &context, &why), ERROR_INVALID);
-    assert_non_null(strstr(why.text, "does not match the certificate"));
-    options.key = buffer_view(&fixture->one.certificate);
+    assert_string_equal(why.text, "the private key does not match the certificate");
+    buffer_init(&reversed, 65536);
+    buffer_append(&reversed, options.ca);
+    buffer_append(&reversed, buffer_view(&fixture->two.certificate));
+    options.certificate = buffer_view(&reversed);
+    assert_int_equal(tls_context_open(&options, &context, &why), ERROR_INVALID);
+    assert_non_null(strstr(why.text, "own certificate must come first"));
+    buffer_release(&reversed);
+    options.certificate = options.key = buffer_view(&fixture->one.certificate);
     assert_int_equal(tls_context_open(&options, &context, &why), ERROR_INVALID);
     assert_non_null(strstr(why.text, "no PEM private key"));
     options.cluster = "a,b";
