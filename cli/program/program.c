@@ -186,6 +186,10 @@ static int run_command(int n_all, char **all)
     if (noun == NULL || second != NULL) {
         return cli_unknown_command(commands, argv[1], second);
     }
+    if (argc > 2) {
+        (void)cli_fail(CLI_USAGE, "the verb must follow '%s' directly; put %.64s after the verb",
+                       argv[1], argv[2]);
+    }
     cli_help_noun(commands, noun, stderr);
     return CLI_USAGE;
 }

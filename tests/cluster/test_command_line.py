@@ -40,6 +40,8 @@ def test_a_noun_lists_its_verbs(run):
         assert listed(done.stdout) == [f"quota {verb}" for verb in ("list", "show", "create", "update", "delete")]
     assert "gc run" in listed(run("gc", "--help").stdout)
     assert run("nonsense", "--help").returncode == 64
+    done = run("quota", "-q", "list")
+    assert done.returncode == 64 and done.stderr.startswith("caisson: the verb must follow 'quota' directly"), done
 
 
 @pytest.mark.parametrize("line, suggested", [
