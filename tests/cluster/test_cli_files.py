@@ -242,6 +242,11 @@ def test_lint_names_the_place_of_a_mistake(binary, text, words):
     assert words in ask(None, "config", "lint", "-f", "-", text=text, code=64).stderr
 
 
+def test_the_help_of_apply_names_every_kind(schema):
+    listed = ask(None, "apply", "--help").stdout.partition("Kinds: ")[2].partition(".")[0]
+    assert sorted(listed.replace(",", " ").split()) == sorted(schema.schema["properties"]["kind"]["enum"])
+
+
 def test_lint_and_the_schema_take_the_example_of_the_help(schema):
     text = ask(None, "apply", "--help").stdout.partition("A sample file:\n\n")[2].partition("\n\n")[0]
     text = "".join(line[4:] + "\n" for line in text.splitlines())
