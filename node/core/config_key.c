@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/text/duration.h"
+#include "base/text/user_value.h"
 #include "node/core/config.h"
 #include "node/core/config_value.h"
 #include "node/core/network.h"
@@ -17,7 +18,6 @@ const struct config_key config_keys[] = {
 #define KEY(name, field, type, ...)                                                                \
     {name, KEY_##type, offsetof(struct config, field), sizeof(((struct config *)NULL)->field),     \
      __VA_ARGS__},
-#include "base/text/user_value.h"
 #include "node/core/config_keys.def"
 #undef KEY
     {0},
