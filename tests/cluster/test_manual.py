@@ -19,8 +19,10 @@ import pip_tool  # noqa: E402
 # after_demo.py runs the README, because its example needs the cluster of the demo. test_production.py runs the
 # pages that need the cluster of the checklist.
 ELSEWHERE = {caisson.ROOT / page for page in ("README.md", *manual.PRODUCTION)}
+# A page whose steps skip every command would pass without checking anything. Its steps say which test covers it.
 PAGES = [str(page.relative_to(caisson.ROOT)) for page in manual.pages()
-         if manual.steps_of(page).exists() and page not in ELSEWHERE]
+         if manual.steps_of(page).exists() and page not in ELSEWHERE
+         and any(block.kind in ("sh", "exit", "service", "hidden") for block in manual.with_steps(page)[0])]
 FIRST_STEPS = ("docs/start/quick-start.md", "docs/start/tutorial.md")
 # Steps find these programs in the variables of their names.
 PROGRAMS = {"COSIGN_2": conda_tool.COSIGN_2, "COSIGN_3": conda_tool.COSIGN, "KYVERNO": conda_tool.KYVERNO,
