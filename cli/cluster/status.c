@@ -179,8 +179,7 @@ static void print_collection(const json_t *collection)
     int64_t due = json_member_int(collection, "due_leases", 0);
     int64_t starts_in = json_member_int(collection, "starts_in_seconds", 0);
 
-    printf("%s: %s", cli_prints_as_released() ? "collection" : "garbage collection",
-           why == NULL ? "?" : why);
+    printf("garbage collection: %s", why == NULL ? "?" : why);
     if (due > 0) {
         printf("; %" PRId64 " lease%s expired", due, due == 1 ? " is" : "s are");
     }

@@ -1,6 +1,5 @@
 #include "cli/doctor/findings.h"
 
-#include "cli/output.h"
 #include "cli/report.h"
 
 #include <stdarg.h>
@@ -140,23 +139,18 @@ void findings_print_sentence(const struct findings *findings, const char *good)
 
 void findings_print(const struct findings *findings)
 {
-    static const char *const current[] = {
-        [FINDING_GOOD] = "ok     ", [FINDING_SOON] = "warning", [FINDING_BAD] = "ERROR  "};
-    static const char *const released[] = {
-        [FINDING_GOOD] = "ok  ", [FINDING_SOON] = "soon", [FINDING_BAD] = "BAD "};
-    const char *const *levels = cli_prints_as_released() ? released : current;
-    const char *skipped = levels == released ? "skip" : "skipped"; /* The column keeps its width. */
+    static const char *const levels[] = {
+        [FINDING_GOOD] = "ok", [FINDING_SOON] = "warning", [FINDING_BAD] = "ERROR"};
 
     for (size_t i = 0; i < findings->n; i++) {
         const struct finding *finding = &findings->list[i];
-        const char *label = finding->is_skipped ? skipped
+        const char *label = finding->is_skipped ? "skipped"
                             : finding->is_note  ? "note"
                                                 : levels[finding->level];
-        int width = (int)strlen(levels[finding->level]);
 
-        cli_line("%-*s  %s: %s", width, label, finding->about, finding->what);
+        cli_line("%-7s  %s: %s", label, finding->about, finding->what);
         if (finding->fix[0] != '\0') {
-            cli_line("%*s  %s", width, "", finding->fix);
+            cli_line("%-7s  %s", "", finding->fix);
         }
     }
 }

@@ -420,8 +420,6 @@ static void print_lifted(const struct cli_args *args, const json_t *hold)
 
     if (cli_is_quiet()) {
         cli_line("%s", id);
-    } else if (cli_prints_as_released()) {
-        cli_line("%s %s lifted", id, verb);
     } else {
         cli_line("%s %s %s lifted", is_named ? cli_text(hold, "kind") : "hold", id, verb);
     }

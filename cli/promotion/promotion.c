@@ -8,6 +8,7 @@
 #include "base/text/instant.h"
 #include "base/text/name.h"
 #include "cli/answers.h"
+#include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/output.h"
 #include "cli/promotion/stage_diff.h"
@@ -99,12 +100,9 @@ static void print_remedies(const json_t *gate)
 
 static void detail_cell(struct cli_table *table, const json_t *gate)
 {
-    const char *detail = cli_text(gate, "detail");
     char text[REMEDY_SIZE];
 
-    cli_table_cell(table, "%s",
-                   cli_prints_as_released() ? detail
-                                            : remedy_reword_detail(detail, text, sizeof text));
+    cli_table_cell(table, "%s", remedy_reword_detail(cli_text(gate, "detail"), text, sizeof text));
 }
 
 void cli_promotion_print_gates(const json_t *promotion)
@@ -203,6 +201,14 @@ const char *cli_promotion_image(const json_t *promotion, char text[CLI_PROMOTION
         item != NULL ? json_array_size(items) - 1 : 0, text);
 }
 
+/* Print a sentence below the table of images. Scripts take all lines before the plan's hash for
+ * rows of that table, so they get the sentence on stderr. */
+static void print_below_images(const char *sentence)
+{
+    (void)fflush(stdout);
+    (cli_prints_as_released() ? cli_note : cli_line)("%s", sentence);
+}
+
 /* The table has only digests, so name the versions between which the item's channels move. */
 static void print_channel_moves(const json_t *item)
 {
@@ -219,7 +225,7 @@ static void print_channel_moves(const json_t *item)
 
         if (strcmp(move.tag, move.to.version) != 0 &&
             (move.from.version[0] != '\0' || move.to.version[0] != '\0')) {
-            cli_line("%s", cli_tag_move_text(&move, text));
+            print_below_images(cli_tag_move_text(&move, text));
         }
     }
 }
@@ -249,7 +255,7 @@ static void print_entering(const json_t *promotion)
         }
     }
     cli_table_print(&table);
-    for (i = 0; i < json_array_size(items) && !cli_prints_as_released(); i++) {
+    for (i = 0; i < json_array_size(items); i++) {
         print_channel_moves(json_array_get(items, i));
     }
 }
@@ -284,9 +290,8 @@ void cli_promotion_print_items(const json_t *promotion)
     for (size_t i = 0; i < json_array_size(effects); i++) {
         const json_t *effect = json_array_get(effects, i);
 
-        /* Scripts take the lines before the plan's hash for rows of the table. */
-        (cli_prints_as_released() ? cli_note : cli_line)("%s: %s", cli_text(effect, "repository"),
-                                                         cli_text(effect, "summary"));
+        print_below_images(
+            CLI_TEXT_OF("%s: %s", cli_text(effect, "repository"), cli_text(effect, "summary")));
     }
 }
 

@@ -115,9 +115,9 @@ static void print_explanation(const struct cli_client *client, const char *id,
     const struct cli_call call = {.method = "GET", .path = CLI_PATH("/api/v1/promotions/%s", id)};
     const char *state = cli_text(explanation, "state");
     json_t *promotion = NULL;
-    bool is_plain = strcmp(state, "awaiting_approval") == 0 && !cli_prints_as_released();
+    bool is_waiting = strcmp(state, "awaiting_approval") == 0;
 
-    cli_line("%s is %s", id, is_plain ? "waiting for approval" : state);
+    cli_line("%s is %s", id, is_waiting ? "waiting for approval" : state);
     cli_promotion_print_items(explanation); /* It has only what a rollback withdraws and deletes. */
     printf("\n");
     cli_promotion_print_gates(explanation);

@@ -532,9 +532,8 @@ static int confirm_revision(const struct cli_args *args, const struct rollback_r
     }
     asking.spelling = CLI_NEW;
     asks = (given.revision == NULL || given.deletes_tags) && cli_asks(&asking);
-    /* Elsewhere, the promotion of a dry run is printed with its versions. */
-    show_moves(repositories, json_object_get(releases_of(plan), "restored"),
-               asks || (args->is_dry_run && cli_prints_as_released()));
+    /* Without a question, the promotion is printed with its moves. */
+    show_moves(repositories, json_object_get(releases_of(plan), "restored"), asks);
     if (asks) {
         show_releases(releases_of(plan));
     }

@@ -162,7 +162,7 @@ static void print_stage(const json_t *body)
         cli_line("stage %s is at revision %lld now", cli_text(body, "stage"),
                  (long long)json_member_int(body, "revision", 0));
     }
-    if (!is_terminal && !cli_is_quiet() && !cli_prints_as_released()) {
+    if (!is_terminal && !cli_is_quiet()) {
         note_withdrawn(body);
     }
 }

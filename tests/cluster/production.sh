@@ -168,9 +168,9 @@ is_healthy() { # [NODES]
 
 # The machines share this kernel's clock, which need not be synchronized.
 doctor_finds_nothing() { # NUMBER
-    on "$1" 'caisson doctor' || grep '^soon  clock' /tmp/printed
+    on "$1" 'caisson doctor' || grep '^warning  clock' /tmp/printed
     grep '^ok  *members' /tmp/printed
-    fails 1 grep -vE '^(Healthy|Warning|ok |note |soon  clock| )' /tmp/printed
+    fails 1 grep -vE '^(Healthy|Warning|ok |note |warning  clock| )' /tmp/printed
 }
 
 has_release() { # TAG [SERVER]: the image can be pulled from prod, with its layers

@@ -332,7 +332,7 @@ def test_nodes_with_one_name_and_one_certificate(cluster, tmp_path):
                            "the old node says why it is not ready")
         caisson.wait_until(lambda: f"WARNING: {advice}" in person.call(program, "status", *admin).stdout, 60, advice)
         said = person.call(program, "doctor", *admin).stdout
-        assert re.findall(r"^(\w+) .* not checked", said, re.M) == ["skip"] * 3, said
+        assert re.findall(r"^(\w+) .* not checked", said, re.M) == ["skipped"] * 3, said
     with dead(ports[0]), dead(ports[1]), dead(ports[2]):
         began = time.monotonic()
         done = person.call(program, "status")

@@ -68,7 +68,7 @@ def test_a_release_needs_no_id_and_no_digest(cluster, new_shop):
     assert re.fullmatch("[0-9A-Z]{26}", asked)
     for name in (image, f"{shop.prod}/web:stable", digest[7:19], asked[:14]):
         shown = shop("why", name, code=3).stdout
-        assert asked in shown and shown.count("was not reported yet") == 1, shown
+        assert asked in shown and shown.count("has not been reported yet") == 1, shown
         assert shown.endswith("waits for e2e, 4eyes\n"), shown
 
     lines = shop.at_terminal("promotion", "list", "--pipeline", shop.name)

@@ -50,10 +50,10 @@ def test_doctor_advises_the_test_that_fits_the_source_of_a_failure(run, env):
     assert "caisson issuer test sso " in text, text
 
 
-def test_doctor_shows_warning_at_a_terminal_and_the_released_level_to_programs(run, env):
+def test_doctor_shows_warning_as_text_and_the_released_level_in_json(run, env):
     with Terminal("doctor", env=env) as terminal:
         assert "\nwarning  logins: " in terminal.wait(1)
-    assert "\nsoon  logins: " in run("doctor", env=env).stdout
+    assert "\nwarning  logins: " in run("doctor", env=env).stdout
     findings = json.loads(run("doctor", "-o", "json", env=env).stdout)["findings"]
     assert {finding["level"] for finding in findings if finding["about"] == "logins"} == {"soon"}
 

@@ -44,7 +44,7 @@ def test_metrics_can_need_a_login(fresh_cluster, run):
     assert "node-1" in run("cluster", "status", env=admin_env(cluster, 1)).stdout
     done = run("doctor", "--server", cluster.url(1))
     assert done.stdout.startswith(f"Incomplete: the cluster at {cluster.url(1)} was not checked"), done
-    assert done.returncode == 1 and "Log in with --user" in done.stdout and "\nskip  node:" in done.stdout, done
+    assert done.returncode == 1 and "Log in with --user" in done.stdout and "\nskipped  node:" in done.stdout, done
     assert "metrics_login" not in run("doctor", env=admin_env(cluster, 1)).stdout
 
 

@@ -196,7 +196,7 @@ def test_the_first_line_names_the_cause(cluster, name):
     with fault(cluster) as arguments:
         caisson.wait_until(lambda: names_it(arguments), 30, said)
         # The doctor also says what to do.
-        assert program != DOCTOR or re.search(r"^BAD .*\n {6}\S", said[0], re.M), said
+        assert program != DOCTOR or re.search(r"^ERROR .*\n {9}\S", said[0], re.M), said
         if alert is not None:
             # The directory is only asked when somebody logs in.
             alerts.wait_fires(alert, cluster, before, lambda: cluster.call(1, "/v2/", auth=("eve", "a wrong password")))
