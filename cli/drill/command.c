@@ -360,7 +360,6 @@ static int conclude(struct drill_command *drill, const struct drill_result *resu
 {
     json_t *report = drill_report_json(&drill->setup, result, &drill->limits);
     struct reason why = {""};
-    struct buffer text;
     int code = CLI_OK;
 
     if (!given.is_local && !given.is_unrecorded) {
@@ -369,16 +368,13 @@ static int conclude(struct drill_command *drill, const struct drill_result *resu
     if (given.report != NULL && write_reports(drill, result, report, &why) != OK) {
         code = cli_fail(CLI_FAILED, "%s", why.text);
     }
-    buffer_init(&text, DRILL_REPORT_MAX);
     if (cli_wants_data()) {
         cli_print_data(report);
     } else if (cli_is_quiet()) {
         cli_line("%s", cli_text_or(report, "id", drill->setup.id));
     } else {
-        drill_report_text(report, &text);
+        drill_report_print(report);
     }
-    fputs(buffer_string(&text), stdout);
-    buffer_release(&text);
     if (!drill_report_is_safe(report)) {
         code = CLI_UNSAFE;
     } else if (code == CLI_OK && !drill_report_passed(report)) {

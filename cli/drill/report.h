@@ -14,7 +14,6 @@ struct buffer;
 struct drill_result;
 struct drill_setup;
 
-#define DRILL_REPORT_MAX    (96u * 1024)
 #define DRILL_SENTENCE_SIZE 1400
 
 struct drill_limits {
@@ -37,9 +36,11 @@ const char *drill_reason_shown(const char *stored, struct reason *shown);
 /* Writes a sentence that says what a report's step has proven about a zone or a site. Returns false
  * if the step is about neither. */
 bool drill_step_describe(const json_t *step, char out[DRILL_SENTENCE_SIZE]);
-/* The report as text for a terminal. Missing members are shown as "-", since another version may
+/* The report as plain text. Missing members are shown as "-", since another version may
  * have written the document. */
 void drill_report_text(const json_t *report, struct buffer *out);
+/* Print that text on stdout. At a narrow terminal, its table is fitted to the width. */
+void drill_report_print(const json_t *report);
 /* The report as one self-contained HTML page, without scripts or external resources. */
 void drill_report_html(const json_t *report, struct buffer *out);
 

@@ -129,7 +129,7 @@ static void print_report(const json_t *body, void (*write)(const json_t *, struc
 
 static void print_text(const json_t *body)
 {
-    print_report(body, drill_report_text);
+    drill_report_print(json_object_get(body, "report"));
 }
 
 static void print_html(const json_t *body)

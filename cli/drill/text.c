@@ -4,10 +4,18 @@
 #include "base/controls.h"
 #include "base/json.h"
 #include "cli/answers.h"
+#include "cli/table.h"
+#include "cli/terminal.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
+
+#define STEP_COLUMNS 8
+#define STEP_CELL    140
+#define STEPS_WIDTH  110 /* The table of steps needs this many columns with its fixed widths. */
+#define STEP_FORMAT  "%-16s %-14s %-24s %10s %10s %8s %9s  %s\n"
 
 const char *drill_reason_shown(const char *stored, struct reason *shown)
 {
@@ -114,32 +122,67 @@ bool drill_step_describe(const json_t *step, char out[DRILL_SENTENCE_SIZE])
     return true;
 }
 
-static void write_steps(const json_t *report, struct buffer *out)
+static const struct cli_column step_columns[STEP_COLUMNS + 1] = {
+    {"DRILL"},    {"NODE"},   {"LEADER", .is_minor = true},   {"WRITE GAP"},
+    {"READ GAP"}, {"ERRORS"}, {"EXPECTED", .is_minor = true}, {"OBSERVED"},
+    {0},
+};
+
+static void fill_cells(const json_t *report, const json_t *step,
+                       char cells[STEP_COLUMNS][STEP_CELL])
 {
     bool is_new = drill_report_has_proof_fields(report);
+    bool is_zone = json_object_get(step, "zone") != NULL;
+
+    snprintf(cells[0], STEP_CELL, "%.40s", cli_text_or(step, "kind", "-"));
+    snprintf(cells[1], STEP_CELL, "%s%.64s", is_zone ? "zone " : "",
+             is_zone ? cli_text(step, "zone") : cli_text_or(step, "node", "-"));
+    snprintf(cells[2], STEP_CELL, "%.64s -> %.64s", cli_text_or(step, "leader_before", "-"),
+             cli_text_or(step, "leader_after", "-"));
+    snprintf(cells[3], STEP_CELL, "%" PRId64 " ms", json_member_int(step, "write_gap_ms", 0));
+    snprintf(cells[4], STEP_CELL, "%" PRId64 " ms", json_member_int(step, "read_gap_ms", 0));
+    snprintf(cells[5], STEP_CELL, "%" PRId64,
+             json_member_int(step, is_new ? "unexpected_errors" : "errors", 0));
+    snprintf(cells[6], STEP_CELL, "%" PRId64, json_member_int(step, "expected_errors", 0));
+    snprintf(cells[7], STEP_CELL, "%.20s",
+             cli_text_or(step, "observed", is_new ? "NO" : "unknown"));
+}
+
+static void write_steps(const json_t *report, struct buffer *out)
+{
+    const struct cli_column *columns = step_columns;
+    char cells[STEP_COLUMNS][STEP_CELL];
     const json_t *step;
     size_t i;
 
-    buffer_print(out, "\n%-16s %-14s %-24s %10s %10s %8s %9s  %s\n", "DRILL", "NODE", "LEADER",
-                 "WRITE GAP", "READ GAP", "ERRORS", "EXPECTED", "OBSERVED");
+    buffer_print(out, STEP_FORMAT, columns[0].heading, columns[1].heading, columns[2].heading,
+                 columns[3].heading, columns[4].heading, columns[5].heading, columns[6].heading,
+                 columns[7].heading);
     json_array_foreach(json_object_get(report, "steps"), i, step)
     {
-        char leader[140], zone[70];
-
-        snprintf(zone, sizeof zone, "zone %.64s", cli_text(step, "zone"));
-        snprintf(leader, sizeof leader, "%.64s -> %.64s", cli_text_or(step, "leader_before", "-"),
-                 cli_text_or(step, "leader_after", "-"));
-        buffer_print(out,
-                     "%-16.40s %-14.64s %-24s %7" PRId64 " ms %7" PRId64 " ms %8" PRId64
-                     " %9" PRId64 "  %.20s\n",
-                     cli_text_or(step, "kind", "-"),
-                     json_object_get(step, "zone") != NULL ? zone : cli_text_or(step, "node", "-"),
-                     leader, json_member_int(step, "write_gap_ms", 0),
-                     json_member_int(step, "read_gap_ms", 0),
-                     json_member_int(step, is_new ? "unexpected_errors" : "errors", 0),
-                     json_member_int(step, "expected_errors", 0),
-                     cli_text_or(step, "observed", is_new ? "NO" : "unknown"));
+        fill_cells(report, step, cells);
+        buffer_print(out, STEP_FORMAT, cells[0], cells[1], cells[2], cells[3], cells[4], cells[5],
+                     cells[6], cells[7]);
     }
+}
+
+/* Print the steps as a table that fits the terminal. */
+static void print_steps(const json_t *report)
+{
+    char cells[STEP_COLUMNS][STEP_CELL];
+    struct cli_table table;
+    const json_t *step;
+    size_t i;
+
+    cli_table_open(&table, step_columns);
+    json_array_foreach(json_object_get(report, "steps"), i, step)
+    {
+        fill_cells(report, step, cells);
+        for (size_t k = 0; k < STEP_COLUMNS; k++) {
+            cli_table_cell(&table, "%s", cells[k]);
+        }
+    }
+    cli_table_print(&table);
 }
 
 static void write_sentences(const json_t *report, struct buffer *out)
@@ -228,22 +271,25 @@ static void write_figures(const json_t *report, struct buffer *out)
         json_member_int(operations, "lists", 0));
 }
 
-void drill_report_text(const json_t *report, struct buffer *out)
+static void write_title(const json_t *report, struct buffer *out)
+{
+    buffer_print(
+        out,
+        "Failover drill %.40s\nCluster %.40s, %zu nodes, started %.40s, %" PRId64 ".%" PRId64
+        " s\n\n",
+        cli_text_or(report, "id", cli_text_or(report, "run", "-")),
+        cli_text_or(report, "cluster", "-"), json_array_size(json_object_get(report, "nodes")),
+        cli_text_or(report, "started", "-"), json_member_int(report, "duration_ms", 0) / 1000,
+        json_member_int(report, "duration_ms", 0) / 100 % 10);
+}
+
+static void write_results(const json_t *report, struct buffer *out)
 {
     const char *finding = cli_text(report, "finding");
     struct reason shown;
     const json_t *why;
     size_t i;
 
-    buffer_print(
-        out,
-        "Failover drill %.40s\nCluster %.40s, %zu nodes, started %.40s, %" PRId64 ".%" PRId64
-        " s\n",
-        cli_text_or(report, "id", cli_text_or(report, "run", "-")),
-        cli_text_or(report, "cluster", "-"), json_array_size(json_object_get(report, "nodes")),
-        cli_text_or(report, "started", "-"), json_member_int(report, "duration_ms", 0) / 1000,
-        json_member_int(report, "duration_ms", 0) / 100 % 10);
-    write_steps(report, out);
     write_sentences(report, out);
     write_figures(report, out);
     buffer_print(out, "\n%s\n", drill_report_passed(report) ? "PASSED" : "NOT PASSED");
@@ -260,4 +306,30 @@ void drill_report_text(const json_t *report, struct buffer *out)
     if (finding[0] != '\0' && finding[0] != '-') {
         buffer_print(out, "  first finding: %.300s\n", finding);
     }
+}
+
+void drill_report_text(const json_t *report, struct buffer *out)
+{
+    write_title(report, out);
+    write_steps(report, out);
+    write_results(report, out);
+}
+
+void drill_report_print(const json_t *report)
+{
+    size_t width = terminal_columns(STDOUT_FILENO);
+    struct buffer text;
+
+    buffer_init(&text, (size_t)1 << 22);
+    write_title(report, &text);
+    if (width > 0 && width < STEPS_WIDTH) {
+        fputs(buffer_string(&text), stdout);
+        buffer_clear(&text);
+        print_steps(report);
+    } else {
+        write_steps(report, &text);
+    }
+    write_results(report, &text);
+    fputs(buffer_string(&text), stdout);
+    buffer_release(&text);
 }
