@@ -16,6 +16,7 @@
 struct column {
     size_t most, least; /* With no cell wrapped; with all wrapped as far as they may be. */
     size_t width, left;
+    size_t own_line_above; /* A wider name is printed above its row; 0: none is. */
     bool begins_line;
 };
 
@@ -68,6 +69,32 @@ static void measure(struct column *column, struct bytes cell)
     column->least = larger(column->least, width < NARROWEST ? width : NARROWEST);
     while (width > column->least && cell.size > 0) {
         column->least = larger(column->least, width_of(take_line(&cell, 0)));
+    }
+}
+
+static bool needs_own_line(const struct column *column, const char *cell)
+{
+    return column->own_line_above > 0 && strchr(cell, ' ') == NULL &&
+           width_of(bytes_of_string(cell)) > column->own_line_above;
+}
+
+/* If the first column leaves no room for the second, its long cells are not measured. Each of them
+ * gets a line of its own, so that one long name does not fold all other rows. */
+static void measure_all(struct column *columns, size_t n, char *const *cells, size_t rows,
+                        size_t width)
+{
+    for (size_t i = 0; i < rows * n; i++) {
+        measure(&columns[i % n], bytes_of_string(cells[i]));
+    }
+    if (n == 1 || width == 0 || columns[0].least + GAP + columns[1].least <= width ||
+        columns[0].least <= width / 2) {
+        return;
+    }
+    columns[0] = (struct column){.own_line_above = width / 2};
+    for (size_t row = 0; row < rows; row++) {
+        if (!needs_own_line(columns, cells[row * n])) {
+            measure(&columns[0], bytes_of_string(cells[row * n]));
+        }
     }
 }
 
@@ -133,9 +160,7 @@ void table_layout_print(FILE *out, char *const *cells, size_t rows, size_t colum
     struct column layout[CLI_COLUMNS_MAX] = {0};
 
     PRE(columns > 0 && columns <= CLI_COLUMNS_MAX);
-    for (size_t i = 0; i < rows * columns; i++) {
-        measure(&layout[i % columns], bytes_of_string(cells[i]));
-    }
+    measure_all(layout, columns, cells, rows, width);
     for (size_t i = 0; i < columns;) {
         i += place_line(layout + i, columns - i, i > 0 ? INDENT : 0, width > 0 ? width : SIZE_MAX);
     }
@@ -144,6 +169,10 @@ void table_layout_print(FILE *out, char *const *cells, size_t rows, size_t colum
 
         for (size_t i = 0, first = 0; i < columns; i++) {
             texts[i] = bytes_of_string(cells[row * columns + i]);
+            if (needs_own_line(&layout[i], cells[row * columns + i])) {
+                fprintf(out, "%s\n", cells[row * columns + i]);
+                texts[i] = BYTES_LITERAL("");
+            }
             if (i + 1 == columns || layout[i + 1].begins_line) {
                 print_cells(out, layout + first, texts + first, i + 1 - first);
                 first = i + 1;
@@ -194,9 +223,7 @@ void table_layout_choose(char *const *cells, size_t rows, size_t columns, size_t
     size_t n_shown = 0, last = columns - 1;
 
     PRE(columns > 0 && columns <= CLI_COLUMNS_MAX && width > 0);
-    for (size_t i = 0; i < rows * columns; i++) {
-        measure(&choice.columns[i % columns], bytes_of_string(cells[i]));
-    }
+    measure_all(choice.columns, columns, cells, rows, width);
     hide_marked(&choice, is_minor, false);
     memcpy(is_hidden, choice.is_hidden, columns * sizeof *is_hidden);
     for (size_t i = 0; i < columns; i++) {

@@ -7,7 +7,8 @@
 
 /* Fits a table into a width and loses nothing of it. The widest columns wrap, at spaces and after
  * commas; a word, such as a name or a digest, always stays whole. Columns that have no room even
- * then continue in an indented line under each row. */
+ * then continue in an indented line under each row. A very long name in the first column is printed
+ * on a line of its own, above the rest of its row. */
 
 /* cells: rows * columns texts without control characters. width 0: each row is one line. */
 void table_layout_print(FILE *out, char *const *cells, size_t rows, size_t columns, size_t width);

@@ -76,6 +76,20 @@ static void test_table__continues_below_if_it_must(void **state)
                 "    see CVE-1\n");
 }
 
+static void test_table__gives_a_long_name_a_line_of_its_own(void **state)
+{
+    static const char *const cells[] = {
+        "TAG", "SIZE", "1.0", "3 MiB", "a-branch-with-a-long-name", "4 MiB", "1.1", "5 MiB"};
+
+    (void)state;
+    check_table(cells, N(cells), 2, 30,
+                "TAG  SIZE\n"
+                "1.0  3 MiB\n"
+                "a-branch-with-a-long-name\n"
+                "     4 MiB\n"
+                "1.1  5 MiB\n");
+}
+
 static void test_table__fits_and_keeps_every_word(void **state)
 {
     static const char *const words[] = {
@@ -192,6 +206,7 @@ int main(void)
         cmocka_unit_test(test_table__is_whole_in_a_pipe),
         cmocka_unit_test(test_table__wraps_the_widest_column),
         cmocka_unit_test(test_table__continues_below_if_it_must),
+        cmocka_unit_test(test_table__gives_a_long_name_a_line_of_its_own),
         cmocka_unit_test(test_table__fits_and_keeps_every_word),
         cmocka_unit_test(test_table__hides_minor_columns_before_it_wraps),
         cmocka_unit_test(test_table__hides_other_columns_only_to_avoid_a_second_line),
