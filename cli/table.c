@@ -108,6 +108,22 @@ static void remove_columns(struct cli_table *table, const bool *is_hidden)
     table->columns -= n_hidden;
 }
 
+static void remove_unknown_columns(struct cli_table *table)
+{
+    bool is_hidden[CLI_COLUMNS_MAX];
+
+    memcpy(is_hidden, table->hides_unknown, sizeof is_hidden);
+    for (size_t i = table->columns; i < table->n_cells; i++) {
+        is_hidden[i % table->columns] &= strcmp(table->cells[i], "unknown") == 0;
+    }
+    for (size_t i = 0, n = 0; i < table->columns; i++) {
+        if (!is_hidden[i]) {
+            table->is_minor[n++] = table->is_minor[i];
+        }
+    }
+    remove_columns(table, is_hidden);
+}
+
 static void print_at_terminal(struct cli_table *table, size_t rows, size_t width)
 {
     /* Of the last table with headings, for its further pages. */
@@ -117,6 +133,9 @@ static void print_at_terminal(struct cli_table *table, size_t rows, size_t width
     bool is_next_page = !table->has_headings && table->columns == columns && columns > 2;
     bool needs_note = false;
 
+    if (table->has_headings && !cli_wants_wide()) {
+        remove_unknown_columns(table);
+    }
     if (!is_next_page) {
         mark_times(table);
     }
@@ -170,6 +189,7 @@ void cli_table_open(struct cli_table *table, const struct cli_column *columns)
     for (size_t i = 0; i < n; i++) {
         cli_table_cell(table, "%s", cli_heading(columns[i].at_terminal, columns[i].heading));
         table->is_minor[i] = columns[i].is_minor;
+        table->hides_unknown[i] = columns[i].hides_unknown;
     }
 }
 

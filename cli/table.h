@@ -19,7 +19,7 @@ struct cli_table {
     char **cells;
     size_t n_cells, capacity, columns;
     bool has_headings;
-    bool is_minor[CLI_COLUMNS_MAX];
+    bool is_minor[CLI_COLUMNS_MAX], hides_unknown[CLI_COLUMNS_MAX];
 };
 
 /* --- lists of JSON objects, by a description of the columns ----------------------------------- */
@@ -38,6 +38,7 @@ struct cli_column {
     const char *at_terminal;
     /* In place of cell if cli_prints_as_released(); NULL: it has not changed. */
     void (*old_cell)(struct cli_table *table, const json_t *value);
+    bool hides_unknown; /* A terminal hides the column if every row says "unknown". */
 };
 
 /* Print the headings, and a row for each object of the list. */

@@ -180,8 +180,7 @@ static int bind_plan(const struct cli_client *client, json_t *promotion, json_t 
                         "--plan must be a plan hash, as shown by `caisson promotion show`");
     }
     if (!cli_wants_data() && !cli_is_quiet()) {
-        cli_promotion_print_items(promotion);
-        printf("plan %s\n\n", plan);
+        cli_promotion_print_plan(promotion, plan);
         if (given.freeze) {
             print_freezes(promotion);
         }

@@ -58,7 +58,7 @@ void cli_linked_print(const json_t *request)
         json_t *promotion = json_copy(json_array_get(promotions, i));
 
         (void)json_object_del(promotion, "linked"); /* They are all printed here. */
-        cli_promotion_print(promotion);
+        cli_promotion_print_result(promotion);
         json_decref(promotion);
         if (!cli_is_quiet()) {
             printf("\n");

@@ -105,20 +105,25 @@ static void detail_cell(struct cli_table *table, const json_t *gate)
     cli_table_cell(table, "%s", remedy_reword_detail(cli_text(gate, "detail"), text, sizeof text));
 }
 
-void cli_promotion_print_gates(const json_t *promotion)
+static void print_gates(const json_t *gates)
 {
     static const struct cli_column columns[] = {
         {"GATE", "id"}, {"RESULT", "result"}, {"WHY", NULL, detail_cell}, {0}};
-    const json_t *gates = json_object_get(promotion, "gates");
 
-    if (json_array_size(gates) == 0) {
-        return;
-    }
     cli_table_list(columns, gates);
     for (size_t i = 0; i < json_array_size(gates); i++) {
         print_remedies(json_array_get(gates, i));
     }
-    printf("\n");
+}
+
+void cli_promotion_print_gates(const json_t *promotion)
+{
+    const json_t *gates = json_object_get(promotion, "gates");
+
+    if (json_array_size(gates) > 0) {
+        print_gates(gates);
+        printf("\n");
+    }
 }
 
 const char *cli_promotion_waits(const json_t *promotion, char text[CLI_PROMOTION_TEXT_MAX])
@@ -209,8 +214,9 @@ static void print_below_images(const char *sentence)
     (cli_prints_as_released() ? cli_note : cli_line)("%s", sentence);
 }
 
-/* The table has only digests, so name the versions between which the item's channels move. */
-static void print_channel_moves(const json_t *item)
+/* Say where the item's tags move. Below the table, which has only digests, shows_all is false, and
+ * only the channels that move between versions are printed. */
+static void print_tag_moves(const json_t *item, bool shows_all)
 {
     const json_t *tags = json_object_get(item, "tags");
     char text[CLI_TAG_MOVE_TEXT_MAX];
@@ -223,8 +229,8 @@ static void print_channel_moves(const json_t *item)
             .from = {cli_text(tag, "expect"), cli_text(tag, "expect_version")},
             .to = {cli_text(item, "digest"), cli_text(item, "version")}};
 
-        if (strcmp(move.tag, move.to.version) != 0 &&
-            (move.from.version[0] != '\0' || move.to.version[0] != '\0')) {
+        if (shows_all || (strcmp(move.tag, move.to.version) != 0 &&
+                          (move.from.version[0] != '\0' || move.to.version[0] != '\0'))) {
             print_below_images(cli_tag_move_text(&move, text));
         }
     }
@@ -256,7 +262,7 @@ static void print_entering(const json_t *promotion)
     }
     cli_table_print(&table);
     for (i = 0; i < json_array_size(items); i++) {
-        print_channel_moves(json_array_get(items, i));
+        print_tag_moves(json_array_get(items, i), false);
     }
 }
 
@@ -279,19 +285,60 @@ static void print_leaving(const json_t *promotion)
     }
 }
 
-void cli_promotion_print_items(const json_t *promotion)
+static void print_effects(const json_t *promotion)
 {
     const json_t *effects = json_object_get(promotion, "releases");
 
-    if (json_array_size(json_object_get(promotion, "items")) > 0) {
-        print_entering(promotion);
-    }
-    print_leaving(promotion);
     for (size_t i = 0; i < json_array_size(effects); i++) {
         const json_t *effect = json_array_get(effects, i);
 
         print_below_images(
             CLI_TEXT_OF("%s: %s", cli_text(effect, "repository"), cli_text(effect, "summary")));
+    }
+}
+
+void cli_promotion_print_items(const json_t *promotion)
+{
+    if (json_array_size(json_object_get(promotion, "items")) > 0) {
+        print_entering(promotion);
+    }
+    print_leaving(promotion);
+    print_effects(promotion);
+}
+
+/* A person at a terminal gets the short form, unless they ask for everything with -o wide. */
+static bool is_brief(void)
+{
+    return terminal_columns(STDOUT_FILENO) > 0 && !cli_wants_wide() && !cli_wants_data() &&
+           !cli_is_quiet();
+}
+
+/* The short form of cli_promotion_print_items() has one line for each tag instead of the table. */
+static void print_items_briefly(const json_t *promotion)
+{
+    const json_t *items = json_object_get(promotion, "items");
+    char digest[24];
+
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        const json_t *item = json_array_get(items, i);
+
+        print_tag_moves(item, true);
+        if (json_array_size(json_object_get(item, "tags")) == 0) {
+            cli_line("%s@%s", cli_text(item, "target"), short_digest(item, "digest", digest));
+        }
+    }
+    print_leaving(promotion);
+    print_effects(promotion);
+}
+
+void cli_promotion_print_plan(const json_t *promotion, const char *hash)
+{
+    if (is_brief()) {
+        print_items_briefly(promotion);
+        printf("\n");
+    } else {
+        cli_promotion_print_items(promotion);
+        printf("plan %s\n\n", hash);
     }
 }
 
@@ -365,6 +412,24 @@ static bool moves_anything(const json_t *promotion)
     return n == 0;
 }
 
+static void print_links(const json_t *promotion)
+{
+    for (size_t i = 0; i < json_array_size(json_object_get(promotion, "linked")); i++) {
+        const json_t *link = json_array_get(json_object_get(promotion, "linked"), i);
+
+        cli_line("linked: %s to %s (%s)", cli_text(link, "id"), cli_text(link, "to"),
+                 cli_text(link, "state"));
+    }
+}
+
+static void print_end(const json_t *promotion)
+{
+    if (is_state(promotion, "committed") && !moves_anything(promotion)) {
+        printf("no tag moved: each tag already pointed to the same image\n");
+    }
+    cli_promotion_print_summary(promotion);
+}
+
 void cli_promotion_print(const json_t *promotion)
 {
     static const struct cli_column columns[] = {
@@ -397,19 +462,55 @@ void cli_promotion_print(const json_t *promotion)
     if (cli_text(promotion, "reason")[0] != '\0') {
         cli_line("reason: %s", cli_text(promotion, "reason"));
     }
-    for (size_t i = 0; i < json_array_size(json_object_get(promotion, "linked")); i++) {
-        const json_t *link = json_array_get(json_object_get(promotion, "linked"), i);
-
-        cli_line("linked: %s to %s (%s)", cli_text(link, "id"), cli_text(link, "to"),
-                 cli_text(link, "state"));
-    }
+    print_links(promotion);
     printf("\n");
     cli_promotion_print_items(promotion);
     printf("plan %s\n\n", cli_text(promotion, "plan_hash"));
     cli_promotion_print_services(promotion);
     cli_promotion_print_gates(promotion);
-    if (is_state(promotion, "committed") && !moves_anything(promotion)) {
-        printf("no tag moved: each tag already pointed to the same image\n");
+    print_end(promotion);
+}
+
+/* Gates that pass are left out. A dry run is made to see the gates, so it leaves out only the two
+ * that every promotion has. */
+static bool is_worth_showing(const json_t *gate, bool is_dry_run)
+{
+    const char *id = cli_text(gate, "id");
+
+    return strcmp(cli_text(gate, "result"), "pass") != 0 ||
+           (is_dry_run && strcmp(id, "tags") != 0 && strcmp(id, "replicated") != 0);
+}
+
+void cli_promotion_print_result(const json_t *promotion)
+{
+    const char *id = cli_text_or(promotion, "id", "(dry run)");
+    bool is_dry_run = json_member_string(promotion, "id") == NULL;
+    json_t *gates, *gate;
+    size_t i;
+
+    if (!is_brief()) {
+        cli_promotion_print(promotion);
+        return;
     }
-    cli_promotion_print_summary(promotion);
+    if (is_rollback(promotion)) {
+        cli_line("rollback %s of %s", id, cli_text(promotion, "to"));
+    } else {
+        cli_line("promotion %s from %s to %s", id, cli_text(promotion, "from"),
+                 cli_text(promotion, "to"));
+    }
+    print_links(promotion);
+    print_items_briefly(promotion);
+    gates = json_array();
+    json_array_foreach(json_object_get(promotion, "gates"), i, gate)
+    {
+        if (is_worth_showing(gate, is_dry_run)) {
+            json_array_append(gates, gate);
+        }
+    }
+    if (json_array_size(gates) > 0) {
+        printf("\n");
+        print_gates(gates);
+    }
+    json_decref(gates);
+    print_end(promotion);
 }

@@ -18,6 +18,11 @@ struct cli_table;
 
 /* Print a promotion as text, as data, or for -q its id. */
 void cli_promotion_print(const json_t *promotion);
+/* Print a promotion that was just requested. A terminal gets only what moves, the gates that do not
+ * simply pass, and the summary. Otherwise this is the same as cli_promotion_print(). */
+void cli_promotion_print_result(const json_t *promotion);
+/* Print the plan that a decision is about. A terminal gets what moves, without the plan's hash. */
+void cli_promotion_print_plan(const json_t *promotion, const char *hash);
 /* Print how the promotion ended and who rejected it, or the ids of the gates that it waits for. */
 void cli_promotion_print_summary(const json_t *promotion);
 /* Print the promotion's images with their source and target, what it withdraws and deletes, and

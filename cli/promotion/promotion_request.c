@@ -345,7 +345,7 @@ static int show_end(const struct cli_client *client, const struct cli_reply *rep
     } else if (is_linked(promotion)) {
         cli_linked_print(promotion);
     } else {
-        cli_promotion_print(promotion);
+        cli_promotion_print_result(promotion);
     }
     if (results == NULL || !is_dry_run) {
         warn_of_kept_tags(promotion);

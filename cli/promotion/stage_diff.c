@@ -177,11 +177,12 @@ static void print_reasons(const json_t *rows)
         const char *reason = cli_text(json_object_get(row, "vulnerabilities"), "unknown");
 
         if (reason[0] != '\0' && ++n <= REASONS_SHOWN) {
-            cli_line("unknown for %s: %s", cli_text(row, "name"), reason);
+            cli_line("vulnerabilities are unknown for %s: %s", cli_text(row, "name"), reason);
         }
     }
     if (n > REASONS_SHOWN) {
-        cli_line("unknown for %zu more: -o json has all reasons", n - REASONS_SHOWN);
+        cli_line("vulnerabilities are unknown for %zu more: -o json has all reasons",
+                 n - REASONS_SHOWN);
     }
 }
 
@@ -298,9 +299,9 @@ void cli_services_print(const json_t *document)
         {"WAS", "before", version_cell, .absent = "-"},
         {"BECOMES", "after", version_cell, .absent = "-"},
         {"CHANGE", .cell = change_cell},
-        {"COMMITS", .cell = commits_cell, .is_minor = true},
-        {"ADDS", "vulnerabilities", added_cell, .absent = "unknown"},
-        {"FIXES", "vulnerabilities", fixed_cell, .absent = "unknown"},
+        {"COMMITS", .cell = commits_cell, .is_minor = true, .hides_unknown = true},
+        {"ADDS", "vulnerabilities", added_cell, .absent = "unknown", .hides_unknown = true},
+        {"FIXES", "vulnerabilities", fixed_cell, .absent = "unknown", .hides_unknown = true},
         {0},
     };
     const json_t *rows = json_object_get(document, "services"), *first = json_array_get(rows, 0);

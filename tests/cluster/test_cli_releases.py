@@ -103,6 +103,60 @@ def test_a_release_needs_no_id_and_no_digest(cluster, new_shop):
     assert "payload" in shop.json("promotion", "receipt", asked[:14])
 
 
+def test_a_pipe_gets_the_sentences_of_a_terminal(cluster, new_shop):
+    shop = new_shop(gates=[{"id": "e2e", "type": "status", "contexts": [{"name": "e2e", "reporter": cluster.admin[0]}]},
+                           {"id": "4eyes", "type": "approvals", "rules": [{"min": 1}]}])
+    shop.push("web", "1.0")
+    image = f"{shop.dev}/web:1.0"
+    asked = shop("promote", image, "--tag", "1.0", "--tag", "stable", "-q", code=3).stdout.strip()
+    hold = shop("stage", "freeze", shop.prod, "--reason", "audit", "-q").stdout.strip()
+
+    def sentences(text):
+        """Tables have other headings at a terminal, and stderr has a prefix."""
+        lines = (" ".join(line.removeprefix("caisson: ").split()) for line in text.splitlines())
+        return sorted(line for line in lines if not line.isupper())
+
+    for words, sentence in ((("promote", image, "--tag", "1.0", "--tag", "stable", "--dry-run"), "stable: absent -> 1.0"),
+                            (("promotion", "show", asked), "has not been reported yet"),
+                            (("why", asked), "the requester admin cannot approve"),
+                            (("stage", "unfreeze", shop.prod, "--dry-run"), f"freeze {hold} would be lifted")):
+        piped = shop.run(*words, env=shop.env)
+        with Terminal(*words, "-o", "wide", env=shop.env) as terminal:
+            shown = terminal.wait(piped.returncode)
+        assert sentence in shown and sentences(piped.stdout + piped.stderr) == sentences(shown), words
+    shop("stage", "unfreeze", shop.prod)
+    assert shop("why", asked, code=3).stdout.startswith(f"{asked} is waiting for approval\n")
+    shop("promotion", "cancel", asked)
+
+
+def test_a_terminal_shows_only_what_moves_and_what_is_missing(cluster, new_shop):
+    shop = new_shop(gates=[{"id": "e2e", "type": "status", "contexts": [{"name": "e2e", "reporter": cluster.admin[0]}]},
+                           {"id": "4eyes", "type": "approvals", "rules": [{"min": 1}]}])
+    ann = new_approver(cluster, "ann" + shop.name, f"*{shop.name}/**")
+    digest, image = shop.push("web", "1.0"), f"{shop.dev}/web:1.0"
+    shop("check", "create", image, "--context", "e2e", "--state", "success")
+    move = f"{shop.prod}/web 1.0: absent -> {digest[:19]}"
+
+    def shown(*words, code=0, env=shop.env):
+        with Terminal(*words, env=env, columns=200) as terminal:
+            return terminal.wait(code).splitlines()
+
+    def gates(lines):
+        return [found[1] for line in lines if (found := re.match(r"(\S+) +(pass|pending) ", line))]
+
+    assert gates(shown("promote", image, "--dry-run", code=3)) == ["e2e", "4eyes"]
+    lines = shown("promote", image, code=3)
+    asked = shop.json("promotion", "show", image)
+    assert lines[:2] == [f"promotion {asked['id']} from {shop.dev} to {shop.prod}", move] and len(lines) <= 8, lines
+    assert gates(lines) == ["4eyes"] and lines[-2].startswith("-> 4eyes: ") and lines[-1] == "waits for 4eyes", lines
+    whole = shown("promotion", "show", image)
+    assert gates(whole) == ["tags", "replicated", "e2e", "4eyes"] and f"plan {asked['plan_hash']}" in whole, whole
+    assert "ADDS" in " ".join(shown("promotion", "show", image, "-o", "wide"))
+    lines = shown("approve", image, env={**shop.env, "CAISSON_USER": ann[0], "CAISSON_PASSWORD": ann[1]})
+    assert lines[0] == move and asked["plan_hash"] not in " ".join(lines), lines
+    assert ["SERVICE", "WAS", "BECOMES", "CHANGE"] in [line.split() for line in lines], lines
+
+
 def test_a_second_request_names_the_equal_one(new_shop):
     shop = new_shop(gates=[{"id": "4eyes", "type": "approvals", "rules": [{"min": 1}]}])
     shop.push("web", "1.0")
