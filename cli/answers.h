@@ -11,7 +11,7 @@
  * the first page for the whole list. */
 
 struct paging {
-    const char *parameter; /* Of the query: the position after which a page begins. */
+    const char *parameter; /* The query parameter with the position after which a page begins. */
     const char *position;  /* The member of an answer with that of the next page; NULL: none. */
     unsigned n;            /* The most items that a page may be asked for. */
     /* That position as a string or a number, borrowed from the page; anything else: the end. */

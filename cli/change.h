@@ -18,7 +18,7 @@
 
 struct cli_change {
     struct cli_call call;  /* Its body is taken over. */
-    const char *name;      /* Of the object, for -q; NULL: none. */
+    const char *name;      /* The object's name, for -q; NULL: none. */
     const char *done;      /* The sentence for a success: "Deleted the tag web:v1." */
     const char *unchanged; /* In its place if the dry run found no difference; NULL: the same. */
     /* The question, if it destroys content or rights: "Delete the tag web:v1?" */

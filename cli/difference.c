@@ -108,7 +108,7 @@ static void compare_members(struct visitor *visitor, const char *path, const jso
     {
         char inner[PATH_MAX_SIZE];
 
-        /* Of an object that comes or goes, the heading or the path has the name already. */
+        /* The heading or the path already names an object that is added or removed. */
         if ((before != NULL && after != NULL) ||
             (value != name_of(before == NULL ? after : before) && !is_empty(value))) {
             snprintf(inner, sizeof inner, "%.400s%s%.100s", path, path[0] != '\0' ? "." : "", key);

@@ -18,7 +18,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define SECRET_MAX      12288 /* Those of cloud providers have several KiB. */
+#define SECRET_MAX      12288 /* The secrets of cloud providers have several KiB. */
 #define SECRET_FILE_MAX ((size_t)4 * (SECRET_MAX + 8)) /* In UTF-32, with mark and line end. */
 #define PEM_SENT_MAX    (64u * 1024)
 

@@ -20,7 +20,7 @@
 #define INSTALLED_CONFIG "/etc/caisson/caisson.yaml"
 
 struct installed {
-    char path[PATH_MAX]; /* Of the configuration file, with symbolic links resolved. */
+    char path[PATH_MAX]; /* The configuration file's path, with symbolic links resolved. */
     struct config config;
     /* Private. */
     uid_t uid;

@@ -17,7 +17,7 @@ enum member_state {
 };
 
 struct member_question {
-    const char *url;      /* Of the node. */
+    const char *url;      /* The node's URL. */
     const char *ca_file;  /* NULL: the system's CAs. */
     const char *password; /* The login's key. */
     const char *cluster;  /* The id that it must have, if it tells one. NULL: any. */

@@ -31,7 +31,7 @@ struct search {
     node_search_ask *ask;
     const void *data;
     struct candidate all[CANDIDATES_MAX];
-    struct pollfd sockets[CANDIDATES_MAX]; /* Of the candidates that have not accepted yet. */
+    struct pollfd sockets[CANDIDATES_MAX]; /* These candidates have not accepted yet. */
     size_t n;
     bool has_asked, is_patient; /* See limit_ms(). */
     uint64_t began_ms;          /* When the wait for the first silent address began. */

@@ -16,7 +16,7 @@
 
 /* The start of a command. Unknown options, missing values and repeated options are errors. */
 
-static struct cli_client client; /* Of all actions that are not standalone. */
+static struct cli_client client; /* All actions that are not standalone use this client. */
 static const struct cli_option common_options[] = {CLI_CLIENT_OPTIONS(client), {0}};
 
 static struct cli_args started;

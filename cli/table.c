@@ -126,7 +126,7 @@ static void remove_unknown_columns(struct cli_table *table)
 
 static void print_at_terminal(struct cli_table *table, size_t rows, size_t width)
 {
-    /* Of the last table with headings, for its further pages. */
+    /* These describe the last table with headings, for its further pages. */
     static bool is_hidden[CLI_COLUMNS_MAX];
     static size_t columns;
     static bool has_noted;

@@ -11,7 +11,7 @@
 
 /* Writing takes no memory, since a failed assertion is printed this way too. */
 struct terminal_guard {
-    int errnum; /* Of the first write that failed; 0: none did. */
+    int errnum; /* The errno of the first write that failed; 0: none did. */
     /* Private. */
     FILE *to;
     bool is_terminal;

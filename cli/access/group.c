@@ -152,7 +152,7 @@ static const struct cli_option update_options[] = {
     {0},
 };
 
-/* Those of a directory or an issuer are known only after their logins. */
+/* The members from a directory or an issuer are known only after they have logged in. */
 static void members_cell(struct cli_table *table, const json_t *group)
 {
     size_t n = json_array_size(json_object_get(group, "members"));

@@ -24,7 +24,7 @@
  * <temporary>/draft-XXXXXX --keep--> <temporary>/batch-<number>/<path> --rclone copy--> remote */
 
 #define REMOTE_PREFIX "rclone:"
-#define DRAFTS        "partial" /* Of a directory; also holds its lock. */
+#define DRAFTS        "partial" /* The drafts of a directory, and its lock. */
 #define DAMAGED       "damaged"
 #define MARK_FILE     "README"
 #define BATCH_BYTES   ((uint64_t)128 << 20)

@@ -17,7 +17,7 @@ struct prune_order {
     bool is_dry_run;        /* Only count. The backup store need not be open for writing. */
     /* Results. */
     size_t n_left, n_blobs; /* Backups that stay; blobs and manifests that go. */
-    uint64_t bytes;         /* Of all files that go. */
+    uint64_t bytes;         /* The size of all files that are removed. */
 };
 
 /* Remove backups from a backup store that is open for writing, and the content that no other uses.

@@ -52,8 +52,8 @@ json_t *restore_points_name_new(const struct restore_points *points, uint64_t ti
                                 char name[RESTORE_POINT_NAME_MAX]);
 /* Count this backup as the newest, if it is one of the points. */
 void restore_points_put_first(struct restore_points *points, const char *name);
-/* Of the backups of one kind, made with --without-bucket or not, all but the newest n_kept may go.
- * Put the others first, and tell how many these are. The kinds count apart, so that frequent quick
+/* Only the newest n_kept backups of one kind, made with --without-bucket or not, have to stay.
+ * Put all that stay first, and tell their number. The kinds count apart, so that frequent quick
  * backups never displace the only copy outside the bucket. */
 enum error restore_points_keep(struct backup_store *store, struct restore_points *points,
                                bool is_without_bucket, uint64_t n_kept, size_t *n_staying,

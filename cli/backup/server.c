@@ -150,7 +150,7 @@ struct saving {
     uint64_t size;
     int64_t skew_ms;       /* How far the node's clock is ahead of ours. */
     struct buffer refusal; /* The start of an answer that is not a state. */
-    enum error error;      /* Of writing the file. */
+    enum error error;      /* The result of writing the file. */
     struct reason why;
 };
 

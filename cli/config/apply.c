@@ -29,9 +29,9 @@ struct applying {
     const struct config_choice *choice;
     struct config_files files;
     json_t *plan;     /* The server's answer. */
-    json_t *changes;  /* Those of the plan, in the words that the user knows. */
+    json_t *changes;  /* The plan's changes, in the words that the user knows. */
     json_t *warnings; /* Sentences. */
-    long status;      /* Of the last reply. */
+    long status;      /* The status of the last reply. */
 };
 
 static void applying_release(struct applying *applying)

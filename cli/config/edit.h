@@ -41,7 +41,7 @@ struct edit_member {
     const char *option; /* Without its dashes. */
     const char *key;
     const char *const *value;
-    enum edit_type type; /* Of value. */
+    enum edit_type type; /* The type of value. */
     const bool *flag;
     const struct edit_list *list;
     const char *in; /* The key belongs to this member of the body. */
@@ -80,7 +80,7 @@ void edit_warn_of_size(struct setting_call *call, const json_t *before, const js
                        int64_t used);
 /* Warn if after is less than before. */
 void edit_warn_of_copies(struct setting_call *call, int64_t before, int64_t after);
-/* Of two durations; NULL and all that is no duration count as forever. */
+/* Compare two durations. NULL and any text that is not a duration count as forever. */
 bool edit_is_shorter(const char *after, const char *before);
 
 #endif

@@ -216,9 +216,9 @@ struct reading {
     const struct config_choice *choice;
     struct config_files *out;
     struct config_folder *folder; /* NULL: the file was named. */
-    const char *path;             /* Of the current file. */
+    const char *path;             /* The path of the current file. */
     struct config_text file;
-    char place[PATH_MAX + 64]; /* Of the current document. */
+    char place[PATH_MAX + 64]; /* The location of the current document. */
 };
 
 /* Replace the name of a file by the file's content. False: after a message. */

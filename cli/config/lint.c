@@ -42,7 +42,7 @@ static void warn_rules(const struct stage *stage, const struct gate *gate, json_
     }
 }
 
-/* Of the gate and those before it. */
+/* Compare the gate with the gates before it. */
 static void warn_shared_approvals(const struct stage *stage, const struct gate *gate,
                                   json_t *warnings)
 {

@@ -33,7 +33,7 @@ struct setting_call {
 /* Functions return CLI_OK, or an exit code after a message. */
 struct cli_setting {
     const char *noun; /* Also its `kind` in files. */
-    const char *path; /* Of the collection: "/api/v1/groups". */
+    const char *path; /* The collection's path: "/api/v1/groups". */
     /* If no route shows one object: the member of the collection's answer that lists them, and the
      * member of each that has its name. */
     const char *list, *key;

@@ -36,7 +36,7 @@ struct sync {
     json_t *left_out, *failed; /* {"image", "pod", "reason"} */
     json_t *other_registries;  /* How many images each has. */
     json_int_t started_ms;     /* From the first answer; 0: the cluster lets leases expire. */
-    int code;                  /* Of the first failure. */
+    int code;                  /* The exit code of the first failure. */
     bool is_stopped;           /* No further request would fare better. */
     bool is_uncached;          /* The last request named an image that a remote has not cached. */
 };

@@ -14,7 +14,7 @@
 
 #define POD_SIZE_MAX   ((size_t)8 * 1024 * 1024) /* Without indentation. */
 #define POD_IMAGES_MAX 100000u                   /* Different pairs of name and id. */
-#define POD_NAME_MAX   1024u                     /* Of an image, and of its id. */
+#define POD_NAME_MAX   1024u                     /* The longest name or id of an image. */
 
 struct pods {
     /* A list of {"image", "id", "pod"} without repetitions. image: as in the pod's spec. id: the

@@ -15,7 +15,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define USABLE_PART_LEAST (2.0 / 3) /* Of all disks. Less than this deserves a warning. */
+#define USABLE_PART_LEAST (2.0 / 3) /* Warn if a smaller part of all disks is usable. */
 /* New weights move content, so they must multiply the usable space by at least this much. */
 #define GAIN_LEAST 1.2
 /* The smallest disk is tried with each weight up to this one. A higher weight allows finer ratios,

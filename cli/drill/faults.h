@@ -51,7 +51,7 @@ struct drill_faults {
     bool is_ours;                        /* Its processes are our children. */
     char network[16];                    /* Prefix of its network devices; "": no namespaces. */
     unsigned disk;                       /* The node whose disk can be filled, from 1; 0: none. */
-    const struct drill_freezer *freezer; /* Of that disk; NULL: it cannot be frozen. */
+    const struct drill_freezer *freezer; /* The freezer of that disk; NULL: it cannot be frozen. */
     uint64_t hook_ms;                    /* 0: DRILL_HOOK_MS. */
 };
 

@@ -24,7 +24,7 @@ struct drill_setup;
 enum drill_disk { DRILL_DISK_SHARED, DRILL_DISK_SMALL, DRILL_DISK_FREEZABLE };
 
 struct drill_local_plan {
-    size_t n_nodes;   /* Of the active site. */
+    size_t n_nodes;   /* The number of nodes in the active site. */
     size_t n_standby; /* Further nodes, in the site "standby". */
     /* The nodes of the active site are dealt to the zones a, b and c, and only the first of each
      * zone votes. */
@@ -36,7 +36,7 @@ struct drill_local_plan {
 struct drill_local {
     char directory[128], network[16];
     char password[33];            /* The admin's. */
-    size_t n_nodes;               /* Of both sites. */
+    size_t n_nodes;               /* The number of nodes in both sites. */
     unsigned disk;                /* From 1; 0: none. */
     struct drill_freezer freezer; /* Open with DRILL_DISK_FREEZABLE. */
     /* Private. */

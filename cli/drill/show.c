@@ -16,7 +16,7 @@
 
 static struct {
     const char *output;
-    const char *format; /* Of `drill report`. */
+    const char *format; /* The format for `drill report`. */
 } given = {.format = "text"};
 
 static const char *const list_usage =

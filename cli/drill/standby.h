@@ -35,7 +35,7 @@ struct drill_standby {
     uint64_t lag_us;
     bool is_measured;
 
-    uint64_t applied_index; /* Of the chosen node, before it was stopped. */
+    uint64_t applied_index; /* The chosen node's index before it was stopped. */
     uint64_t dry_run_us;    /* 0: there was no valid dry run. */
     uint64_t start_us;      /* From the action "start" until it was ready again; 0: it was not. */
     bool is_recovered;      /* The hook ran a real recovery, so the node must not be started. */

@@ -11,7 +11,7 @@
 struct identity_secret {
     char cluster[33];
     char join_secret[SHARED_SECRET_MAX + 1];
-    char password[PASSWORD_SIZE_MAX + 1]; /* Of 'admin'. */
+    char password[PASSWORD_SIZE_MAX + 1]; /* The password of 'admin'. */
     char version[64];                     /* "": the secret does not exist. */
 };
 

@@ -17,7 +17,7 @@
 
 struct kubelet_request {
     char *registry;    /* From the image's name. */
-    const char *token; /* Of the pod's service account; not empty. */
+    const char *token; /* The token of the pod's service account; not empty. */
     json_t *document;  /* Private. */
 };
 

@@ -40,14 +40,14 @@ struct prepare_facts {
 
     enum volume_state volume;
     const char *volume_cluster;
-    const char *replaces; /* Of a new node: the cluster before its own; "": it was founded. */
+    const char *replaces; /* The cluster that a new node's cluster replaces; "": it was founded. */
 
     enum secret_state secret;
     const char *secret_name, *secret_cluster;
     bool has_join_secret; /* In the secret; if that is unused, in the file. */
 
     const struct discovered *peers; /* Without this node. */
-    const char (*addresses)[80];    /* Of each peer. */
+    const char (*addresses)[80];    /* The address of each peer. */
     size_t n_peers;
 };
 

@@ -86,7 +86,7 @@ static const char *const usage =
 
 struct preparing {
     struct config config;
-    char addresses[CONFIG_LIST_MAX][80]; /* Of the peers. */
+    char addresses[CONFIG_LIST_MAX][80]; /* The addresses of the peers. */
     struct discovered peers[CONFIG_LIST_MAX];
     struct volume volume;
     struct zone_file zone;

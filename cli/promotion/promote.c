@@ -35,7 +35,7 @@ struct request {
     uint64_t wait_ms;
     json_t *stages; /* All stages of --to. If there are several, `to` is the first. */
     json_t *items;
-    json_t *document; /* Of the set or the candidate; lends its texts. */
+    json_t *document; /* The set or the candidate, which lends its texts. */
     char found_pipeline[CLI_NAME_MAX], found_to[CLI_NAME_MAX];
 };
 

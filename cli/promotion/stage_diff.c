@@ -18,7 +18,7 @@
 #include <string.h>
 
 #define COMMIT_SHORT  7
-#define REASONS_SHOWN 5 /* Of those why vulnerabilities are unknown. */
+#define REASONS_SHOWN 5 /* The most reasons to print for unknown vulnerabilities. */
 #define TEXT_MAX      512
 
 /* --- requests --------------------------------------------------------------------------------- */

@@ -24,7 +24,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define FOUND_MAX 100 /* Of each kind: the most that the server gives. */
+#define FOUND_MAX 100 /* The server returns at most this many of each kind. */
 
 static struct {
     const char *cve, *package, *limit;

@@ -157,7 +157,7 @@ static void print_places(const json_t *body)
 
 /* --- the image itself ------------------------------------------------------------------------- */
 
-/* Those of an index, or else the one in the config. */
+/* Show the platforms of an index, or else the one in the config. */
 static void platforms_cell(struct cli_table *table, const json_t *image)
 {
     json_t *names = json_array(), *one;
@@ -177,7 +177,7 @@ static void platforms_cell(struct cli_table *table, const json_t *image)
     json_decref(names);
 }
 
-/* Of all platforms, as in `tag list`. */
+/* Show the size of all platforms, as `tag list` does. */
 static void size_cell(struct cli_table *table, const json_t *platforms)
 {
     json_t *sum = json_integer(0);

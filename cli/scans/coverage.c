@@ -9,8 +9,8 @@
 #include <string.h>
 #include <strings.h>
 
-#define NAME_SIZE  256 /* Of a file's name, with its NUL. */
-#define PATH_SHOWN 80  /* Of a longer path, a gap shows the end. */
+#define NAME_SIZE  256 /* The size of a file's name, with its NUL. */
+#define PATH_SHOWN 80  /* A gap shows only the end of a longer path. */
 
 /* --- the image -------------------------------------------------------------------------------- */
 

@@ -31,7 +31,7 @@ struct load {
     struct reader *reader;
     char *repository;
     struct digest manifest, layer;
-    uint64_t size; /* Of the layer. */
+    uint64_t size; /* The size of the layer. */
     struct tool_database made;
     bool has_arrived;
     /* While it is unpacked. */

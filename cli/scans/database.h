@@ -14,7 +14,7 @@ struct reader;
 struct database {
     bool is_java_index;
     struct tool_database loaded; /* time_ms is 0 until one is loaded. */
-    struct digest digest;        /* Of its manifest. */
+    struct digest digest;        /* The digest of its manifest. */
     /* Private. */
     struct digest refused;
     struct reason refusal;

@@ -10,7 +10,7 @@
 
 struct cli_client;
 
-/* Write an OCI layout with this one image into an empty directory. Of the client, only server and
+/* Write an OCI layout with this one image into an empty directory. Only the client's server and
  * CA are used. ERROR_FULL, before any layer is read: the disk has no room for it. Otherwise the
  * errors of node/remotes/upstream/reader.h. Appends to gaps what coverage_of_image() finds. */
 enum error fetch_image(const struct cli_client *client, const char *key, const char *repository,

@@ -13,7 +13,7 @@ struct sample {
 /* One finding is enough, so a withdrawn advisory does no harm. */
 static const struct language {
     const char *name;
-    const char *prefix; /* Of its package URLs. */
+    const char *prefix; /* The prefix of its package URLs. */
     struct sample samples[SAMPLES_MAX];
 } languages[LANGUAGES_N] = {
     {"Java",

@@ -38,7 +38,7 @@ struct run {
     size_t n_arguments;
     char disk[24];
     int theirs[DESCRIPTORS], ours[DESCRIPTORS]; /* -1: none. */
-    pid_t pid;                                  /* Of the guard, and of its process group. */
+    pid_t pid;                                  /* The id of the guard and its process group. */
     struct buffer *output, errors, status;
     uint64_t n_errors; /* Bytes so far. */
     bool lacks_memory, lacks_disk;
@@ -295,7 +295,7 @@ static enum error watch(struct run *run, struct reason *why)
 
 /* --- the end ---------------------------------------------------------------------------------- */
 
-/* Of a long line its end, where Go has the cause. */
+/* A long line is cut to its end, where Go prints the cause. */
 static void last_line(const struct buffer *errors, char line[LINE_SHOWN + 1])
 {
     const char *text = buffer_string(errors);

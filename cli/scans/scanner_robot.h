@@ -13,8 +13,8 @@ struct cli_args;
 
 struct scanner_robot {
     const char *name;
-    const char *person; /* Of a new robot; NULL: the caller. */
-    const char *life;   /* Of a new key; NULL: the default. */
+    const char *person; /* The user responsible for a new robot; NULL: the caller. */
+    const char *life;   /* The lifetime of a new key; NULL: the default. */
     bool needs_key;     /* Otherwise a robot is only changed, never made. */
     bool ends_keys;     /* Its other keys end with the new one. */
     /* Private: the bodies of the requests; NULL: not needed. */

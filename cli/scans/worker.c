@@ -39,7 +39,7 @@ struct loop {
     struct job_runner worker;
     char name[HOST_SIZE + 32];
     char ca_file[32];
-    json_t *settings;    /* Of the scanner, as last read. */
+    json_t *settings;    /* The scanner's settings, as last read. */
     uint64_t look_at_ms; /* Monotonic. */
     /* Why the database or Java index is not the one that its name stands for; "": both are. */
     struct reason database_trouble;

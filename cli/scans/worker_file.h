@@ -26,12 +26,12 @@ struct worker_file {
     uint8_t private_key[SIGNATURE_KEY_SIZE];
     /* What people may add. NULL and 0: the defaults. */
     const char *program;  /* The tool's file. */
-    uint64_t timeout_ms;  /* Of one run of the tool. */
+    uint64_t timeout_ms;  /* The time limit for one run of the tool. */
     uint64_t max_memory;  /* Bytes, as are the next. */
-    uint64_t max_scratch; /* Of the tool's temporary files. */
+    uint64_t max_scratch; /* The size limit for the tool's temporary files. */
     /* Private: owns the texts. */
     json_t *document;
-    const char *ca_file; /* Of the client, until it is written. */
+    const char *ca_file; /* The client's CA file, until it is written. */
 };
 
 /* Changes nothing. ERROR_EXISTS: there is such a file; it may be the only copy of a key. */

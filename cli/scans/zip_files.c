@@ -18,7 +18,7 @@
 
 #define FILES_MAX      200u  /* ZIP files with wanted names, in one layer or in the image. */
 #define NAMES_MAX      1000u /* In one of them. */
-#define NAME_SHOWN     200u  /* Of a longer name, the end is kept. */
+#define NAME_SHOWN     200u  /* Only the end of a longer name is kept. */
 #define EMPTY_MAX      64    /* Bytes of a compressed layer without entries. */
 #define MANIFEST_MAX   ((size_t)4 * 1024 * 1024)
 #define BLOB_NAME_SIZE (sizeof "blobs/" + DIGEST_TEXT_MAX)

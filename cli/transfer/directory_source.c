@@ -225,7 +225,7 @@ struct span {
 struct image_walk {
     struct directory_source *self;
     const char *repository;
-    const char *algorithm;    /* Of the revisions that are visited; NULL: tags are. */
+    const char *algorithm;    /* The algorithm of the visited revisions; NULL: visit tags. */
     source_image_visit visit; /* NULL: only note the times. */
     void *data;
     struct span tags, revisions;

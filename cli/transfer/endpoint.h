@@ -33,7 +33,7 @@ struct endpoint_ask {
     struct source_stream *stream; /* A body too large for memory, of length size. No retries. */
     uint64_t size;
     size_t limit;       /* For the answer's body; 0: 64 KiB, which is enough for errors. */
-    unsigned timeout_s; /* Of each attempt; 0: only long silence ends it. */
+    unsigned timeout_s; /* The time limit for each attempt; 0: only long silence ends it. */
     bool is_hasty;      /* No retries after 503, which may concern only this content. */
 };
 

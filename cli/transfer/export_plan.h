@@ -40,7 +40,7 @@ struct export_plan {
     size_t n_repositories;
     struct export_item *items; /* In the order of copying. */
     size_t n, capacity;
-    uint64_t bytes;           /* Of all items. */
+    uint64_t bytes;           /* The size of all items. */
     struct digest_set wanted; /* The items' digests. */
     struct digest_set without;
     struct buffer left_out; /* Digests omitted because they are in `elsewhere`, one a line. */

@@ -18,7 +18,7 @@
 
 #define PER_PAGE   100u
 #define PATH_SIZE  1024
-#define GRANTS_MAX 128u /* Of one robot: BINDINGS_MAX in node/access/bindings.h. */
+#define GRANTS_MAX 128u /* The limit for one robot: BINDINGS_MAX in node/access/bindings.h. */
 
 enum { ROLE_ADMIN = 1, ROLE_DEVELOPER, ROLE_GUEST, ROLE_MAINTAINER, ROLE_LIMITED_GUEST };
 

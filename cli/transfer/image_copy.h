@@ -14,7 +14,7 @@
 /* Copies one image from a source into the cluster: its platforms, its blobs, then its manifest,
  * then its referrers. Jobs of a thread pool share a copier. */
 
-#define IMAGE_COPY_THREADS 8u /* Of the pool, at most. */
+#define IMAGE_COPY_THREADS 8u /* The most threads in the pool. */
 
 struct image_copier;
 struct progress;

@@ -27,16 +27,16 @@ static const char *const names[LAYOUT_NAMES] = {"oci-layout", "index.json", "cai
                                                 "caisson-left-out"};
 
 struct layout_files {
-    int descriptor; /* Of the directory or the archive. */
+    int descriptor; /* The open directory or archive. */
     bool is_archive;
-    /* Of an archive: */
+    /* Only an archive uses the remaining members. */
     struct layout_place files[LAYOUT_NAMES]; /* size 0: none. */
     struct docker_blob *blobs;               /* By digest. */
     size_t n, capacity;
     int made;       /* For a Docker archive: the file with the generated manifests; otherwise -1. */
     bool is_docker; /* It has a manifest.json, the list of a Docker archive. */
     char link[TAR_PATH_MAX + 1];
-    char folder[TAR_PATH_MAX + 1]; /* Of the layout in the archive, with its '/'; "": the top. */
+    char folder[TAR_PATH_MAX + 1]; /* The layout's folder in the archive, with '/'; "": the top. */
 };
 
 const char *layout_file_name(enum layout_name name)

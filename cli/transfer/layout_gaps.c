@@ -21,7 +21,7 @@
 
 struct search {
     struct layout *layout;
-    struct remote_names platforms; /* Of the signed list. */
+    struct remote_names platforms; /* The platforms in the signed list. */
     struct digest_set seen;
 };
 

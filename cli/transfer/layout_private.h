@@ -27,10 +27,11 @@ struct layout_image {
     char *tag;                     /* NULL: none. */
     struct digest digest, subject; /* subject: algorithm 0: none, or not read yet. */
     uint64_t created_ms;           /* Since 1970; 0: unknown. */
-    const char *cosign; /* Of `cosign save`: "" for the image, ".sig", ".att"; or NULL. */
-    bool is_odd;        /* Its tag is not valid, or another image has the same. */
-    bool is_carried;    /* It has no name, and arrives as a part or an attachment of another. */
-    bool is_optional;   /* An attachment that containerd lists even if it lacks the content. */
+    const char
+        *cosign;     /* The suffix from `cosign save`: "" for the image, ".sig", ".att"; or NULL. */
+    bool is_odd;     /* Its tag is not valid, or another image has the same. */
+    bool is_carried; /* It has no name, and arrives as a part or an attachment of another. */
+    bool is_optional; /* An attachment that containerd lists even if it lacks the content. */
 };
 
 struct layout_attachment {

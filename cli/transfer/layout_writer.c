@@ -28,7 +28,7 @@
 struct layout_writer {
     char *location, *part; /* part: the file being written. */
     bool is_archive;
-    int descriptor; /* Of part. */
+    int descriptor; /* The open file of part. */
     uint64_t end;   /* In an archive: the end of its last complete entry. */
     const struct digest_set *wanted;
     struct digest_set have; /* The blobs of an archive. */

@@ -26,7 +26,7 @@ struct names {
     /* The caller may set these after names_read(). */
     const char *repository; /* The only one, so that the source need not list any; NULL: none. */
     struct pinned pinned;   /* To be copied besides the others. */
-    bool is_tagged_only;    /* Of the untagged images, only those that are named. */
+    bool is_tagged_only;    /* Untagged images are copied only if they are named. */
     bool is_for_stage;      /* Untagged images cannot come along. */
 };
 

@@ -288,7 +288,7 @@ static void print_table(const struct plan *plan, bool is_dry_run)
     cli_table_print(&table);
 }
 
-/* Of the images that the cluster has now. */
+/* Print the names of the images that the cluster has now. */
 static void print_names(const struct plan *plan)
 {
     char text[DIGEST_TEXT_MAX];

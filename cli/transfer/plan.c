@@ -13,8 +13,8 @@ struct filling {
     struct plan *plan;
     const struct names *names;
     size_t capacity;
-    bool has_matched[CLI_LIST_MAX];  /* Of each rule; also a repository that no pattern chooses. */
-    bool has_chosen[CLI_LIST_MAX];   /* Of each pattern of --repositories. */
+    bool has_matched[CLI_LIST_MAX];  /* A rule matched a repository, even one that is not chosen. */
+    bool has_chosen[CLI_LIST_MAX];   /* A pattern of --repositories chose a repository. */
     char example[NAME_MAX_SIZE + 1]; /* A repository of the source; "": it has none. */
     enum error error;
     struct reason *why;

@@ -14,7 +14,7 @@
 
 /* Far above any real registry; stops endless lists before they fill the memory. */
 #define PLAN_REPOSITORIES_MAX 1000000u
-#define PLAN_TAGS_MAX         1000000u /* Of one repository. */
+#define PLAN_TAGS_MAX         1000000u /* The limit is for one repository. */
 
 enum plan_state {
     PLAN_FAILED, /* why has the reason. */

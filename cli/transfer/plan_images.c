@@ -10,7 +10,7 @@
 
 struct filling {
     struct plan_repository *repository;
-    size_t capacity; /* Of the untagged images. */
+    size_t capacity; /* The capacity of the list of untagged images. */
     bool wants_untagged;
     struct digest_set tagged;
 };

@@ -36,7 +36,7 @@ struct source_manifest {
     struct buffer body;   /* Exactly as pushed; initialized by the callee. */
     char media_type[256]; /* As the source states it; "": unknown, see the body. */
     struct digest
-        digest; /* Of the body, computed by the callee and compared with the requested one. */
+        digest; /* The callee computes the body's digest, and compares it with the requested one. */
     uint64_t pushed_ms; /* When the source got it, since 1970; 0: unknown. Set by the caller. */
     bool is_restored;   /* It was asked for by name: no rule shall remove it for its age. */
 };
@@ -93,7 +93,7 @@ struct source_kind {
 struct source {
     const struct source_kind *kind;
     char name[512];    /* For people: "https://old.example.com", "backup.tar". */
-    const char *below; /* Of a registry: the names that its URL chose, "team/app" or "". */
+    const char *below; /* The names that a registry's URL chose: "team/app" or "". */
     /* Set by repositories(): no list had anything below that path, so it was taken for the name of
      * a repository. */
     bool is_unlisted;
@@ -105,7 +105,7 @@ struct source {
 struct source_options {
     const char *location; /* SOURCE of the command line. */
     const char *user, *password_file;
-    const char *ca_file; /* Of the source's certificate. */
+    const char *ca_file; /* The CA of the source's certificate. */
     const char *trust;   /* File with the public key that must have signed a layout's list. */
 };
 

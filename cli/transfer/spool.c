@@ -27,9 +27,9 @@
 
 struct spool {
     int input, output;
-    const char *directory; /* Of output. */
+    const char *directory; /* The directory of output. */
     uint64_t n_read, n_written, room;
-    struct progress progress; /* Of the input. */
+    struct progress progress; /* The progress of reading the input. */
     size_t n;                 /* Bytes in `in`; 0: the input has ended. */
     uint8_t in[PIECE_SIZE], out[PIECE_SIZE];
 };
