@@ -107,8 +107,8 @@ def test_a_pipe_gets_the_sentences_of_a_terminal(cluster, new_shop):
     shop = new_shop(gates=[{"id": "e2e", "type": "status", "contexts": [{"name": "e2e", "reporter": cluster.admin[0]}]},
                            {"id": "4eyes", "type": "approvals", "rules": [{"min": 1}]}])
     shop.push("web", "1.0")
-    image = f"{shop.dev}/web:1.0"
-    asked = shop("promote", image, "--tag", "1.0", "--tag", "stable", "-q", code=3).stdout.strip()
+    promote = ("promote", f"{shop.dev}/web:1.0", "--tag", "1.0", "--tag", "stable")
+    asked = shop(*promote, "-q", code=3).stdout.strip()
     hold = shop("stage", "freeze", shop.prod, "--reason", "audit", "-q").stdout.strip()
 
     def sentences(text):
@@ -116,12 +116,12 @@ def test_a_pipe_gets_the_sentences_of_a_terminal(cluster, new_shop):
         lines = (" ".join(line.removeprefix("caisson: ").split()) for line in text.splitlines())
         return sorted(line for line in lines if not line.isupper())
 
-    for words, sentence in ((("promote", image, "--tag", "1.0", "--tag", "stable", "--dry-run"), "stable: absent -> 1.0"),
+    for words, sentence in (((*promote, "--dry-run"), "stable: absent -> 1.0"),
                             (("promotion", "show", asked), "has not been reported yet"),
                             (("why", asked), "the requester admin cannot approve"),
                             (("stage", "unfreeze", shop.prod, "--dry-run"), f"freeze {hold} would be lifted")):
         piped = shop.run(*words, env=shop.env)
-        with Terminal(*words, "-o", "wide", env=shop.env) as terminal:
+        with Terminal(*words, "-o", "wide", env=shop.env, columns=200) as terminal:
             shown = terminal.wait(piped.returncode)
         assert sentence in shown and sentences(piped.stdout + piped.stderr) == sentences(shown), words
     shop("stage", "unfreeze", shop.prod)

@@ -117,3 +117,14 @@ def test_status_warns_of_a_node_without_a_certificate_and_keeps_its_exit_code(ru
 def test_the_reason_of_a_drill_is_reworded_only_for_display(run, env):
     for output, word in (("text", "repaired"), ("html", "repaired"), ("json", "mended")):
         assert f"node-2 was not {word} after pause" in run("drill", "show", "latest", "-o", output, env=env).stdout
+
+
+def test_the_steps_of_a_drill_fit_a_narrow_terminal(run, env, monkeypatch):
+    step = {"kind": "kill-leader", "node": "node-1", "leader_before": "node-1", "leader_after": "node-2",
+            "write_gap_ms": 412, "read_gap_ms": 7, "errors": 0, "observed": "killed"}
+    monkeypatch.setitem(ANSWERS, "/api/v1/drills/latest", {"id": "1", "report": {"steps": [step]}})
+    row = "kill-leader      node-1         node-1 -> node-2             412 ms       7 ms        0         0  killed"
+    assert row in run("drill", "show", "latest", env=env).stdout.splitlines()
+    with Terminal("drill", "show", "latest", env=env) as terminal:
+        shown, = (line for line in terminal.wait().splitlines() if line.startswith("kill-leader"))
+    assert len(shown) <= 80 and "412 ms" in shown and shown.endswith("killed"), shown

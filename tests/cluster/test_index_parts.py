@@ -170,7 +170,7 @@ def test_a_version_whose_push_pauses_is_kept_for_the_index_or_says_why_not(clust
     builder.push("2.0.0", amended, arm, tags_parts=False)
     wait_until(lambda: any(one["state"] == "blocked" for one in builder.promotions()), 10, "the blocked promotion")
     said = command.run(cluster, "why", f"test/{builder.name}/web:2.0.0", code=2)
-    assert "only a part of this index" in " ".join(str(said).split())
+    assert "a part of this index that was promoted before" in " ".join(str(said).split())
 
 
 def test_rebuilds_keep_the_approvals_and_the_soak_time(cluster):
