@@ -16,7 +16,7 @@
 
 static struct {
     const char *output;
-    const char *format; /* Of `drill report`. */
+    const char *format; /* The format for `drill report`. */
 } given = {.format = "text"};
 
 static const char *const list_usage =
@@ -129,7 +129,7 @@ static void print_report(const json_t *body, void (*write)(const json_t *, struc
 
 static void print_text(const json_t *body)
 {
-    print_report(body, drill_report_text);
+    drill_report_print(json_object_get(body, "report"));
 }
 
 static void print_html(const json_t *body)
