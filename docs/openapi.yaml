@@ -5913,6 +5913,7 @@ paths:
         - {name: since, in: query, schema: {$ref: '#/components/schemas/PastTime'}}
         - {name: until, in: query, description: Only records from before this time, schema: {$ref: '#/components/schemas/PastTime'}}
         - {name: actions, in: query, description: Add the names of all actions, schema: {type: boolean}}
+        - {name: sentences, in: query, description: 'Adds a sentence to each record, unless the caller may not see all of its promotion', schema: {type: boolean}}
         - {name: action, in: query, schema: {type: string}}
         - {name: actor, in: query, schema: {type: string}}
         - {name: object, in: query, schema: {type: string}}

@@ -23,6 +23,7 @@ def test_two_clicks_lead_to_each_answer(shop, open_browser):
     page.until(".board tbody tr", "1.4.1")
     page.until(".coming", "1.4.2 stable 1 of 2 approvals")
     page.until(".coming", "1.5.0 e2e failed")
+    page.until(".coming", "2.1.0 stable 1 critical vulnerability (none allowed): CVE-2026-1111 libssl3")
     page.press(".coming", "1.4.2")
     page.until("h1", "web 1.4.2 to prod")
     page.until(".list li", "4eyes")
@@ -37,6 +38,37 @@ def test_what_an_approval_would_finish_stands_apart(shop, open_browser):
     page.until(".tasks.bad", "api 2.1.0 to prod stable")
     page.until(".board .now", "1.4.1 stable")
     page.go("#/images?q=prod/shop/web", ".now", "1.4.1 stable")
+
+
+def test_an_approver_needs_one_screen_of_a_phone(shop, open_browser):
+    page = page_as(shop, open_browser, "bob", size=PHONE)
+    page.go(f"#/promotion/{shop.waiting}", ".services .moves", "stable: 1.4.1 → 1.4.2")
+    top, change, approve, reject = page.script(
+        "return [...document.querySelectorAll('#top, .services, .verdict button')]"
+        ".map((one) => one.getBoundingClientRect().toJSON())")
+    assert top["height"] < 90 and change["bottom"] < approve["top"]
+    assert all(one["height"] >= 44 and one["bottom"] <= PHONE[1] for one in (approve, reject))
+    assert page.texts("main h2") == ["What changes in prod", "Gates", "Your decision"]
+    assert page.texts("section > .list b") == ["4eyes"]
+    page.script("scrollTo(0, document.body.scrollHeight)")
+    page.press("summary", "5 gates passed")
+    page.until("details li", "no vulnerabilities over the limits")
+    page.go("#/diff/shop/test/prod", ".services", "1.4.2")
+    assert page.text("main").count("permission") == 1
+
+
+def test_the_board_marks_the_services_that_are_behind(shop, open_browser):
+    commit = commit_of("cart")
+    shop.bring("cart", "1.9.0", "test")
+    shop.push("dev/shop/cart", "1.8.1")
+    caisson.expect(shop.cluster.call(1, "/v2/dev/shop/cart/manifests/1.9.0", "DELETE"), 202)
+    shop.push("dev/shop/cart-ui", f"main-{commit}")
+    page = page_as(shop, open_browser, "erin")
+    page.go("#/board/shop", ".board .now", f"main-{commit[:12]}…")
+    page.until(".board td[data-head=dev] .now", "1.8.1")  # The test stage has a later version of cart.
+    marked = page.script("return [...document.querySelectorAll('.behind')]"
+                         ".map((one) => `${one.closest('tr').cells[0].innerText} ${one.innerText}`)")
+    assert sorted(marked) == ["api behind test", "web behind dev", "web behind test"]
 
 
 def test_a_vulnerable_image_does_not_look_clean(shop, open_browser):
@@ -89,6 +121,8 @@ def test_an_open_registry_asks_nobody_who_they_are(fresh_cluster, open_browser):
     page.press("#top button", "Log in")
     page.log_in(cluster.admin)
     page.until("th", "dev/")
+    page.go("#/cluster", ".lead .good", "Healthy")  # A single node has no failover, but that is not a fault.
+    assert not page.texts("main .bad") and "drill" not in page.text("main")
 
 
 def test_who_cannot_sign_on_comes_back_and_reads_why(shop, open_browser):
@@ -129,7 +163,7 @@ def views(shop, is_admin):
     yield f"#/search?q={commit_of('1.4.2')[:10]}", "th", "dev/shop/web"
     yield "#/cluster", "h1", "node"
     yield "#/settings?tab=backup", ".settings", "backup"
-    yield "#/audit", "td", "promotion."
+    yield "#/audit", "td", "requested that"
     yield "#/deleted", "h1", "Deleted repositories"
     yield "#/deleted/dev/shop/web", "h1", "Deleted from"
     yield "#/account?action=push&repository=prod%2Fshop%2Fweb", ".mark", "ed"

@@ -174,11 +174,12 @@ def test_the_trail_is_filtered_and_exported(shop, open_browser, tmp_path):
     users = shop.do("GET", "/activity?action=user.added")["entries"]
     page = page_as(shop, open_browser, "admin")
     page.debug("Browser.setDownloadBehavior", {"behavior": "allow", "downloadPath": str(tmp_path)})
-    page.go(f"#/audit?object={shop.waiting}", "td a", "web 1.4.2 stable to prod")
-    page.go("#/audit", "td", "promotion.")
+    page.go(f"#/audit?object={shop.waiting}", "td a", "alice approved shop/web 1.4.2 for prod: tests are green")
+    page.go("#/audit?action=status.reported", "td a", "ci reported failure for check e2e")
+    page.go("#/audit", "td", "requested that")
     page.press("option", "user.added")
     page.press("main button", "Filter")
-    page.until_gone("td", "promotion.")
+    page.until_gone("td", "requested that")
     page.until("th", users[0]["time"][11:19])
     page.press("main button", "Export")
     caisson.wait_until((tmp_path / "audit.csv").exists, 10, "the export")
@@ -187,6 +188,20 @@ def test_the_trail_is_filtered_and_exported(shop, open_browser, tmp_path):
     page.script("document.forms.audit.until.value = '2001-01-01T00:00'")
     page.press("main button", "Filter")
     page.until(".empty", "No entry matches")
+
+
+def test_a_sentence_names_no_image_that_its_reader_may_not_see(shop):
+    def own_sentences():
+        entries = shop.do("GET", "/activity?sentences=true&action=promotion.approved&actor=alice", user="alice")
+        return [one.get("sentence") for one in entries["entries"]]
+
+    rights = [{"actions": ["pull"], "repositories": "**"}, {"actions": ["approve"], "repositories": "prod/**"}]
+    assert any("alice approved shop/web 1.4.2 for prod" in one for one in own_sentences())
+    shop.do("POST", "/access/subjects/alice", {"revoke": rights})
+    try:
+        assert set(own_sentences()) == {None}
+    finally:
+        shop.do("POST", "/access/subjects/alice", {"grant": rights})
 
 
 def test_until_ends_the_trail_in_both_orders(shop):

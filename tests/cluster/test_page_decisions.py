@@ -170,6 +170,8 @@ def test_a_stage_goes_back(shop, open_browser):
     page = page_as(shop, open_browser, "alice")
     page.go("#/stage/shop/prod", "tbody tr", "Roll back to this")
     page.until(".now", "1.1.0 stable")
+    page.until("a[href$='repository=prod%2Fshop%2Fmail']", "Roll back")
+    assert not page.texts("a[href$='repository=prod%2Fshop%2Fapi']")  # It has had only one release.
     page.press("a.ask", "Roll back to this")  # The newest revision but one.
     page.until("h1", "Roll back prod to revision")
     page.until(".moves", "stable: 1.1.0 → 1.0.0")

@@ -121,12 +121,23 @@ static struct bytes repository_of(const struct audit_record *record)
     return i < sizeof kinds / sizeof kinds[0] ? bytes_slice(record->object, 0, size) : BYTES_NONE;
 }
 
+static bool sees_promotion(struct exchange *caller, struct catalog_txn *txn, struct bytes id)
+{
+    struct promotion promotion;
+    bool is_visible;
+
+    if (promotion_load(txn, id, &promotion) != OK) {
+        return false;
+    }
+    is_visible = promotion_is_all_visible(caller, txn, &promotion);
+    promotion_release(&promotion);
+    return is_visible;
+}
+
 static bool is_for(struct exchange *caller, struct catalog_txn *txn,
                    const struct audit_record *record)
 {
     struct bytes repository = repository_of(record);
-    struct promotion promotion;
-    bool is_visible;
 
     /* An earlier account of the same name may have belonged to another person. */
     if (bytes_equal(record->actor, exchange_actor(caller)) &&
@@ -137,12 +148,14 @@ static bool is_for(struct exchange *caller, struct catalog_txn *txn,
     if (repository.size > 0) {
         return exchange_may_in(caller, txn, ACTION_PULL, repository);
     }
-    if (promotion_load(txn, record->subject, &promotion) != OK) {
-        return false;
-    }
-    is_visible = promotion_is_all_visible(caller, txn, &promotion);
-    promotion_release(&promotion);
-    return is_visible;
+    return sees_promotion(caller, txn, record->subject);
+}
+
+/* A sentence names the images of its promotion, which the caller's own record may not contain. */
+static bool may_see_sentence(const struct listing *listing, const struct audit_record *record)
+{
+    return listing->caller == NULL || record->subject.size == 0 ||
+           sees_promotion(listing->caller, listing->txn, record->subject);
 }
 
 /* --- entries ---------------------------------------------------------------------------------- */
@@ -156,7 +169,7 @@ static bool examine(struct listing *listing, const struct audit_record *record)
         (listing->caller == NULL || is_for(listing->caller, listing->txn, record))) {
         json_t *entry = audit_entry_json(listing->txn, record, listing->caller == NULL);
 
-        if (listing->wants_sentences) {
+        if (listing->wants_sentences && may_see_sentence(listing, record)) {
             json_object_set_new(entry, "sentence", audit_sentence_json(listing->txn, record));
         }
         json_array_append_new(listing->list, entry);
@@ -431,8 +444,10 @@ enum error audit_get(struct api_call *call)
 enum error activity_get(struct api_call *call)
 {
     bool may_see_all = exchange_may(call->exchange, ACTION_AUDIT, BYTES_NONE);
-    struct listing listing = {
-        .txn = call->txn, .is_newest_first = true, .caller = may_see_all ? NULL : call->exchange};
+    struct listing listing = {.txn = call->txn,
+                              .is_newest_first = true,
+                              .wants_sentences = query_is(call->exchange, "sentences", "true"),
+                              .caller = may_see_all ? NULL : call->exchange};
 
     return list_trail(call, &listing);
 }

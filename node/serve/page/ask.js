@@ -181,7 +181,7 @@ export const rollback = {
             top,
             heading(`Roll back ${what} to revision ${revision}`),
             hasHidden && h('p', {},
-                'Repositories that you do not have permission to read have also changed. They are not rolled back.'),
+                'Services that you do not have permission to read have also changed. They are not rolled back.'),
             barred.count > 0 && h('p', {}, `The tag rules of ${to} prevent a rollback of these tags: `,
                 barred.tags.join(', '), barred.count > barred.tags.length && ', …'),
             repositories.length > 0 ? drawRollback(data, place)
@@ -259,7 +259,7 @@ function choiceProblem({items, withdraw = []}) {
     if (Math.max(items.length, withdraw.length) > ITEMS_MOST) {
         return `Select at most ${ITEMS_MOST} images, or run caisson rollback, which creates several promotions.`;
     }
-    return items.length + withdraw.length === 0 && 'Select at least one image.';
+    return items.length + withdraw.length === 0 && 'Select at least one service.';
 }
 
 /* A refusal does not replace the view, because another choice of images may be accepted. */
@@ -285,7 +285,7 @@ function drawRollback(data, place) {
     };
     const onchange = () =>
         location.replace(address(place.view, place.rest, {...place.query, only: tickedImages().join(',') || NONE}));
-    const ticks = h('fieldset', {onchange}, h('legend', {}, 'Images to roll back'),
+    const ticks = h('fieldset', {onchange}, h('legend', {}, 'Services to roll back'),
         repositories.map((one) => imageTick(one, chosen.includes(one.name))));
     const deletesTags = terms && place.query.delete_tags === 'true';
     /* Unlike a check box, a link cannot be ahead of the preview of what is deleted. */
@@ -296,7 +296,7 @@ function drawRollback(data, place) {
     return [
         h('p', {class: 'soft'}, `Tags that were created after this revision are ${deletesTags ? 'deleted' : 'kept'}. `,
             'Tags that retention removed are not restored.',
-            holdsAutomatic && ' Automatic promotions of these images are held until somebody lifts the hold.'),
+            holdsAutomatic && ' Automatic promotions of these services are held until somebody lifts the hold.'),
         deleteLink,
         h('div', {class: 'columns'},
             h('div', {}, plan

@@ -2,7 +2,7 @@
 
 import {address, link} from './addresses.js';
 import {get, Refusal} from './calls.js';
-import {namesOf, plain} from './changes.js';
+import {plain} from './changes.js';
 import {choice, field, folded, form} from './controls.js';
 import {empty, facts, h, heading, table, the} from './elements.js';
 import {exportButton} from './export.js';
@@ -16,18 +16,16 @@ const AUDIT_EXPORT_MOST = 100000;
 export const audit = {
     menu: 'audit',
     follows: ['promotions', 'access', 'holds', 'members', 'pipelines', 'tags'],
-    load: ({query}) => get('activity', {...auditFilters(query), n: 50, before: query.before, actions: true}),
+    load: ({query}) =>
+        get('activity', {...auditFilters(query), n: 50, before: query.before, actions: true, sentences: true}),
     draw({entries, last, cut, actions = []}, {query}) {
-        const names = new Map(entries.filter((one) => one.promotion && one.details?.items?.length > 0)
-            .map((one) => [one.promotion, promotedText(one.details)]));
         const isFiltered = Object.values(auditFilters(query)).some(Boolean);
 
         return [
             heading('Audit trail', exportButton('audit.csv', AUDIT_COLUMNS, () => auditExport(auditFilters(query)))),
             auditForm(query, actions, isFiltered),
             entries.length > 0
-                ? table(['time', 'user', 'action', 'object', 'details'], entries.map((one) => auditRow(one, names)),
-                    'audit')
+                ? table(['time', 'user', 'what happened', 'details'], entries.map(auditRow), 'audit')
                 : empty(last > 0 ? 'No recent entries' : isFiltered ? 'No entry matches' : 'No entries',
                     'Changes to users, settings and releases appear here if you have permission to see them.'),
             last > 0 ? h('p', {class: 'after'}, link(address('audit', '', {...query, before: last}), 'Earlier'))
@@ -76,36 +74,21 @@ async function auditExport(filters) {
     return rows;
 }
 
-/* "web 1.4.2 stable to prod". The trail knows no versions, so all tags stand for one. */
-function promotedText({items, stage: to}) {
-    const names = items.map(({from, digest, tags}) =>
-        ({repo: from, digest, version: Object.keys(tags ?? {}).join(' ') || null, tags: []}));
-
-    return `${namesOf(names)} to ${to}`;
-}
-
-/* names: the contents of promotions, as far as other entries on the page have them. */
-function auditRow({time, actor, from, action, object, promotion: id, before, after, details}, names) {
+/* An entry has no sentence if the node runs an earlier version, or if the reader may not see its promotion. */
+function auditRow({time, actor, from, action, object, promotion: id, sentence: said, before, after, details}) {
     const shown = [['before', before], ['after', after], ['details', details]]
         .filter(([, value]) => value && Object.keys(value).length > 0);
-    const words = details?.comment || details?.reason;
+    /* The link replaces the id of the promotion. */
+    const text = (said ?? `${action} ${object}`).replace(` (promotion ${id})`, '')
+        .replace(/sha\d+:[0-9a-f]{64,}/g, short);
+    const target = id ? address('promotion', id) : details?.context && address('search', '', {q: details.digest});
+    const words = String(details?.comment || details?.reason || '');
 
     return [
         h('time', {datetime: time, title: new Date(time).toLocaleString()},
             `${time.slice(0, 19).replace('T', ' ')} UTC`),
         [actor, from && h('small', {}, ` from ${from}`)],
-        action,
-        [id ? link(address('promotion', id), names.get(id) ?? object) : objectText(object) || checkText(details ?? {}),
-            words && h('div', {class: 'soft'}, String(words))],
-        shown.length > 0 && folded('Show', facts(...shown.map(([name, value]) => [name, code(plain(value))])))];
-}
-
-/* With the first digits of a digest in it. */
-function objectText(object) {
-    return object && h('span', {title: object}, object.replace(/sha\d+:[0-9a-f]{64,}/, short));
-}
-
-/* A status report about an image. */
-function checkText({context, state, digest}) {
-    return context && [`${context}: ${state}, `, link(address('search', '', {q: digest}), code(short(digest), digest))];
+        [target ? link(target, text) : text, !text.includes(words) && h('div', {class: 'soft'}, words)],
+        folded('Show', facts(['action', code(action)], object && ['object', code(object)],
+            ...shown.map(([name, value]) => [name, code(plain(value))])))];
 }

@@ -1,8 +1,8 @@
-/* The first view: tasks waiting for the reader, and the version of each image in each stage. */
+/* The first view: tasks waiting for the reader, and the version of each service in each stage. */
 
 import {address, link} from './addresses.js';
 import {get, optional} from './calls.js';
-import {firstReason, nameOfItem} from './changes.js';
+import {firstReason, nameOfItem, plainReason} from './changes.js';
 import {copyable, filterField} from './controls.js';
 import {currentTab, empty, h, heading, mark, nextPage, section, table, tabs} from './elements.js';
 import {ago, code, count, moment} from './formats.js';
@@ -13,7 +13,8 @@ import {loadStatistics} from './plot.js';
 import {drawPromotionList, loadPromotionList} from './promotion_list.js';
 import {diffLink} from './stage_diff.js';
 import {drawStageImages, loadStageImages} from './stage_images.js';
-import {channelLabels, currentRelease, otherReleases, tagToPromote, versionLines, versionName} from './versions.js';
+import {channelLabels, currentRelease, isBehind, otherReleases, tagLabel, tagToPromote, versionLines,
+    versionName} from './versions.js';
 import {isWithdrawal, promotionNames} from './withdrawals.js';
 
 const TASKS_SHOWN = 50;
@@ -141,10 +142,10 @@ export function frozen(name, {kind, repositories, reason, by, until}) {
     return h('p', {class: 'bad'}, `${what} ${by}: ${reason}`, until && [', until ', moment(until)]);
 }
 
-/* --- images down, stages across -------------------------------------------------------------------------------- */
+/* --- services down, stages across ------------------------------------------------------------------------------ */
 
 /**
- * The rows of a board. Images on the move come first; the API lists them again in alphabetical order.
+ * The rows of a board. Services on the move come first; the API lists them again in alphabetical order.
  * @param {{moving?: any[], images: any[]}} matrix from GET /board
  */
 export function movingFirst({moving = [], images: all}) {
@@ -157,11 +158,11 @@ function drawMatrix({pipeline, stages: rules}, matrix, q) {
     const {stages} = matrix, rows = movingFirst(matrix);
 
     if (rows.length === 0) {
-        return q ? empty('No image matches', 'Try a shorter part of its name.')
-            : empty('No images to show', 'An image appears here once it is in ', code(rules[0].repos),
+        return q ? empty('No service matches', 'Try a shorter part of its name.')
+            : empty('No services to show', 'A service appears here once it has an image in ', code(rules[0].repos),
                 ', if you have permission to pull it.');
     }
-    const grid = table(['Image', ...stages.map(({name}) => link(address('stage', `${pipeline}/${name}`), name))],
+    const grid = table(['Service', ...stages.map(({name}) => link(address('stage', `${pipeline}/${name}`), name))],
         rows.map((row) => [row.name, ...row.cells.map((cell, i) => drawCell(pipeline, stages, row, i))]), 'board');
 
     /* Added afterwards, since a phone repeats the heads in every row. */
@@ -174,14 +175,17 @@ function drawMatrix({pipeline, stages: rules}, matrix, q) {
 /* The current version in a stage, and below it the promotions that wait, with the reason. */
 function drawCell(pipeline, stages, row, i) {
     const cell = row.cells[i], current = currentRelease(cell), promotions = cell?.promotions ?? [];
+    const {from} = stages[i], source = row.cells[stages.findIndex((one) => one.name === from)];
 
     return [
         current
             ? [versionLines(cell.repository, current, [' ', h('small', {}, ago(current.since))]), otherReleases(cell)]
             : h('div', {class: 'now none'}, 'none yet'),
+        current && currentRelease(source) && isBehind(current, currentRelease(source)) &&
+            h('div', {class: 'behind'}, mark('wait', `behind ${from}`)),
         promotions.map((one) => h('a', {class: `coming ${COMING[one.state]}`, href: address('promotion', one.id)},
-            comingChange(one), ' ', one.short)),
-        promotions.length === 0 && askLink(pipeline, stages, row, i)
+            comingChange(one), ' ', plainReason(one.short))),
+        promotions.length === 0 && askLink(`${pipeline}/${stages[i].name}`, source, cell)
     ];
 }
 
@@ -194,19 +198,18 @@ function comingChange(one) {
             `withdraws ${withdrawn.length > 1 ? count(withdrawn.length, 'release') : versionName(withdrawn[0])}`,
         deleted.length > 0 && `deletes ${count(deleted.length, 'tag')}`].filter(Boolean).join(' and ');
 
-    return [enters && [h('b', {}, name), channelLabels((one.tags ?? []).filter((tag) => tag !== name))],
+    return [enters && [h('b', {}, tagLabel(name)), channelLabels((one.tags ?? []).filter((tag) => tag !== name))],
         leaving && [enters && ' ', h('b', {}, leaving)]];
 }
 
 const COMING = {blocked: 'bad', superseded: 'bad', awaiting_approval: 'wait', evaluating: 'wait', ready: 'wait'};
 
 /* Offered if the stage before has another version that has not been requested, and the reader may request it. */
-function askLink(pipeline, stages, row, i) {
-    const from = row.cells[stages.findIndex((one) => one.name === stages[i].from)];
-    const current = currentRelease(from), tag = current && tagToPromote(current);
+function askLink(destination, source, cell) {
+    const current = currentRelease(source), tag = current && tagToPromote(current);
 
-    return current && current.state !== 'withdrawn' && from.may_promote &&
-        current.digest !== currentRelease(row.cells[i])?.digest &&
-        h('a', {class: 'ask', href: address('ask', `${pipeline}/${stages[i].name}/${from.repository}:${tag}`)},
-            `Promote ${tag}`);
+    return current && current.state !== 'withdrawn' && source.may_promote &&
+        current.digest !== currentRelease(cell)?.digest &&
+        h('a', {class: 'ask', href: address('ask', `${destination}/${source.repository}:${tag}`)},
+            'Promote ', tagLabel(tag));
 }

@@ -2,10 +2,11 @@
 
 import {link, withLinks} from './addresses.js';
 import {get, optional, part} from './calls.js';
+import {folded} from './controls.js';
 import {facts, h, mark, section} from './elements.js';
-import {ago, bytes, code, count, moment, short} from './formats.js';
+import {ago, bytes, code, count, moment, short, shortTag} from './formats.js';
 import {findRepository, imageAddress, lastName} from './references.js';
-import {channelsBehind, tagMoves, versionName} from './versions.js';
+import {channelsBehind, tagLabel, tagMoves, versionName} from './versions.js';
 import {scanSummary} from './vulnerabilities.js';
 
 /* --- images side by side --------------------------------------------------------------------------------------- */
@@ -48,7 +49,7 @@ export function nameOfItem({version, tags, digest}) {
 
 /* "web 1.4.2" */
 function imageName(item) {
-    return `${lastName(item.repo)} ${nameOfItem(item)}`;
+    return `${lastName(item.repo)} ${shortTag(nameOfItem(item))}`;
 }
 
 export function namesOf(items) {
@@ -59,24 +60,48 @@ export function namesOf(items) {
 
 /* The counts are always those of now. hasEnded: the promotion is over, so its gates may have seen others. */
 export function drawChanges(title, changes, items, hasEnded = false) {
+    return items.length > 0 && section(title, changeList(changes, items, items, hasEnded));
+}
+
+/* shown: those of the items to list. */
+export function changeList(changes, items, shown, hasEnded = false) {
+    const compared = changes.filter(({item}) => shown.includes(item));
+    const others = shown.filter((item) => !compared.some((one) => one.item === item));
+
     return [
-        changes.map(({item, found, channels}, i) => h('section', {}, i === 0 && h('h2', {}, title),
-            targetLine(item), tagMoves(item, channelsBehind(item, items, channels)),
+        compared.map(({item, found}) => h('div', {class: 'change'}, targetLine(item), movesOf(item, changes, items),
             found === null && h('p', {class: 'after soft'}, `You do not have permission to see ${item.repo}.`),
             found?.vulnerabilities &&
                 facts([hasEnded ? 'Current vulnerabilities' : 'Vulnerabilities', scanSummary(found.vulnerabilities)]),
-            found?.differences
-                ? [facts(['Compared with', link(imageAddress(item.target, found.differences.digest),
-                    versionName(found.differences))]), differences(found.differences)]
-                : found && firstImage(found))),
-        items.length > changes.length && section(count(items.length - changes.length, 'more image'),
-            h('ul', {class: 'names'}, items.slice(changes.length).map((item) =>
-                h('li', {}, targetLine(item), tagMoves(item)))))
+            found && comparison(item, found))),
+        others.length > 0 && h('div', {class: 'change'}, h('h3', {}, count(others.length, 'more image')),
+            h('ul', {class: 'names'}, others.map((item) => h('li', {}, targetLine(item), tagMoves(item)))))
     ];
 }
 
+/* The tags that an item sets. If it was compared, also the channels that it leaves behind. */
+export function movesOf(item, changes, items) {
+    return tagMoves(item, channelsBehind(item, items, changes.find((one) => one.item === item)?.channels ?? []));
+}
+
+/* For an image whose versions and tags are already in a table. */
+export function foldedChange({item, found}) {
+    return found && h('div', {class: 'after'},
+        found.vulnerabilities &&
+            h('p', {}, `All vulnerabilities of ${imageName(item)}: `, scanSummary(found.vulnerabilities)),
+        folded(`Size, layers and settings of ${imageName(item)}`, comparison(item, found)));
+}
+
+function comparison(item, found) {
+    const before = found.differences;
+
+    return before ? [facts(['Compared with', link(imageAddress(item.target, before.digest), versionName(before))]),
+        differences(before)] : firstImage(found);
+}
+
 function targetLine(item) {
-    return h('p', {}, code(item.target), ' gets ', link(imageAddress(item.repo, item.digest), nameOfItem(item)));
+    return h('p', {}, code(item.target), ' gets ',
+        link(imageAddress(item.repo, item.digest), tagLabel(nameOfItem(item))));
 }
 
 function firstImage(found) {
@@ -140,13 +165,21 @@ export function withoutClocks(gates) {
         ? {...gate, detail: gate.short, explanation: gate.short} : gate));
 }
 
+/* The API's short reason quotes the stored text of a vulnerability gate, which cannot change: "1 critical, at most 0:
+ * CVE-2026-1111 libssl3; 2 of 2 images fail". */
+export function plainReason(text) {
+    return text?.replace(/(\d+) (\w+(?: (?:un)?fixable)?), at most (\d+)(.*?)(?:; \d+ of \d+ images fail)?$/,
+        (all, n, kind, limit, names) => `${count(Number(n), `${kind} vulnerability`, `${kind} vulnerabilities`)} ` +
+            `(${limit === '0' ? 'none' : limit} allowed)${names}`);
+}
+
 /* The reason why a promotion is still open, in a few words: a failed gate, else one that waits, approvals last. */
 export function firstReason(gates) {
     const closed = gates.filter(isClosed);
     const first = closed.find((gate) => gate.result === 'fail') ??
         closed.find((gate) => gate.type !== 'approvals') ?? closed[0];
 
-    return first ? first.short ?? first.detail : '';
+    return first ? plainReason(first.short ?? first.detail) : '';
 }
 
 export function resultMark(result) {
@@ -155,16 +188,20 @@ export function resultMark(result) {
     return mark(kind, text);
 }
 
+/* Passed gates are folded, except those that say who has approved. */
 export function gateList(gates, approvals = []) {
     const sorted = [...gates].sort((a, b) => RESULT_ORDER.indexOf(a.result) - RESULT_ORDER.indexOf(b.result));
-
-    return sorted.length > 0 && h('ul', {class: 'list'}, sorted.map((gate) => h('li', {},
+    const passed = sorted.filter(({result, type}) => result === 'pass' && type !== 'approvals');
+    const list = (some) => some.length > 0 && h('ul', {class: 'list'}, some.map((gate) => h('li', {},
         resultMark(gate.result),
         h('div', {},
             h('b', {}, gate.id), ' ',
             (gate.type === 'approvals' && gate.short) || withLinks(gate.explanation ?? gate.detail),
             gate.type === 'approvals' && approvals.map(decision),
             isClosed(gate) && wayOut(gate)))));
+
+    return [list(sorted.filter((gate) => !passed.includes(gate))),
+        passed.length > 0 && folded(`${count(passed.length, 'gate')} passed`, list(passed))];
 }
 
 function wayOut(gate) {

@@ -38,13 +38,10 @@ export const cluster = {
         return {state: withoutNoise(state), drill: drills[0], readOnly};
     },
     draw({state, drill, readOnly}) {
-        const {yes, answer, why} = state.can_lose_a_node;
+        const isSingle = state.members.length === 1;
 
         return [
-            heading(yes ? 'You can take any one node down' : 'Do not take a node down now'),
-            h('p', {class: 'lead'}, mark(yes ? 'good' : answer === 'unknown' ? 'wait' : 'bad', sentence(why))),
-            state.can_lose_a_zone && zoneNote(state.can_lose_a_zone),
-            state.problems.map((problem) => problemNote(problem, why)),
+            isSingle ? singleVerdict(state) : clusterVerdict(state),
             state.warnings.map((text) => h('p', {class: 'wait'}, sentence(text))),
             readOnly.map(readOnlyNote),
             state.sites && section('Sites', table(['site', 'role', 'nodes up', 'lag', 'missing content'],
@@ -57,11 +54,31 @@ export const cluster = {
             h('div', {class: 'columns'},
                 section('Content', h('div', {class: 'card'}, contentFacts(state))),
                 state.bucket && section('Bucket', h('div', {class: 'card'}, bucketFacts(state.bucket))),
-                section('Last failover drill', h('div', {class: 'card'}, drill ? drillFacts(drill)
-                    : h('p', {}, 'No drill has run yet. Start one with ', code('caisson drill run'), '.'))))
+                (drill || !isSingle) && section('Last failover drill', h('div', {class: 'card'},
+                    drill ? drillFacts(drill) : h('p', {}, 'No drill has run yet.',
+                        state.can_lose_a_node.yes && [' Start one with ', code('caisson drill run'), '.']))))
         ];
     }
 };
+
+function clusterVerdict({can_lose_a_node: {yes, answer, why}, can_lose_a_zone: zones, problems}) {
+    return [
+        heading(yes ? 'You can take any one node down' : 'Do not take a node down now'),
+        h('p', {class: 'lead'}, mark(yes ? 'good' : answer === 'unknown' ? 'wait' : 'bad', sentence(why))),
+        zones && zoneNote(zones),
+        problems.map((problem) => problemNote(problem, why))];
+}
+
+/* A single node can never be taken down without an outage, so that alone is no reason for an alarm. */
+function singleVerdict({problems, warnings, bucket}) {
+    const isHealthy = problems.length + warnings.length === 0 && (!bucket || bucket.condition === 'up');
+
+    return [
+        heading('Single node'),
+        isHealthy && h('p', {class: 'lead'}, mark('good', 'Healthy')),
+        problems.map((problem) => problemNote(problem)),
+        h('p', {class: 'soft'}, 'The registry is unavailable while this node is down. Failover needs three nodes.')];
+}
 
 /* Values that differ at every load would redraw the view each time. */
 function withoutNoise(state) {

@@ -123,6 +123,14 @@ export function short(digest) {
 }
 
 /**
+ * Shortens the commit in a tag: "main-3fa9c1e77b20…".
+ * @param {string} tag
+ */
+export function shortTag(tag) {
+    return tag.replace(/[0-9a-f]{32,}/g, (commit) => `${short(commit)}…`);
+}
+
+/**
  * Text in the font of commands.
  * @param {string} text
  * @param {string} [title]

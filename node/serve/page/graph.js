@@ -7,7 +7,7 @@
 import {address, link} from './addresses.js';
 import {frozen, movingFirst} from './board.js';
 import {get} from './calls.js';
-import {isClosed} from './changes.js';
+import {isClosed, plainReason} from './changes.js';
 import {filterField} from './controls.js';
 import {h, section} from './elements.js';
 import {code} from './formats.js';
@@ -21,7 +21,7 @@ const HELD_SHOWN = 4;
 
 /**
  * @param {string} name of the pipeline
- * @param {string} [q] a part of the names of the images
+ * @param {string} [q] a part of the names of the services
  */
 export async function loadGraph(name, q) {
     const [matrix, {promotions, last}] = await Promise.all([get('board', {pipeline: name, q, n: GRAPH_IMAGES}),
@@ -57,7 +57,7 @@ export function drawGraph(rules, graph, place) {
     return section('Stages and gates', filterField(place, 'Filter by name'),
         h('div', {class: 'graph'}, branches(null)),
         graph.hasMoreImages && h('p', {class: 'after soft'},
-            'Not all images are shown. Use the filter to find the others.'),
+            'Not all services are shown. Use the filter to find the others.'),
         graph.hasMorePromotions && h('p', {class: 'after soft'},
             `Gates show only the newest ${GRAPH_PROMOTIONS} open promotions.`));
 }
@@ -98,7 +98,7 @@ function heldLinks(held) {
     return [
         held.slice(0, HELD_SHOWN).map(({id, what, result, why}) =>
             h('a', {class: `coming ${result === 'fail' ? 'bad' : 'wait'}`, href: address('promotion', id)},
-                h('b', {}, what), ' ', why)),
+                h('b', {}, what), ' ', plainReason(why))),
         held.length > HELD_SHOWN && h('div', {class: 'soft'}, `and ${held.length - HELD_SHOWN} more`)
     ];
 }

@@ -27,7 +27,8 @@ export function drawTop() {
 
     the('#foot').hidden = !me;
     the('#top').replaceChildren(...onlyThere([
-        h('a', {class: 'brand', href: me?.isVisitor ? '#/images' : '#/board'}, brandMark(28), 'Caisson'),
+        h('a', {class: 'brand', href: me?.isVisitor ? '#/images' : '#/board'}, brandMark(28),
+            h('span', {}, 'Caisson')),
         me && [
             h('nav', {'aria-label': 'Main'}, items.map(([view, name, drawing]) =>
                 h('a', {href: `#/${view}`, 'aria-current': view === current && 'page'}, icon(drawing), name))),

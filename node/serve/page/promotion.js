@@ -2,7 +2,7 @@
 
 import {address} from './addresses.js';
 import {get, optional, part} from './calls.js';
-import {decision, drawChanges, firstReason, gateList, isClosed, loadChanges, resultMark,
+import {changeList, decision, firstReason, foldedChange, gateList, isClosed, loadChanges, movesOf, resultMark,
     withoutClocks} from './changes.js';
 import {button, field, formNamed, refusalLine} from './controls.js';
 import {act, endForm, say, sentence} from './decisions.js';
@@ -13,10 +13,10 @@ import {icon} from './icons.js';
 import {actOnLinked, drawLinked, drawLinkedChanges, linkedThatAllow, linkedTicks, loadLinked,
     tickedLinked} from './linked.js';
 import {lastName} from './references.js';
-import {serviceChanges} from './stage_diff.js';
+import {serviceDetails, serviceTable} from './stage_diff.js';
 import {me} from './visit.js';
 import {severityMarks} from './vulnerabilities.js';
-import {isWithdrawal, promotionNames, releaseSection} from './withdrawals.js';
+import {isWithdrawal, promotionNames, releaseEffects} from './withdrawals.js';
 
 export const HEADLINES = {
     awaiting_approval: ['wait', 'Waiting for approval'],
@@ -64,22 +64,37 @@ export const promotion = {
             h('p', {class: 'soft'}, found.reason && `${found.reason} · `, 'requested by ', found.requester,
                 found.you?.owns_requester ? ' (an account that belongs to you) ' : ' ',
                 ago(found.created), ' ago', found.committed && [' · done ', ago(found.committed), ' ago']),
-            services?.services.length > 0 && serviceChanges(services, place),
+            section(`${isOpen ? 'What changes' : 'Requested changes'} in ${found.to}`,
+                promotedChanges(found, changes, services, place)),
+            isOpen && drawLinkedChanges(found.others),
             h('div', {class: 'columns'},
-                h('div', {},
-                    releaseSection(found, found.to),
-                    drawChanges(`${isOpen ? 'What changes' : 'Requested changes'} in ${found.to}`, changes,
-                        found.items, !isOpen),
-                    isOpen && drawLinkedChanges(found.others)),
                 h('div', {},
                     section('Gates', gateList(found.gates, found.approvals),
                         found.gates.length === 0 && found.approvals.map(decision), found.overrides.map(bypass)),
-                    drawLinked(found, found.others),
+                    drawLinked(found, found.others)),
+                h('div', {},
                     evidence && scanEvidence(found.id, evidence),
                     isOpen && [decide(found), h('p', {class: 'actions'}, promotionActions(found))]))
         ];
     }
 };
+
+/* The images of an open promotion are rows of a table of services. Any image without a row is listed below it, so that
+ * an approver always sees every tag that moves. */
+function promotedChanges(found, changes, services, place) {
+    const {items} = found, rows = services ? services.services : [];
+    const isIn = (row, item) => row.target === item.target && row.after?.digest === item.digest;
+    const hasRow = (item) => rows.some((row) => isIn(row, item));
+    const tagsOf = (row) => items.filter((item) => isIn(row, item)).map((item) => movesOf(item, changes, items));
+
+    return [
+        rows.length > 0 && serviceTable(services, place, tagsOf),
+        releaseEffects(found),
+        changes.filter(({item}) => hasRow(item)).map(foldedChange),
+        rows.length > 0 && serviceDetails(services, place),
+        changeList(changes, items, items.filter((item) => !hasRow(item)), !found.you)
+    ];
+}
 
 const EVIDENCE_SHOWN = 50;
 const NOT_JUDGED = {by_index: 'The reports for the image index apply instead.',
@@ -155,12 +170,11 @@ function decide({id, to, you, requester, others, plan_hash: plan}) {
             h('p', {class: 'soft'}, `The account ${requester} belongs to you, so its request is treated as your own.`),
         mayDecide && h('form', {name: 'decide', onsubmit: (event) => event.preventDefault()},
             commentField(''),
-            refusalLine(),
-            h('p', {class: 'actions'},
+            h('div', {class: 'verdict'}, refusalLine(), h('p', {class: 'actions'},
                 may('approve') && button([icon('check'), `Approve for ${stages.join(', ')}`], approve(toApprove),
                     'main'),
                 may('approve') && toApprove.length > 0 && button(`Approve only for ${to}`, approve([])),
-                may('reject') && button('Reject', reject, 'danger')),
+                may('reject') && button('Reject', reject, 'danger'))),
             h('small', {}, 'Your decision applies only to this plan: ', code(short(plan), plan),
                 toApprove.length > 0 && ', and to the plans of the linked promotions above'))));
 }

@@ -8,7 +8,7 @@ import {empty, h, heading, mark, nextPage, section, stagePath, table} from './el
 import {code, count, short} from './formats.js';
 import {sourcesOf} from './gates.js';
 import {imageAddress} from './references.js';
-import {versionName} from './versions.js';
+import {tagLabel, versionName} from './versions.js';
 import {findingName, SEVERITIES, severitiesIn, severityMarks} from './vulnerabilities.js';
 import {releaseSection} from './withdrawals.js';
 
@@ -22,7 +22,7 @@ function serviceImage(repository, image) {
     if (image === null) {
         return h('span', {class: 'soft'}, 'none');
     }
-    return image.digest ? link(imageAddress(repository, image.digest), versionName(image)) : unknownValue();
+    return image.digest ? link(imageAddress(repository, image.digest), tagLabel(versionName(image))) : unknownValue();
 }
 
 function serviceCommits({before, after}) {
@@ -45,8 +45,10 @@ function fixedCounts(counts) {
     return severitiesIn(counts).map((severity) => `${counts[severity].toLocaleString()} ${severity}`).join(', ');
 }
 
-function serviceTable({from, to, services}, {view, rest}) {
-    return table(['service', `in ${to}`, from === to ? 'becomes' : `in ${from}`, 'commits', 'adds', 'fixes'],
+/* tagsOf(row): draws the tags that a promotion sets. Without it, the table has no such column. */
+export function serviceTable({from, to, services}, {view, rest}, tagsOf) {
+    return table(['service', `in ${to}`, from === to ? 'becomes' : `in ${from}`, ...tagsOf ? ['tags'] : [], 'commits',
+        'CVEs added', 'CVEs fixed'],
         services.map((row) => {
             const {added, found, fixed, unknown} = row.vulnerabilities;
             const isCompared = added !== null || unknown !== null;
@@ -57,6 +59,7 @@ function serviceTable({from, to, services}, {view, rest}) {
                 [serviceImage(row.source, row.after), row.change === 'downgrade' && [' ', mark('bad', 'downgrade')],
                     row.change === 'rebuilt' && ' (rebuilt)',
                     row.notes.map((note) => h('div', {}, h('small', {}, note)))],
+                ...tagsOf ? [tagsOf(row)] : [],
                 serviceCommits(row),
                 isCompared ? [found?.total > 0 && 'has ', changedCounts(found ?? added, unknown, severityMarks)]
                     : '-',
@@ -87,16 +90,20 @@ function changedPackages({added, removed, changed, unknown, platform, not_compar
                 [name, before.join(', ') || 'not installed', after.join(', ') || 'not installed'])));
 }
 
-/* The rows of two stages or of a promotion. The API adds details if it describes only one service, which the
- * view at the place requests with ?repository=. */
-export function serviceChanges(changes, place, title = 'Versions and vulnerabilities') {
-    const {vulnerabilities, packages} = changes.services[0] ?? {};
+/* The API adds details if it describes only one service, which the view at the place requests with ?repository=. */
+export function serviceDetails(changes, place) {
+    const {vulnerabilities, packages} = changes.services[0];
 
-    return changes.services.length > 0 && section(title, serviceTable(changes, place),
+    return [
         packages && [changedFindings('Added vulnerabilities', vulnerabilities.added),
             changedFindings('Vulnerabilities of the new image', vulnerabilities.found),
             changedFindings('Fixed vulnerabilities', vulnerabilities.fixed), changedPackages(packages)],
-        place.query.repository && h('p', {class: 'after'}, link(address(place.view, place.rest), 'All services')));
+        place.query.repository && h('p', {class: 'after'}, link(address(place.view, place.rest), 'All services'))];
+}
+
+function serviceChanges(changes, place, title = 'Versions and vulnerabilities') {
+    return changes.services.length > 0 &&
+        section(title, serviceTable(changes, place), serviceDetails(changes, place));
 }
 
 /* --- two stages: #/diff/PIPELINE/FROM/TO?repository=NAME&repositories=PATTERN ---------------------------------- */
@@ -128,17 +135,23 @@ function promotable({services}) {
     return services.filter((row) => !row.obstacle && included(row).length > 0);
 }
 
+/* Missing permissions get one sentence, because an approver usually lacks them for every service. */
 function leftOut({from, services, has_hidden: hasHidden}) {
-    const rows = services.flatMap(({name, obstacle, releases}) => [
-        ...obstacle ? [{name, obstacle}] : [],
-        ...releases.filter((one) => one.detail && !(one.is_leader && obstacle))
-            .map(({tag, detail}) => ({name: `${name} ${tag}`, obstacle: detail}))]);
+    const denialOf = ({obstacle, releases}) => releases.find(({reason}) => reason === 'denied')?.detail ??
+        (obstacle?.startsWith('you do not have permission') ? obstacle : null);
+    const denied = services.filter(denialOf);
+    const rows = services.flatMap((row) => [
+        ...row.obstacle && !denialOf(row) ? [row] : [],
+        ...row.releases.filter((one) => one.detail && one.reason !== 'denied' && !(one.is_leader && row.obstacle))
+            .map(({tag, detail}) => ({name: `${row.name} ${tag}`, obstacle: detail}))]);
 
     return [
         rows.length > 0 && section('Not included in the promotion',
             h('ul', {class: 'left-out'}, rows.map((row) => h('li', {}, h('b', {}, row.name), `: ${row.obstacle}`)))),
+        denied.length > 0 && h('p', {class: 'after soft'}, 'You do not have permission to promote ',
+            denied.length === services.length ? `from ${from}` : denied.map(({name}) => name).join(', '), '.'),
         hasHidden && h('p', {class: 'after soft'},
-            `Repositories of ${from} that you do not have permission to pull are not included.`)];
+            `Services in ${from} that you do not have permission to pull are not included.`)];
 }
 
 /* Why the rows cannot become one promotion; false if they can. */

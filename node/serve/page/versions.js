@@ -3,12 +3,17 @@
 
 import {link} from './addresses.js';
 import {h, mark} from './elements.js';
-import {count, short} from './formats.js';
+import {count, short, shortTag} from './formats.js';
 import {imageAddress} from './references.js';
 
 /* A node of an earlier release names no versions; then the tag has to do. */
 export function versionName({version, tag, digest}) {
     return (version === undefined ? tag : version) ?? short(digest);
+}
+
+/* For display. The whole name is in the tooltip. */
+export function tagLabel(name) {
+    return shortTag(name) === name ? name : h('span', {title: name}, shortTag(name));
 }
 
 /* The tag under which the newest image of a repository is promoted. */
@@ -17,7 +22,7 @@ export function tagToPromote({version, has_version_tag: hasVersionTag, tag}) {
 }
 
 export function channelLabels(names) {
-    return names.map((name) => [' ', mark('place', name)]);
+    return names.map((name) => [' ', mark('place', tagLabel(name))]);
 }
 
 /* The newest version of a repository, then a line for each other one that a channel names. beside: for the first. */
@@ -27,7 +32,7 @@ export function versionLines(repository, newest, beside) {
     return [...new Set(tags.map((one) => one.digest))].map((digest, i) => {
         const own = tags.filter((one) => one.digest === digest), name = versionName(own[0]);
 
-        return h('div', {class: 'now'}, link(imageAddress(repository, digest), name),
+        return h('div', {class: 'now'}, link(imageAddress(repository, digest), tagLabel(name)),
             channelLabels([...new Set(own.map((one) => one.tag))].filter((tag) => tag !== name)),
             own[0].state === 'withdrawn' && [' ', mark('bad', 'withdrawn')], i === 0 && beside);
     });
@@ -38,7 +43,7 @@ export function versionLines(repository, newest, beside) {
 /* "stable: 1.4.0 → 1.4.2". item: of a promotion. */
 function tagMove(item, {name, expect, expect_version: before}) {
     const image = (repository, digest, version) =>
-        link(imageAddress(repository, digest), version && version !== name ? version : short(digest));
+        link(imageAddress(repository, digest), version && version !== name ? tagLabel(version) : short(digest));
     const after = image(item.repo, item.digest, item.version);
 
     if (expect === null) {
@@ -69,6 +74,17 @@ export function channelsBehind(item, items, channels) {
  * the image of its newest tag. */
 export function currentRelease(cell) {
     return cell?.current ?? cell?.newest;
+}
+
+/* Whether the release of a stage differs from that of the stage before it, and is not a later version, as a hotfix can
+ * be. Names without a version number, such as commit tags, have no order. */
+export function isBehind(release, source) {
+    const [own, other] = [release, source].map((one) => /^v?(\d+(?:\.\d+)+)(-?)/.exec(versionName(one)));
+    /* With the same numbers, a pre-release comes first. */
+    const order = own && other
+        ? own[1].localeCompare(other[1], 'en', {numeric: true}) || other[2].length - own[2].length : 0;
+
+    return release.digest !== source.digest && source.state !== 'withdrawn' && order <= 0;
 }
 
 /* Counts the current releases beside the leading one. */
