@@ -208,7 +208,7 @@ static void test_config__what_clients_see_of_the_http_server(void **state)
                  "https://ui.example");
     expect_error("http: {cors_origins: ['https://ui.example/page']}", ":1: http.cors_origins",
                  "without a path");
-    expect_error("http: {cors_origins: 'https://ui.example'}", ":1: http.cors_origins", "a list");
+    expect_error("http: {cors_origins: ui.example}", ":1: http.cors_origins", "https://ui.example");
 }
 
 static void expect_unfit(const char *text, const char *words)
