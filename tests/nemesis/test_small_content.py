@@ -1,5 +1,5 @@
-"""Small content that is only in the log and the catalog, because the failpoint flusher.round holds the flushers back. The
-nodes have disks that can lose their power; where there are no such disks, they are only killed."""
+"""Small content that is only in the log and the catalog, because the failpoint flusher.round holds the flushers back.
+The nodes have disks that can lose their power; where there are no such disks, they are only killed."""
 import contextlib
 import random
 
