@@ -240,3 +240,14 @@ def test_an_empty_answer_is_an_outage(company, run, hidden, reason):
         assert reason in " ".join(run("doctor", env=as_admin(cluster)).stdout.split())
     finally:
         server.hide()
+
+
+@pytest.mark.slow
+def test_a_directory_without_a_ca_trusts_those_of_the_system(running, fresh_cluster, tmp_path):
+    _, server = running
+    bundle = tmp_path / "bundle.pem"
+    cluster = fresh_cluster(nodes=1, extra=EXTRA, environment={"SSL_CERT_FILE": str(bundle)})
+    put_directory(cluster, "corp", server, ca="")
+    assert "its certificate is refused" in str(look_up(cluster, "alice"))
+    bundle.write_text(server.ca.read_text())
+    wait_until(lambda: "uid=alice" in str(look_up(cluster, "alice")), 30, "the node trusts the new CA")

@@ -217,14 +217,16 @@ static enum error start_tls(struct ldap_link *link, struct reason *why)
     return error;
 }
 
-static enum error shake_hands(struct ldap_link *link, SSL_CTX *tls, const char *host,
+static enum error shake_hands(struct ldap_link *link, struct bytes ca, const char *host,
                               struct reason *why)
 {
-    SSL *ssl = SSL_new(tls);
+    SSL *ssl = server_trust_open(ca, host, why);
     int got;
 
-    CHECK(ssl != NULL && SSL_set_fd(ssl, link->fd) == 1);
-    server_trust_expect(ssl, host);
+    if (ssl == NULL) {
+        return ERROR_UNAVAILABLE;
+    }
+    CHECK(SSL_set_fd(ssl, link->fd) == 1);
     link->ssl = ssl;
     do {
         ERR_clear_error();
@@ -238,7 +240,7 @@ static enum error shake_hands(struct ldap_link *link, SSL_CTX *tls, const char *
                : server_trust_explain(ssl, why);
 }
 
-static enum error set_up(struct ldap_link *link, const struct ldap_server *server, SSL_CTX *tls,
+static enum error set_up(struct ldap_link *link, const struct ldap_server *server, struct bytes ca,
                          struct reason *why)
 {
     const struct ldap_library *ldap = link->ldap;
@@ -269,11 +271,11 @@ static enum error set_up(struct ldap_link *link, const struct ldap_server *serve
     if (server->safety == LDAP_STARTTLS) {
         error = start_tls(link, why);
     }
-    return error == OK && server->safety != LDAP_PLAIN ? shake_hands(link, tls, server->host, why)
+    return error == OK && server->safety != LDAP_PLAIN ? shake_hands(link, ca, server->host, why)
                                                        : error;
 }
 
-enum error ldap_link_open(const struct ldap_server *server, SSL_CTX *tls,
+enum error ldap_link_open(const struct ldap_server *server, struct bytes ca,
                           const struct outbound_rules *rules, const struct deadline *deadline,
                           struct ldap_link **out, struct reason *why)
 {
@@ -295,7 +297,7 @@ enum error ldap_link_open(const struct ldap_server *server, SSL_CTX *tls,
     link->ldap = ldap;
     link->fd = fd;
     link->deadline = *deadline;
-    error = set_up(link, server, tls, why);
+    error = set_up(link, server, ca, why);
     if (error != OK) {
         ldap_link_close(link);
         return error;

@@ -5,7 +5,6 @@
 #include "base/error.h"
 #include "node/access/directory/socket.h"
 
-#include <openssl/ssl.h>
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -26,10 +25,10 @@ struct ldap_server {
     enum ldap_safety safety;
 };
 
-/* tls: from server_trust_open(). deadline limits everything that the connection does. ERROR_DENIED:
- * the address is not allowed. ERROR_TIMEOUT, ERROR_UNAVAILABLE, ERROR_UNSUPPORTED (no libldap
- * here). */
-enum error ldap_link_open(const struct ldap_server *server, SSL_CTX *tls,
+/* ca: as for server_trust_open(). deadline limits everything that the connection does.
+ * ERROR_DENIED: the address is not allowed. ERROR_TIMEOUT, ERROR_UNAVAILABLE, ERROR_UNSUPPORTED (no
+ * libldap here). */
+enum error ldap_link_open(const struct ldap_server *server, struct bytes ca,
                           const struct outbound_rules *rules, const struct deadline *deadline,
                           struct ldap_link **out, struct reason *why) MUST_USE;
 /* Call it even after a failure. link may be NULL. */

@@ -21,7 +21,6 @@
 #include "node/access/directory/person.h"
 #include "node/access/directory/server.h"
 #include "node/access/directory/survey.h"
-#include "node/access/directory/trust.h"
 #include "node/core/cluster_seal.h"
 #include "store/catalog/access/external_identities.h"
 #include "store/catalog/access/mappings.h"
@@ -45,7 +44,6 @@ struct session {
     json_t *object;    /* Owns the strings of the settings. */
     struct directory_settings settings;
     struct buffer password; /* The search account's. */
-    SSL_CTX *tls;
     struct mapped_groups groups;
     /* The connection for searches. */
     struct ldap_link *reader;
@@ -75,8 +73,6 @@ static void hang_up(struct session *session)
 static void forget(struct session *session)
 {
     hang_up(session);
-    SSL_CTX_free(session->tls);
-    session->tls = NULL;
     json_decref(session->object);
     session->object = NULL;
     if (session->password.data != NULL) {
@@ -150,10 +146,6 @@ static enum error read_provider(struct session *session, const struct identity_p
 
     if (error == OK) {
         error = directory_settings_read(session->object, &session->settings, why);
-    }
-    if (error == OK) {
-        session->tls = server_trust_open(session->settings.ca, why);
-        error = session->tls != NULL ? OK : ERROR_INVALID;
     }
     session->revision = provider->revision;
     return error;
@@ -264,7 +256,7 @@ static enum error open_reader(struct session *session, const struct ldap_server 
     if (error != OK) {
         return error;
     }
-    error = ldap_link_open(at, session->tls, rules, deadline, &session->reader, why);
+    error = ldap_link_open(at, session->settings.ca, rules, deadline, &session->reader, why);
     if (error == OK) {
         error = bind_reader(session, &is_refused, why);
     }
@@ -453,8 +445,8 @@ static enum error ask_password(struct session *session, size_t server,
     uint64_t since_ns = clock_monotonic_ns();
     struct ldap_link *link;
     struct bind_answer answer;
-    enum error error = ldap_link_open(&session->settings.servers[server], session->tls, rules,
-                                      deadline, &link, &lookup->why);
+    enum error error = ldap_link_open(&session->settings.servers[server], session->settings.ca,
+                                      rules, deadline, &link, &lookup->why);
 
     PRE(lookup->person.dn[0] != '\0' && lookup->password.size > 0);
     if (error == OK) {
@@ -499,7 +491,7 @@ enum error session_ask(struct session *session, size_t server, const struct outb
     bool is_sent = false, is_old;
     enum error error = ERROR_UNAVAILABLE;
 
-    PRE(session->tls != NULL && server < session->settings.n_servers);
+    PRE(session->object != NULL && server < session->settings.n_servers);
     if (lookup->kind == LOOKUP_PASSWORD) {
         error = ask_password(session, server, rules, deadline, lookup, &is_sent);
         *is_final = is_sent || !is_silence(error);

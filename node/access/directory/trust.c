@@ -27,26 +27,7 @@ static enum error use_cas(SSL_CTX *context, struct bytes ca, struct reason *why)
     return error;
 }
 
-SSL_CTX *server_trust_open(struct bytes ca, struct reason *why)
-{
-    SSL_CTX *context = SSL_CTX_new(TLS_client_method());
-
-    CHECK(context != NULL);
-    CHECK(SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) == 1);
-    SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);
-    /* As with curl, an issuing CA is enough without its root. */
-    CHECK(X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN) == 1);
-    (void)SSL_CTX_set_mode(context,
-                           SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
-    if (use_cas(context, ca, why) != OK) {
-        ERR_clear_error();
-        SSL_CTX_free(context);
-        return NULL;
-    }
-    return context;
-}
-
-void server_trust_expect(SSL *ssl, const char *host)
+static void expect_host(SSL *ssl, const char *host)
 {
     X509_VERIFY_PARAM *terms = SSL_get0_param(ssl);
 
@@ -57,6 +38,27 @@ void server_trust_expect(SSL *ssl, const char *host)
     X509_VERIFY_PARAM_set_hostflags(terms, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
     CHECK(SSL_set1_host(ssl, host) == 1);
     CHECK(SSL_set_tlsext_host_name(ssl, host) == 1);
+}
+
+SSL *server_trust_open(struct bytes ca, const char *host, struct reason *why)
+{
+    SSL_CTX *context = SSL_CTX_new(TLS_client_method());
+    SSL *ssl = NULL;
+
+    CHECK(context != NULL);
+    CHECK(SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) == 1);
+    SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);
+    /* As with curl, an issuing CA is enough without its root. */
+    CHECK(X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN) == 1);
+    (void)SSL_CTX_set_mode(context,
+                           SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
+    if (use_cas(context, ca, why) == OK) {
+        ssl = SSL_new(context);
+        CHECK(ssl != NULL);
+        expect_host(ssl, host);
+    }
+    SSL_CTX_free(context);
+    return ssl;
 }
 
 enum error server_trust_explain(const SSL *ssl, struct reason *why)

@@ -8,12 +8,10 @@
 
 /* The servers that a TLS client trusts. */
 
-/* A context that trusts servers with certificates from these CAs (PEM); empty: from the system's.
- * SSL_CTX_free() it. NULL, with the reason in why, if the text holds no certificate. */
-SSL_CTX *server_trust_open(struct bytes ca, struct reason *why);
-
-/* Make the handshake fail unless the server's certificate is for host, a name or an address. */
-void server_trust_expect(SSL *ssl, const char *host);
+/* A client's connection, whose handshake fails unless the server has a certificate for host (a name
+ * or an address) from these CAs (PEM). If ca is empty, the system's CAs are read again, so do not
+ * call it on a serving loop. SSL_free() it. NULL, with the reason in why: the CAs are of no use. */
+SSL *server_trust_open(struct bytes ca, const char *host, struct reason *why);
 /* The reason why a handshake failed, in OpenSSL's words; empties its queue of errors. ERROR_DENIED:
  * the certificate; ERROR_UNAVAILABLE: anything else. */
 enum error server_trust_explain(const SSL *ssl, struct reason *why);
