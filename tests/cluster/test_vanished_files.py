@@ -5,6 +5,7 @@ import signal
 
 import pytest
 
+import alerts
 import caisson
 import command
 from artifacts import file_of
@@ -71,6 +72,10 @@ def test_a_client_is_told_to_push_a_blob_again_only_if_no_node_has_its_file(fres
     caisson.wait_until(lambda: all(has_all(cluster, node, blobs) for node in NODES), 30, "all have them again")
 
 
+def failed_fetches(cluster):
+    return alerts.metrics(cluster)[1, "caisson_repair_failed_fetches_total"][1]
+
+
 @pytest.mark.slow
 def test_last_copies_on_disks_that_are_not_mounted_are_not_forgotten(fresh_cluster):
     cluster = fresh_cluster()
@@ -84,6 +89,10 @@ def test_last_copies_on_disks_that_are_not_mounted_are_not_forgotten(fresh_clust
     for node in NODES:
         assert cluster.call(node, f"/v2/app/blobs/{next(iter(blobs))}").status >= 500
     caisson.let_pass(2)
+    # Only the search for missing files tries again, after 2, 4 and then 8 seconds. A peer's request does not.
+    before = failed_fetches(cluster)
+    caisson.let_pass(3)
+    assert failed_fetches(cluster) - before <= 3 * len(blobs)
     status = cluster.status(1)
     assert (status["repair"]["lost_blobs"], status["under_replicated"]) == (0, 0), status
     assert not status["can_lose_a_node"]["yes"]
