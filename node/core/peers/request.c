@@ -361,6 +361,7 @@ static bool has_waited_enough(const struct peer_request *request, uint64_t now)
 static void tick_cb(uv_timer_t *timer)
 {
     struct peers *peers = container_of(timer, struct peers, tick_timer);
+    const struct peer_request *silent = NULL;
     uint64_t now = clock_monotonic_ms();
 
     LIST_FOR_EACH (item, &peers->requests) {
@@ -370,9 +371,14 @@ static void tick_cb(uv_timer_t *timer)
             request->progress_ms = now;
         } else if (has_waited_enough(request, now) && !request->failed_idle) {
             peer_request_give_up(request);
-        } else if (request != peers->probe && peer_request_is_silent(request, now)) {
-            peers_probe(peers, request->member);
+        } else if (silent == NULL && request != peers->probe &&
+                   peer_request_is_silent(request, now)) {
+            silent = request;
         }
+    }
+    /* Not within the loop, which would then find a probe that is younger than `now`. */
+    if (silent != NULL) {
+        peers_probe(peers, silent->member);
     }
 }
 
