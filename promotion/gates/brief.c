@@ -6,13 +6,12 @@
 #include "promotion/gates/gates.h"
 #include "promotion/gates/scope.h"
 #include "promotion/policy/pipeline.h"
+#include "promotion/wording/remedy.h"
 
 #include <ctype.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
-
-#define CODE_MAX 64
 
 /* Short text for each code. Codes not listed are shown in lower case: "label missing". The texts of
  * STATUS_ codes follow the name of the check. */
@@ -116,9 +115,9 @@ static const struct {
     {"WINDOW_CLOSED", "outside of its window"},
 };
 
-static const char *code_words(const char *code, char text[CODE_MAX])
+static const char *code_words(const char *code, char text[REMEDY_SIZE])
 {
-    snprintf(text, CODE_MAX, "%s", code);
+    snprintf(text, REMEDY_SIZE, "%s", code);
     for (char *c = text; *c != '\0'; c++) {
         *c = (char)(*c == '_' ? ' ' : tolower((unsigned char)*c));
     }
@@ -130,7 +129,12 @@ static bool is_passed_over(const struct gate_outcome *outcome)
     return strcmp(outcome->code, GATE_NOT_APPLICABLE) == 0;
 }
 
-static const char *words_of(const struct gate_outcome *outcome, char text[CODE_MAX])
+bool gate_brief_names_findings(const char *code)
+{
+    return bytes_starts_with(bytes_of_string(code), BYTES_LITERAL("VULNERABILITY_"));
+}
+
+static const char *words_of(const struct gate_outcome *outcome, char text[REMEDY_SIZE])
 {
     if (outcome->result == GATE_PASS) {
         return is_passed_over(outcome) ? "does not apply" : "passes";
@@ -138,9 +142,10 @@ static const char *words_of(const struct gate_outcome *outcome, char text[CODE_M
     if (outcome->result == GATE_OVERRIDDEN) {
         return "overridden";
     }
-    if (strncmp(outcome->code, "VULNERABILITY_", strlen("VULNERABILITY_")) == 0) {
+    if (gate_brief_names_findings(outcome->code)) {
         /* The text may have been cut before the finding. */
-        return outcome->text + strnlen(outcome->text, outcome->finding_at);
+        return remedy_reword_detail(outcome->text + strnlen(outcome->text, outcome->finding_at),
+                                    text, REMEDY_SIZE);
     }
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
         if (strcmp(words[i].code, outcome->code) == 0) {
@@ -153,7 +158,7 @@ static const char *words_of(const struct gate_outcome *outcome, char text[CODE_M
 void gate_brief(const struct gate_input *input, const struct gate_outcome *outcome, json_t *view)
 {
     const struct gate *gate = input->gate;
-    char memory[CODE_MAX];
+    char memory[REMEDY_SIZE];
     const char *said = words_of(outcome, memory);
     bool is_check = outcome->check[0] != '\0' && outcome->result != GATE_PASS &&
                     outcome->result != GATE_OVERRIDDEN;

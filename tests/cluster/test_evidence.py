@@ -140,7 +140,7 @@ def test_reports_are_believed_from_their_signers_and_the_newest_counts(cluster, 
     scan(2, "ci", "CVE-2026-1111")
     gate = shop.gate(shop.promote(3, dry_run=True), "scan")
     assert gate["code"] == "VULNERABILITY_THRESHOLD" and "CVE-2026-1111" in gate["detail"], gate
-    assert gate["short"].startswith("1 critical") and shop.name not in gate["short"], gate
+    assert gate["short"] == "1 critical, but the limit is 0: CVE-2026-1111 openssl", gate
     for node, query in enumerate(("cve=cve-2026-1111", "package=openssl", "cve=CVE-2026-1111&package=openssl"), 1):
         found = cluster.call(node, f"/api/v1/findings?n=1000&{query}").json()["findings"]
         (mine,) = (one for one in found if one["repository"] == shop.repository)

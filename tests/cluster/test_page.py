@@ -23,7 +23,7 @@ def test_two_clicks_lead_to_each_answer(shop, open_browser):
     page.until(".board tbody tr", "1.4.1")
     page.until(".coming", "1.4.2 stable 1 of 2 approvals")
     page.until(".coming", "1.5.0 e2e failed")
-    page.until(".coming", "2.1.0 stable 1 critical vulnerability (none allowed): CVE-2026-1111 libssl3")
+    page.until(".coming", "2.1.0 stable 1 critical, but the limit is 0: CVE-2026-1111 libssl3")
     page.press(".coming", "1.4.2")
     page.until("h1", "web 1.4.2 to prod")
     page.until(".list li", "4eyes")

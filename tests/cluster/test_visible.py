@@ -5,6 +5,7 @@ import pytest
 
 import caisson
 from accounts import new_user
+from scan_worker import Finding, ScanWorker
 
 
 class Shop:
@@ -77,6 +78,24 @@ def test_why_names_the_approvers_that_the_caller_may_see(cluster, shop, run):
     assert f"is not one of the approvers of stage live; you are in the cluster group {shop.name}" in refusal, refusal
     you = cluster.call(1, f"/api/v1/promotions/{id_}", auth=ben).json()["you"]
     assert "you are in the cluster group" in you["explanation"]
+
+
+def test_a_short_reason_names_no_vulnerability_of_a_hidden_image(cluster, shop):
+    worker = ScanWorker(cluster, f"dev-{shop.name}/*", name=shop.name)
+    document = cluster.call(1, f"/api/v1/pipelines/{shop.name}").json()
+    document["keys"] = {"registry": {"scanner": shop.name}}
+    document["stages"][1]["gates"] = [{"id": "scan", "type": "vulnerabilities", "max": {"high": 0}}]
+    caisson.expect(shop.post(f"pipelines/{shop.name}", document, "PUT"), 200)
+    id_ = shop.ask("web", "payroll").json()["id"]
+    worker.work({shop.digests["web"]: [], shop.digests["payroll"]: [Finding("CVE-2026-1111")]}, wait=30)
+
+    def seen_by(login):
+        return cluster.call(1, f"/api/v1/promotions/{id_}", auth=login).body.decode()
+
+    caisson.wait_until(lambda: '"short":"1 high, but the limit is 0: CVE-2026-1111' in seen_by(cluster.admin), 20,
+                       "the gate names the vulnerability")
+    seen = seen_by(new_user(cluster, "r" + shop.name, ["pull"], f"*-{shop.name}/web"))
+    assert id_ in seen and "CVE-2026-1111" not in seen, seen
 
 
 def test_of_a_release_set_one_sees_the_images_that_one_may_pull(cluster, shop):

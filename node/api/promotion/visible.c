@@ -10,6 +10,7 @@
 #include "node/api/version_tags.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
+#include "promotion/gates/brief.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/plans/linked.h"
 #include "promotion/policy/pipeline.h"
@@ -148,14 +149,15 @@ static void hide_texts(const struct hidden *hidden, json_t *value)
     }
 }
 
-/* A gate's short text may be the end of its detail, without the image's name. */
+/* A gate's short text may repeat facts from its detail, without the image's name. */
 static void hide_short(const struct hidden *hidden, json_t *gate)
 {
     const char *detail = json_member_string(gate, "detail");
     const char *words = json_member_string(gate, "short");
+    const char *code = json_member_string(gate, "code");
 
-    if (detail != NULL && words != NULL && strstr(detail, words) != NULL &&
-        text_is_hidden(hidden, detail)) {
+    if (detail != NULL && words != NULL && text_is_hidden(hidden, detail) &&
+        (strstr(detail, words) != NULL || (code != NULL && gate_brief_names_findings(code)))) {
         json_object_set_new(gate, "short", json_string(NOT_SHOWN));
     }
 }

@@ -2,7 +2,7 @@
 
 import {address, link} from './addresses.js';
 import {get, optional} from './calls.js';
-import {firstReason, nameOfItem, plainReason} from './changes.js';
+import {firstReason, nameOfItem} from './changes.js';
 import {copyable, filterField} from './controls.js';
 import {currentTab, empty, h, heading, mark, nextPage, section, table, tabs} from './elements.js';
 import {ago, code, count, moment} from './formats.js';
@@ -13,7 +13,7 @@ import {loadStatistics} from './plot.js';
 import {drawPromotionList, loadPromotionList} from './promotion_list.js';
 import {diffLink} from './stage_diff.js';
 import {drawStageImages, loadStageImages} from './stage_images.js';
-import {channelLabels, currentRelease, isBehind, otherReleases, tagLabel, tagToPromote, versionLines,
+import {channelLabels, currentRelease, otherReleases, tagLabel, tagToPromote, versionLines,
     versionName} from './versions.js';
 import {isWithdrawal, promotionNames} from './withdrawals.js';
 
@@ -181,10 +181,9 @@ function drawCell(pipeline, stages, row, i) {
         current
             ? [versionLines(cell.repository, current, [' ', h('small', {}, ago(current.since))]), otherReleases(cell)]
             : h('div', {class: 'now none'}, 'none yet'),
-        current && currentRelease(source) && isBehind(current, currentRelease(source)) &&
-            h('div', {class: 'behind'}, mark('wait', `behind ${from}`)),
+        cell?.is_behind && h('div', {class: 'behind'}, mark('wait', `behind ${from}`)),
         promotions.map((one) => h('a', {class: `coming ${COMING[one.state]}`, href: address('promotion', one.id)},
-            comingChange(one), ' ', plainReason(one.short))),
+            comingChange(one), ' ', one.short)),
         promotions.length === 0 && askLink(`${pipeline}/${stages[i].name}`, source, cell)
     ];
 }

@@ -165,21 +165,13 @@ export function withoutClocks(gates) {
         ? {...gate, detail: gate.short, explanation: gate.short} : gate));
 }
 
-/* The API's short reason quotes the stored text of a vulnerability gate, which cannot change: "1 critical, at most 0:
- * CVE-2026-1111 libssl3; 2 of 2 images fail". */
-export function plainReason(text) {
-    return text?.replace(/(\d+) (\w+(?: (?:un)?fixable)?), at most (\d+)(.*?)(?:; \d+ of \d+ images fail)?$/,
-        (all, n, kind, limit, names) => `${count(Number(n), `${kind} vulnerability`, `${kind} vulnerabilities`)} ` +
-            `(${limit === '0' ? 'none' : limit} allowed)${names}`);
-}
-
 /* The reason why a promotion is still open, in a few words: a failed gate, else one that waits, approvals last. */
 export function firstReason(gates) {
     const closed = gates.filter(isClosed);
     const first = closed.find((gate) => gate.result === 'fail') ??
         closed.find((gate) => gate.type !== 'approvals') ?? closed[0];
 
-    return first ? plainReason(first.short ?? first.detail) : '';
+    return first ? first.short ?? first.detail : '';
 }
 
 export function resultMark(result) {

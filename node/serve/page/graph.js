@@ -7,7 +7,7 @@
 import {address, link} from './addresses.js';
 import {frozen, movingFirst} from './board.js';
 import {get} from './calls.js';
-import {isClosed, plainReason} from './changes.js';
+import {isClosed} from './changes.js';
 import {filterField} from './controls.js';
 import {h, section} from './elements.js';
 import {code} from './formats.js';
@@ -98,7 +98,7 @@ function heldLinks(held) {
     return [
         held.slice(0, HELD_SHOWN).map(({id, what, result, why}) =>
             h('a', {class: `coming ${result === 'fail' ? 'bad' : 'wait'}`, href: address('promotion', id)},
-                h('b', {}, what), ' ', plainReason(why))),
+                h('b', {}, what), ' ', why)),
         held.length > HELD_SHOWN && h('div', {class: 'soft'}, `and ${held.length - HELD_SHOWN} more`)
     ];
 }
