@@ -7126,6 +7126,7 @@ components:
         channels: {type: array, items: {type: string}, description: 'With is_next_stage, the channels that the target has now'}
         higher_channels: {type: array, items: {type: object}, description: 'With is_next_stage, the tag, digest and version of those channels that have a higher version than the new image'}
         obstacle: {type: string, nullable: true, description: 'With is_next_stage, why a promotion of the difference cannot include this service'}
+        is_denied: {type: boolean, description: 'With is_next_stage, whether the caller lacks a permission to promote this service'}
     ServiceRelease:
       type: object
       description: The members after is_leader are only present with is_next_stage
@@ -7368,6 +7369,7 @@ components:
               current: {allOf: [{$ref: '#/components/schemas/NewestTag'}], description: 'The leading release, if it is not the image of the newest tag, as after a backport or a rollback'}
               current_releases: {type: integer, description: 'Their number, including the leader. It is absent if newest is null'}
               is_incomplete: {type: boolean, description: The repository has more current releases or channels than are recorded}
+              is_behind: {type: boolean, description: 'The source stage has another leading release, and promoting it would not be a downgrade'}
               promotions:
                 type: array
                 description: Open promotions into this stage, most recent request first

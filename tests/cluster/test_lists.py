@@ -80,6 +80,25 @@ def test_the_board_shows_what_is_where_and_what_wants_to_come_in(cluster, shop):
     assert cluster.call(3, f"{API}/holds/{held.json()['id']}", "DELETE").status == 204
 
 
+@pytest.mark.parametrize("promoted, pushed, change", [
+    ("1.0.0", None, None), ("1.9.0", "1.10.0", "upgrade"), ("1.9.0", "1.8.1", "downgrade"),
+    ("2.0.0-rc.1", "2.0.0-rc.2", "upgrade"), ("2.0.0-rc.2", "2.0.0-rc.1", "downgrade"),
+    ("main-3fa9c1e", "main-0b2c4d6", "upgrade")])
+def test_the_board_and_the_diff_agree_on_what_is_behind(cluster, promoted, pushed, change):
+    name = new_pipeline(cluster)
+    cluster.push_image(1, f"dev/{name}/web", promoted, name)
+    assert ask(cluster, 1, name, "dev", "test", promoted).status == 200
+    if pushed:
+        cluster.push_image(1, f"dev/{name}/web", pushed, name + pushed)
+        caisson.expect(cluster.call(1, f"/v2/dev/{name}/web/manifests/{promoted}", "DELETE"), 202)
+    rows = get_json(cluster, 1, f"environments/test/changes?pipeline={name}&from=dev")["services"]
+    assert [row["change"] for row in rows] == [change] * bool(change)
+    dev, test, _ = get_json(cluster, 1, f"board?pipeline={name}")["images"][0]["cells"]
+    assert (dev["is_behind"], test["is_behind"]) == (False, change == "upgrade")
+    reader = new_user(cluster, "eve" + name, ["pull"], f"test/{name}/*")
+    assert not get_json(cluster, 1, f"board?pipeline={name}", reader)["images"][0]["cells"][1]["is_behind"]
+
+
 def test_the_board_has_only_what_one_may_see(cluster, shop):
     name, _ = shop
     reader = new_user(cluster, "ben" + name, ["pull"], f"dev/{name}/web")

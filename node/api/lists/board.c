@@ -18,6 +18,7 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
 #include "promotion/policy/stage_sources.h"
+#include "promotion/releases/change.h"
 #include "promotion/views/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
@@ -41,7 +42,7 @@ struct board {
     struct access_view access;
     struct moving *moving;
     struct page page;
-    json_t *cells; /* By the name of their repository. */
+    json_t *cells; /* The cells of each image, by the text that the wildcards match. */
     /* The remaining fields are the state of the walk. */
     size_t stage;
     struct bytes last; /* The repository that gave the last image. */
@@ -60,7 +61,8 @@ static bool name_in(const struct stage *from, const struct stage *to, struct byt
 }
 
 /* null: the image is not in this stage nor on its way to it, as far as the caller may know. */
-static json_t *cell_json(struct board *board, const struct stage *stage, struct bytes repository)
+static json_t *cell_json(struct board *board, const struct stage *stage, struct bytes repository,
+                         struct release_image *leader)
 {
     json_t *promotions = moving_into(board->moving, repository);
     json_t *cell = json_pack("{s:o, s:n, s:o, s:b}", "repository", json_of_text(repository),
@@ -69,7 +71,7 @@ static json_t *cell_json(struct board *board, const struct stage *stage, struct 
 
     if (access_view_may(&board->access, ACTION_PULL, repository)) {
         repository_summary_add(&(struct tags_view){board->txn, &board->access, repository}, stage,
-                               cell);
+                               cell, leader);
     }
     if (json_is_null(json_object_get(cell, "newest")) && json_array_size(promotions) == 0) {
         json_decref(cell);
@@ -78,44 +80,76 @@ static json_t *cell_json(struct board *board, const struct stage *stage, struct 
     return cell;
 }
 
-/* An image in a promotion is listed twice, and its releases are read only for the first time. */
-static json_t *shared_cell_json(struct board *board, const struct stage *stage,
-                                struct bytes repository)
+/* Would the stage's source bring a later image? A leader that the caller may not pull is no image.
+ */
+static bool is_behind(struct board *board, size_t stage, const json_t *cells,
+                      const struct release_image leaders[STAGES_MAX])
 {
-    json_t *cell = json_object_getn(board->cells, (const char *)repository.data, repository.size);
+    const struct stage *stages = board->pipeline->stages;
+    enum release_change change;
+    size_t source;
 
-    if (cell == NULL) {
-        cell = cell_json(board, stage, repository);
-        json_object_setn_new(board->cells, (const char *)repository.data, repository.size, cell);
+    if (stages[stage].from == NULL) {
+        return false;
     }
-    return json_incref(cell);
+    source = (size_t)(stages[stage].from - stages);
+    change = release_change_of(board->txn,
+                               json_member_bytes(json_array_get(cells, source), "repository"),
+                               &leaders[stage], &leaders[source]);
+    return change == CHANGE_UPGRADE || change == CHANGE_REBUILT || change == CHANGE_DIFFERENT;
 }
 
-/* The image of a repository in the stage; NULL: the caller may not see any of it. */
-static json_t *image_json(struct board *board, const struct stage *stage, struct bytes repository)
+/* Returns a cell for each stage, or null if the caller may not see any of them. */
+static json_t *cells_json(struct board *board, const struct stage *stage, struct bytes repository)
 {
-    json_t *cells = json_array();
-    struct bytes capture;
+    const struct pipeline *pipeline = board->pipeline;
+    struct release_image leaders[STAGES_MAX] = {0};
+    json_t *cells = json_array(), *cell;
     struct buffer name;
     bool has_some = false;
+    size_t i;
 
     buffer_init(&name, NAME_MAX_SIZE);
-    for (size_t i = 0; i < board->pipeline->n_stages; i++) {
-        json_t *cell =
-            name_in(stage, &board->pipeline->stages[i], repository, &name)
-                ? shared_cell_json(board, &board->pipeline->stages[i], buffer_view(&name))
-                : json_null();
-
-        has_some = has_some || !json_is_null(cell);
-        json_array_append_new(cells, cell);
+    for (i = 0; i < pipeline->n_stages; i++) {
+        json_array_append_new(
+            cells, name_in(stage, &pipeline->stages[i], repository, &name)
+                       ? cell_json(board, &pipeline->stages[i], buffer_view(&name), &leaders[i])
+                       : json_null());
     }
     buffer_release(&name);
+    json_array_foreach(cells, i, cell)
+    {
+        if (!json_is_null(cell)) {
+            json_object_set_new(cell, "is_behind",
+                                json_boolean(is_behind(board, i, cells, leaders)));
+            has_some = true;
+        }
+    }
     if (!has_some) {
         json_decref(cells);
+        return json_null();
+    }
+    return cells;
+}
+
+/* The image of a repository in the stage; NULL: the caller may not see any of it. An image in a
+ * promotion is listed twice, and its releases are read only for the first time. */
+static json_t *image_json(struct board *board, const struct stage *stage, struct bytes repository)
+{
+    struct bytes capture, key;
+    json_t *cells;
+
+    (void)repository_pattern_match(&stage->repos, repository, &capture);
+    key = capture.size > 0 ? capture : BYTES_LITERAL("");
+    cells = json_object_getn(board->cells, (const char *)key.data, key.size);
+    if (cells == NULL) {
+        cells = cells_json(board, stage, repository);
+        json_object_setn_new(board->cells, (const char *)key.data, key.size, cells);
+    }
+    if (json_is_null(cells)) {
         return NULL;
     }
-    (void)repository_pattern_match(&stage->repos, repository, &capture);
-    return json_pack("{s:o, s:o}", "name", json_of_text(capture.size > 0 ? capture : repository),
+    return json_pack("{s:o, s:O}", "name", json_of_text(capture.size > 0 ? capture : repository),
                      "cells", cells);
 }
 

@@ -126,7 +126,7 @@ static json_t *repository_json(struct listing *listing, const struct repository_
                        stamp_json(txn, row->values[COLUMN_PULLED]));
     json_object_set_new(object, "may_administer",
                         json_boolean(access_view_may(&listing->access, ACTION_ADMIN, name)));
-    repository_summary_add(&(struct tags_view){txn, &listing->access, name}, stage, object);
+    repository_summary_add(&(struct tags_view){txn, &listing->access, name}, stage, object, NULL);
     if (listing->is_visitor) {
         json_object_set_new(json_object_get(object, "newest"), "by", json_string(""));
         json_object_set_new(json_object_get(object, "current"), "by", json_string(""));

@@ -235,6 +235,7 @@ static void add_plan(const struct change_pair *pair, struct releases *target,
     bool is_known = pair->before.is_known && pair->after.is_known;
     size_t i;
 
+    json_object_set_new(row, "is_denied", json_boolean(denial != NULL));
     json_array_foreach(releases, i, release)
     {
         if (denial != NULL && json_is_null(json_object_get(release, "reason"))) {

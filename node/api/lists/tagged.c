@@ -10,6 +10,7 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/attachment.h"
 #include "promotion/record/image_walk.h"
+#include "promotion/releases/change.h"
 #include "promotion/releases/release_tags.h"
 #include "promotion/releases/releases.h"
 #include "store/catalog/access/rights.h"
@@ -87,7 +88,7 @@ static json_t *tag_summary_json(const struct tags_view *in, struct releases *rel
 }
 
 static void add_releases(const struct tags_view *in, const struct stage *stage, struct bytes newest,
-                         json_t *object)
+                         json_t *object, struct release_image *leader_out)
 {
     const struct release *leader;
     struct releases releases;
@@ -104,10 +105,14 @@ static void add_releases(const struct tags_view *in, const struct stage *stage, 
     }
     json_object_set_new(object, "current_releases", json_integer((json_int_t)releases.list.n));
     json_object_set_new(object, "is_incomplete", json_boolean(releases.list.is_incomplete));
+    if (leader_out != NULL) {
+        *leader_out = release_image_of_leader(&releases);
+    }
     releases_close(&releases);
 }
 
-void repository_summary_add(const struct tags_view *in, const struct stage *stage, json_t *object)
+void repository_summary_add(const struct tags_view *in, const struct stage *stage, json_t *object,
+                            struct release_image *leader)
 {
     struct bytes newest = newest_tag(in);
 
@@ -116,7 +121,7 @@ void repository_summary_add(const struct tags_view *in, const struct stage *stag
     } else if (stage == NULL) {
         json_object_set_new(object, "newest", tag_summary_json(in, NULL, newest));
     } else {
-        add_releases(in, stage, newest, object);
+        add_releases(in, stage, newest, object, leader);
     }
 }
 

@@ -11,6 +11,7 @@
 
 struct catalog_txn;
 struct exchange;
+struct release_image;
 struct stage;
 struct tags_view;
 
@@ -19,8 +20,10 @@ bool newest_digest(struct catalog_txn *txn, struct bytes repository, struct dige
 /* Set "newest" in a row of a list or a cell of the board. It is the schema NewestTag of
  * docs/openapi.yaml, or null if the repository has no tag. For a repository with a tag and a stage,
  * also set "current" (the leader, unless that is the newest image), "current_releases" and
- * "is_incomplete". stage may be NULL, and then the releases are not read. */
-void repository_summary_add(const struct tags_view *in, const struct stage *stage, json_t *object);
+ * "is_incomplete", and describe the leading release in *leader unless that is NULL. stage may be
+ * NULL, and then the releases are not read. */
+void repository_summary_add(const struct tags_view *in, const struct stage *stage, json_t *object,
+                            struct release_image *leader);
 /* Set "type", "bytes" and "platforms" of the image in an object. */
 void image_measures_add(struct catalog_txn *txn, struct bytes repository,
                         const struct digest *digest, json_t *object);

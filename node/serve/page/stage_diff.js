@@ -137,11 +137,10 @@ function promotable({services}) {
 
 /* Missing permissions get one sentence, because an approver usually lacks them for every service. */
 function leftOut({from, services, has_hidden: hasHidden}) {
-    const denialOf = ({obstacle, releases}) => releases.find(({reason}) => reason === 'denied')?.detail ??
-        (obstacle?.startsWith('you do not have permission') ? obstacle : null);
-    const denied = services.filter(denialOf);
+    const denied = services.filter((row) =>
+        row.is_denied && (row.obstacle || row.releases.some(({reason}) => reason === 'denied')));
     const rows = services.flatMap((row) => [
-        ...row.obstacle && !denialOf(row) ? [row] : [],
+        ...row.obstacle && !row.is_denied ? [row] : [],
         ...row.releases.filter((one) => one.detail && one.reason !== 'denied' && !(one.is_leader && row.obstacle))
             .map(({tag, detail}) => ({name: `${row.name} ${tag}`, obstacle: detail}))]);
 

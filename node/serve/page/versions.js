@@ -76,17 +76,6 @@ export function currentRelease(cell) {
     return cell?.current ?? cell?.newest;
 }
 
-/* Whether the release of a stage differs from that of the stage before it, and is not a later version, as a hotfix can
- * be. Names without a version number, such as commit tags, have no order. */
-export function isBehind(release, source) {
-    const [own, other] = [release, source].map((one) => /^v?(\d+(?:\.\d+)+)(-?)/.exec(versionName(one)));
-    /* With the same numbers, a pre-release comes first. */
-    const order = own && other
-        ? own[1].localeCompare(other[1], 'en', {numeric: true}) || other[2].length - own[2].length : 0;
-
-    return release.digest !== source.digest && source.state !== 'withdrawn' && order <= 0;
-}
-
 /* Counts the current releases beside the leading one. */
 export function otherReleases({current_releases: n, is_incomplete: isIncomplete}) {
     return (n > 1 || isIncomplete) && h('div', {}, h('small', {},
