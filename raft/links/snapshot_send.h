@@ -9,9 +9,9 @@ struct snapshot_piece;
 struct transport;
 
 /* Send an InstallSnapshot whose data is a token for snapshots.open(). The file is sent in pieces of
- * at most 256 KiB, at most four of them under way, so that heartbeats can pass between them. The
- * callback gets OK once the peer has stored everything and received the message, otherwise the
- * error. One at a time per peer: ERROR_BUSY through the callback. */
+ * at most 256 KiB, so that heartbeats can pass between them. The number of unacknowledged pieces
+ * adapts to the link. The callback gets OK once the peer has stored everything and received the
+ * message, otherwise the error. One at a time per peer: ERROR_BUSY through the callback. */
 void transport_send_snapshot(struct transport *transport, struct snapshot_send *send,
                              const struct raft_message *message, snapshot_send_cb cb);
 
