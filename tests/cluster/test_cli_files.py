@@ -231,6 +231,7 @@ def test_the_remote_of_a_following_mirror_prunes_no_others(node):
     ("{kind: quota, name: a, max_bytes: much}", "max_bytes: this must be a size"),
     ("{kind: gc, name: a, lease: 1h}", "only untagged can be set"),
     ("{kind: retention, name: a, repositories: [a]}", "retention a: the rule: keep must specify what to keep"),
+    ("{kind: retention, name: a, repositories: [a], keep: {all: no}}", "retention a: the rule: keep must specify"),
     ("quota: [{name: a}]", "did you mean quotas?"),
     (json.dumps(SHOP).replace('"max_age": "30d"', '"max_aeg": "30d"'),
      "stages[prod].gates[young].max_aeg: unknown key"),

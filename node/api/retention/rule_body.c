@@ -109,7 +109,8 @@ static enum error read_keep(const json_t *body, struct retention_rule *rule, str
     enum error error;
 
     rule->newest = 1;
-    if (!json_is_object(keep) || json_object_size(keep) == 0) {
+    if (!json_is_object(keep) || json_object_size(keep) == 0 ||
+        (json_object_size(keep) == 1 && json_is_false(json_object_get(keep, "all")))) {
         return fail(
             why, ERROR_INVALID,
             PLACE ": keep must specify what to keep, such as {\"newest\": 5, \"within\": \"30d\"}");
