@@ -73,6 +73,16 @@ static int add_images(struct request *request, const struct cli_args *args)
 
 /* --- a release set ---------------------------------------------------------------------------- */
 
+/* As in other files, one text may stand for a list. */
+static void make_list(json_t *object, const char *key)
+{
+    json_t *value = json_object_get(object, key);
+
+    if (json_is_string(value)) {
+        json_object_set_new(object, key, json_pack("[O]", value));
+    }
+}
+
 /* A text like an argument, or an object as in the API. */
 static int add_image_of_set(struct request *request, json_t *image)
 {
@@ -85,6 +95,8 @@ static int add_image_of_set(struct request *request, json_t *image)
                         "or tag, tags and channels",
                         given.set);
     }
+    make_list(image, "tags");
+    make_list(image, "channels");
     json_array_append(request->items, image);
     return CLI_OK;
 }
@@ -94,7 +106,7 @@ static int add_set(struct request *request)
 {
     static const char *const allowed[] = {"pipeline", "reason", "images", NULL};
     json_t *document = cli_read_yaml(given.set);
-    const json_t *images = json_object_get(document, "images");
+    const json_t *images;
     const char *reason = NULL, *pipeline = NULL;
     struct reason why = {""};
     int code = CLI_OK;
@@ -103,6 +115,8 @@ static int add_set(struct request *request)
         return CLI_USAGE;
     }
     request->document = document;
+    make_list(document, "images");
+    images = json_object_get(document, "images");
     if (document_check_members(document, given.set, allowed, NULL, &why) != OK ||
         document_string(document, given.set, "reason", &reason, &why) != OK ||
         document_string(document, given.set, "pipeline", &pipeline, &why) != OK) {

@@ -120,10 +120,16 @@ enum error promotion_request_check(const struct promotion_request *request, stru
     size_t size = request->n_items + request->n_leaving, i;
     enum error error = OK;
 
-    if (!pipeline_name_is_valid(request->pipeline) || !pipeline_name_is_valid(request->to)) {
+    if (request->pipeline.size == 0 || request->to.size == 0) {
         return fail(why, ERROR_INVALID,
                     "a promotion requires \"pipeline\" and \"to\": the names of the pipeline and "
                     "of the target stage");
+    }
+    if (!pipeline_name_is_valid(request->pipeline) || !pipeline_name_is_valid(request->to)) {
+        return fail(why, ERROR_INVALID,
+                    "\"%s\" must be a name of at most %d lower-case letters, digits and dashes",
+                    pipeline_name_is_valid(request->pipeline) ? "to" : "pipeline",
+                    PIPELINE_NAME_MAX);
     }
     if (request->kind > KIND_SYNC) {
         return fail(why, ERROR_INVALID, "kind must be promote, rollback or sync");

@@ -256,7 +256,8 @@ static enum error stage_parse(const json_t *object, size_t number, const struct 
         return error;
     }
     if (!json_is_string(repos)) {
-        return fail(why, ERROR_INVALID, "stage %s: %s is missing", name, field_name("repos"));
+        return fail(why, ERROR_INVALID, "stage %s: %s %s", name, field_name("repos"),
+                    repos == NULL ? "is missing" : "must be one pattern, such as prod/shop/*");
     }
     error = repository_pattern_parse(json_bytes(repos), &out->repos, why);
     if (error != OK) {

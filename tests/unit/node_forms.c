@@ -214,7 +214,7 @@ static void try_spellings(const struct form_kind *kind, const json_t *document, 
         {FORM_SIZE, "\"1.5Gi\"", "\"1.5GiB\""},
         {FORM_SIZE, "\"1024MiB\"", "\"1024MiB\""},
         {FORM_TEXT, "\"no\"", "\"no\""},
-        {FORM_TEXT, "[\"1y\"]", kind->is_verbatim ? "[\"1y\"]" : "\"1y\""},
+        {FORM_TEXT, "[\"1y\"]", kind->is_verbatim && field->read == NULL ? "[\"1y\"]" : "\"1y\""},
         {FORM_TEXTS, "\"no\"", is_in(kept, path) ? "\"no\"" : "[\"no\"]"},
     };
 
@@ -295,6 +295,38 @@ static void test_forms__every_field_takes_the_spellings_of_options(void **state)
     try_every_field(try_spellings);
 }
 
+/* These values have no type in the tables, because only the gates' parsers know their form. */
+static void test_forms__untyped_lists_take_one_text(void **state)
+{
+    static const struct {
+        const struct form_field *fields;
+        const char *key, *written, *sent;
+    } cases[] = {
+        {form_gate_fields, "allow", "[{\"days\":\"mon\"},{}]", "[{\"days\":[\"mon\"]},{}]"},
+        {form_gate_fields, "deny", "[{\"days\":\"sun\"}]", "[{\"days\":[\"sun\"]}]"},
+        {form_gate_fields, "deny", "\"CVE-1\"", "[\"CVE-1\"]"},
+        {form_gate_fields, "deny", "{\"days\":\"*\"}", "{\"days\":\"*\"}"}, /* An annotation. */
+        {form_gate_fields, "sites", "\"eu\"", "[\"eu\"]"},
+        {form_gate_fields, "sites", "\"all\"", "\"all\""},
+        {form_pipeline_fields, "groups", "{\"sre\":\"ann\"}", "{\"sre\":[\"ann\"]}"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        json_t *written = json_loads(cases[i].written, JSON_DECODE_ANY, NULL);
+        json_t *wanted = json_loads(cases[i].sent, JSON_DECODE_ANY, NULL);
+        json_t *sent = form_value_read(form_kind_find("pipeline"),
+                                       form_field_find(cases[i].fields, cases[i].key), written);
+
+        if (!json_equal(sent, wanted)) {
+            fail_msg("%s: %s", cases[i].key, cases[i].written);
+        }
+        json_decref(sent);
+        json_decref(wanted);
+        json_decref(written);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -304,6 +336,7 @@ int main(void)
         cmocka_unit_test(test_forms__sentences_get_the_new_words),
         cmocka_unit_test(test_forms__every_empty_key_is_refused_unless_it_is_harmless),
         cmocka_unit_test(test_forms__every_field_takes_the_spellings_of_options),
+        cmocka_unit_test(test_forms__untyped_lists_take_one_text),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -129,6 +129,9 @@ json_t *form_value_read(const struct form_kind *kind, const struct form_field *f
     json_t *first = json_array_get(value, 0);
     bool is_true;
 
+    if (field->read != NULL) {
+        return field->read(value);
+    }
     switch (field->type) {
     case FORM_TEXT:
         return json_incref(

@@ -57,6 +57,8 @@ struct form_field {
     enum form_empty empty;
     /* In a pipeline: one text is stored as it is, since a list would change the digest. */
     bool keeps_one_text;
+    /* Reads the other spellings of a value that its type does not cover; see form_value_read(). */
+    json_t *(*read)(json_t *value);
 };
 
 struct form_kind {

@@ -1,5 +1,8 @@
 #include "node/api/forms/form.h"
 
+#include "base/bytes.h"
+#include "base/json.h"
+
 /* The fields of a pipeline. Its parsers (promotion/pipelines/pipeline_parse.h) know them by their
  * names in the API. */
 
@@ -15,6 +18,50 @@
                {"verifiers", FORM_TEXTS, "The verifiers whose summaries it may sign"},             \
                {"scanners", FORM_TEXTS, "The scanners whose reports it may sign"}
 /* clang-format on */
+
+/* --- one text in place of a list -------------------------------------------------------------- */
+
+static json_t *read_list(json_t *value)
+{
+    return json_is_string(value) ? json_pack("[O]", value) : json_deep_copy(value);
+}
+
+/* Reads a list of vulnerabilities, or of time windows with their days. */
+static json_t *read_rules(json_t *value)
+{
+    json_t *rules = read_list(value);
+
+    for (size_t i = 0; i < json_array_size(rules); i++) {
+        json_t *rule = json_array_get(rules, i), *days = json_object_get(rule, "days");
+
+        if (days != NULL) {
+            json_object_set_new(rule, "days", read_list(days));
+        }
+    }
+    return rules;
+}
+
+static json_t *read_sites(json_t *value)
+{
+    return bytes_equal_string(json_bytes(value), "all") ? json_incref(value) : read_list(value);
+}
+
+static json_t *read_groups(json_t *value)
+{
+    json_t *groups = json_copy(value), *members;
+    const char *name;
+
+    json_object_foreach(value, name, members)
+    {
+        json_object_set_new(groups, name, read_list(members));
+    }
+    return groups;
+}
+
+static json_t *read_pattern(json_t *value)
+{
+    return json_incref(json_array_size(value) == 1 ? json_array_get(value, 0) : value);
+}
 
 /* --- gates ------------------------------------------------------------------------------------ */
 
@@ -106,13 +153,15 @@ const struct form_field form_gate_fields[] = {
      .api = "noForeignLayers"},
     {"max_layers", FORM_NUMBER, "The maximum number of layers", .api = "maxLayers"},
     {"nodes", FORM_NUMBER, "How many nodes must have the content"},
-    {"sites", FORM_ANY, "The sites in each of which that many nodes must have it, or all"},
+    {"sites", FORM_ANY, "The sites in each of which that many nodes must have it, or all",
+     .read = read_sites},
     {"verify", FORM_TEXT, "Make the nodes read and verify their copies", .words = "rehash"},
     {"verified_within", FORM_DURATION, "How long that verification is valid",
      .api = "verifiedWithin"},
     {"require", FORM_ANY, "Required annotations, with patterns for their values"},
-    {"allow", FORM_ANY, "Time windows: {days, from, to} or {since, until}"},
-    {"deny", FORM_ANY, "The annotations, time windows or vulnerabilities that are denied"},
+    {"allow", FORM_ANY, "Time windows: {days, from, to} or {since, until}", .read = read_rules},
+    {"deny", FORM_ANY, "The annotations, time windows or vulnerabilities that are denied",
+     .read = read_rules},
     {"tz", FORM_TEXT, "The time zone of weekly times: Europe/Zurich"},
     {"tz_rule", FORM_TEXT, "The time zone's rule, which the cluster adds automatically",
      .api = "tzRule"},
@@ -202,7 +251,8 @@ static const struct form_field tags[] = {
 
 static const struct form_field stage[] = {
     {"name", FORM_TEXT, "Its name"},
-    {"repositories", FORM_TEXT, "A repository pattern: prod/shop/*", .api = "repos"},
+    {"repositories", FORM_TEXT, "A repository pattern: prod/shop/*", .api = "repos",
+     .read = read_pattern},
     {"write", FORM_TEXT, "How images enter the stage", .words = "open promotion-only remote"},
     {"from", FORM_TEXTS, "The previous stage, or a list of stages that must all have the image",
      .keeps_one_text = true},
@@ -262,7 +312,7 @@ static const struct form_field witness[] = {
 
 const struct form_field form_pipeline_fields[] = {
     {"name", FORM_TEXT, "Its name", .api = "pipeline"},
-    {"groups", FORM_ANY, "Lists of users, by name", EXPLICIT},
+    {"groups", FORM_ANY, "Lists of users, by name", EXPLICIT, .read = read_groups},
     {"changes", FORM_OBJECT, "Who must approve changes of this document", changes},
     {"stages", FORM_OBJECTS, "Its stages", stage},
     {"keys", FORM_NAMED, "The keys that may sign", key},
