@@ -12,6 +12,7 @@
 /* Functions that the commands about promotions share. */
 
 struct cli_client;
+struct cli_reply;
 struct cli_table;
 
 #define CLI_DIGEST_SHORT 19 /* "sha256:" and twelve digits. */
@@ -77,10 +78,13 @@ bool cli_is_pipeline_name(const char *text);
 int cli_candidate_get(const struct cli_client *client, const char *pipeline, const char *text,
                       json_t **out) MUST_USE;
 
+/* Returns the document in a reply to a request for a promotion, which an error may have as its
+ * detail. It is borrowed from the reply, and NULL for other errors. */
+json_t *cli_promotion_of_reply(const struct cli_reply *reply);
 /* Request a promotion, and return the exit code. Takes ownership of body. While the cluster has no
- * leader, the request is repeated for up to 15 s. key: idempotency key, NULL: generate one;
- * wait_ms: how long to wait until the promotion is closed. results: a list that gets the promotion;
- * NULL: print it. */
+ * leader, the request is repeated for up to 15 s. key: the idempotency key; without one, a repeated
+ * request follows the open promotion (cli/promotion/twins.h). wait_ms: how long to wait until the
+ * promotion is closed. results: a list that gets the promotion; NULL: print it. */
 int cli_promotion_request(const struct cli_client *client, json_t *body, const char *key,
                           uint64_t wait_ms, json_t *results) MUST_USE;
 

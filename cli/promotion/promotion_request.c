@@ -11,6 +11,7 @@
 #include "cli/progress.h"
 #include "cli/promotion/ids.h"
 #include "cli/promotion/linked.h"
+#include "cli/promotion/twins.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
 #include "promotion/views/linked_view.h"
@@ -29,8 +30,6 @@
 #define LAYERS_MS   60000 /* Without --wait: for the next layer from the bucket. */
 #define SERVER_MS   10000 /* How long the server waits for layers if the request has no wait. */
 #define KEY_HEX_MAX 33
-#define TWIN_MS     5000
-#define TWINS_MAX   100 /* Open promotions to compare a new one with. */
 
 /* Is the image still being fetched from another registry? Reports each new state once. */
 static bool is_fetching(const struct cli_reply *reply, char shown[256])
@@ -98,8 +97,7 @@ static bool is_linked(const json_t *document)
     return json_array_size(json_object_get(document, "promotions")) > 0;
 }
 
-/* The promotion's document in the reply; errors have it as their detail. */
-static json_t *promotion_of(const struct cli_reply *reply)
+json_t *cli_promotion_of_reply(const struct cli_reply *reply)
 {
     const json_t *error = json_array_get(json_object_get(reply->body, "errors"), 0);
     json_t *detail = json_object_get(error, "detail");
@@ -154,16 +152,16 @@ static bool report_block(const json_t *promotion)
 }
 
 /* Poll while that is worth it, until the time is up. *promotion is replaced by the latest
- * document. */
-static void wait_for(const struct cli_client *client, uint64_t wait_ms, json_t **promotion)
+ * document. Returns false if the last poll failed, so that this document may be outdated. */
+static bool wait_for(const struct cli_client *client, uint64_t wait_ms, json_t **promotion)
 {
     const char *path = CLI_PATH("/api/v1/promotions/%s", cli_text(*promotion, "id"));
     uint64_t began_ms = clock_monotonic_ms();
     unsigned n_quick = 0;
-    bool has_failed = false, has_told = false;
+    bool has_failed = false, has_told = false, is_current = true;
 
     if (!cli_is_id(cli_text(*promotion, "id"))) {
-        return;
+        return true;
     }
     while (is_worth_waiting(*promotion) && clock_monotonic_ms() - began_ms < wait_ms) {
         struct cli_call call = {.method = "GET", .path = path, .is_repeated = has_failed};
@@ -178,13 +176,15 @@ static void wait_for(const struct cli_client *client, uint64_t wait_ms, json_t *
                    ? QUICK_US
                    : POLL_US);
         has_failed = cli_request(client, &call, &reply) != CLI_OK;
-        if (!has_failed && reply.status == 200 && reply.body != NULL) {
+        is_current = !has_failed && reply.status == 200 && reply.body != NULL;
+        if (is_current) {
             json_decref(*promotion);
             *promotion = json_incref(reply.body);
         }
         cli_reply_release(&reply);
     }
     progress_wait_end();
+    return is_current;
 }
 
 static bool waits_for_layers(const json_t *promotion)
@@ -193,25 +193,27 @@ static bool waits_for_layers(const json_t *promotion)
 }
 
 /* Without --wait, follow a fetch from the bucket while it makes progress, and then the commit.
- * The summary counts the layers that are still missing. */
-static void wait_for_layers(const struct cli_client *client, json_t **promotion)
+ * The summary counts the layers that are still missing. The result is as for wait_for(). */
+static bool wait_for_layers(const struct cli_client *client, json_t **promotion)
 {
     uint64_t moved_ms = clock_monotonic_ms();
+    bool is_current = true;
 
     if (!waits_for_layers(*promotion) || !cli_is_id(cli_text(*promotion, "id"))) {
-        return;
+        return true;
     }
     cli_note("waiting for layers from the bucket; the promotion continues if you interrupt this");
     while ((waits_for_layers(*promotion) || strcmp(cli_text(*promotion, "state"), "ready") == 0) &&
            clock_monotonic_ms() - moved_ms < LAYERS_MS) {
         json_t *summary = json_incref(json_object_get(*promotion, "summary"));
 
-        wait_for(client, POLL_US / 1000, promotion);
+        is_current = wait_for(client, POLL_US / 1000, promotion);
         if (!json_equal(summary, json_object_get(*promotion, "summary"))) {
             moved_ms = clock_monotonic_ms();
         }
         json_decref(summary);
     }
+    return is_current;
 }
 
 /* A key that was used before returns the old promotion, whatever its state is now. */
@@ -226,82 +228,36 @@ static void report_repeat(const json_t *promotion, const char *key)
             key, CLI_TIME(cli_time_of(json_object_get(promotion, "created"))));
 }
 
-static bool is_twin(const json_t *promotion, const json_t *other)
-{
-    static const char *const keys[] = {"pipeline", "to",        "kind",
-                                       "items",    "withdrawn", "deleted_tags"};
-
-    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
-        const json_t *ours = json_object_get(promotion, keys[i]),
-                     *theirs = json_object_get(other, keys[i]);
-
-        if (ours != theirs && !json_equal(ours, theirs)) { /* Both may lack the member. */
-            return false;
-        }
-    }
-    return strcmp(cli_text(promotion, "id"), cli_text(other, "id")) != 0;
-}
-
-/* Each of two equal promotions collects its own approvals. This is only a hint, so errors are
- * ignored. */
-static void report_twin(const struct cli_client *client, const json_t *promotion)
-{
-    const json_t *item = json_array_get(json_object_get(promotion, "items"), 0), *list;
-    const json_t *withdrawn = json_array_get(json_object_get(promotion, "withdrawn"), 0);
-    const struct cli_call call = {
-        .method = "GET",
-        .path = CLI_PATH("/api/v1/promotions?state=open&repository=%s",
-                         cli_text_or(item, "target", cli_text(withdrawn, "repository"))),
-        .is_quiet = true,
-        .timeout_ms = TWIN_MS,
-        .most = TWINS_MAX};
-    struct cli_reply reply;
-
-    list = cli_request(client, &call, &reply) == CLI_OK ? json_object_get(reply.body, "promotions")
-                                                        : NULL;
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        const json_t *other = json_array_get(list, i);
-
-        if (is_twin(promotion, other)) {
-            cli_note("an identical promotion is already open: %s, requested by %s. To cancel one "
-                     "of them, use `caisson promotion cancel`",
-                     cli_text(other, "id"), cli_text(other, "requester"));
-            break;
-        }
-    }
-    cli_reply_release(&reply);
-}
-
-/* *promotion is replaced by the latest document. */
-static void follow(const struct cli_client *client, uint64_t wait_ms, json_t **promotion)
+/* *promotion and the result are as for wait_for(). */
+static bool follow(const struct cli_client *client, uint64_t wait_ms, json_t **promotion)
 {
     if (!cli_promotion_is_closed(*promotion)) {
-        report_twin(client, *promotion);
+        cli_twin_report(client, *promotion);
     }
-    if (wait_ms > 0) {
-        wait_for(client, wait_ms, promotion);
-    } else {
-        wait_for_layers(client, promotion);
-    }
+    return wait_ms > 0 ? wait_for(client, wait_ms, promotion) : wait_for_layers(client, promotion);
 }
 
 /* All promotions share wait_ms. After that time, each of the remaining ones is read once more. */
-static void follow_linked(const struct cli_client *client, uint64_t wait_ms, json_t **request)
+static bool follow_linked(const struct cli_client *client, uint64_t wait_ms, json_t **request)
 {
     json_t *promotions = json_incref(json_object_get(*request, "promotions"));
     uint64_t end_ms = clock_monotonic_ms() + wait_ms, least_ms = wait_ms > 0 ? QUICK_US / 1000 : 0;
+    bool is_current = true;
 
     for (size_t i = 0; i < json_array_size(promotions); i++) {
         json_t *promotion = json_incref(json_array_get(promotions, i));
         uint64_t now_ms = clock_monotonic_ms();
 
         cli_linked_report_commit(promotion);
-        follow(client, now_ms + least_ms < end_ms ? end_ms - now_ms : least_ms, &promotion);
+        if (!follow(client, now_ms + least_ms < end_ms ? end_ms - now_ms : least_ms, &promotion)) {
+            is_current = false;
+        }
         json_array_set_new(promotions, i, promotion);
     }
     json_decref(*request);
     *request = linked_view(promotions);
     json_decref(promotions);
+    return is_current;
 }
 
 static void warn_of_kept_tags(const json_t *promotion)
@@ -325,21 +281,15 @@ static void warn_of_kept_tags(const json_t *promotion)
     }
 }
 
-static int show_end(const struct cli_client *client, const struct cli_reply *reply,
-                    uint64_t wait_ms, bool is_dry_run, json_t *results)
+/* Takes ownership of promotion. */
+static int show_end(const struct cli_client *client, json_t *promotion, uint64_t wait_ms,
+                    bool is_dry_run, json_t *results)
 {
-    json_t *promotion = promotion_of(reply);
+    bool is_current = is_dry_run ||
+                      (is_linked(promotion) ? follow_linked(client, wait_ms, &promotion)
+                                            : follow(client, wait_ms, &promotion));
     int code;
 
-    if (promotion == NULL) {
-        return cli_reply_check(reply);
-    }
-    promotion = json_incref(promotion);
-    if (!is_dry_run && is_linked(promotion)) {
-        follow_linked(client, wait_ms, &promotion);
-    } else if (!is_dry_run) {
-        follow(client, wait_ms, &promotion);
-    }
     if (results != NULL) {
         json_array_append(results, promotion);
     } else if (is_linked(promotion)) {
@@ -353,6 +303,10 @@ static int show_end(const struct cli_client *client, const struct cli_reply *rep
     code = cli_promotion_exit(promotion);
     if (is_dry_run && strcmp(cli_text(promotion, "state"), "ready") == 0) {
         code = CLI_OK;
+    } else if (!is_current) {
+        code = cli_fail(CLI_NO_QUORUM,
+                        "the server no longer responds, so this is only the last known state; the "
+                        "promotion continues: see caisson promotion list");
     } else if (wait_ms > 0 && lacks_receipts(promotion)) {
         code = cli_fail(
             CLI_WAITING,
@@ -363,10 +317,11 @@ static int show_end(const struct cli_client *client, const struct cli_reply *rep
     return code;
 }
 
-int cli_promotion_request(const struct cli_client *client, json_t *body, const char *key,
-                          uint64_t wait_ms, json_t *results)
+/* Sets *promotion, which the caller owns, unless it returns an exit code after a message. The time
+ * that the server has waited is subtracted from *wait_ms. */
+static int create(const struct cli_client *client, json_t *body, const char *key, uint64_t *wait_ms,
+                  json_t **promotion)
 {
-    bool is_dry_run = json_is_true(json_object_get(body, "dry_run"));
     struct cli_reply reply = {0};
     char made[KEY_HEX_MAX];
     uint64_t began_ms = clock_monotonic_ms(), server_ms = SERVER_MS, spent_ms;
@@ -374,26 +329,44 @@ int cli_promotion_request(const struct cli_client *client, json_t *body, const c
     int code;
 
     /* The rest of a short wait is spent here, where a scanner's verdict can end it early. */
-    if (wait_ms > 0 && wait_ms < SERVER_MS) {
+    if (*wait_ms > 0 && *wait_ms < SERVER_MS) {
         server_ms = 1000;
         json_object_set_new(body, "wait", json_integer(1));
     }
     random_hex(made, (KEY_HEX_MAX - 1) / 2);
     code = send_request(client, key != NULL ? key : made, body, &reply, &is_first);
-    json_decref(body);
     /* The server's wait counts, but a longer fetch from another registry does not. */
     spent_ms = clock_monotonic_ms() - began_ms;
     spent_ms = spent_ms < server_ms ? spent_ms : server_ms;
-    if (wait_ms > 0) {
-        wait_ms = wait_ms > spent_ms + POLL_US / 1000 ? wait_ms - spent_ms : POLL_US / 1000;
+    if (*wait_ms > 0) {
+        *wait_ms = *wait_ms > spent_ms + POLL_US / 1000 ? *wait_ms - spent_ms : POLL_US / 1000;
     }
-    if (code == CLI_OK && is_first && key != NULL &&
-        json_is_true(json_object_get(promotion_of(&reply), "is_repeat"))) {
-        report_repeat(promotion_of(&reply), key);
+    *promotion = code == CLI_OK ? json_incref(cli_promotion_of_reply(&reply)) : NULL;
+    if (code == CLI_OK && *promotion == NULL) {
+        code = cli_reply_check(&reply);
     }
-    if (code == CLI_OK) {
-        code = show_end(client, &reply, wait_ms, is_dry_run, results);
+    if (is_first && key != NULL && json_is_true(json_object_get(*promotion, "is_repeat"))) {
+        report_repeat(*promotion, key);
     }
     cli_reply_release(&reply);
     return code;
+}
+
+int cli_promotion_request(const struct cli_client *client, json_t *body, const char *key,
+                          uint64_t wait_ms, json_t *results)
+{
+    bool is_dry_run = json_is_true(json_object_get(body, "dry_run"));
+    /* With a key, the caller decides what counts as a repetition. */
+    json_t *promotion = is_dry_run || key != NULL ? NULL : cli_twin_find_repeated(client, body);
+    int code = CLI_OK;
+
+    if (promotion != NULL) {
+        cli_note(
+            "no new promotion was requested, because your identical promotion %s is still open",
+            cli_text(promotion, "id"));
+    } else {
+        code = create(client, body, key, &wait_ms, &promotion);
+    }
+    json_decref(body);
+    return promotion != NULL ? show_end(client, promotion, wait_ms, is_dry_run, results) : code;
 }

@@ -52,6 +52,11 @@ class Handler(BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(body)
 
+    def do_POST(self):
+        self.rfile.read(int(self.headers["Content-Length"]))
+        self.path += "?posted=yes"
+        self.do_GET()
+
     def log_message(self, *_):
         pass
 
@@ -89,6 +94,14 @@ def test_no_command_takes_a_foreign_answer_for_an_empty_one(ask, body):
 def test_a_broken_list_is_an_error(ask, answer):
     done = ask(lambda _: answer, "user", "list")
     assert (done.returncode, done.stdout) == (1, "") and done.stderr, done
+
+
+@pytest.mark.parametrize("poll, code", [(200, 3), (503, 5)])
+def test_a_wait_does_not_present_an_outdated_state_as_current(ask, poll, code):
+    waiting = {"id": ID, "state": "awaiting_approval", "items": [], "gates": []}
+    done = ask(lambda query: (202 if "posted" in query else poll, waiting), "promote", "dev/web:1", "--pipeline",
+               "shop", "--to", "prod", "--wait", "1s", "-q")
+    assert (done.returncode, done.stdout.strip(), "last known state" in done.stderr) == (code, ID, code == 5), done
 
 
 def test_a_list_is_printed_whole_or_not_at_all(ask):

@@ -157,14 +157,43 @@ def test_a_terminal_shows_only_what_moves_and_what_is_missing(cluster, new_shop)
     assert ["SERVICE", "WAS", "BECOMES", "CHANGE"] in [line.split() for line in lines], lines
 
 
-def test_a_second_request_names_the_equal_one(new_shop):
+def test_a_repeated_request_follows_the_open_promotion(cluster, new_shop):
+    shop = new_shop(gates=[{"id": "4eyes", "type": "approvals", "rules": [{"min": 1}]}])
+    ann = new_approver(cluster, "ann" + shop.name, f"{shop.prod}/*")
+
+    def request_twice(*words):
+        first, second = (shop(*words, "-q", "--yes", *wait, code=3) for wait in ([], ["--wait", "100ms"]))
+        assert second.stdout == first.stdout and f"promotion {first.stdout.strip()} is still open" in second.stderr
+        return first.stdout.strip()
+
+    for version in ("1.0", "1.1"):
+        shop.push("web", version)
+        request_twice("promote", f"{shop.dev}/web:{version}", "--tag", version, "--tag", "stable")
+        shop("approve", f"{shop.prod}/web:{version}", "--yes", user=ann)
+    shop("promotion", "cancel", request_twice("rollback", f"{shop.prod}/web"))
+
+
+@pytest.mark.parametrize("difference, is_twin", [(["--tag", "b"], False), (["--reason", "CHG-2"], True),
+                                                 (["--idempotency-key", "again"], True)])
+def test_a_different_request_opens_another_promotion(new_shop, difference, is_twin):
     shop = new_shop(gates=[{"id": "4eyes", "type": "approvals", "rules": [{"min": 1}]}])
     shop.push("web", "1.0")
-    first, other, second = (shop("promote", f"{shop.dev}/web:1.0", "--tag", tag, "-q", code=3) for tag in "aba")
-    assert "already open" not in first.stderr + other.stderr
-    assert f"already open: {first.stdout.strip()}" in second.stderr
-    for one in (first, other, second):
+    first, second = (shop("promote", f"{shop.dev}/web:1.0", "-q", *more, code=3) for more in ([], difference))
+    assert second.stdout != first.stdout
+    assert (f"already open: {first.stdout.strip()}" in second.stderr) == is_twin
+    for one in (first, second):
         shop("promotion", "cancel", one.stdout.strip())
+
+
+def test_a_release_file_takes_one_value_for_a_list(new_shop, tmp_path):
+    shop, path = new_shop(), tmp_path / "release.yaml"
+    shop.push("web", "1.0")
+    item = f"{{repo: {shop.dev}/web, tag: '1.0', tags: v1, channels: stable}}"
+    for images, tags in ((f"{shop.dev}/web:1.0", ["1.0"]), (f"[{item}]", ["stable", "v1"])):
+        path.write_text(f"images: {images}")
+        assert sorted(tag["name"] for tag in shop.json("promote", "-f", path, "--dry-run")["items"][0]["tags"]) == tags
+    path.write_text(f"pipeline: SHOP\nimages: [{item}]")
+    assert '"pipeline" must be a name of' in shop("promote", "-f", path, "--to", shop.prod, code=1).stderr
 
 
 def test_a_choice_is_listed_and_never_guessed(cluster, new_shop):

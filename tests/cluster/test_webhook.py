@@ -60,7 +60,7 @@ def test_only_administrators_see_where_it_asks(hooked, keeper):
     assert put_json(hooked, 1, path, part.json()).status == 400  # Not by mistake, either.
 
 
-def test_a_rejection_blocks_and_says_why(hooked, keeper):
+def test_a_rejection_blocks_and_says_why(hooked, keeper, run):
     reason = "no open change; " * 70 + "open one"
     keeper.behave = lambda handler, _: answer(handler, 200, {"decision": "reject", "reason": reason})
     name = webhook_pipeline(hooked, keeper.url)
@@ -68,6 +68,10 @@ def test_a_rejection_blocks_and_says_why(hooked, keeper):
     assert reason in wait_code(hooked, 3, waiting, "WEBHOOK_REJECTED")["detail"]
     assert hooked.call(2, waiting.headers["Location"]).json()["state"] == "blocked"
     assert len(keeper.seen) == 1  # The service is not asked again for a decision that it has made.
+    keeper.behave = approve
+    again = run("promote", f"dev/{name}/web:1.0", "--wait", "20s", "--server", hooked.url(1), "--user", hooked.admin[0],
+                "--password-file", "-", input=hooked.admin[1])
+    assert again.returncode == 0, again  # The command does not follow the blocked promotion, but asks anew.
 
 
 def test_an_answer_may_come_by_a_call_and_only_from_who_was_asked(hooked, keeper):
