@@ -1,13 +1,13 @@
 """Backups across versions and wrong clocks: a command that is older or newer than its cluster, the way back after an
 upgrade, and backups whose dates are out of order."""
 import json
-import shutil
 import subprocess
 import time
 
 import pytest
 
 import caisson
+import clocks
 from artifacts import contents
 from command import environment
 from restores import _restored  # noqa: F401 (a fixture)
@@ -20,9 +20,9 @@ NEXT_LEVEL = 1000
 UNSTARTED = "--name a --listen 127.0.0.1:6000 --raft-listen 127.0.0.1:6100 --data-listen 127.0.0.1:6200".split()
 
 
-def call(program, cluster, *arguments, code=0, before=()):
-    variables = {**environment(cluster, node=1), "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
-    done = subprocess.run([*before, program, *map(str, arguments)], capture_output=True, text=True, timeout=120,
+def call(program, cluster, *arguments, code=0, shift=None):
+    variables = environment(cluster, node=1) | ({**clocks.preload(), "FAKETIME": shift} if shift else {})
+    done = subprocess.run([program, *map(str, arguments)], capture_output=True, text=True, timeout=120,
                           env=variables, check=False)
     assert done.returncode == code, done
     return done
@@ -133,16 +133,16 @@ def test_the_backup_machine_is_upgraded_first(fresh_cluster, released, tmp_path)
     assert listed(cluster, place) == names[::-1]
     assert "is good" in call(released, cluster, "backup", "verify", place).stdout
     call(released, cluster, "backup", "restore", place, "--data-dir", tmp_path / "data", *UNSTARTED)
-    if shutil.which("faketime"):
-        name = back_up(cluster, place, before=["faketime", "-f", "-30d"])
+    if clocks.faketime():
+        name = back_up(cluster, place, shift="-30d")
         assert abs(seconds(name) - seconds(names[1])) < 600
 
 
 @pytest.mark.slow
-@pytest.mark.skipif(not shutil.which("faketime"), reason="faketime is not installed")
+@pytest.mark.skipif(not clocks.faketime(), reason="faketime is not installed")
 def test_a_backup_has_the_time_of_the_cluster(fresh_cluster, tmp_path):
     cluster, place = one_node(fresh_cluster), tmp_path / "place"
-    names = [back_up(cluster, place, before=["faketime", "-f", shift]) for shift in ("+0d", "+400d", "-30d", "+0d")]
+    names = [back_up(cluster, place, shift=shift) for shift in ("+0d", "+400d", "-30d", "+0d")]
     assert names == sorted(names)
 
 
