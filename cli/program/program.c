@@ -73,12 +73,17 @@ static int print_help_of(const char *first, const char *second)
     return CLI_OK;
 }
 
+static bool means_all(const char *word)
+{
+    return strcmp(word, "--all") == 0 || strcmp(word, "all") == 0;
+}
+
 /* argv: what follows `help`. */
 static int run_help(int argc, char **argv)
 {
     if (argc == 0 || strcmp(argv[0], "--help") == 0 || strcmp(argv[0], "help") == 0) {
         cli_help_overview(commands);
-    } else if (strcmp(argv[0], "--all") == 0) {
+    } else if (means_all(argv[0])) {
         cli_help_all(commands);
     } else if (strcmp(argv[0], "--man") == 0) {
         cli_man_print(commands);
@@ -163,7 +168,11 @@ static int run_command(int n_all, char **all)
         return credential_helper_run(n_all, all);
     }
     if (argc < 2 || strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "-h") == 0) {
-        cli_help_overview(commands);
+        if (argc > 2 && means_all(argv[2])) {
+            cli_help_all(commands);
+        } else {
+            cli_help_overview(commands);
+        }
         return argc < 2 ? CLI_USAGE : CLI_OK;
     }
     if (strcmp(argv[1], "--version") == 0 || strcmp(argv[1], "version") == 0) {

@@ -18,7 +18,11 @@ def test_the_first_screen_is_short_and_leads_to_every_command(run):
     nouns = re.findall(r"^  (\S+) +\S+ \S", done.stdout.partition("Common nouns")[2].partition("\n\n")[0], re.M)
     assert len(nouns) == 12 and set(nouns) < {name.split()[0] for name in offered(run)}, nouns
     assert "caisson help --all" in done.stdout
-    assert fits(run("help", "--all").stdout) and fits(run("help", "exit-codes").stdout)
+    long_help = run("help", "--all").stdout
+    assert fits(long_help) and fits(run("help", "exit-codes").stdout)
+    for line in ("--help --all", "-h --all", "help all", "--help all"):
+        done = run(*line.split())
+        assert (done.returncode, done.stdout) == (0, long_help), line
 
 
 @pytest.mark.slow
