@@ -9,7 +9,8 @@
 
 #include <string.h>
 
-#define COLUMNS 80
+#define COLUMNS          80
+#define OPTION_NAME_SIZE 32
 
 const char cli_common_usage[] =
     "  --dry-run             show what would change, without changing anything\n"
@@ -170,35 +171,68 @@ static void print_option_names(const struct cli_action *action, const char *star
     fputs(column > 0 ? ".\n" : "", stdout);
 }
 
-/* The rows of cli_common_usage that the command takes, unless it describes them itself.
- * is_brief: only their names, in one line. */
-static void print_common_options(const struct cli_command *command, bool is_brief)
+static void print_wait_default(const struct cli_command *command)
 {
     const struct cli_option *wait = cli_option_find(command->action, "--wait");
-    bool is_first = true;
 
     if (wait != NULL && wait->kind == CLI_TEXT) {
         printf("\n--wait without a duration means --wait " CLI_WAIT_DEFAULT ".\n");
     }
-    for (const char *row = cli_common_usage; *row != '\0'; row = strchr(row, '\n') + 1) {
-        const char *start = strstr(row, "--");
-        const struct cli_option *option;
-        char name[32];
+}
 
-        snprintf(name, sizeof name, "%.*s", (int)strcspn(start, " "), start);
-        option = cli_option_find(command->action, name);
-        if (option != NULL && (!option->is_old || command->spelling == CLI_OLD) &&
-            !cli_usage_describes(command->usage, name)) {
-            fputs(is_first ? "\nCommon options:" : "", stdout);
+/* Does the command accept the option in this row of cli_common_usage, without describing it
+ * itself? Also stores the long name of the option. */
+static bool accepts_common(const struct cli_command *command, const char *row,
+                           char name[OPTION_NAME_SIZE])
+{
+    const char *start = strstr(row, "--");
+    const struct cli_option *option;
+
+    snprintf(name, OPTION_NAME_SIZE, "%.*s", (int)strcspn(start, " "), start);
+    option = cli_option_find(command->action, name);
+    return option != NULL && (!option->is_old || command->spelling == CLI_OLD) &&
+           !cli_usage_describes(command->usage, name);
+}
+
+static void print_common_options(const struct cli_command *command)
+{
+    bool is_first = true;
+    char name[OPTION_NAME_SIZE];
+
+    print_wait_default(command);
+    for (const char *row = cli_common_usage; *row != '\0'; row = strchr(row, '\n') + 1) {
+        if (accepts_common(command, row, name)) {
+            printf("%s%.*s\n", is_first ? "\nCommon options:\n" : "", (int)strcspn(row, "\n"), row);
             is_first = false;
-            if (is_brief) {
-                printf(" %s", name);
-            } else {
-                printf("\n%.*s", (int)strcspn(row, "\n"), row);
-            }
         }
     }
-    fputs(is_first ? "" : "\n", stdout);
+}
+
+/* Print nothing for the usual set, which the reference explains once: all common options except
+ * --dry-run and --yes. */
+static void print_common_option_names(const struct cli_command *command)
+{
+    bool has_all = true, has_any = false, is_usual = true;
+    char name[OPTION_NAME_SIZE];
+
+    for (const char *row = cli_common_usage; *row != '\0'; row = strchr(row, '\n') + 1) {
+        bool is_accepted = accepts_common(command, row, name);
+        bool is_for_changes = strcmp(name, "--dry-run") == 0 || strcmp(name, "--yes") == 0;
+
+        has_all = has_all && is_accepted;
+        has_any = has_any || is_accepted;
+        is_usual = is_usual && is_accepted != is_for_changes;
+    }
+    if (is_usual) {
+        return;
+    }
+    printf("\nCommon options:%s", has_all ? " all" : has_any ? "" : " none");
+    for (const char *row = cli_common_usage; *row != '\0'; row = strchr(row, '\n') + 1) {
+        if (!has_all && accepts_common(command, row, name)) {
+            printf(" %s", name);
+        }
+    }
+    putchar('\n');
 }
 
 void cli_help_command(const struct cli_command *command)
@@ -212,7 +246,7 @@ void cli_help_command(const struct cli_command *command)
                command->name, command->summary);
         print_option_names(command->action, "Its options:", false);
         printf("%s%s", command->usage[0] != '\0' ? "\n" : "", command->usage);
-        print_common_options(command, false);
+        print_common_options(command);
         return;
     }
     printf("caisson %s\n  %s\n", command->name, command->summary);
@@ -220,13 +254,29 @@ void cli_help_command(const struct cli_command *command)
         printf("  (short for `caisson %s`)\n", single->meaning);
     }
     printf("\n%s", command->usage);
-    print_common_options(command, false);
+    print_common_options(command);
     print_option_names(command->action, "\nOlder options that still work:", true);
+}
+
+/* Leave out a final example that only repeats the name of the command. */
+static void print_usage_briefly(const struct cli_command *command)
+{
+    size_t size = strlen(command->usage);
+    const char *found;
+    char example[2 * COLUMNS];
+
+    snprintf(example, sizeof example, "\nExample:\n  caisson %s\n", command->name);
+    found = strstr(command->usage, example);
+    if (found != NULL && strcmp(found, example) == 0) {
+        size -= strlen(example);
+    }
+    printf("%.*s", (int)size, command->usage);
 }
 
 void cli_help_briefly(const struct cli_command *command)
 {
-    fputs(command->usage, stdout);
-    print_common_options(command, true);
+    print_usage_briefly(command);
+    print_wait_default(command);
+    print_common_option_names(command);
     print_option_names(command->action, "\nOlder options that still work:", true);
 }

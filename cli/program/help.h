@@ -26,7 +26,7 @@ void cli_help_overview(const struct cli_command *commands);
 void cli_help_all(const struct cli_command *commands);
 void cli_help_noun(const struct cli_command *commands, const struct cli_word *noun, FILE *to);
 void cli_help_command(const struct cli_command *command);
-/* The usage of an offered command, with only the names of the common options. */
+/* Print the usage of an offered command, without what the reference says once for all commands. */
 void cli_help_briefly(const struct cli_command *command);
 
 #endif

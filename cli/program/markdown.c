@@ -7,13 +7,13 @@
 #include <stdio.h>
 #include <string.h>
 
-/* `caisson help --markdown`: docs/reference/commands.md, from the same tables as --help. */
+/* `caisson help --markdown` prints the whole reference, from the same tables as --help.
+ * scripts/command-reference splits it at its headings into the pages of the manual. */
 
 static const char introduction[] =
     "# Commands\n"
     "\n"
-    "This page lists every `caisson` command with its options, the environment variables and the\n"
-    "exit codes. It is the output of `caisson help --markdown`. `caisson help COMMAND` and\n"
+    "This reference is generated from `caisson help --markdown`. `caisson help COMMAND` and\n"
     "`man caisson` show the same texts.\n"
     "\n"
     "## Grammar\n"
@@ -35,8 +35,11 @@ static const char introduction[] =
     "formats](configuration.md#sizes-durations-and-times)\n"
     "  everywhere.\n"
     "\n"
-    "| for | nouns |\n"
-    "|---|---|";
+    "## Nouns\n"
+    "\n"
+    "The most common commands, such as `serve`, `login` and `promote`, have no noun: see\n"
+    "[Commands of one word](#commands-of-one-word). For the names of earlier versions, see\n"
+    "[Old spellings](#old-spellings).\n";
 
 static bool is_new_section(const struct cli_word *noun)
 {
@@ -47,13 +50,10 @@ static void print_contents(void)
 {
     for (const struct cli_word *noun = cli_nouns; noun->name != NULL; noun++) {
         if (is_new_section(noun)) {
-            printf("%s\n| %s |", noun == cli_nouns ? "" : " |", noun->section);
+            printf("\n### %s\n\n", noun->section);
         }
-        printf("%s [%s](#caisson-%s)", is_new_section(noun) ? "" : ",", noun->name, noun->name);
+        printf("- [%s](#caisson-%s): %s\n", noun->name, noun->name, noun->meaning);
     }
-    printf(" |\n"
-           "\n"
-           "The most common commands are [a single word](#commands-of-one-word).\n");
 }
 
 static void print_conventions(void)
@@ -61,7 +61,8 @@ static void print_conventions(void)
     printf("\n"
            "## Common options\n"
            "\n"
-           "Each command below lists the common options that it accepts.\n"
+           "Besides its own options, a command accepts all of these except `--dry-run` and\n"
+           "`--yes`. If it accepts more or fewer, its description has a line `Common options:`.\n"
            "\n"
            "```text\n"
            "%s```\n",

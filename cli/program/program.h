@@ -14,7 +14,7 @@ int cli_main(const struct cli_command *const *tables, int argc, char **argv);
 int cli_unknown_command(const struct cli_command *commands, const char *first, const char *second);
 /* Print the manual page. */
 void cli_man_print(const struct cli_command *commands);
-/* Print the page docs/reference/commands.md. */
+/* Print the reference of all commands in Markdown. */
 void cli_markdown_print(const struct cli_command *commands);
 /* Print the script that completes commands in this shell; returns the exit code. */
 int cli_completion_print(const struct cli_command *commands, const char *shell);

@@ -21,17 +21,48 @@ def described(page):
     return sorted(name for cell in cells for name in re.findall("`([^`]+)`", cell))
 
 
-def test_the_page_of_commands_is_current(binary):
-    made = subprocess.run([binary, "help", "--markdown"], check=True, capture_output=True, text=True, timeout=30)
-    if made.stdout != (REFERENCE / "commands.md").read_text():
-        pytest.fail("renew the page: build/caisson help --markdown >docs/reference/commands.md", pytrace=False)
+def command_reference(binary, *options):
+    return subprocess.run([caisson.ROOT / "scripts/command-reference", "--program", binary, *options],
+                          capture_output=True, text=True, timeout=30)
 
 
-def test_the_page_of_commands_has_every_command_and_variable(binary):
+def help_of(binary, *words):
+    return subprocess.run([binary, "help", *words], check=True, capture_output=True, text=True, timeout=30).stdout
+
+
+def test_the_pages_of_commands_are_current(binary):
+    done = command_reference(binary, "--check")
+    if done.returncode != 0:
+        pytest.fail(done.stdout + done.stderr, pytrace=False)
+
+
+def test_outdated_missing_and_left_over_pages_are_reported_and_renewed(binary, tmp_path):
+    assert command_reference(binary, "--folder", tmp_path).returncode == 0
+    (tmp_path / "commands.md").write_text("# Commands\n")
+    (tmp_path / "commands/tag.md").rename(tmp_path / "commands/label.md")
+    done = command_reference(binary, "--folder", tmp_path, "--check")
+    assert done.returncode == 1 and done.stdout.splitlines() == [
+        "commands.md is outdated", "commands/label.md is left over", "commands/tag.md is missing"]
+    assert command_reference(binary, "--folder", tmp_path).stdout.splitlines() == [
+        "wrote commands.md", "deleted commands/label.md", "wrote commands/tag.md"]
+    assert command_reference(binary, "--folder", tmp_path, "--check").returncode == 0
+
+
+@pytest.mark.parametrize("command, line", [
+    ("tag list", []), ("tag delete", ["all"]), ("serve", ["none"]), ("login", ["--output --quiet --ca-file"])])
+def test_the_reference_names_common_options_only_if_they_differ_from_the_usual_ones(command, line, binary):
+    section = help_of(binary, "--markdown").split(f"# caisson {command}\n")[1].split("\n#")[0]
+    assert re.findall("^Common options: (.*)", section, re.M) == line
+
+
+def test_the_reference_has_every_command_and_variable(binary):
+    commands = set(re.findall(r"^  ([a-z][a-z-]*(?: [a-z-]+)?)  ", help_of(binary, "--all"), re.M))
+    assert "tag delete" in commands
+    assert commands <= set(re.findall("^#+ caisson (.*)", help_of(binary, "--markdown"), re.M))
+    for command in commands:
+        name = command.split()[0] if " " in command else "one-word"
+        assert f"\n## caisson {command}\n" in (REFERENCE / f"commands/{name}.md").read_text()
     page = (REFERENCE / "commands.md").read_text()
-    listed = subprocess.run([binary, "help", "--all"], check=True, capture_output=True, text=True, timeout=30)
-    commands = set(re.findall(r"^  ([a-z][a-z-]*(?: [a-z-]+)?)  ", listed.stdout, re.M))
-    assert "tag delete" in commands and commands <= set(re.findall("^#+ caisson (.*)", page, re.M))
     environment = page.split("\n## Environment\n")[1].split("\n## ")[0]
     assert set(re.findall(r"CAISSON_\w+", environment)) == set(re.findall(r'"(CAISSON_\w+)"', sources("cli")))
 

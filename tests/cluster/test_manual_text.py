@@ -16,8 +16,8 @@ INSTALLED = re.compile(r"(README|CONTRIBUTING|SECURITY)\.md|docs(/[\w-]+)*(/[\w-
 # Their commands build, test or measure Caisson, so no test runs them.
 FOR_CONTRIBUTORS = ("CONTRIBUTING.md", "docs/ARCHITECTURE.md", "docs/dependencies.md", "docs/internals/",
                     "docs/decisions/", "docs/reference/benchmarks.md")
-ON_OLD_SPELLINGS = ("docs/operate/upgrades.md", "docs/reference/compatibility.md", "docs/reference/commands.md",
-                    "docs/decisions/")
+ON_OLD_SPELLINGS = ("docs/operate/upgrades.md", "docs/reference/compatibility.md",
+                    "docs/reference/commands/old-spellings.md", "docs/decisions/")
 SPAN = re.compile(r"(?<!`)(`+)(?!`)((?:.|\n(?!\n))+?)(?<!`)\1(?!`)")
 CALL = re.compile(r"(?<![\w./:=@$-])(?:\S*(?:build|bin)/|\./)?caisson +(?=\S)")
 BEFORE_A_COMMAND = re.compile(r"(^ *-?|[|;&(`!]|\b(then|do|if|until|while|sudo|run:|command:|sh ['\"])) *(\w+=\S* +)*$")
@@ -81,9 +81,14 @@ def test_links_are_alive_also_when_installed():
     expect_none(faults, found)
 
 
+def index_of(page):
+    if page.startswith("docs/reference/commands/"):
+        return "docs/reference/commands.md"
+    return "docs/decisions/README.md" if re.match(r"docs/decisions/\d", page) else "docs/README.md"
+
+
 def test_the_index_has_every_page():
-    indexes = {page: "docs/decisions/README.md" if re.match(r"docs/decisions/\d", page) else "docs/README.md"
-               for page in PAGES if page.startswith("docs/") and page != "docs/README.md"}
+    indexes = {page: index_of(page) for page in PAGES if page.startswith("docs/") and page != "docs/README.md"}
     linked = {(index, target) for index in set(indexes.values()) for _, target, _ in links(ROOT / index)}
     expect_none([(index, 1, f"there is no link to {page}") for page, index in indexes.items()
                  if (index, ROOT / page) not in linked], indexes)
