@@ -545,9 +545,15 @@ static void add_entering(const struct step *step, struct target *target,
         json_object_get(row, "after"),
         json_pack("{s:o, s:o}", "digest", json_of_digest(&item->root), "version", version));
     if (pair.before.is_known && before.digest.algorithm == 0 && leader.digest.algorithm != 0) {
-        json_array_append_new(json_object_get(row, "notes"),
-                              json_sprintf("it replaces no release, and %s still leads",
-                                           leader.name[0] != '\0' ? leader.name : "another one"));
+        /* Another item of the promotion may take the lead. */
+        struct release_image next = release_leading_after(&target->releases, target->promotion);
+
+        json_array_append_new(
+            json_object_get(row, "notes"),
+            digest_equal(&next.digest, &leader.digest)
+                ? json_sprintf("it replaces no release, and %s still leads",
+                               leader.name[0] != '\0' ? leader.name : "another one")
+                : json_string("it replaces no release"));
     }
 }
 
