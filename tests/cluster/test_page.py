@@ -57,6 +57,49 @@ def test_an_approver_needs_one_screen_of_a_phone(shop, open_browser):
     assert page.text("main").count("permission") == 1
 
 
+def test_five_changes_and_a_backport_fit_on_a_phone(shop, open_browser):
+    shop.do("PUT", "/pipelines/five", {"pipeline": "five", "stages": [
+        {"name": "test", "repos": "five/test/*", "write": "open"},
+        {"name": "prod", "repos": "five/prod/*", "write": "promotion-only", "from": "test", "gates": [
+            {"id": "review", "type": "approvals", "rules": [{"users": ["bob"], "min": 1}]}]}]})
+    shop.do("POST", "/access/subjects/bob", {"grant": [{"actions": ["approve"], "repositories": "five/**"}]})
+
+    def ask(tags):
+        for name, tag in tags.items():
+            shop.cluster.push_image(1, f"five/test/{name}", tag, name + tag)
+        items = [{"repo": f"five/test/{name}", "tag": tag, "tags": [tag] + ["stable"] * (name == "web")}
+                 for name, tag in tags.items()]
+        return shop.do("POST", "/promotions", {"pipeline": "five", "to": "prod", "items": items, "reason": (
+            "Weekly release, see https://tickets.example/browse/CHG-1043 for the details and the rollback plan")})["id"]
+
+    old, new, long_name = commit_of("old"), commit_of("new"), "customer-notification-preferences-service"
+    first = ask({"api": old, "cart": "2.0.0", long_name: old, "web": old})
+    shop.approve(first, "bob")
+    shop.until_committed(first)
+    second = ask({"api": new, "cart": "1.9.5", long_name: new, "new": "0.1", "web": new})
+    page = page_as(shop, open_browser, "bob", size=PHONE)
+    page.go(f"#/promotion/{second}", ".services .moves", f"stable: {old[:12]}… → {new[:12]}…")
+    assert page.texts("td[data-head='in prod']")[1:4] == ["2.0.0 (stays)", f"{old[:12]}…", "none"]
+    assert page.script("const box = (css) => document.querySelector(css).getBoundingClientRect();"
+                       "return box('.services').bottom < box('.verdict').top")
+    text = page.text("main")
+    assert page.text("h1") == "5 images to prod" and new not in text
+    assert text.count("not scanned") == text.count("unknown") == 1
+    assert not page.problems(axe())
+    page.press("summary", "Full versions")
+    page.until(".effects", f"five/prod/api: {new} replaces {old}")
+    shop.do("POST", f"/promotions/{second}/cancel", {})
+
+    for tag in ("1.8.0", "2.1.0"):
+        shop.cluster.push_image(1, "five/test/cart", tag, tag)
+    both = shop.do("POST", "/promotions", {"pipeline": "five", "to": "prod", "items": [
+        {"repo": "five/test/cart", "tag": tag} for tag in ("1.8.0", "2.1.0")]})["id"]
+    page.go(f"#/promotion/{both}", ".services", "2.0.0 (replaced in another row)")
+    assert "still leads" not in page.text("main")
+    shop.do("POST", f"/promotions/{both}/cancel", {})
+    shop.do("DELETE", "/pipelines/five", None, 200, 204)
+
+
 def test_the_board_marks_the_services_that_are_behind(shop, open_browser):
     commit = commit_of("cart")
     shop.bring("cart", "1.9.0", "test")
@@ -122,6 +165,9 @@ def test_an_open_registry_asks_nobody_who_they_are(fresh_cluster, open_browser):
     page.log_in(cluster.admin)
     page.until("th", "dev/")
     page.go("#/cluster", ".lead .good", "Healthy")  # A single node has no failover, but that is not a fault.
+    page.appear((375, 667), False)
+    assert page.script("const menu = document.querySelector('#top nav'); return menu.scrollWidth <= menu.clientWidth")
+    page.until("main p", "If this node goes down")
     assert not page.texts("main .bad") and "drill" not in page.text("main")
 
 

@@ -29,7 +29,7 @@ def test_long_names_and_many_parts_stay_readable(shop, open_browser):
         page = page_as(shop, open_browser, "alice", size=size)
         for address, css, text in (("#/images?q=wide", "th", name), (f"#/repository/{name}", "th", tag),
                                    (f"#/image/{name}@{digest}", "nav a", "linux/machine29"),
-                                   (f"#/promotion/{promotion}", ".services .moves", "1.0: new")):
+                                   (f"#/promotion/{promotion}", ".services tr", "set-199 none 1.0")):
             page.go(address, css, text)
             wide = page.script("return document.documentElement.scrollWidth - innerWidth")
             assert wide <= 0, (size, address, wide)

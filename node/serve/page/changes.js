@@ -84,12 +84,16 @@ export function movesOf(item, changes, items) {
     return tagMoves(item, channelsBehind(item, items, changes.find((one) => one.item === item)?.channels ?? []));
 }
 
-/* For an image whose versions and tags are already in a table. */
-export function foldedChange({item, found}) {
-    return found && h('div', {class: 'after'},
-        found.vulnerabilities &&
-            h('p', {}, `All vulnerabilities of ${imageName(item)}: `, scanSummary(found.vulnerabilities)),
-        folded(`Size, layers and settings of ${imageName(item)}`, comparison(item, found)));
+/* For images whose versions and tags are already in a table. first: goes above their details. */
+export function foldedChanges(changes, first) {
+    const visible = changes.filter(({found}) => found);
+
+    return h('div', {class: 'after'},
+        visible.map(({item, found}) => found.vulnerabilities &&
+            h('p', {}, `All vulnerabilities of ${imageName(item)}: `, scanSummary(found.vulnerabilities))),
+        (first || visible.length > 0) && folded('Full versions, sizes, layers and settings', first,
+            visible.map(({item, found}) =>
+                h('div', {class: 'after'}, h('h3', {}, imageName(item)), comparison(item, found)))));
 }
 
 function comparison(item, found) {

@@ -77,7 +77,7 @@ function singleVerdict({problems, warnings, bucket}) {
         heading('Single node'),
         isHealthy && h('p', {class: 'lead'}, mark('good', 'Healthy')),
         problems.map((problem) => problemNote(problem)),
-        h('p', {class: 'soft'}, 'The registry is unavailable while this node is down. Failover needs three nodes.')];
+        h('p', {class: 'soft'}, 'If this node goes down, the registry is unavailable. Failover needs three nodes.')];
 }
 
 /* Values that differ at every load would redraw the view each time. */

@@ -2,7 +2,7 @@
 
 import {address} from './addresses.js';
 import {get, optional, part} from './calls.js';
-import {changeList, decision, firstReason, foldedChange, gateList, isClosed, loadChanges, movesOf, resultMark,
+import {changeList, decision, firstReason, foldedChanges, gateList, isClosed, loadChanges, movesOf, resultMark,
     withoutClocks} from './changes.js';
 import {button, field, formNamed, refusalLine} from './controls.js';
 import {act, endForm, say, sentence} from './decisions.js';
@@ -54,12 +54,13 @@ export const promotion = {
     draw({found, changes, services, evidence}, place) {
         const isOpen = Boolean(found.you);
         const why = isOpen ? firstReason(found.gates) : found.end_reason;
+        const names = found.items.length > 1 ? count(found.items.length, 'image') : promotionNames(found);
 
         return [
             stagePath(found.pipeline, found.to),
             heading(found.kind === 'rollback'
-                ? `${isWithdrawal(found) ? 'Withdrawal from' : 'Rollback of'} ${found.to}: ${promotionNames(found)}`
-                : `${promotionNames(found)} to ${found.to}`),
+                ? `${isWithdrawal(found) ? 'Withdrawal from' : 'Rollback of'} ${found.to}: ${names}`
+                : `${names} to ${found.to}`),
             h('p', {class: 'lead'}, h('b', {}, promotionMark(found.state)), why && `: ${why}`),
             h('p', {class: 'soft'}, found.reason && `${found.reason} · `, 'requested by ', found.requester,
                 found.you?.owns_requester ? ' (an account that belongs to you) ' : ' ',
@@ -82,15 +83,19 @@ export const promotion = {
 /* The images of an open promotion are rows of a table of services. Any image without a row is listed below it, so that
  * an approver always sees every tag that moves. */
 function promotedChanges(found, changes, services, place) {
-    const {items} = found, rows = services ? services.services : [];
+    const {items, releases = []} = found, rows = services ? services.services : [];
     const isIn = (row, item) => row.target === item.target && row.after?.digest === item.digest;
     const hasRow = (item) => rows.some((row) => isIn(row, item));
     const tagsOf = (row) => items.filter((item) => isIn(row, item)).map((item) => movesOf(item, changes, items));
+    /* These sentences only repeat a row, so they are folded. */
+    const repeated = releases.filter(({repository: name, entering, leader}) => entering.length > 0 &&
+        rows.some((row) => row.target === name && (row.before === null || row.after?.digest === leader?.digest)));
 
     return [
-        rows.length > 0 && serviceTable(services, place, tagsOf),
-        releaseEffects(found),
-        changes.filter(({item}) => hasRow(item)).map(foldedChange),
+        rows.length > 0 && serviceTable(services, place, tagsOf, releases),
+        releaseEffects({...found, releases: releases.filter((one) => !repeated.includes(one))}),
+        rows.length > 0 && foldedChanges(changes.filter(({item}) => hasRow(item)),
+            releaseEffects({releases: repeated})),
         rows.length > 0 && serviceDetails(services, place),
         changeList(changes, items, items.filter((item) => !hasRow(item)), !found.you)
     ];

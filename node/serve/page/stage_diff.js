@@ -45,26 +45,46 @@ function fixedCounts(counts) {
     return severitiesIn(counts).map((severity) => `${counts[severity].toLocaleString()} ${severity}`).join(', ');
 }
 
-/* tagsOf(row): draws the tags that a promotion sets. Without it, the table has no such column. */
-export function serviceTable({from, to, services}, {view, rest}, tagsOf) {
-    return table(['service', `in ${to}`, from === to ? 'becomes' : `in ${from}`, ...tagsOf ? ['tags'] : [], 'commits',
-        'CVEs added', 'CVEs fixed'],
-        services.map((row) => {
-            const {added, found, fixed, unknown} = row.vulnerabilities;
-            const isCompared = added !== null || unknown !== null;
+/* A backport replaces no release, but its target is not empty. effects: the member "releases" of a promotion. */
+function targetImage({target, before}, effects) {
+    const {beside = [], replaced = []} = effects.find((one) => one.repository === target) ?? {};
+    const [held] = [...beside, ...replaced];
 
-            return [
-                row.packages ? row.name : link(address(view, rest, {repository: row.source}), row.name),
-                serviceImage(row.target, row.before),
-                [serviceImage(row.source, row.after), row.change === 'downgrade' && [' ', mark('bad', 'downgrade')],
-                    row.change === 'rebuilt' && ' (rebuilt)',
-                    row.notes.map((note) => h('div', {}, h('small', {}, note)))],
-                ...tagsOf ? [tagsOf(row)] : [],
-                serviceCommits(row),
-                isCompared ? [found?.total > 0 && 'has ', changedCounts(found ?? added, unknown, severityMarks)]
-                    : '-',
-                isCompared ? changedCounts(fixed, (found ?? added) && unknown, fixedCounts) : '-'];
-        }), 'services');
+    return before === null && held
+        ? h('span', {class: 'held'}, serviceImage(target, {digest: held.digest, version: held.name}),
+            beside.length > 0 ? ' (stays)' : ' (replaced in another row)')
+        : serviceImage(target, before);
+}
+
+function isUnscanned({vulnerabilities: {found, unknown}}) {
+    return !found && Boolean(unknown?.endsWith(' is not scanned'));
+}
+
+/* Columns that are unknown in every row are left out. tagsOf(row): draws the tags that a promotion sets. */
+export function serviceTable({from, to, services}, {view, rest}, tagsOf, effects = []) {
+    const hasCommits = services.some(({before, after}) => before?.commit || after?.commit);
+    const hasScans = !services.every(isUnscanned);
+    const heads = ['service', `in ${to}`, from === to ? 'becomes' : `in ${from}`, ...tagsOf ? ['tags'] : [],
+        ...hasCommits ? ['commits'] : [], ...hasScans ? ['CVEs added', 'CVEs fixed'] : []];
+    const rows = services.map((row) => [
+        row.packages ? row.name : link(address(view, rest, {repository: row.source}), row.name),
+        targetImage(row, effects),
+        [serviceImage(row.source, row.after), row.change === 'downgrade' && [' ', mark('bad', 'downgrade')],
+            row.change === 'rebuilt' && ' (rebuilt)', row.notes.map((note) => h('div', {}, h('small', {}, note)))],
+        ...tagsOf ? [tagsOf(row)] : [],
+        ...hasCommits ? [serviceCommits(row)] : [],
+        ...hasScans ? vulnerabilityCells(row.vulnerabilities) : []]);
+
+    return [
+        !hasScans && h('p', {class: 'wait'}, `The ${services.length > 1 ? 'images are' : 'image is'} not scanned, `,
+            'so vulnerabilities are unknown.'),
+        table(heads, rows, tagsOf ? 'services promoted' : 'services')];
+}
+
+function vulnerabilityCells({added, found, fixed, unknown}) {
+    return added === null && unknown === null ? ['-', '-'] : [
+        [found?.total > 0 && 'has ', changedCounts(found ?? added, unknown, severityMarks)],
+        changedCounts(fixed, (found ?? added) && unknown, fixedCounts)];
 }
 
 function changedFindings(title, group) {

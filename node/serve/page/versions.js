@@ -47,9 +47,10 @@ function tagMove(item, {name, expect, expect_version: before}) {
     const after = image(item.repo, item.digest, item.version);
 
     if (expect === null) {
-        return h('li', {}, h('b', {}, name), ': new', item.version !== name && [', for ', after]);
+        return h('li', {class: item.version === name && 'own'}, h('b', {}, tagLabel(name)), ': new',
+            item.version !== name && [', for ', after]);
     }
-    return h('li', {}, h('b', {}, name), ': ',
+    return h('li', {}, h('b', {}, tagLabel(name)), ': ',
         expect === item.digest ? ['already at ', after] : [image(item.target, expect, before), ' → ', after]);
 }
 
