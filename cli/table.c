@@ -124,14 +124,75 @@ static void remove_unknown_columns(struct cli_table *table)
     remove_columns(table, is_hidden);
 }
 
-static void print_at_terminal(struct cli_table *table, size_t rows, size_t width)
+/* A heading has the same priority in every table, unless the table marks the column as minor. */
+static enum column_priority priority_of(const char *heading)
+{
+    static const struct {
+        const char *heading;
+        enum column_priority priority;
+    } priorities[] = {
+        {"BECOMES", COLUMN_ESSENTIAL},   {"STATE", COLUMN_ESSENTIAL},
+        {"DIGEST", COLUMN_IMPORTANT},    {"RELEASE", COLUMN_IMPORTANT},
+        {"WAITS FOR", COLUMN_IMPORTANT},
+    };
+
+    for (size_t i = 0; i < sizeof priorities / sizeof priorities[0]; i++) {
+        if (strcmp(heading, priorities[i].heading) == 0) {
+            return priorities[i].priority;
+        }
+    }
+    return COLUMN_NORMAL;
+}
+
+/* Returns true if it hides a column that is not minor. */
+static bool choose_columns(const struct cli_table *table, size_t rows, size_t width,
+                           bool *is_hidden)
+{
+    enum column_priority priorities[CLI_COLUMNS_MAX] = {0};
+    bool hides_major = false;
+
+    for (size_t i = 0; i < table->columns; i++) {
+        priorities[i] = table->is_minor[i] ? COLUMN_MINOR : priority_of(table->cells[i]);
+    }
+    table_layout_choose(table->cells, rows, table->columns, width, priorities, is_hidden);
+    for (size_t i = 0; i < table->columns; i++) {
+        hides_major |= is_hidden[i] && !table->is_minor[i];
+    }
+    return hides_major;
+}
+
+/* Make a table with headings, or its next page, fit the width. Returns a note on what is missing,
+ * or NULL. Minor columns are not worth a note each time. */
+static const char *fit_to_width(struct cli_table *table, size_t rows, size_t width)
 {
     /* These describe the last table with headings, for its further pages. */
-    static bool is_hidden[CLI_COLUMNS_MAX];
-    static size_t columns;
+    static bool is_hidden[CLI_COLUMNS_MAX], is_too_wide;
+    bool is_shortened[CLI_COLUMNS_MAX] = {0};
+    const char *note = NULL;
+
+    is_too_wide = (is_too_wide && !table->has_headings) ||
+                  !table_layout_fits(table->cells, rows, table->columns, width);
+    for (size_t i = 0; is_too_wide && i < table->n_cells; i++) {
+        is_shortened[i % table->columns] |= table_layout_shorten_hex(table->cells[i]);
+    }
+    if (table->has_headings && choose_columns(table, rows, width, is_hidden)) {
+        note = "Some columns are hidden. Use -o wide to show all.";
+    }
+    for (size_t i = 0; note == NULL && i < table->columns; i++) {
+        if (is_shortened[i] && !is_hidden[i]) {
+            note = "Some values are shortened. Use -o wide to show them in full.";
+        }
+    }
+    remove_columns(table, is_hidden);
+    return note;
+}
+
+static void print_at_terminal(struct cli_table *table, size_t rows, size_t width)
+{
+    static size_t columns; /* The last table with headings had this many. */
     static bool has_noted;
     bool is_next_page = !table->has_headings && table->columns == columns && columns > 2;
-    bool needs_note = false;
+    const char *note = NULL;
 
     if (table->has_headings && !cli_wants_wide()) {
         remove_unknown_columns(table);
@@ -141,18 +202,14 @@ static void print_at_terminal(struct cli_table *table, size_t rows, size_t width
     }
     if (table->has_headings) {
         columns = table->columns;
-        table_layout_choose(table->cells, rows, columns, width, table->is_minor, is_hidden);
-        for (size_t i = 0; i < columns; i++) { /* Minor columns are not worth a note each time. */
-            needs_note |= is_hidden[i] && !table->is_minor[i] && !cli_wants_wide();
-        }
     }
     if (!cli_wants_wide() && (table->has_headings || is_next_page)) {
-        remove_columns(table, is_hidden);
+        note = fit_to_width(table, rows, width);
     }
     table_layout_print(stdout, table->cells, rows, table->columns, cli_wants_wide() ? 0 : width);
-    if (needs_note && !has_noted) {
+    if (note != NULL && !has_noted) {
         has_noted = true;
-        fputs("Some columns are hidden. Use -o wide to show all.\n", stderr);
+        fprintf(stderr, "%s\n", note);
     }
 }
 

@@ -12,6 +12,9 @@
 #define INDENT 4
 /* No column wraps below this, so that a time or a size stays in one piece. */
 #define NARROWEST 16
+#define HEX_LONG  32
+#define HEX_SHOWN 12
+#define ELLIPSIS  "\xe2\x80\xa6"
 
 struct column {
     size_t most, least; /* With no cell wrapped; with all wrapped as far as they may be. */
@@ -181,6 +184,44 @@ void table_layout_print(FILE *out, char *const *cells, size_t rows, size_t colum
     }
 }
 
+/* --- shortened cells -------------------------------------------------------------------------- */
+
+bool table_layout_fits(char *const *cells, size_t rows, size_t columns, size_t width)
+{
+    size_t used = 0;
+
+    for (size_t i = 0; i < columns; i++) {
+        size_t most = 0;
+
+        for (size_t row = 0; row < rows; row++) {
+            most = larger(most, width_of(bytes_of_string(cells[row * columns + i])));
+        }
+        used += GAP + most;
+    }
+    return used <= width + GAP;
+}
+
+bool table_layout_shorten_hex(char *cell)
+{
+    bool has_changed = false;
+
+    while (*cell != '\0') {
+        size_t n = strspn(cell, "0123456789abcdef");
+
+        if (n >= HEX_LONG) {
+            char *rest = cell + HEX_SHOWN + sizeof ELLIPSIS - 1;
+
+            memcpy(cell + HEX_SHOWN, ELLIPSIS, sizeof ELLIPSIS - 1);
+            memmove(rest, cell + n, strlen(cell + n) + 1);
+            cell = rest;
+            has_changed = true;
+        } else {
+            cell += larger(n, 1);
+        }
+    }
+    return has_changed;
+}
+
 /* --- hidden columns --------------------------------------------------------------------------- */
 
 struct choice {
@@ -201,45 +242,53 @@ static bool fits(const struct choice *choice, bool may_wrap)
     return used <= choice->width + GAP;
 }
 
-/* Hide the marked columns, and show each again, from left to right, if there is room for it. */
-static void hide_marked(struct choice *choice, const bool *is_marked, bool may_wrap)
+static void show_if_it_fits(struct choice *choice, size_t i, bool may_wrap)
+{
+    choice->is_hidden[i] = false;
+    choice->is_hidden[i] = !fits(choice, may_wrap);
+}
+
+/* Show the hidden columns of this priority again, from left to right, if there is room for them. */
+static void show_again(struct choice *choice, const enum column_priority *priorities,
+                       enum column_priority priority)
 {
     for (size_t i = 0; i < choice->n; i++) {
-        choice->is_hidden[i] = choice->is_hidden[i] || is_marked[i];
-    }
-    for (size_t i = 0; i < choice->n; i++) {
-        if (is_marked[i]) {
-            choice->is_hidden[i] = false;
-            choice->is_hidden[i] = !fits(choice, may_wrap);
+        if (choice->is_hidden[i] && priorities[i] == priority) {
+            show_if_it_fits(choice, i, priority != COLUMN_MINOR);
         }
     }
 }
 
 void table_layout_choose(char *const *cells, size_t rows, size_t columns, size_t width,
-                         const bool *is_minor, bool *is_hidden)
+                         const enum column_priority *priorities, bool *is_hidden)
 {
     struct choice choice = {.n = columns, .width = width};
-    bool is_optional[CLI_COLUMNS_MAX] = {0};
     size_t n_shown = 0, last = columns - 1;
 
     PRE(columns > 0 && columns <= CLI_COLUMNS_MAX && width > 0);
     measure_all(choice.columns, columns, cells, rows, width);
-    hide_marked(&choice, is_minor, false);
-    memcpy(is_hidden, choice.is_hidden, columns * sizeof *is_hidden);
     for (size_t i = 0; i < columns; i++) {
-        is_optional[i] = !choice.is_hidden[i] && ++n_shown > 2;
+        choice.is_hidden[i] = priorities[i] == COLUMN_MINOR;
     }
-    /* A last column of sentences is usually the reason or the result, so it gets room first. */
-    if (is_optional[last] && choice.columns[last].most > choice.columns[last].least) {
-        is_optional[last] = false;
-        hide_marked(&choice, is_optional, true);
-        is_optional[last] = true;
+    show_again(&choice, priorities, COLUMN_MINOR);
+    memcpy(is_hidden, choice.is_hidden, columns * sizeof *is_hidden);
+    if (fits(&choice, true)) {
+        return;
     }
-    if (!fits(&choice, true)) {
-        hide_marked(&choice, is_optional, true);
+    for (size_t i = 0; i < columns; i++) {
+        if (!choice.is_hidden[i] && ++n_shown > 2 && priorities[i] != COLUMN_ESSENTIAL) {
+            choice.is_hidden[i] = true;
+        }
     }
     /* If the rows continue in a second line anyway, hiding more would only lose information. */
-    if (fits(&choice, true)) {
-        memcpy(is_hidden, choice.is_hidden, columns * sizeof *is_hidden);
+    if (!fits(&choice, true)) {
+        return;
     }
+    /* A last column of sentences is usually the reason or the result, so it gets room first. */
+    if (!is_hidden[last] && choice.columns[last].most > choice.columns[last].least) {
+        show_if_it_fits(&choice, last, true);
+    }
+    show_again(&choice, priorities, COLUMN_IMPORTANT);
+    show_again(&choice, priorities, COLUMN_NORMAL);
+    memcpy(is_hidden, choice.is_hidden, columns * sizeof *is_hidden);
 }

@@ -109,16 +109,21 @@ static void test_table__fits_and_keeps_every_word(void **state)
     }
 }
 
-/* One character for each column of holds: '-' if it is hidden. minor: 'm' marks a column. */
-static const char *shown_at(size_t width, const char *minor)
+/* One character for each column of holds: '-' if it is hidden. marks: 'm' for a minor column,
+ * 'i' for an important one and 'e' for an essential one. */
+static const char *shown_at(size_t width, const char *marks)
 {
     static char shown[5];
-    bool is_minor[4], is_hidden[4];
+    enum column_priority priorities[4];
+    bool is_hidden[4];
 
     for (size_t i = 0; i < 4; i++) {
-        is_minor[i] = minor[i] == 'm';
+        priorities[i] = marks[i] == 'm'   ? COLUMN_MINOR
+                        : marks[i] == 'i' ? COLUMN_IMPORTANT
+                        : marks[i] == 'e' ? COLUMN_ESSENTIAL
+                                          : COLUMN_NORMAL;
     }
-    table_layout_choose((char *const *)(uintptr_t)holds, 2, 4, width, is_minor, is_hidden);
+    table_layout_choose((char *const *)(uintptr_t)holds, 2, 4, width, priorities, is_hidden);
     for (size_t i = 0; i < 4; i++) {
         shown[i] = is_hidden[i] ? '-' : 'x';
     }
@@ -141,6 +146,36 @@ static void test_table__hides_other_columns_only_to_avoid_a_second_line(void **s
     assert_string_equal(shown_at(50, "...."), "xxx-");
     assert_string_equal(shown_at(40, "...."), "xx-x");
     assert_string_equal(shown_at(20, "...."), "xxxx");
+}
+
+static void test_table__hides_columns_by_priority(void **state)
+{
+    (void)state;
+    assert_string_equal(shown_at(50, "...i"), "xx-x");
+    assert_string_equal(shown_at(40, "..i."), "xx-x");
+    assert_string_equal(shown_at(50, "..e."), "xxx-");
+    assert_string_equal(shown_at(40, "..e."), "xxxx");
+}
+
+#define HEX_31 "0123456789abcdef0123456789abcde"
+
+static void test_table__shortens_long_hexadecimal_runs(void **state)
+{
+    static const char *const cases[][2] = {
+        {"", ""},
+        {HEX_31, HEX_31},
+        {HEX_31 "f", "0123456789ab…"},
+        {"main-" HEX_31 "f0-arm, " HEX_31 "f", "main-0123456789ab…-arm, 0123456789ab…"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < N(cases); i++) {
+        char cell[128];
+
+        snprintf(cell, sizeof cell, "%s", cases[i][0]);
+        assert_int_equal(table_layout_shorten_hex(cell), strcmp(cases[i][0], cases[i][1]) != 0);
+        assert_string_equal(cell, cases[i][1]);
+    }
 }
 
 static void test_table__counts_columns_not_bytes(void **state)
@@ -210,6 +245,8 @@ int main(void)
         cmocka_unit_test(test_table__fits_and_keeps_every_word),
         cmocka_unit_test(test_table__hides_minor_columns_before_it_wraps),
         cmocka_unit_test(test_table__hides_other_columns_only_to_avoid_a_second_line),
+        cmocka_unit_test(test_table__hides_columns_by_priority),
+        cmocka_unit_test(test_table__shortens_long_hexadecimal_runs),
         cmocka_unit_test(test_table__counts_columns_not_bytes),
         cmocka_unit_test(test_age__has_one_unit),
         cmocka_unit_test(test_progress__tells_total_rate_and_time_left),
