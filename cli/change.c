@@ -184,7 +184,7 @@ static void show_result(const struct cli_change *change, const json_t *trial, bo
 
         cli_print_data(answer != NULL ? answer : made);
         json_decref(made);
-    } else if (change->print != NULL) {
+    } else if (change->print != NULL && (cli_is_quiet() || !is_unchanged(change, trial))) {
         change->print(answer);
     } else if (cli_is_quiet()) {
         print_name(change);

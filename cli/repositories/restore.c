@@ -165,13 +165,16 @@ static void note_attachments(const struct cli_client *client, const struct cli_i
 static int restore_one(const struct cli_args *args, struct cli_image *image)
 {
     int code = cli_image_recall(args->client, image);
+    const char *name = CLI_IMAGE_TEXT(image);
 
     if (code != CLI_OK) {
         return code;
     }
     code = cli_change(
         args, &(struct cli_change){.call = call_for(image->repository, image->tag, image->digest),
-                                   .name = CLI_IMAGE_TEXT(image),
+                                   .name = name,
+                                   .unchanged = CLI_TEXT_OF(
+                                       "%s is not deleted, so there is nothing to restore.", name),
                                    .print = print_restored});
     if (code == CLI_OK && !args->is_dry_run) {
         note_attachments(args->client, image);

@@ -132,7 +132,8 @@ def test_a_tag_is_deleted_alone_and_returns(team, cluster):
     output = team.run("tag", "delete", f"{team.web}:1.0")
     assert team.tags() == {"latest": team.one, "2.0": team.two}
     assert team.run("tag", "list", team.web, "--deleted", "-q") == "1.0\n"
-    team.undo(output)
+    assert f"{team.web}:1.0 is restored" in team.undo(output)
+    assert team.undo(output) == f"{team.web}:1.0 is not deleted, so there is nothing to restore.\n"
     assert team.tags() == before
     team.run("tag", "expire", f"{team.web}:2.0", "--for", "2w")
     assert team.run("tag", "list", team.web, "--expiring", "-q") == f"{team.web}:2.0\n"
@@ -152,8 +153,11 @@ def test_an_image_is_deleted_with_the_tags_that_were_shown(team, cluster):
         terminal.answer("y")
         output = terminal.wait()
     assert team.tags() == {"2.0": team.two}
-    team.undo(output)
+    assert "is restored" in team.undo(output)
     assert team.tags() == before
+    untagged = f"{team.web}@" + cluster.push_image(1, team.web, caisson.digest_of(cluster.image("loose")[2]), "loose")
+    assert "is not deleted" in team.run("tag", "restore", untagged)
+    assert "is restored" in team.undo(team.run("image", "delete", untagged))
 
 
 def test_a_repository_is_deleted_and_restored_with_one_command(team, cluster):
