@@ -62,7 +62,7 @@ static void print_state(const char *id, const json_t *promotion)
         id = name;
     }
     if (waits[0] != '\0') {
-        cli_line("%s is %s; not passed: %s", id, state, waits);
+        cli_line("%s is %s: it still needs to pass %s", id, state, waits);
     } else {
         cli_line("%s is %s%s%s", id, is_named ? "" : state, is_named ? "" : ": ", summary);
     }

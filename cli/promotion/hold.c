@@ -358,7 +358,7 @@ static void say_released(const struct cli_args *args, const json_t *entry, const
     for (size_t i = 0; i < json_array_size(waits); i++) {
         const char *gate = json_string_value(json_array_get(waits, i));
 
-        buffer_print(&line, "%s%s", i == 0 ? "; not passed: " : ", ", gate != NULL ? gate : "?");
+        buffer_print(&line, "%s%s", i == 0 ? "; it waits for " : ", ", gate != NULL ? gate : "?");
     }
     if (conflict != NULL) {
         buffer_print(&line, "; %s", json_string_value(conflict));

@@ -377,7 +377,8 @@ void cli_promotion_print_summary(const json_t *promotion)
 
     /* The server's summary would repeat the first of these gates. */
     if (waits[0] != '\0') {
-        cli_line("%s %s", is_state(promotion, "blocked") ? "blocked; not passed:" : "waits for",
+        cli_line("%s %s",
+                 is_state(promotion, "blocked") ? "blocked: it still needs to pass" : "waits for",
                  waits);
         return;
     }

@@ -165,17 +165,20 @@ static void write_beside(const struct effect *effect, struct buffer *out)
     const struct release *leader = release_list_leader(&effect->after);
     const struct release *old_leader = release_list_leader(&effect->before);
     const json_t *beside = effect->fates[FATE_BESIDE];
+    size_t from = 0;
 
-    if (fate_of(effect, leader) != FATE_BESIDE) {
-        write_names(out, beside, 0);
-        return;
+    if (fate_of(effect, leader) == FATE_BESIDE) {
+        bool has_led = old_leader != NULL && digest_equal(&old_leader->digest, &leader->digest);
+
+        buffer_print(out, "; %s %s the leading release",
+                     json_member_string(json_array_get(beside, 0), "name"),
+                     has_led ? "remains" : "becomes");
+        from = 1;
     }
-    buffer_print(out, "%s, which %s leads", json_member_string(json_array_get(beside, 0), "name"),
-                 old_leader != NULL && digest_equal(&old_leader->digest, &leader->digest) ? "still"
-                                                                                          : "now");
-    if (json_array_size(beside) > 1) {
-        buffer_append_string(out, ", and beside ");
-        write_names(out, beside, 1);
+    if (json_array_size(beside) > from) {
+        buffer_append_string(out, "; ");
+        write_names(out, beside, from);
+        buffer_print(out, " %s also current", json_array_size(beside) - from == 1 ? "is" : "are");
     }
 }
 
@@ -183,27 +186,28 @@ static void write_entering(const struct effect *effect, struct buffer *out)
 {
     bool is_one = json_array_size(effect->fates[FATE_ENTERS]) == 1;
     size_t n_succeeded = json_array_size(effect->fates[FATE_SUCCEEDED]);
-    const char *joint = " ", *ending = is_one ? "s" : "";
+    size_t n_beside = json_array_size(effect->fates[FATE_BESIDE]);
 
     write_names(out, effect->fates[FATE_ENTERS], 0);
     if (json_array_size(effect->fates[FATE_REPLACED]) > 0) {
-        buffer_print(out, " replace%s ", ending);
+        buffer_append_string(out, is_one ? " replaces " : " replace ");
         write_names(out, effect->fates[FATE_REPLACED], 0);
-        joint = ", and ";
-    }
-    if (n_succeeded > 0) {
-        buffer_print(out, "%ssucceed%s ", joint, ending);
-        write_names(out, effect->fates[FATE_SUCCEEDED], 0);
-        buffer_print(out, ", which stay%s current because of a channel",
-                     n_succeeded == 1 ? "s" : "");
-        joint = ", and ";
-    }
-    if (json_array_size(effect->fates[FATE_BESIDE]) > 0) {
-        buffer_print(out, "%sstand%s beside ", joint, ending);
-        write_beside(effect, out);
-    } else if (joint[0] == ' ') {
+    } else if (n_succeeded + n_beside > 0) {
+        buffer_append_string(out,
+                             is_one ? " becomes a current release" : " become current releases");
+    } else {
         buffer_append_string(out, is_one ? " becomes the only current release"
                                          : " become the only current releases");
+    }
+    if (n_succeeded > 0) {
+        buffer_append_string(out, "; ");
+        write_names(out, effect->fates[FATE_SUCCEEDED], 0);
+        buffer_append_string(out, n_succeeded == 1
+                                      ? " stays current because a channel tag points to it"
+                                      : " stay current because channel tags point to them");
+    }
+    if (n_beside > 0) {
+        write_beside(effect, out);
     }
 }
 

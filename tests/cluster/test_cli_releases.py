@@ -89,6 +89,8 @@ def test_a_release_needs_no_id_and_no_digest(cluster, new_shop):
     report = ("check", "create", image, "--context", "e2e", "--state", "success")
     shop(*report, "--dry-run")
     assert shop("check", "list", image, "-q").stdout == ""
+    shop(*report[:-1], "failure")
+    assert shop("why", image, code=2).stdout.endswith("blocked: it still needs to pass e2e, 4eyes\n")
     shop(*report, "--for", "1h")
     assert shop("check", "list", digest[:19], "-q").stdout == "e2e\n"
     shop("approve", image, "--dry-run", code=2)

@@ -140,7 +140,7 @@ def a_platform_is_withdrawn_with_its_index(team):
 
 
 def a_backport_stands_beside_the_leader(team):
-    assert "stands beside 2.0.0" in team.to_prod("2.0.0+stable", "1.9.1")
+    assert "2.0.0 remains the leading release" in team.to_prod("2.0.0+stable", "1.9.1")
     assert team.states() == {"2.0.0": "current", "1.9.1": "current"}
     assert team.leader() == "2.0.0" and team.pinned() == ["1.9.1"]
     assert "--leading" in team.attempt("stage lockfile prod --pipeline PIPELINE").stderr
@@ -182,7 +182,7 @@ def a_retag_is_promoted(team):
 
 
 def an_old_scheme_is_withdrawn(team):
-    assert "24.11.0, which still leads" in team.to_prod("24.10.0", "24.11.0", "1.0.0")
+    assert "24.11.0 remains the leading release" in team.to_prod("24.10.0", "24.11.0", "1.0.0")
     team.run("image withdraw prod/web:24.11.0 --wait 20s")
     assert team.states() == {"24.10.0": "replaced", "24.11.0": "withdrawn", "1.0.0": "current"}
     assert "withdrawn already" in team.run("image withdraw prod/web:24.11.0")

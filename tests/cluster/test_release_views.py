@@ -143,10 +143,10 @@ def test_a_plan_says_what_it_replaces_before_and_after_its_commit(story):
     for tags, sentence in (
             ("1.4.0+stable", "1.4.0 becomes the only current release"),
             ("1.4.1+stable", "1.4.1 replaces 1.4.0"),
-            ("15.0.0", "15.0.0 succeeds 1.4.1, which stays current because of a channel"),
-            ("1.5.0+stable", "1.5.0 replaces 1.4.1, and stands beside 15.0.0, which still leads"),
-            ("9fc0a1b", "9fc0a1b stands beside 15.0.0 and 1.5.0"),
-            ("0a1b2c3", "0a1b2c3 replaces 9fc0a1b, and stands beside 15.0.0 and 1.5.0")):
+            ("15.0.0", "15.0.0 becomes a current release; 1.4.1 stays current because a channel tag points to it"),
+            ("1.5.0+stable", "1.5.0 replaces 1.4.1; 15.0.0 remains the leading release"),
+            ("9fc0a1b", "9fc0a1b becomes a current release; 15.0.0 and 1.5.0 are also current"),
+            ("0a1b2c3", "0a1b2c3 replaces 9fc0a1b; 15.0.0 and 1.5.0 are also current")):
         for option in (("--dry-run",), ("--wait", "1m")):
             assert f"{story.web}: {sentence}\n" in story.promote(tags, *option)
     assert "do not change, and 0a1b2c3 still leads" in story.promote("0a1b2c3", "--dry-run")
