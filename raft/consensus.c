@@ -514,7 +514,7 @@ enum error consensus_bootstrap(struct consensus *consensus, struct reason *why)
         return fail(why, ERROR_IO, "the first configuration cannot be written: %s",
                     raft_strerror(rv));
     }
-    LOG_INFO("cluster created, node %016" PRIx64 " at %s", consensus->id, consensus->address);
+    LOG_DEBUG("cluster created, node %016" PRIx64 " at %s", consensus->id, consensus->address);
     return OK;
 }
 

@@ -86,7 +86,7 @@ static void finish(struct bootstrap *bootstrap)
         LOG_WARN("the bootstrap file could not be removed: %s", why.text);
         return;
     }
-    LOG_INFO("the commands of `caisson cluster init` are in the Raft log");
+    LOG_DEBUG("the commands of `caisson cluster init` are in the Raft log");
 }
 
 static void applied_cb(struct proposal *proposal, enum error error, uint64_t index,

@@ -51,7 +51,7 @@ def test_the_first_start_says_all_that_a_first_push_needs(binary, tmp_path, list
     client = clients.Client("skopeo", tmp_path, None)
     with at_terminal([binary, "serve", "--listen", listen], tmp_path) as read:
         text = read("busybox:1.0\n")
-        assert '{"ts"' not in text
+        assert '{"ts"' not in text and "Raft" not in text and "cluster created" not in text
         assert re.search(r"^\d\d:\d\d:\d\d serving clients on ", text, re.M)
         assert f"The registry listens at http://{listen}\n" in text
         password = re.search(r"^Admin password \(shown once\): (\w{32})$", text, re.M).group(1)
@@ -76,7 +76,8 @@ def test_a_setting_decides_what_the_log_looks_like(binary, tmp_path, listen, is_
                                                    is_text):
     (tmp_path / "data").mkdir()
     config = tmp_path / "caisson.yaml"
-    config.write_text(f"data_dir: {tmp_path}/data\nlisten: {listen}\nlog_format: {setting}\n")
+    config.write_text(f"data_dir: {tmp_path}/data\nlisten: {listen}\nlog_format: {setting}\n"
+                      "log_level: debug\n")
     command = [binary, "serve", "--init", "--config", str(config)]
     if is_terminal:
         with at_terminal(command, tmp_path) as read:
