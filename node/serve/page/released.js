@@ -9,7 +9,7 @@ function releasedEntry({promotion, waits_for: waits}) {
     return h('li', {}, promotion ? [link(address('promotion', promotion.id), promotionNames(promotion)),
         isWithdrawal(promotion) ? ' out of ' : promotion.kind === 'rollback' ? ' back to ' : ' to ',
         promotion.to, ', requested by ', promotion.requester,
-        waits.length > 0 && ` (not passed: ${waits.join(', ')})`] : 'A promotion that you may not see');
+        waits.length > 0 && ` (it waits for ${waits.join(', ')})`] : 'A promotion that you may not see');
 }
 
 /**
