@@ -139,8 +139,8 @@ static void print_preview(const json_t *preview, void (*print)(const char *forma
     if (is_in_state(preview, "begun")) {
         print("A take-over has already begun, and this command continues it.");
     }
-    print("The lag of %s is %s, and %s of known content has not arrived. Changes of that time are "
-          "lost.",
+    print("The lag of %s is %s, and it lacks %s of the content that it knows about. Changes that "
+          "have not arrived will be lost.",
           cli_text(site, "name"), lag_ms < 0 ? "unknown" : CLI_DURATION((uint64_t)lag_ms),
           CLI_SIZE((uint64_t)json_member_int(site, "missing_bytes", 0)));
     if (cold_bytes > 0) {

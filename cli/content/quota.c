@@ -155,7 +155,7 @@ const struct cli_command cli_quota_commands[] = {
      "Example:\n  caisson quota show 'dev/**'\n",
      CLI_ACTION(run_show, {0, 1, "specify one pattern: see caisson quota list"},
                 .setting = &quota)},
-    {"quota create", CLI_NEW, "limit the size and number of tags of repositories",
+    {"quota create", CLI_NEW, "limit the storage and the tags of repositories",
      "Usage: caisson quota create PATTERN [OPTIONS]\n"
      "\n" OPTIONS_HELP "\n"
      "Content is counted once in each repository, even if several images share it.\n"

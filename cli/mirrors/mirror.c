@@ -339,7 +339,7 @@ static const char update_usage[] =
     "  --remove-deny-tags PATTERN      remove a pattern\n"
     "  --add-platform PLATFORM         fetch this platform; default: all\n"
     "  --remove-platform PLATFORM      remove a platform\n"
-    "  --unset NAME                    reset an option to its default, such as from\n"
+    "  --unset NAME                    reset an option, as in --unset from\n"
     "\n"
     "Example:\n  caisson mirror update kube --add-repositories pause --every 1h\n";
 

@@ -54,7 +54,7 @@ const struct cli_word cli_nouns[] = {
     {"Access", "trust", "a rule that lets CI jobs log in with their own tokens"},
     {"Storage", "retention", "a rule that decides which tags are kept"},
     {"Storage", "scanner", "an account that scans images for vulnerabilities"},
-    {"Storage", "quota", "a limit on the size and number of tags of repositories"},
+    {"Storage", "quota", "a limit on the storage and the tags of repositories"},
     {"Storage", "cache", "repositories that evict their least recently used images"},
     {"Storage", "replication", "how many nodes store each blob"},
     {"Storage", "bucket", "an S3-compatible store for content"},

@@ -61,8 +61,8 @@ static void print_conventions(void)
     printf("\n"
            "## Common options\n"
            "\n"
-           "Besides its own options, a command accepts all of these except `--dry-run` and\n"
-           "`--yes`. If it accepts more or fewer, its description has a line `Common options:`.\n"
+           "Most commands accept the options below, except `--dry-run` and `--yes`. A command\n"
+           "that differs says so in its line `Common options:`.\n"
            "\n"
            "```text\n"
            "%s```\n",

@@ -354,7 +354,7 @@ const struct cli_command cli_cached_commands[] = {
      "\n"
      "Example:\n  caisson remote refresh hub/library/nginx:1.27\n",
      CLI_ACTION(run_refresh, ONE_IMAGE, .changes = true)},
-    {"remote tags", CLI_NEW, "list tags deleted upstream, or rejected pulls",
+    {"remote tags", CLI_NEW, "list rejected pulls, or tags deleted upstream",
      "Usage: caisson remote tags NAME [OPTIONS]\n"
      "\n"
      "  --deleted-upstream   tags that were deleted upstream; the cluster serves them\n"

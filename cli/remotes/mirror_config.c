@@ -216,7 +216,7 @@ const struct cli_command cli_mirror_config_commands[] = {
     {"remote client-config", CLI_NEW, "print the mirror settings for a container engine",
      "Usage: caisson remote client-config ENGINE\n"
      "\n"
-     "ENGINE is containerd, docker, podman, cri-o or buildkit. The server must be a\n"
+     "ENGINE is containerd, docker, podman, cri-o or buildkit. Set --server to a\n"
      "URL that the engines can reach. Users can then keep the usual image names, such\n"
      "as nginx or ghcr.io/org/app. The engine contacts the upstream registry only if\n"
      "the cluster cannot serve the image.\n"
