@@ -286,6 +286,7 @@ def watch_everything():
         os.chmod(directory, 0o1733)
         _sanitizer_reports = pathlib.Path(directory)
         os.environ.setdefault("UBSAN_OPTIONS", "print_stacktrace=1")
+        os.environ.setdefault("ASAN_OPTIONS", "verify_asan_link_order=0")  # Tests preload clocks and faults.
         os.environ.update(sanitizer_options(os.environ))
         subprocess.Popen = Process
         yield

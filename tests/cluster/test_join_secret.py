@@ -4,7 +4,6 @@ import http.client
 import http.server
 import json
 import os
-import pathlib
 import re
 import shutil
 import socket
@@ -15,6 +14,7 @@ import threading
 import pytest
 
 import caisson
+import clocks
 
 SECRET = "8f3a1c77d2e94b60a5f1c0de4477aa19b3e6"
 PASSWORD = "the first password"
@@ -318,14 +318,12 @@ def test_a_waiting_node_answers_probes_over_tls_among_idle_and_bad_clients(nodes
 
 @pytest.mark.long
 def test_the_secret_is_good_a_year_later(nodes):
-    library = next(pathlib.Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
-    if library is None:
+    if clocks.faketime() is None:
         pytest.skip("libfaketime (Debian's faketime) is not installed")
     nodes.serve(1)
     nodes.wait_ready([1])
     nodes.kill(1)
-    later = {"LD_PRELOAD": str(library), "FAKETIME": "+366d", "FAKETIME_DONT_FAKE_MONOTONIC": "1",
-             "NO_FAKE_STAT": "1", "ASAN_OPTIONS": "verify_asan_link_order=0"}
+    later = {**clocks.preload(), "FAKETIME": "+366d"}
     nodes.serve(1, env=later)
     nodes.serve(2, env=later)
     nodes.wait_voters(1, 2)

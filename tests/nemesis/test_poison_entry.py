@@ -28,8 +28,10 @@ NAMED = re.compile(r"applied log entry (\d+) \(command manifest\.put\).*--before
 
 
 @pytest.fixture
-def bug(tmp_path):
-    """A library for LD_PRELOAD that overflows the stack when a key with "poison" is stored."""
+def bug(tmp_path, monkeypatch):
+    """A library for LD_PRELOAD that overflows the stack when a key with "poison" is stored. A sanitizer must leave
+    that crash to the program's own handler."""
+    monkeypatch.setenv("ASAN_OPTIONS", "handle_segv=0", prepend=":")
     path = tmp_path / "bug.so"
     subprocess.run(["cc", "-shared", "-fPIC", "-x", "c", "-o", str(path), "-"], input=BUG, text=True, check=True)
     return str(path)
