@@ -168,6 +168,18 @@ class Cluster:
         """Returns an object, or without a name a list, which has "items"."""
         return json.loads(self.kubectl("get", kind, *([name] if name else []), "-n", namespace, "-o", "json"))
 
+    def delete_pods(self, namespace, *arguments):
+        """Waits until the pods are gone or replaced. kubectl 1.34 cannot do that for several pods, because it may wait
+        for a replacement with the same name: https://github.com/kubernetes/kubernetes/issues/135562"""
+        def uids():
+            pods = self.get("pods", None, namespace)["items"]
+            return {pod["metadata"]["name"]: pod["metadata"]["uid"] for pod in pods}
+
+        before = uids()
+        deleted = self.kubectl("delete", "pods", *arguments, "-n", namespace, "--wait=false", "-o", "name").split()
+        old = {before.get(name.removeprefix("pod/")) for name in deleted}
+        caisson.wait_until(lambda: old.isdisjoint(uids().values()), SECONDS / caisson.BUSY, f"{deleted} are gone")
+
     def apply(self, namespace, *objects):
         self.kubectl("apply", "-n", namespace, "-f", "-",
                      input=json.dumps({"apiVersion": "v1", "kind": "List", "items": objects}))

@@ -123,7 +123,7 @@ def test_install__each_kind_of_volume_and_user_starts_twice(kube, tmp_path):
             (0, 10001), (0, 10001), (0, 10001), (0, 1000680000)]
 
         kube.helm("uninstall", "default", "-n", namespace)
-        kube.kubectl("delete", "pods", "--all", "-n", namespace)
+        kube.delete_pods(namespace, "--all")
         releases[0].upgrade(wait=False)
         for release, volume in zip(releases, volumes):
             caisson.wait_until(lambda: release.kubectl("get", "pod", f"{release.full_name}-0", "--ignore-not-found"),

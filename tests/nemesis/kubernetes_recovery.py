@@ -45,7 +45,7 @@ class Disaster:
 
     def lose(self, *pods):
         self.release.kubectl("delete", "pvc", *(f"data-{pod}" for pod in pods), "--wait=false")
-        self.release.kubectl("delete", "pod", *pods, "--grace-period=1")
+        self.k.delete_pods(self.release.namespace, *pods, "--grace-period=1")
 
     def waits(self, pod, text):
         caisson.wait_until(lambda: text in self.release.kubectl("logs", pod, "-c", "prepare", check=False), 120,
