@@ -78,11 +78,6 @@ static int find_stages(const struct cli_client *client, struct cli_all_from *all
 
 /* --- the items -------------------------------------------------------------------------------- */
 
-static bool prints_text(void)
-{
-    return !cli_wants_data() && !cli_is_quiet();
-}
-
 /* Does a variant of the service get this channel? */
 static bool moves_with_variant(const json_t *row, const char *channel)
 {
@@ -189,9 +184,6 @@ static void add_releases(json_t *items, const json_t *row, const struct cli_list
         if (!is_leader) {
             add_variant(items, row, release, more);
         }
-        if (prints_text()) {
-            continue; /* The notes below the table name the tags that stay behind. */
-        }
         json_array_foreach(json_object_get(release, "tags_left_out"), k, tag)
         {
             cli_note("the tag " BYTES_FMT " does not follow %s:%s", BYTES_ARG(json_bytes(tag)),
@@ -261,27 +253,9 @@ static size_t add_items(json_t *items, const json_t *document, const struct cli_
     return n_left_out;
 }
 
-/* Print the table without the server's notes on images that are left out. add_items() reports
- * these images, and also knows those that --tag or a missing permission excludes. */
-static void print_difference(const json_t *document)
+static bool prints_text(void)
 {
-    json_t *copy = json_deep_copy(document), *row;
-    size_t i;
-
-    json_array_foreach(json_object_get(copy, "services"), i, row)
-    {
-        json_t *notes = json_object_get(row, "notes");
-
-        for (size_t k = json_array_size(notes); k-- > 0;) {
-            const char *note = json_string_value(json_array_get(notes, k));
-
-            if (note != NULL && strstr(note, "--all-from leaves out") != NULL) {
-                json_array_remove(notes, k);
-            }
-        }
-    }
-    cli_services_print(copy);
-    json_decref(copy);
+    return !cli_wants_data() && !cli_is_quiet();
 }
 
 static int take_difference(const struct cli_all_from *all, const json_t *document,
@@ -297,7 +271,7 @@ static int take_difference(const struct cli_all_from *all, const json_t *documen
         if (all->has_several_targets) {
             cli_line("Changes for %s:", all->to);
         }
-        print_difference(document);
+        cli_services_print(document);
         printf("\n");
         fflush(stdout);
     }

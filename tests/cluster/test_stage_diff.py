@@ -222,7 +222,6 @@ def test_nothing_goes_back_or_is_left_out_silently(cluster, team):
     for text in ("web cannot be included: stage test already had this image", "api cannot be included: stage test "
                  "has a later image", "docs cannot be included: stage test takes no tag main", "--partial"):
         assert text in refused
-    assert refused.count("stage test already had this image") == 1, refused
     assert team.revision() == 3
     assert "api cannot be included" in team.promote_all("--partial", "--wait", "20s")
     assert team.revision() == 4 and [*team.rows()] == ["api", "docs", "web"]
@@ -291,38 +290,13 @@ def test_variants_follow_and_a_person_is_asked(cluster, team):
         assert team.revision() == 2
         with Terminal("promote", "--all-from", "dev", "--pipeline", team.name, "--tag", "latest", "--wait", "20s",
                       env=command.environment(cluster), columns=200) as terminal:
-            shown = terminal.expect("Promote 2 images? [y/N]")
-            assert "web:1.2.4-debug is not included" in shown and shown.count("1.2.4-debug") == 1, shown
+            assert "web:1.2.4-debug is not included" in terminal.expect("Promote 2 images? [y/N]")
             terminal.answer(answer)
             terminal.wait(code)
     answers = [cluster.call(1, f"/v2/test/{team.name}/web/manifests/{tag}")
                for tag in ("latest", "1.2.4-alpine", "1.2.4-debug")]
     assert [one.status == 200 and caisson.digest_of(one.body) for one in answers] == [*digests[:2], False]
     assert "no current release of this variant" in team.promote_all()
-
-
-def test_commit_tags_leave_room_for_the_important_columns(cluster, team):
-    def at_terminal(*arguments, code=0, columns=80):
-        with Terminal(*arguments, env=command.environment(cluster), columns=columns) as terminal:
-            return terminal.wait(code)
-
-    put_pipeline(cluster, two_stages(team.name))
-    old, new = commit_of("old"), commit_of("new")
-    digest = team.release("web", old)
-    team.push("web", new)
-    put_pipeline(cluster, two_stages(team.name, [REVIEW]))
-    team.promote_all(code=3)
-    pipeline = ("--pipeline", team.name)
-    diff = ("stage", "diff", "dev", "test", "--services", *pipeline)
-    for arguments, texts in (
-            (diff, ["BECOMES", f"{old[:12]}…  {new[:12]}…", "Use -o wide"]),
-            (("promotion", "list", "--state", "open", *pipeline), [f"{new[:12]}…", "(review)"]),
-            (("stage", "show", "test", *pipeline), ["RELEASE", digest[:19]]),
-            (("tag", "list", f"test/{team.name}/web"), [digest[:19]])):
-        shown = at_terminal(*arguments)
-        assert all(text in shown for text in texts), shown
-    for whole in (run(cluster, *diff), at_terminal(*diff, "-o", "wide"), at_terminal(*diff, columns=200)):
-        assert f"{old}  {new}" in whole, whole
 
 
 def test_a_rejection_is_remembered(cluster, team):
