@@ -72,3 +72,24 @@ enum error user_size_parse(struct bytes text, uint64_t most, uint64_t *size, str
     return fail(why, error, "\"%s\" is not a valid size: write %.*s%ciB or %.*s%cB", start, n,
                 start, letter, n, start, letter == 'K' ? 'k' : letter);
 }
+
+json_t *user_list_read(json_t *value)
+{
+    return json_is_string(value) ? json_pack("[O]", value) : json_deep_copy(value);
+}
+
+void user_list_read_member(json_t *object, const char *key)
+{
+    json_t *value = json_object_get(object, key);
+
+    if (value != NULL) {
+        json_object_set_new(object, key, user_list_read(value));
+    }
+}
+
+json_t *user_text_read(json_t *value)
+{
+    json_t *first = json_array_get(value, 0);
+
+    return json_incref(json_array_size(value) == 1 && json_is_string(first) ? first : value);
+}

@@ -4,10 +4,12 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
+#include <jansson.h>
 #include <stdbool.h>
 #include <stdint.h>
 
-/* The further spellings that options and files accept: "1y", "10Gi", "yes" and "no".
+/* The further spellings that options and files accept: "1y", "10Gi", "yes" and "no", and one text
+ * and a list in place of each other.
  *
  * The parsers in duration.h, byte_size.h and document.h cannot accept them, because they also read
  * the log, which nodes of earlier versions must understand in the same way. So a value is rewritten
@@ -25,5 +27,14 @@ enum error user_size_parse(struct bytes text, uint64_t most, uint64_t *size,
  * rewritten, which ends with a NUL: "365d" for "1y", and "10GiB" for "10Gi". */
 struct bytes user_duration_rewrite(struct bytes text, char rewritten[USER_VALUE_TEXT_MAX]);
 struct bytes user_size_rewrite(struct bytes text, char rewritten[USER_VALUE_TEXT_MAX]);
+
+/* For a value that should be a list. Returns a list of one item for a text, and a deep copy of any
+ * other value. The caller owns the result, which is NULL for NULL. */
+json_t *user_list_read(json_t *value);
+/* Applies user_list_read() to a member of the object, if it has this member. */
+void user_list_read_member(json_t *object, const char *key);
+/* For a value that should be a text. Returns the item of a list of one text, and any other value as
+ * it is. The caller owns a reference. */
+json_t *user_text_read(json_t *value);
 
 #endif

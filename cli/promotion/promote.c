@@ -4,6 +4,7 @@
 #include "base/text/document.h"
 #include "base/text/duration.h"
 #include "base/text/name.h"
+#include "base/text/user_value.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
@@ -73,16 +74,6 @@ static int add_images(struct request *request, const struct cli_args *args)
 
 /* --- a release set ---------------------------------------------------------------------------- */
 
-/* As in other files, one text may stand for a list. */
-static void make_list(json_t *object, const char *key)
-{
-    json_t *value = json_object_get(object, key);
-
-    if (json_is_string(value)) {
-        json_object_set_new(object, key, json_pack("[O]", value));
-    }
-}
-
 /* A text like an argument, or an object as in the API. */
 static int add_image_of_set(struct request *request, json_t *image)
 {
@@ -95,8 +86,8 @@ static int add_image_of_set(struct request *request, json_t *image)
                         "or tag, tags and channels",
                         given.set);
     }
-    make_list(image, "tags");
-    make_list(image, "channels");
+    user_list_read_member(image, "tags");
+    user_list_read_member(image, "channels");
     json_array_append(request->items, image);
     return CLI_OK;
 }
@@ -115,7 +106,7 @@ static int add_set(struct request *request)
         return CLI_USAGE;
     }
     request->document = document;
-    make_list(document, "images");
+    user_list_read_member(document, "images");
     images = json_object_get(document, "images");
     if (document_check_members(document, given.set, allowed, NULL, &why) != OK ||
         document_string(document, given.set, "reason", &reason, &why) != OK ||

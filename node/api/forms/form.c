@@ -126,7 +126,6 @@ static json_t *text_of(json_t *value,
 
 json_t *form_value_read(const struct form_kind *kind, const struct form_field *field, json_t *value)
 {
-    json_t *first = json_array_get(value, 0);
     bool is_true;
 
     if (field->read != NULL) {
@@ -134,13 +133,10 @@ json_t *form_value_read(const struct form_kind *kind, const struct form_field *f
     }
     switch (field->type) {
     case FORM_TEXT:
-        return json_incref(
-            !kind->is_verbatim && json_array_size(value) == 1 && json_is_string(first) ? first
-                                                                                       : value);
+        return kind->is_verbatim ? json_incref(value) : user_text_read(value);
     case FORM_TEXTS:
     case FORM_GRANTS:
-        return json_is_string(value) && !field->keeps_one_text ? json_pack("[O]", value)
-                                                               : json_copy(value);
+        return field->keeps_one_text ? json_copy(value) : user_list_read(value);
     case FORM_BOOL:
         return user_bool_parse(json_bytes(value), &is_true, NULL) == OK ? json_boolean(is_true)
                                                                         : json_incref(value);

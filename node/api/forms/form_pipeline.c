@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/json.h"
+#include "base/text/user_value.h"
 
 /* The fields of a pipeline. Its parsers (promotion/pipelines/pipeline_parse.h) know them by their
  * names in the API. */
@@ -21,29 +22,21 @@
 
 /* --- one text in place of a list -------------------------------------------------------------- */
 
-static json_t *read_list(json_t *value)
-{
-    return json_is_string(value) ? json_pack("[O]", value) : json_deep_copy(value);
-}
-
 /* Reads a list of vulnerabilities, or of time windows with their days. */
 static json_t *read_rules(json_t *value)
 {
-    json_t *rules = read_list(value);
+    json_t *rules = user_list_read(value);
 
     for (size_t i = 0; i < json_array_size(rules); i++) {
-        json_t *rule = json_array_get(rules, i), *days = json_object_get(rule, "days");
-
-        if (days != NULL) {
-            json_object_set_new(rule, "days", read_list(days));
-        }
+        user_list_read_member(json_array_get(rules, i), "days");
     }
     return rules;
 }
 
 static json_t *read_sites(json_t *value)
 {
-    return bytes_equal_string(json_bytes(value), "all") ? json_incref(value) : read_list(value);
+    return bytes_equal_string(json_bytes(value), "all") ? json_incref(value)
+                                                        : user_list_read(value);
 }
 
 static json_t *read_groups(json_t *value)
@@ -53,14 +46,9 @@ static json_t *read_groups(json_t *value)
 
     json_object_foreach(value, name, members)
     {
-        json_object_set_new(groups, name, read_list(members));
+        json_object_set_new(groups, name, user_list_read(members));
     }
     return groups;
-}
-
-static json_t *read_pattern(json_t *value)
-{
-    return json_incref(json_array_size(value) == 1 ? json_array_get(value, 0) : value);
 }
 
 /* --- gates ------------------------------------------------------------------------------------ */
@@ -252,7 +240,7 @@ static const struct form_field tags[] = {
 static const struct form_field stage[] = {
     {"name", FORM_TEXT, "Its name"},
     {"repositories", FORM_TEXT, "A repository pattern: prod/shop/*", .api = "repos",
-     .read = read_pattern},
+     .read = user_text_read},
     {"write", FORM_TEXT, "How images enter the stage", .words = "open promotion-only remote"},
     {"from", FORM_TEXTS, "The previous stage, or a list of stages that must all have the image",
      .keeps_one_text = true},

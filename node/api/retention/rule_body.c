@@ -6,6 +6,7 @@
 #include "base/pack.h"
 #include "base/text/document.h"
 #include "base/text/duration.h"
+#include "base/text/user_value.h"
 #include "node/api/pattern.h"
 #include "promotion/retention/batch.h"
 #include "store/catalog/content/artifact_kind.h"
@@ -199,11 +200,7 @@ void rule_body_expand(json_t *body)
     static const char *const lists[] = {"repositories", "tags", "kinds", "stages"};
 
     for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
-        json_t *value = json_object_get(body, lists[i]);
-
-        if (json_is_string(value)) {
-            json_object_set_new(body, lists[i], json_pack("[O]", value));
-        }
+        user_list_read_member(body, lists[i]);
     }
     if (bytes_equal_string(json_member_bytes(body, "keep"), "all")) {
         json_object_set_new(body, "keep", json_pack("{s:b}", "all", 1));
