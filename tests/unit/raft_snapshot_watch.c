@@ -94,6 +94,8 @@ static void test_watch__a_member_that_is_behind_gets_a_new_snapshot(void **state
     (void)state;
     cluster_open(&cluster);
     cluster.snapshot_trailing = 2;
+    /* Another leader would send its own intact log, and the damage would not be noticed. */
+    cluster.election_timeout_ms = WAIT_MS;
     cluster.adapt = adapt;
     cluster_form(&cluster, 3);
     for (size_t i = 0; i < sizeof damages / sizeof damages[0]; i++) {
