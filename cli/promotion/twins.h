@@ -15,7 +15,8 @@ struct cli_client;
  * is no dry run; borrowed. The caller owns the result. */
 json_t *cli_twin_find_repeated(const struct cli_client *client, json_t *body);
 
-/* Prints a note if this open promotion has a twin. */
+/* Prints a note if this open promotion has a twin. It lists the open promotions again, so that it
+ * also finds a twin that was requested at the same moment. */
 void cli_twin_report(const struct cli_client *client, const json_t *promotion);
 
 #endif
