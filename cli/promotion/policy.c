@@ -1,5 +1,6 @@
 #include "base/json.h"
 #include "base/text/field_name.h"
+#include "base/text/name.h"
 #include "cli/answers.h"
 #include "cli/change.h"
 #include "cli/cli.h"
@@ -41,8 +42,7 @@ static json_t *read_pipeline(const struct cli_args *args)
     json_t *document = take_file(args) == CLI_OK ? config_file_as("pipeline", given.file) : NULL;
 
     if (document != NULL && !cli_is_pipeline_name(cli_text(document, "pipeline"))) {
-        (void)cli_fail(CLI_USAGE,
-                       "%s: the pipeline needs a name of lowercase letters, digits and dashes",
+        (void)cli_fail(CLI_USAGE, "%s: the pipeline needs a name of " PIPELINE_NAME_CHARACTERS,
                        given.file);
         json_decref(document);
         return NULL;

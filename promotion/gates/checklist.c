@@ -48,11 +48,10 @@ static enum error parse_question(const json_t *object, const char *place, struct
     }
     if (out->id == NULL || !pipeline_name_is_valid(bytes_of_string(out->id)) ||
         (out->text != NULL && strlen(out->text) > TEXT_MAX)) {
-        return fail(
-            why, ERROR_INVALID,
-            "%s needs an id of lower-case letters, digits and dashes, and may have a text of "
-            "at most %u bytes",
-            place, TEXT_MAX);
+        return fail(why, ERROR_INVALID,
+                    "%s needs an id of " PIPELINE_NAME_CHARACTERS
+                    ", and may have a text of at most %u bytes",
+                    place, TEXT_MAX);
     }
     if (out->answer != NULL && !pattern_is_valid(out->answer)) {
         return fail(

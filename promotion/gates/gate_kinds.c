@@ -64,8 +64,8 @@ enum error gate_parse(const json_t *object, const char *within, const json_t *pi
     enum error error;
 
     if (id == NULL || !pipeline_name_is_valid(bytes_of_string(id))) {
-        return fail(why, ERROR_INVALID,
-                    "%s: each gate needs an id of lower-case letters, digits and dashes", within);
+        return fail(why, ERROR_INVALID, "%s: each gate needs an id of " PIPELINE_NAME_CHARACTERS,
+                    within);
     }
     snprintf(place, sizeof place, "%s, gate %s", within, id);
     if (kind == NULL) {

@@ -98,7 +98,7 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
     if (settings->secret == NULL || !pipeline_name_is_valid(bytes_of_string(settings->secret))) {
         return fail(why, ERROR_INVALID,
                     "%s: secret must be the name of a file in the nodes' webhook_secrets "
-                    "directory, made of lower-case letters, digits and dashes",
+                    "directory, made of " PIPELINE_NAME_CHARACTERS,
                     document->place);
     }
     return parse_times(document, settings, why);

@@ -126,10 +126,9 @@ enum error promotion_request_check(const struct promotion_request *request, stru
                     "of the target stage");
     }
     if (!pipeline_name_is_valid(request->pipeline) || !pipeline_name_is_valid(request->to)) {
-        return fail(why, ERROR_INVALID,
-                    "\"%s\" must be a name of at most %d lower-case letters, digits and dashes",
-                    pipeline_name_is_valid(request->pipeline) ? "to" : "pipeline",
-                    PIPELINE_NAME_MAX);
+        return fail(
+            why, ERROR_INVALID, "\"%s\" must be a name of at most %d " PIPELINE_NAME_CHARACTERS,
+            pipeline_name_is_valid(request->pipeline) ? "to" : "pipeline", PIPELINE_NAME_MAX);
     }
     if (request->kind > KIND_SYNC) {
         return fail(why, ERROR_INVALID, "kind must be promote, rollback or sync");

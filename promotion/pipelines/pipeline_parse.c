@@ -244,8 +244,7 @@ static enum error stage_parse(const json_t *object, size_t number, const struct 
 
     snprintf(place, sizeof place, "stage %zu", number + 1);
     if (name == NULL || !pipeline_name_is_valid(bytes_of_string(name))) {
-        return fail(why, ERROR_INVALID, "%s needs a name of lower-case letters, digits and dashes",
-                    place);
+        return fail(why, ERROR_INVALID, "%s needs a name of " PIPELINE_NAME_CHARACTERS, place);
     }
     *out = (struct stage){
         .name = name, .trust = pipeline->trust_revision, .keep_revisions = KEEP_REVISIONS_DEFAULT};
@@ -393,8 +392,8 @@ static enum error parse_groups(const json_t *groups, struct reason *why)
 
         if (!pipeline_name_is_valid(bytes_of_string(name))) {
             return fail(why, ERROR_INVALID,
-                        "a group name must consist of lower-case letters, digits and dashes, "
-                        "unlike \"%.64s\"",
+                        "a group name must consist of " PIPELINE_NAME_CHARACTERS
+                        ", unlike \"%.64s\"",
                         name);
         }
         snprintf(place, sizeof place, "group %s", name);
@@ -485,8 +484,7 @@ static enum error parse_name(struct pipeline *out, struct bytes expected, struct
     if (!json_is_string(name) ||
         !pipeline_name_is_valid(bytes_of_string(json_string_value(name)))) {
         return fail(why, ERROR_INVALID,
-                    "\"pipeline\" must be its name: lower-case letters, digits and dashes, at most "
-                    "%d",
+                    "\"pipeline\" must be a name of at most %d " PIPELINE_NAME_CHARACTERS,
                     PIPELINE_NAME_MAX);
     }
     out->name = json_string_value(name);

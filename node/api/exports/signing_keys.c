@@ -165,8 +165,7 @@ enum error signing_key_put(struct api_call *call)
     }
     if (!pipeline_name_is_valid(call->name)) {
         return fail(call->why, ERROR_INVALID,
-                    "%s: the cluster's name may contain only letters, digits, '.', '_' and '-'",
-                    place);
+                    "%s: the cluster's name may contain only " PIPELINE_NAME_CHARACTERS, place);
     }
     if (!hex_parse(text, key, KNOWN_KEY_SIZE)) {
         return fail(call->why, ERROR_INVALID,

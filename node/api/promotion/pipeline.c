@@ -220,11 +220,11 @@ static bool is_dry_run(const struct api_call *call)
 
 enum error pipeline_check_name(struct api_call *call)
 {
-    return pipeline_name_is_valid(call->name) ? OK
-                                              : fail(call->why, ERROR_INVALID,
-                                                     "a pipeline's name must consist of at most %d "
-                                                     "lower-case letters, digits and dashes",
-                                                     PIPELINE_NAME_MAX);
+    return pipeline_name_is_valid(call->name)
+               ? OK
+               : fail(call->why, ERROR_INVALID,
+                      "a pipeline's name must consist of at most %d " PIPELINE_NAME_CHARACTERS,
+                      PIPELINE_NAME_MAX);
 }
 
 /* The caller releases *out, also after an error. */

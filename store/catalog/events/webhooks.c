@@ -194,8 +194,7 @@ static enum error check_name(const char *what, struct bytes name, struct reason 
     return name.size <= WEBHOOK_NAME_MAX && pipeline_name_is_valid(name)
                ? OK
                : fail(why, ERROR_INVALID,
-                      "%s must consist of lower-case letters, digits, '-' and '_', with at most %u "
-                      "bytes",
+                      "%s must consist of " PIPELINE_NAME_CHARACTERS ", with at most %u bytes",
                       what, WEBHOOK_NAME_MAX);
 }
 
