@@ -80,19 +80,32 @@ enum error counter_restore(void *data, uint64_t index,
 
 /* --- nodes ----------------------------------------------------------------------------------- */
 
-void free_address(char out[32])
+static uint16_t free_port(const char *host)
 {
     struct sockaddr_in address = {.sin_family = AF_INET};
     socklen_t size = sizeof address;
     int fd = socket(AF_INET, SOCK_STREAM, 0);
-    char host[16];
 
-    loopback_host(host);
     CHECK(inet_pton(AF_INET, host, &address.sin_addr) == 1);
     CHECK(fd >= 0 && bind(fd, (struct sockaddr *)&address, sizeof address) == 0);
     CHECK(getsockname(fd, (struct sockaddr *)&address, &size) == 0);
     close(fd);
-    snprintf(out, 32, "%s:%u", host, ntohs(address.sin_port));
+    return ntohs(address.sin_port);
+}
+
+void free_address(char out[32])
+{
+    /* The kernel may offer the port of a member again while that member is stopped. */
+    static bool is_used[UINT16_MAX + 1];
+    char host[16];
+    uint16_t port;
+
+    loopback_host(host);
+    do {
+        port = free_port(host);
+    } while (is_used[port]);
+    is_used[port] = true;
+    snprintf(out, 32, "%s:%u", host, port);
 }
 
 static void node_certify(struct node *node)

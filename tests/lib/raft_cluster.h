@@ -84,7 +84,7 @@ enum error counter_restore(void *data, uint64_t index,
 
 /* --- nodes ----------------------------------------------------------------------------------- */
 
-/* A port that no other process gets. */
+/* An address that no other process gets, and that no earlier call has returned. */
 void free_address(char out[32]);
 
 /* Add a member with an empty directory, without starting it. address NULL: a free one. */
