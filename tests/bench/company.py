@@ -31,6 +31,7 @@ CHECK = re.compile(r"background check: what=(\w+) ms=([\d.]+) interval_ms=(\d+)"
 PACE = 0.01  # Seconds between the starts of repetitions, so that the client does not take a whole core.
 IDLE_EVERY, ENOUGH_PULLS = 12, 100  # Stories between idle windows; the fewest pulls that have a p99.
 SHOWN, REPEATED, MOST_ROUNDS = 12, 2, 5  # Of each kind of offender: how many are printed, and measured in rounds.
+IDLE = "pulls alone"
 CALM_SECONDS = 0.5  # Longer than the pauses between the entries of a job in the background.
 ROUNDS_SECONDS = 15  # A story gets no further round after it has taken this long.
 RESULTS = caisson.ROOT / "build" / "bench" / "company.tsv"
@@ -152,7 +153,7 @@ class Watch:
     def idle(self, seconds):
         if self.idle_load:
             self.settle(CALM_SECONDS)
-        self.idles.append(Record("no call"))
+        self.idles.append(Record(IDLE))
         self.pulls.catch_up()
         self._begin(self.idles[-1])
         load = self._load(seconds)
@@ -342,7 +343,7 @@ def print_offenders(say, records):
 
 
 def print_rest(say, repeated, problems):
-    say(f"The worst calls in rounds. A turn of {LOGGED_MS} ms stands for any shorter one, too.\n")
+    say(f"The worst calls, repeated. Shorter turns are shown as {LOGGED_MS} ms.\n")
     say(report.table(["call", "rounds", *KINDS], [
         [name, str(len(records)), report.figure([max(one.loop.ms, LOGGED_MS) for one in records], "ms"),
          report.figure([max(one.control.ms, LOGGED_MS) for one in records], "ms"),
@@ -364,7 +365,7 @@ def turn_rows(answer, records, repeated, has_turns):
         else:
             again = [max(key(one), LOGGED_MS) for one in repeated.get(top.name, ())]
             answer.alone(f"{title}, during `{top.name}`",
-                         f"{key(top):,.0f} ms" + (f"; in rounds {report.figure(again, 'ms')}" if again else ""),
+                         f"{key(top):,.0f} ms" + (f"; when repeated, {report.figure(again, 'ms')}" if again else ""),
                          report.verdict(f"{aim} ms", key(top) <= aim))
 
 
@@ -376,7 +377,7 @@ def pull_rows(answer, swept, repeated):
             aim = (report.verdict(f"{PULL_RATIO} times", statistics.median(ratios) <= PULL_RATIO)
                    if is_calm(records) else f"{PULL_RATIO} times: unknown")
         answer.alone(work, report.figure([one.p99 for one in records], "ms") + f", {report.figure(ratios, 'times')}",
-                     aim, "no call", report.figure([statistics.median(one.idle for one in records)], "ms"))
+                     aim, IDLE, report.figure([statistics.median(one.idle for one in records)], "ms"))
 
     add("p99 of pulls, median of all calls", swept, has_aim=False)
     if repeated:

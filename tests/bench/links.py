@@ -79,7 +79,7 @@ def ask_links(options, answer, enter):
     rows_of_speed(options, answer, pushes, servers, lambda server: pushes.push(
         behind if server is ours else server.name, fronts[server].address, trust), balancer.BEHIND)
 
-    elsewhere = "POST at another node"
+    elsewhere = "with the upload started at another node"
     for first, second in itertools.islice(itertools.cycle(itertools.permutations(ours.addresses, 2)), options.turns):
         pushes.prepare()
         pushes.push(elsewhere, second, post_address=first)

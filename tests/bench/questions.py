@@ -262,11 +262,11 @@ def ask_failover(options, answer, _enter):
     answer.alone("the next push after the leader's disk hangs", text(pushed), aim(pushed, 5), "etcd",
                  text([sick_disks.etcd_hangs() for _ in rounds]))
     answer.alone("until that node's `/readyz` fails", text(unready), aim(unready, 10))
-    answer.alone("until `status` at another node names it", text(named), aim(named, 10))
+    answer.alone("until `status` at another node reports the hung disk", text(named), aim(named, 10))
     seconds = 3 if options.quick else max(20, options.seconds)
-    elections, alarms, looks = sick_disks.load_on_slow_disks(seconds)
+    elections, alarms, checks = sick_disks.load_on_slow_disks(seconds)
     answer.alone(f"{seconds:.0f} s of full load, with syncs of 50 ms on all nodes",
-                 f"{elections} elections, {alarms} false alarms in {looks} looks",
+                 f"{elections} elections, {alarms} false alarms in {checks} checks",
                  report.verdict("none", elections + alarms == 0))
 
 

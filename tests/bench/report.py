@@ -58,7 +58,8 @@ def within_limits(row):
     if not aim or not limits or float(aim[1]) <= min(limits)[0]:
         return row
     (limit, name), result = min(limits), float((row.get("ratio") or row["result"]).split()[0])
-    return {**row, "aim": verdict(f"{SHARE_OF_LIMIT} of {name}, instead of {aim[1]}", result >= SHARE_OF_LIMIT * limit)}
+    lowered = f'lowered from {aim[1]} to {SHARE_OF_LIMIT * limit:.2f} by the limit "{name}"'
+    return {**row, "aim": verdict(lowered, result >= SHARE_OF_LIMIT * limit)}
 
 
 def line(cells):

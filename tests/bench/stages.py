@@ -133,7 +133,8 @@ def add_row(answer, work, values, unit, most=None):
 
 def rows_of_lists(options, answer, shop):
     waits = []
-    for name, measure in (("the diff", shop.diff_ms), ("the critical images", shop.critical_ms)):
+    for name, measure in (("comparing two stages", shop.diff_ms),
+                          ("listing the images with critical findings", shop.critical_ms)):
         first, later = [], []
         for _ in range(options.turns):
             shop.restart()
