@@ -184,11 +184,16 @@ def test_a_build_takes_its_steps_from_a_cache_in_the_registry(cluster, machine, 
     developer = Developer(cluster, machine)
     command.run(cluster, "cache", "create", f"cache/{developer.name}/**", "--bytes", "1GiB")
     cache = f"type=registry,ref={developer.registry}/cache/{developer.name}/web"
-    developer.forget()
-    for hits in 0, 2:
-        log = developer.build("1", "--cache-from", cache, "--cache-to", f"{cache},mode=max{form}")
-        assert log.count(" CACHED\n") == hits, log
+
+    def build(*options):
+        """Returns the digest of the image's config. It contains the time of each step, which only a cache preserves.
+        The word CACHED in the log is no proof: BuildKit may omit it for a step whose layers it downloads."""
         developer.forget()
+        return re.search(r"exporting config (sha256:\w+)", developer.build("1", *options))[1]
+
+    first = build("--cache-from", cache, "--cache-to", f"{cache},mode=max{form}")
+    assert build("--cache-from", cache, "--cache-to", f"{cache},mode=max{form}") == first
+    assert build() != first
 
 
 @pytest.mark.parametrize("delay", [0, 0.2])
