@@ -348,6 +348,9 @@ static enum error prepare(struct preparing *preparing, struct reason *why)
     int lock;
     enum error error = volume_lock(preparing->config.data_dir, &lock, why);
 
+    if (error == OK && given.recover_of != NULL) {
+        prepare_repeat_report(&preparing->config, given.recover_of);
+    }
     while (error == OK && !preparing->is_done) {
         error = look(preparing, why);
         if (error == OK) {

@@ -78,6 +78,13 @@ enum error prepare_found(const struct prepare_order *order, struct reason *why)
     return error;
 }
 
+static void print_report(const json_t *report)
+{
+    cli_recovery_print(report);
+    cli_paused_webhooks_print(json_member_int(report, "paused_webhooks", 0));
+    (void)fflush(stdout);
+}
+
 enum error prepare_recover(const struct prepare_order *order, struct reason *why)
 {
     const char *directory = order->config->data_dir;
@@ -94,14 +101,30 @@ enum error prepare_recover(const struct prepare_order *order, struct reason *why
         reason_prefix(why, "remove the `recovery` values");
     }
     if (error == OK) {
-        cli_recovery_print(recovery.report);
-        cli_paused_webhooks_print(json_member_int(recovery.report, "paused_webhooks", 0));
-        (void)fflush(stdout);
+        print_report(recovery.report);
         LOG_INFO("recovered as cluster %s", cli_text(recovery.report, "cluster"));
     }
     json_decref(recovery.report);
     memory_wipe(recovery.token, sizeof recovery.token);
     return error;
+}
+
+void prepare_repeat_report(const struct config *config, const char *recover_of)
+{
+    struct reason why = {""};
+    json_t *report = NULL;
+    enum error error = cluster_recovery_report_read(config->data_dir, &report, &why);
+
+    if (error != OK && error != ERROR_NOT_FOUND) {
+        LOG_WARN("the report of the last recovery cannot be read: %s", why.text);
+    }
+    /* An interrupted recovery prints the report when it is complete. */
+    if (error == OK && strcmp(cli_text(report, "from"), recover_of) == 0 &&
+        !recovery_is_interrupted(config->data_dir)) {
+        LOG_INFO("this volume was already recovered, with this report:");
+        print_report(report);
+    }
+    json_decref(report);
 }
 
 enum error prepare_compare(const struct config *config, struct reason *why)

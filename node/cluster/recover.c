@@ -431,14 +431,13 @@ static enum error write_report(const struct recover *recover, struct reason *why
     return error;
 }
 
-static enum error read_report(struct cluster_recovery *recovery, struct reason *why)
+enum error cluster_recovery_report_read(const char *directory, json_t **out, struct reason *why)
 {
     struct buffer text;
-    enum error error = durable_read(recovery->directory, RECOVERY_REPORT, REPORT_MAX, &text, why);
+    enum error error = durable_read(directory, RECOVERY_REPORT, REPORT_MAX, &text, why);
 
     if (error == OK) {
-        error =
-            json_parse_foreign(buffer_view(&text), REPORT_MAX, REPORT_MAX, &recovery->report, why);
+        error = json_parse_foreign(buffer_view(&text), REPORT_MAX, REPORT_MAX, out, why);
     }
     buffer_release(&text);
     return error;
@@ -555,7 +554,8 @@ static enum error go_on(struct cluster_recovery *recovery, struct reason *why)
     }
     recovery->is_continued = true;
     error = recovery_files_finish(recovery->directory, why);
-    return error == OK ? read_report(recovery, why) : error;
+    return error == OK ? cluster_recovery_report_read(recovery->directory, &recovery->report, why)
+                       : error;
 }
 
 enum error cluster_recover(struct cluster_recovery *recovery, struct reason *why)

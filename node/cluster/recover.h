@@ -62,6 +62,11 @@ struct cluster_recovery {
  * there. */
 enum error cluster_recover(struct cluster_recovery *recovery, struct reason *why) MUST_USE;
 
+/* Reads the report of the directory's last recovery. The caller owns *out. ERROR_NOT_FOUND: there
+ * was no recovery. */
+enum error cluster_recovery_report_read(const char *directory, json_t **out,
+                                        struct reason *why) MUST_USE;
+
 /* For the other members in a take-over, once the founder has recovered: the member keeps its id,
  * name and blobs, and begins in the plan's cluster with an empty log. The caller has locked the
  * directory. After an error the directory is unchanged, or recovery_is_interrupted(). */

@@ -407,7 +407,7 @@ def test_a_recovery_survives_kills_and_keeps_the_old_cluster_out(pods):
     caisson.wait_until(lambda: pods.call(3, "/healthz").status == 200, 20, "the old node runs")
     assert f"waiting for a node of cluster {new}" in caisson.wait_until(
         lambda: new in pods.log(1) and pods.log(1), 20, "node 1 has seen the new id")
-    pods.prepare(2)
+    assert "The last entry of node-2 is" in pods.prepared(2)  # The report, which the killed pods took with their logs.
     pods.serve(2, 1)
     assert pods.cluster(1) == pods.cluster(2) == new and pods.has(1, digest)
 
