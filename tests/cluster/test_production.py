@@ -115,6 +115,6 @@ def test_daily_work_while_a_machine_drops_all_packets(outage):
 @pytest.mark.parametrize("page", GUIDES[BEFORE_THE_OUTAGE:])
 def test_rare_work(workstation, page):
     if page.endswith("upgrades.md"):
-        program = output_or_skip(caisson.ROOT / "tests/released/build-old", "newest")
+        program = output_or_skip(caisson.ROOT / "tests/released/build-old", "previous")
         workstation.type(f"ln -s {program} /tmp/released")
     workstation.follow(page)
