@@ -139,14 +139,29 @@ def answer(cluster, node, question):
 def differences(cluster, node, answers):
     """Where this node does not answer as it is in answers, by question."""
     for question, before in answers.items():
-        now = answer(cluster, node, question)
-        if now == before:
-            continue  # The quick way, for most.
-        now = dict(_leaves(now))
-        for place, value in _leaves(before):
-            if _without_repository(now.get(place)) != value and not (
-                    _is_of_the_moment(question, place) or _is_kept_longer(question, place, value, now.get(place))):
-                yield f"{question} {place}: {now.get(place, 'gone')}, was {value}"
+        yield from _settled_differences(cluster, node, question, before)
+
+
+def _settled_differences(cluster, node, question, before):
+    """After an upgrade, the leader verifies signatures again if the verifier has changed. Gates wait meanwhile."""
+    found = []
+
+    def is_settled():
+        found[:] = _differences_of(question, before, answer(cluster, node, question))
+        return not any("EVIDENCE_UNVERIFIED" in difference for difference in found)
+
+    caisson.wait_until(is_settled, 20, f"the evidence in {question} is verified")
+    return found
+
+
+def _differences_of(question, before, now):
+    if now == before:
+        return  # The quick way, for most.
+    now = dict(_leaves(now))
+    for place, value in _leaves(before):
+        if _without_repository(now.get(place)) != value and not (
+                _is_of_the_moment(question, place) or _is_kept_longer(question, place, value, now.get(place))):
+            yield f"{question} {place}: {now.get(place, 'gone')}, was {value}"
 
 
 def _leaves(value, place=""):
