@@ -29,6 +29,8 @@ def test_generated_requests_agree_with_the_model_while_nodes_stop(fresh_cluster)
     assert cluster.call(1, copied, "PATCH", bytes(2_000_000), OCTETS).status == 202
     model.run(60, stranger)
     model.kill(1)
+    left = list((cluster.data_dir(1) / "uploads").iterdir())
+    assert left, "the crash leaves the bytes of the upload on the disk"
     asked = time.monotonic()
     assert cluster.call(2, copied, "PATCH", b"more", OCTETS).status == 404, "its copy shows that it was not empty"
     assert time.monotonic() - asked < 10, "nobody waits for a node that has failed"
@@ -36,7 +38,8 @@ def test_generated_requests_agree_with_the_model_while_nodes_stop(fresh_cluster)
     model.revive()
     answer = cluster.call(1, copied, "PATCH", b"more", OCTETS)
     assert answer.status == 404 and "upload the blob again" in answer.error()[1], answer
-    assert not list((cluster.data_dir(1) / "uploads").iterdir()), "its bytes are gone"
+    # The directory may have new files, because the node fetches the blobs that it has missed.
+    assert not any(path.exists() for path in left), "its bytes are gone"
     model.send_to_orphans()
     model.run(60, stranger)
     model.restart(2)
