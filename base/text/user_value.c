@@ -82,7 +82,7 @@ void user_list_read_member(json_t *object, const char *key)
 {
     json_t *value = json_object_get(object, key);
 
-    if (value != NULL) {
+    if (json_is_string(value)) {
         json_object_set_new(object, key, user_list_read(value));
     }
 }

@@ -31,7 +31,7 @@ struct bytes user_size_rewrite(struct bytes text, char rewritten[USER_VALUE_TEXT
 /* For a value that should be a list. Returns a list of one item for a text, and a deep copy of any
  * other value. The caller owns the result, which is NULL for NULL. */
 json_t *user_list_read(json_t *value);
-/* Applies user_list_read() to a member of the object, if it has this member. */
+/* Replaces this member of the object with a list of one item, if the member is a text. */
 void user_list_read_member(json_t *object, const char *key);
 /* For a value that should be a text. Returns the item of a list of one text, and any other value as
  * it is. The caller owns a reference. */

@@ -80,8 +80,9 @@ static json_t *cell_json(struct board *board, const struct stage *stage, struct 
     return cell;
 }
 
-/* Returns true if the previous stage has a newer image than this stage. leaders: the leading image
- * of each stage, which is empty if the caller may not pull it. */
+/* Returns true if the previous stage has a newer version than this stage, a rebuild of the same
+ * version, or a different image whose order is unknown. leaders: the leading image of each stage,
+ * which is empty if the caller may not pull it. */
 static bool is_behind(struct board *board, size_t stage, const json_t *cells,
                       const struct release_image leaders[STAGES_MAX])
 {
