@@ -248,7 +248,7 @@ static void test_decision__explanation_and_rules_agree(void **state)
 #endif
 #define MANY_GROUPS (MANY_USERS / 10)
 #define MANY_GRANTS 100u
-#define ROUNDS      100000u
+#define ROUNDS      (10 * MANY_USERS)
 /* The aim is 10 us; sanitizers take their time. */
 #define DECISION_US_MOST 300u
 
