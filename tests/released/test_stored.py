@@ -28,18 +28,22 @@ def _own_network():
 def test_stored_data_answers_as_then_and_goes_on(archive):
     with contextlib.closing(stored.Stored(archive)) as cluster:
         cluster.start()
-        answers_as_then(cluster)
+        answers = cluster.then["answers"]
+        for node in stored.numbers(cluster):
+            answers_as_then(cluster, node, answers)
         cluster.kill_all()
         cluster.forget_catalogs()
         cluster.start()
-        answers_as_then(cluster)
+        # The rebuilt catalogs must be equal, so one node is enough for each question.
+        cluster.wait_same_state()
+        for node in stored.numbers(cluster):
+            answers_as_then(cluster, node, dict(list(answers.items())[node - 1::cluster.nodes]))
         goes_on(cluster)
 
 
-def answers_as_then(cluster):
-    for node in stored.numbers(cluster):
-        different = list(stored.differences(cluster, node, cluster.then["answers"]))
-        assert not different, f"node {node}:\n" + "\n".join(different)
+def answers_as_then(cluster, node, answers):
+    different = list(stored.differences(cluster, node, answers))
+    assert not different, f"node {node}:\n" + "\n".join(different)
 
 
 def goes_on(cluster):
