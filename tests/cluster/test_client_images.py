@@ -64,6 +64,7 @@ def travel(skopeo, cluster, layout, name, push, pull, back):
     return repository, {path.name for path in found}
 
 
+@pytest.mark.interop
 def test_an_image_of_debian_packages_for_two_architectures(cluster, client, place):
     done = subprocess.run([str(caisson.ROOT / "scripts" / "make-image"), str(place / "image"),
                            "--cache", str(caisson.ROOT / "build" / "image-packages")],
