@@ -144,14 +144,17 @@ def differences(cluster, node, answers):
 
 def _settled_differences(cluster, node, question, before):
     """After an upgrade, the leader verifies signatures again if the verifier has changed. Gates wait meanwhile."""
-    found = []
+    def compare():
+        return list(_differences_of(question, before, answer(cluster, node, question)))
 
-    def is_settled():
-        found[:] = _differences_of(question, before, answer(cluster, node, question))
-        return not any("EVIDENCE_UNVERIFIED" in difference for difference in found)
+    def is_verifying(found):
+        return any("EVIDENCE_UNVERIFIED" in difference for difference in found)
 
-    caisson.wait_until(is_settled, 20, f"the evidence in {question} is verified")
-    return found
+    found = compare()  # Outside wait_until(), which would hide a request that gets no answer.
+    if not is_verifying(found):
+        return found
+    caisson.wait_until(lambda: not is_verifying(compare()), 20, f"the evidence in {question} is verified")
+    return compare()
 
 
 def _differences_of(question, before, now):
