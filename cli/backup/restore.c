@@ -256,16 +256,20 @@ static void print_bucket(const struct cluster_restore *cluster)
 
 #define REPEAT_NOTE                                                                                \
     "Revocations and quarantines from after the backup are not in effect here. Before clients "    \
-    "use "                                                                                         \
-    "this cluster, repeat them: delete the users, robots and keys again, revoke the permissions, " \
-    "change the passwords, and quarantine the images. If you replaced keys with `caisson ca "      \
-    "rotate` after the backup, repeat that too."
+    "use this cluster, repeat them: delete the users, robots and keys again, revoke the "          \
+    "permissions, change the passwords, and quarantine the images. If you replaced keys with "     \
+    "`caisson ca rotate` after the backup, repeat that too."
 
-void backup_restoring_print_notes(const struct backup_restoring *restoring)
+void backup_restoring_print_general_notes(void)
 {
     cli_line(REPEAT_NOTE);
     cli_line("For 7 days, retention rules do not remove tags unless you run `caisson retention "
              "run`. Add --dry-run to see what they would remove.");
+}
+
+void backup_restoring_print_notes(const struct backup_restoring *restoring)
+{
+    backup_restoring_print_general_notes();
     cli_paused_webhooks_print((int64_t)restoring->cluster.paused_webhooks);
     print_bucket(&restoring->cluster);
 }

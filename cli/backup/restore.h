@@ -25,7 +25,9 @@ enum error backup_restoring_open(struct backup_restoring *restoring, const char 
 /* *n_missing and errors as in node/cluster/restore.h; ERROR_FULL. */
 enum error backup_restoring_run(struct backup_restoring *restoring, uint64_t *n_missing,
                                 struct reason *why) MUST_USE;
-/* Print on stdout what is paused in the new cluster. */
+/* Print on stdout the notes that apply after every restore. */
+void backup_restoring_print_general_notes(void);
+/* Print the general notes, and what is paused in the new cluster. */
 void backup_restoring_print_notes(const struct backup_restoring *restoring);
 
 #endif

@@ -170,7 +170,7 @@ static bool decide_lost_node(const struct prepare_facts *facts, struct prepare_d
         return decide(out, PREPARE_COMPARE,
                       "cluster %s is to be replaced, and nothing was changed yet. Set "
                       "recovery.node to the pod whose last entry has the highest term, then the "
-                      "highest index, and delete the pods." PREPARE_MANUAL,
+                      "highest entry number, and delete the pods." PREPARE_MANUAL,
                       facts->volume_cluster);
     }
     if (!is_chosen(facts)) {

@@ -348,8 +348,9 @@ static enum error prepare(struct preparing *preparing, struct reason *why)
     int lock;
     enum error error = volume_lock(preparing->config.data_dir, &lock, why);
 
-    if (error == OK && given.recover_of != NULL) {
-        prepare_repeat_report(&preparing->config, given.recover_of);
+    if (error == OK && strcmp(or_none(given.recover_node), preparing->config.name) == 0) {
+        prepare_repeat_report(&(struct prepare_order){
+            .config = &preparing->config, .recover_of = given.recover_of, .backup = given.backup});
     }
     while (error == OK && !preparing->is_done) {
         error = look(preparing, why);

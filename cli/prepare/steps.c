@@ -109,24 +109,6 @@ enum error prepare_recover(const struct prepare_order *order, struct reason *why
     return error;
 }
 
-void prepare_repeat_report(const struct config *config, const char *recover_of)
-{
-    struct reason why = {""};
-    json_t *report = NULL;
-    enum error error = cluster_recovery_report_read(config->data_dir, &report, &why);
-
-    if (error != OK && error != ERROR_NOT_FOUND) {
-        LOG_WARN("the report of the last recovery cannot be read: %s", why.text);
-    }
-    /* An interrupted recovery prints the report when it is complete. */
-    if (error == OK && strcmp(cli_text(report, "from"), recover_of) == 0 &&
-        !recovery_is_interrupted(config->data_dir)) {
-        LOG_INFO("this volume was already recovered, with this report:");
-        print_report(report);
-    }
-    json_decref(report);
-}
-
 enum error prepare_compare(const struct config *config, struct reason *why)
 {
     struct cluster_recovery recovery = {.directory = config->data_dir, .is_check = true};
@@ -171,6 +153,53 @@ enum error prepare_restore(const struct prepare_order *order, struct reason *why
     memory_wipe(restoring.cluster.token, sizeof restoring.cluster.token);
     memory_wipe(password, sizeof password);
     return error;
+}
+
+static void repeat_recovery(const struct prepare_order *order, const char *cluster)
+{
+    const char *directory = order->config->data_dir;
+    struct reason why = {""};
+    json_t *report = NULL;
+    enum error error = cluster_recovery_report_read(directory, &report, &why);
+
+    if (error == OK && strcmp(cli_text(report, "from"), order->recover_of) == 0 &&
+        json_is_integer(json_object_get(report, "lost_blobs"))) {
+        LOG_INFO("this volume was already recovered. The report describes the cluster at that "
+                 "time, and `caisson status` shows its current state:");
+        print_report(report);
+    } else {
+        LOG_WARN("nothing is recovered, because the volume has a node of cluster %s, not of %s. If "
+                 "recovery.of is wrong, correct it. Otherwise, the report in %s/" RECOVERY_REPORT
+                 " is missing or damaged, and `caisson cluster status` lists the incomplete images",
+                 cluster, order->recover_of, directory);
+    }
+    json_decref(report);
+}
+
+static void repeat_restore(const char *cluster)
+{
+    LOG_WARN("nothing is restored, because the volume already has a node of cluster %s. If an "
+             "earlier start restored it, check `caisson status` for missing blobs, and note this:",
+             cluster);
+    backup_restoring_print_general_notes();
+    (void)fflush(stdout);
+}
+
+void prepare_repeat_report(const struct prepare_order *order)
+{
+    struct reason why = {""};
+    struct volume volume;
+
+    /* The next step reports an error. A volume with an interrupted step has no cluster yet. */
+    if (volume_read(order->config, &volume, &why) == OK && volume.cluster[0] != '\0' &&
+        strcmp(volume.cluster, order->recover_of) != 0) {
+        if (order->backup != NULL) {
+            repeat_restore(volume.cluster);
+        } else {
+            repeat_recovery(order, volume.cluster);
+        }
+    }
+    memory_wipe(&volume, sizeof volume);
 }
 
 enum error prepare_join(const struct config *config, const char (*address)[80], const char *token,

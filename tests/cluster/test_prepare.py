@@ -408,6 +408,9 @@ def test_a_recovery_survives_kills_and_keeps_the_old_cluster_out(pods):
     assert f"waiting for a node of cluster {new}" in caisson.wait_until(
         lambda: new in pods.log(1) and pods.log(1), 20, "node 1 has seen the new id")
     assert "The last entry of node-2 is" in pods.prepared(2)  # The report, which the killed pods took with their logs.
+    for text in ('{"from": "', json.dumps({"from": old})):
+        (pods.data_dir(2) / "recovered.json").write_text(text)
+        assert "recovered.json is missing or damaged" in pods.prepared(2) and "all images" not in pods.log(2)
     pods.serve(2, 1)
     assert pods.cluster(1) == pods.cluster(2) == new and pods.has(1, digest)
 
@@ -430,6 +433,7 @@ def test_a_restore_survives_kills_and_replaces_the_password(pod):
     pod.killed_at(1, ["identity.after_write", "prepare.before_secret", "prepare.after_secret"], *restore)
     cluster = pod.cluster(1)
     pod.options += restore
+    assert "Revocations and quarantines" in pod.prepared(1)  # The killed pods took this note with their logs.
     pod.install()
     assert pod.secret()["cluster-id"] == pod.cluster(1) == cluster != old["cluster-id"]
     assert pod.admin[1] != old["admin-password"] and pod.has(1, digest)
