@@ -472,13 +472,15 @@ void cli_promotion_print(const json_t *promotion)
     print_end(promotion);
 }
 
-/* Gates that pass are left out. A dry run is made to see the gates, so it leaves out only the two
- * that every promotion has. */
+/* Gates that pass are left out, except for scans, whose sentence names the exceptions that were
+ * used. A dry run is made to see the gates, so it leaves out only the two that every promotion has.
+ */
 static bool is_worth_showing(const json_t *gate, bool is_dry_run)
 {
     const char *id = cli_text(gate, "id");
 
     return strcmp(cli_text(gate, "result"), "pass") != 0 ||
+           strcmp(cli_text(gate, "type"), "vulnerabilities") == 0 ||
            (is_dry_run && strcmp(id, "tags") != 0 && strcmp(id, "replicated") != 0);
 }
 

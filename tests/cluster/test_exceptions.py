@@ -2,6 +2,7 @@
 import contextlib
 import datetime
 import json
+import re
 import sys
 
 import pytest
@@ -13,6 +14,7 @@ from accounts import grant, new_user
 from caisson import expect, wait_until
 from pipelines import PROMOTIONS, new_approver, new_name, put_pipeline
 from signer import Attacher, Signer
+from terminal import Terminal
 
 sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
 import scanning  # noqa: E402
@@ -94,6 +96,11 @@ def test_an_exception_admits_only_what_it_names(node, cli, tmp_path, source):
             expect(put(node, cve, f"prod/{name}/*", vulnerability=cve), 200)
         web, api = ask("web")["id"], ask("api")["id"]
         assert gate(web)["result"] == "pass"
+        with Terminal("promote", f"dev/{name}/web:1", "--reason", "a second request",
+                      env=command.environment(node, node=1), columns=200) as terminal:
+            shown = terminal.wait(3)
+        assert "exceptions were used for 1 of 1 image" in shown, shown
+        cli("promotion", "cancel", re.search(r"^promotion (\w+) from", shown, re.M)[1])
         for cve in CVE, OTHER:
             cli("exception", "delete", cve)
         assert gate(web)["code"] == "VULNERABILITY_THRESHOLD"
