@@ -152,6 +152,12 @@ class Node:
     def can_answer(self):
         return self.poll() is None and "State:\tT" not in self.proc("status")
 
+    def _delete_faketime_files(self):
+        """libfaketime leaves these behind, and the command `faketime` fails if it later gets the same process ID."""
+        for name in ("faketime_shm", "sem.faketime_sem"):
+            with contextlib.suppress(OSError):
+                os.unlink(f"/dev/shm/{name}_{self.pid}")
+
     def check(self):
         # A dying process loses its command line a moment before its parent learns the exit code.
         end = time.monotonic() + STOP_SECONDS
@@ -160,6 +166,8 @@ class Node:
                 return
             time.sleep(0.005)
         _nodes.remove(self)
+        if not self.proc("cmdline"):  # Otherwise, another process has its ID already.
+            self._delete_faketime_files()
         code = UNKNOWN if code is None else code
         if code not in self.expected_codes and (code in CRASH_CODES or not self.may_exit):
             tail = self.log.read().decode(errors="replace").splitlines()[-10:] if self.log else []

@@ -4,6 +4,7 @@ import contextlib
 import errno
 
 import caisson
+import clocks
 import fault_io
 
 
@@ -180,9 +181,7 @@ def clock(run):
     node = some(run)
     shift = run.dice.choice(("+1h", "-1h", "+23h", "-23h"))
     run.cluster.kill(node)
-    # With times of files that move, too, the node would refuse to start.
-    run.cluster.launch(node, LD_PRELOAD=run.faketime, FAKETIME=shift, FAKETIME_DONT_FAKE_MONOTONIC="1",
-                       NO_FAKE_STAT="1")
+    run.cluster.launch(node, **clocks.preload(), FAKETIME=shift)
     yield f"node {node} {shift}"
     run.cluster.kill(node)
     run.cluster.launch(node)

@@ -215,7 +215,6 @@ class Run:
         self.damaged = set()  # Nodes whose disks have had a fault.
         self.full = 0
         self.lock = threading.Lock()
-        self.faketime = str(clocks.faketime() or "")
         self.network, self.disks, self.cluster = None, {}, None
         self.folder = tempfile.TemporaryDirectory(prefix="caisson-nemesis-tools.")
         self.faults = [fault for fault in faults.ALL if not names or fault.__name__ in names]
@@ -231,7 +230,7 @@ class Run:
     def drop_impossible(self):
         self.drop(faults.NETWORK, network_module.lacks())
         self.drop(faults.DISK, disks_module.lacks())
-        self.drop((faults.clock,), "" if self.faketime else "faketime is not installed")
+        self.drop((faults.clock,), "" if clocks.faketime() else "faketime is not installed")
         self.drop(faults.CALLS, "" if shutil.which("cc") else "no compiler for what is preloaded")
         self.drop((faults.rate,), "" if shutil.which("tc") else "tc is not installed")
         if faults.delay in self.faults:

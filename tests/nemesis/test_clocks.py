@@ -11,7 +11,7 @@ import pytest
 
 import caisson
 import workload
-from clocks import faketime, skew_of, step
+from clocks import clock, faketime, skew_of, step
 
 pytestmark = pytest.mark.long
 LEADERS, FOLLOWERS = ("+1h", "-1h", "+1d", "-1d"), ("+1d", "-1d")
@@ -76,9 +76,7 @@ def test_clocks__a_jump_at_one_node_moves_nobody_else(nodes):
     work = workload.Workload(cluster)
     for node in cluster.all():
         step(cluster, node, "+0")
-        cluster.restart(node, LD_PRELOAD=str(faketime()), FAKETIME_DONT_FAKE_MONOTONIC="1",
-                        FAKETIME_TIMESTAMP_FILE=str(cluster.dir / f"clock-{node}"),
-                        FAKETIME_NO_CACHE="1")
+        cluster.restart(node, **clock(cluster.dir / f"clock-{node}"))
     cluster.wait_voters()
     assert all(work.round(1)), cluster.logs()
     promotion = soaked(cluster, work)

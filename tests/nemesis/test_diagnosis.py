@@ -76,10 +76,9 @@ def nearly_full_disk(cluster):
 
 @contextlib.contextmanager
 def wrong_clock(cluster):
-    faketime = str(clocks.faketime() or "")
-    if not faketime:
+    if clocks.faketime() is None:
         pytest.skip("libfaketime (Debian's faketime) is not installed")
-    cluster.restart(VICTIM, LD_PRELOAD=faketime, FAKETIME="+1h", FAKETIME_DONT_FAKE_MONOTONIC="1", NO_FAKE_STAT="1")
+    cluster.restart(VICTIM, **clocks.preload(), FAKETIME="+1h")
     yield []
     cluster.restart(VICTIM)
     cluster.wait_voters()
