@@ -33,6 +33,7 @@ IDLE_EVERY, ENOUGH_PULLS = 12, 100  # Stories between idle windows; the fewest p
 SHOWN, REPEATED, MOST_ROUNDS = 12, 2, 5  # Of each kind of offender: how many are printed, and measured in rounds.
 IDLE = "pulls alone"
 CALM_SECONDS = 0.5  # Longer than the pauses between the entries of a job in the background.
+IDLE_CORES = 0.15  # Three nodes without requests use about a third of this.
 ROUNDS_SECONDS = 15  # A story gets no further round after it has taken this long.
 RESULTS = caisson.ROOT / "build" / "bench" / "company.tsv"
 
@@ -47,6 +48,13 @@ def p99(values):
 def cpu_seconds(pids):
     """Of all threads, including those that have ended. The clock's number is that of clock_getcpuclockid(3)."""
     return sum(time.clock_gettime(~pid << 3 | 2) for pid in pids)
+
+
+def busy_cores(pids, seconds):
+    """Lets that time pass, and returns how many cores these processes kept busy."""
+    before, begun = cpu_seconds(pids), time.monotonic()
+    time.sleep(seconds)
+    return (cpu_seconds(pids) - before) / (time.monotonic() - begun)
 
 
 def own_mib(pid):
@@ -144,19 +152,13 @@ class Watch:
             if record := self.owners[-1]:
                 record.mib = max(record.mib, *map(own_mib, self.site.pids))
 
-    def _load(self, seconds):
-        """Lets that time pass, and returns how many cores the nodes kept busy."""
-        before, begun = cpu_seconds(self.site.pids), time.monotonic()
-        time.sleep(seconds)
-        return (cpu_seconds(self.site.pids) - before) / (time.monotonic() - begun)
-
     def idle(self, seconds):
         if self.idle_load:
             self.settle(CALM_SECONDS)
         self.idles.append(Record(IDLE))
         self.pulls.catch_up()
         self._begin(self.idles[-1])
-        load = self._load(seconds)
+        load = busy_cores(self.site.pids, seconds)
         self.idle_load = min(self.idle_load or load, load)
         self._begin(None)
         self.pulls.catch_up()
@@ -165,7 +167,7 @@ class Watch:
     def settle(self, calm_seconds=0.03):
         """Waits until the nodes have done little else than serve the pulls for that time, but for at most 60 s."""
         end = time.monotonic() + 60
-        while self._load(calm_seconds) > 1.5 * self.idle_load + 0.25 and time.monotonic() < end:
+        while busy_cores(self.site.pids, calm_seconds) > 1.5 * self.idle_load + 0.25 and time.monotonic() < end:
             pass
 
     def _once(self, story, records):
@@ -275,6 +277,8 @@ def tag_writes(site, options):
             admin.apply(pipelines=[company_fill.pipeline(team)])
         with site.many() as admin:
             company_fill.push_images(admin, {places["outside"][0]: 1})
+        # After their start, the nodes check their metadata and all their blobs, which takes longer than these rounds.
+        caisson.wait_until(lambda: busy_cores(site.pids, 10 * options.seconds) < IDLE_CORES, 300, "the nodes are idle")
         for where, (name, arrives_in) in places.items():
             for _ in range(1 + min(options.turns, MOST_ROUNDS)):
                 for cluster, values in zip((site.cluster, empty), found[where]):
