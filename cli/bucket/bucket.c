@@ -311,8 +311,8 @@ const struct cli_command cli_bucket_commands[] = {
     {"bucket create", CLI_NEW, "add an S3-compatible bucket to the cluster",
      "Usage: caisson bucket create s3://NAME/PREFIX --endpoint URL --region REGION\n"
      "\n" OPTIONS_HELP
-     "  --force                          skip the test; a prefix that belongs to\n"
-     "                                   another cluster is used read-only\n"
+     "  --force                          skip the bucket test; if another cluster owns\n"
+     "                                   the prefix, use it read-only\n"
      "\n"
      "The bucket must exist, and each node needs bucket_credentials or bucket_role in\n"
      "its configuration. Every node tests the bucket first. A prefix belongs to one\n"
@@ -333,8 +333,8 @@ const struct cli_command cli_bucket_commands[] = {
      "\n"
      "To move to another bucket, set --read-only yes, copy the whole prefix, and\n"
      "specify the new location. The cluster switches only if all objects are there.\n"
-     "Then set --read-only no. If the new location has its own key, first add the line\n"
-     "KEY:SECRET ENDPOINT to each node's bucket_credentials.\n"
+     "Then set --read-only no. If the new location needs another access key, add the\n"
+     "line KEY:SECRET ENDPOINT to each node's bucket_credentials before the move.\n"
      "\n"
      "Example:\n"
      "  caisson bucket update --keep-deleted 30d\n",
@@ -345,7 +345,8 @@ const struct cli_command cli_bucket_commands[] = {
      "  --force   continue even if content depends on the bucket; content that is not\n"
      "            on any disk is lost\n"
      "\n"
-     "First set --store disk everywhere, and wait until the disks have all content.\n"
+     "First set --store disk in all `caisson replication` settings, and wait until the\n"
+     "disks have all content.\n"
      "\n"
      "Example:\n"
      "  caisson bucket delete\n",

@@ -276,8 +276,8 @@ const struct cli_command cli_bucket_verify_commands[] = {
      "\n"
      "Compares every key under the prefix with the cluster's metadata, and checks the\n"
      "lifecycle rules. Objects that are missing, damaged or unreadable are uploaded\n"
-     "again from a disk. Objects that you have restored are used again. The leader\n"
-     "does this weekly, without --content.\n"
+     "again from a disk. If you have restored such an object in the bucket, it is used\n"
+     "again. The leader verifies the bucket weekly, without --content.\n"
      "\n" EXIT_CODES "\n"
      "Example:\n  caisson bucket verify --content\n",
      CLI_ACTION(run_verify, .options = verify_options)},
@@ -298,8 +298,8 @@ const struct cli_command cli_bucket_verify_commands[] = {
      "\n"
      "A restored or recovered cluster only reads the bucket. This command rewrites\n"
      "owner.json, waits two minutes for the previous owner to stop, and verifies the\n"
-     "bucket. From then on this cluster writes and deletes objects, including layers\n"
-     "that the previous owner still needs.\n"
+     "bucket. From then on this cluster writes and deletes objects. It may delete\n"
+     "layers that the previous owner still needs.\n"
      "\n" EXIT_CODES "\n"
      "Example:\n  caisson bucket take-over\n",
      CLI_ACTION(run_take_over, .changes = true)},

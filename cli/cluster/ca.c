@@ -43,9 +43,10 @@ static const char *const forget_usage =
     "             must then join again\n"
     "\n"
     "Stops trusting the previous CAs and the keys that were replaced with them. The\n"
-    "cluster then rejects sessions, tokens, keys of CI jobs and join tokens from\n"
-    "before `caisson ca rotate`, and nodes that have been down since then. Passwords,\n"
-    "the keys of users and robots, and stored secrets keep working.\n"
+    "cluster then rejects nodes that have been down since `caisson ca rotate`. It\n"
+    "also rejects sessions, tokens, join tokens and keys of CI jobs from before the\n"
+    "rotation. Passwords, the keys of users and robots, and stored secrets keep\n"
+    "working.\n"
     "\n"
     "Example:\n"
     "  caisson ca forget\n";

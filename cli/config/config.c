@@ -140,9 +140,8 @@ static const char *const export_usage =
     "\n"
     "Prints all cluster settings as YAML that `caisson apply` reads. You can keep the\n"
     "output in Git, or use it to set up another cluster. Passwords and secret keys\n"
-    "are not included. If you pass DIR as an argument instead of using --to, and --to\n"
-    "has never written to that folder, the export uses the list format of earlier\n"
-    "versions, for scripts that read it.\n"
+    "are not included. For older scripts, `config export DIR` (without --to) writes\n"
+    "the list format of earlier versions, unless --to has written to DIR before.\n"
     "\n"
     "Example:\n"
     "  caisson config export --to settings\n";

@@ -61,8 +61,8 @@ static void print_conventions(void)
     printf("\n"
            "## Common options\n"
            "\n"
-           "Most commands accept the options below, except `--dry-run` and `--yes`. A command\n"
-           "that differs says so in its line `Common options:`.\n"
+           "A command's line `Common options:` lists which of these options it accepts.\n"
+           "Without that line, it accepts all except `--dry-run` and `--yes`.\n"
            "\n"
            "```text\n"
            "%s```\n",
