@@ -215,8 +215,8 @@ const struct cli_command cli_group_commands[] = {
     {"group delete", CLI_NEW, "delete a group, but not its members",
      "Usage: caisson group delete NAME\n"
      "\n"
-     "Lists the gates and pipeline changes whose approvals can no longer be given\n"
-     "without the group.\n"
+     "Deletes a group, and lists the gates and pipeline changes that then lack enough\n"
+     "approvers.\n"
      "\n"
      "Example:\n"
      "  caisson group delete web\n",

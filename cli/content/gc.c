@@ -481,15 +481,16 @@ static const char update_usage[] =
     "                           longest matching pattern applies\n"
     "  --unset NAME             use --unset untagged to remove the setting for\n"
     "                           --repositories\n"
-    "  --force                  accept less than 10m, although pushes may then fail\n"
+    "  --force                  accept --lease or --untagged below 10m, although\n"
+    "                           pushes may then fail\n"
     "  --audit DURATION         how long audit trail entries are kept\n"
     "  --tag-history DURATION   how long tag history is kept for deleted images\n"
     "  --promotions DURATION    how long finished promotions are kept if their images\n"
     "                           were deleted\n"
     "\n"
     "--audit, --tag-history and --promotions accept 30d or more, or forever (the\n"
-    "default). Older records are deleted permanently. One command can set either\n"
-    "--lease, or --untagged, or any of these three options.\n"
+    "default). Older records are deleted permanently. Set --lease and --untagged each\n"
+    "in a separate command, without these options.\n"
     "\n"
     "Examples:\n"
     "  caisson gc update --untagged 14d --repositories 'dev/**'\n"
@@ -524,11 +525,13 @@ const struct cli_command cli_gc_commands[] = {
      "Usage: caisson gc forget DIGEST\n"
      "\n"
      "Use this command for lost scan findings that neither a new scan nor a backup can\n"
-     "restore. The cluster stops reporting them, and backups succeed without them. The\n"
-     "receipts are not changed. To accept the loss of a layer, delete its images\n"
-     "instead.\n"
+     "restore. The cluster stops reporting them as lost, and backups succeed without\n"
+     "them. The receipts are not changed. To accept the loss of a layer, delete its\n"
+     "images instead.\n"
      "\n"
-     "Example:\n  caisson gc forget sha256:41867d14...\n",
+     "Example:\n"
+     "  caisson gc forget \\\n"
+     "    sha256:41867d143ccdfe89f32935d164b3fb04ea01afa7a71f17c5be4f777cb7968cbc\n",
      CLI_ACTION(run_forget, {1, 1, "specify one digest, such as sha256:..."}, .changes = true)},
     CLI_OLD_SPELLING("gc", "gc run", "", &run),
     CLI_OLD_SPELLING("gc settings", "gc update", "",

@@ -307,7 +307,7 @@ const struct cli_command cli_lease_commands[] = {
      "  --account NAME   the account that ran `caisson lease sync`; required if\n"
      "                   several accounts use the holder's name\n"
      "\n"
-     "Synced leases stay while their holder is silent. Use this command when its\n"
+     "If a holder stops syncing, its leases remain. Use this command when its\n"
      "images no longer run. It requires an administrator.\n"
      "\n"
      "Example:\n  caisson lease forget cluster/prod-eu --dry-run\n",

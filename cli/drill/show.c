@@ -23,8 +23,8 @@ static const char *const list_usage =
     "Usage: caisson drill list\n"
     "\n"
     "Lists the stored drills, newest first. SIGNATURE is \"valid\" if the cluster\n"
-    "signed the result. VERDICT is \"unproven\" if a drill passed without observing\n"
-    "its faults, as drills of earlier versions did.\n"
+    "signed the result. VERDICT is \"unproven\" if an older Caisson passed the drill\n"
+    "without checking that its faults happened.\n"
     "\n"
     "Example:\n"
     "  caisson drill list\n";

@@ -119,7 +119,7 @@ static const char create_usage[] =
     "Usage: caisson key create PLACE [OPTIONS]\n"
     "\n"
     "  --for DURATION           how long it is valid: 12h by default, 30d at most\n"
-    "  --limit ACTIONS:PATTERN  limit the key to these of your permissions\n"
+    "  --limit ACTIONS:PATTERN  give the key only this subset of your permissions\n"
     "  --source PROVIDER        authenticate with this single sign-on provider\n"
     "  --device                 use single sign-on with a browser on another device\n"
     "\n"

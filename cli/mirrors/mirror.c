@@ -290,7 +290,7 @@ static int run_run(const struct cli_args *args)
     "  --from VERSION                  only this version and higher ones\n"                        \
     "  --newest N                      only the N highest versions\n"                              \
     "  --every DURATION                the time between two checks; default: 6h\n"                 \
-    "  --budget N                      the approximate limit of pulls in 6 hours\n"
+    "  --budget N                      at most about N upstream pulls in 6 hours\n"
 
 static const struct cli_option create_options[] = {
     OPTIONS,

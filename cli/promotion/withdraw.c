@@ -201,9 +201,9 @@ const struct cli_command cli_withdraw_commands[] = {
      "A withdrawn release can still be pulled, but it is not current, and goes to no\n"
      "later stage until somebody promotes it into this stage again. Unlike a rollback,\n"
      "this brings no earlier release back. It needs the same permission and approvals\n"
-     "as a rollback. A deleted version cannot be used for another image. With only a\n"
-     "repository, the command retires the service: it withdraws every release and\n"
-     "deletes all their tags.\n" PROMOTION_EXIT_CODES "\nExamples:\n"
+     "as a rollback. Even after --delete-tags, no other image can use its version tag.\n"
+     "With only a repository, the command retires the service: it withdraws every\n"
+     "release and deletes all their tags.\n" PROMOTION_EXIT_CODES "\nExamples:\n"
      "  caisson image withdraw test/shop/web:15.0.0 --reason 'meant 1.5.0'\n"
      "  caisson image withdraw prod/shop/fax --delete-tags\n",
      CLI_ACTION(run_withdraw, ONE_RELEASE, options, .changes = true)},
