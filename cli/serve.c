@@ -35,15 +35,15 @@ static const char *const usage =
     "  --check               check the configuration, the data directory and the\n"
     "                        ports, and exit\n"
     "\n"
-    "Without --config and --data-dir, this command creates a one-node registry in\n"
-    "./caisson-data and prints the admin password once. That registry requires no\n"
+    "With neither --config nor --data-dir, this command creates a one-node registry\n"
+    "in ./caisson-data and prints the admin password once. That registry requires no\n"
     "login, because only this machine can reach it. If --listen is an address that\n"
     "other machines can reach, clients must log in.\n"
     "\n"
     "Examples:\n"
     "  caisson serve\n"
     "  caisson serve --config /etc/caisson/caisson.yaml\n"
-    "  caisson serve --data-dir /srv/caisson --listen 0.0.0.0:5000\n";
+    "  caisson serve --init --data-dir /srv/caisson --listen 0.0.0.0:5000\n";
 
 static struct {
     const char *config, *data_dir, *name, *address, *listen, *workers, *log_level;

@@ -149,7 +149,7 @@ static int run_set(const struct cli_args *args)
     "  --store WHERE      disk, both (disks and the bucket), or bucket (the disks are\n"           \
     "                     only a cache); see `caisson bucket create`\n"                            \
     "  --force            accept a write quorum above the number of live nodes,\n"                 \
-    "                     or more content from the bucket than the disks hold\n"
+    "                     or a change of --store that would overfill the disks\n"
 #define ONE_PATTERN {1, 1, "specify one repository pattern, such as 'scratch/**'"}
 #define ONE_OR_NONE {0, 1, "specify one repository pattern, or none for the cluster"}
 

@@ -331,8 +331,8 @@ static const struct cli_option released_override_options[] = {
 #define ALONE_HELP "  --no-linked      leave out the promotions that are linked to this one\n"
 #define LINKED_HELP                                                                                \
     "Promotions that were requested together for several stages are linked. Your\n"                \
-    "decision also applies to each linked promotion that you may decide. Their source\n"           \
-    "image stands for all of them.\n"
+    "decision also applies to each linked promotion that you may decide. When you\n"               \
+    "specify an image, linked promotions count as one.\n"
 #define EXIT_CODES                                                                                 \
     "\n"                                                                                           \
     "Exit codes: 0 recorded, 2 not allowed, 4 the plan changed, 5 no quorum.\n"
@@ -341,8 +341,8 @@ static const struct cli_option released_override_options[] = {
     " PROMOTION [OPTIONS]\n\n" REASON_HELP PLAN_HELP ALONE_HELP WHICH_HELP LINKED_HELP             \
     "--plan implies --no-linked.\n\n"                                                              \
     "Shows what the promotion would change. Your decision applies only to that plan.\n"            \
-    "If you specify an image whose promotion has replaced an earlier one, you are\n"               \
-    "asked to confirm at a terminal.\n" EXIT_CODES "\nExample:\n"                                  \
+    "If you specify an image, and its promotion has replaced an earlier promotion,\n"              \
+    "you are asked to confirm at a terminal.\n" EXIT_CODES "\nExample:\n"                          \
     "  caisson " name " 01KAEXAMP1E000 --reason '" reason "'\n"
 
 const struct cli_command cli_decision_commands[] = {

@@ -381,11 +381,12 @@ static const struct cli_option released_options[] = {
     "  --wait DURATION        how long to wait for the result, such as 90s or 10m\n"               \
     "  --answer Q=TEXT        an answer for the stage's checklist; may be repeated\n"              \
     "  -f, --file FILE        promote a release set instead of IMAGE: a YAML file\n"               \
-    "                         with pipeline, reason and images, a list of IMAGEs or\n"             \
-    "                         of objects {repo, tag or digest, tags, channels}\n"                  \
+    "                         with the keys pipeline, reason and images. Each image\n"             \
+    "                         is an IMAGE or {repo, tag or digest, tags, channels}\n"              \
     "  --candidate ID         promote a candidate and its tags instead of IMAGE\n"                 \
-    "  --all-from STAGE       promote each service's leading release in STAGE and its\n"           \
-    "                         variants; --tag adds a tag to each leading release\n"                \
+    "  --all-from STAGE       promote each service's leading (normally highest)\n"                 \
+    "                         release in STAGE, and variants such as -alpine;\n"                   \
+    "                         --tag adds a tag to each leading release\n"                          \
     "  --repositories PATTERN with --all-from: only the services that match\n"                     \
     "  --partial              with --all-from: leave out downgrades and other\n"                   \
     "                         services that cannot be included, instead of failing\n"              \

@@ -434,8 +434,8 @@ static int run_put(const struct cli_args *args)
     "                            again; default: 1m\n"                                             \
     "  --rate SIZE               the download limit in bytes per second, such as 50MB\n"           \
     "  --copies N                the number of copies of each image; default: 2\n"                 \
-    "  --direct yes|no           with no, images can be promoted but not pulled\n"                 \
-    "  --offline yes|no          with yes, never contact the upstream registry\n"                  \
+    "  --direct yes|no           with \"no\", images can be promoted but not pulled\n"             \
+    "  --offline yes|no          with \"yes\", never contact the upstream registry\n"              \
     "  --keep-unused DURATION    remove images that nobody has pulled for this long\n"             \
     "  --keep-bytes SIZE         above this size, remove the least recently pulled\n"              \
     "                            images\n"                                                         \

@@ -290,8 +290,8 @@ const struct cli_command cli_repository_commands[] = {
     {"repository list", CLI_NEW, "list the repositories that you can pull from",
      "Usage: caisson repository list [PATTERN] [OPTIONS]\n"
      "\n"
-     "  --usage   also show the last pull, and the size that no other repository\n"
-     "            shares, which a deletion frees on each copy (administrators only)\n"
+     "  --usage   also show the last pull and the unshared size (administrators only).\n"
+     "            Deleting the repository frees that size, counting one copy\n"
      "\n"
      "SIZE includes content that the repository shares with other repositories.\n"
      "\n"

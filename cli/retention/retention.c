@@ -446,7 +446,8 @@ static int run_why(const struct cli_args *args)
 #define OPTIONS_HELP                                                                               \
     "  --keep-newest N                 keep the last N pushed tags\n"                              \
     "  --keep-images N                 keep the tags of the last N pushed images\n"                \
-    "  --keep-versions N               keep the N highest releases of each variant\n"              \
+    "  --keep-versions N               keep the N highest release versions; variants\n"            \
+    "                                  such as -alpine count separately\n"                         \
     "  --keep-within DURATION          keep tags that were pushed within this time,\n"             \
     "                                  such as 180d (6m means 6 minutes)\n"                        \
     "  --keep-pulled DURATION          keep tags that were pushed or pulled within\n"              \
@@ -481,15 +482,15 @@ static const char create_usage[] =
     "  --kind KIND                     only image, chart, or this artifact type\n"
     "  --stage STAGE                   only promotion-only repositories of this "
     "stage\n" OPTIONS_HELP "\n"
-    "Specify at least one --keep option. Without --keep-newest or --keep-images, the\n"
-    "last pushed tag is also kept.\n"
+    "Specify at least one --keep option. --keep-newest defaults to 1, unless you use\n"
+    "--keep-images. You can repeat --repositories, --tags, --kind and --stage.\n"
     "\n"
-    "The first four options may be repeated. A tag is kept if any option keeps it.\n"
-    "The command lists the other tags, which are then removed within seconds. Images\n"
-    "are always kept if they have a lease, are in a later stage, are in a channel,\n"
-    "are needed for a rollback, or are frozen. If several rules match a tag, the rule\n"
-    "with the longest patterns applies. If the rule affects a stage of a pipeline\n"
-    "with a \"changes\" setting, it waits for approval, and the exit code is 3.\n"
+    "A tag is kept if any option keeps it. The command lists the other tags, which\n"
+    "are then removed within seconds. Images are always kept if they have a lease,\n"
+    "are in a later stage, are in a channel, are needed for a rollback, or are\n"
+    "frozen. If several rules match a tag, the rule with the longest patterns\n"
+    "applies. If the rule affects a stage of a pipeline with a \"changes\" setting, it\n"
+    "waits for approval, and the exit code is 3.\n"
     "\n"
     "Example:\n"
     "  caisson retention create builds --repositories 'dev/**' --keep-newest 5\n";
