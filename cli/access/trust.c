@@ -171,14 +171,16 @@ static const char create_usage[] =
     "                           `caisson user link`\n"
     "\n"
     "Lets jobs log in with the token from their CI system or cluster, and programs\n"
-    "with their client certificate. NAME is their user name in Caisson. One claim\n"
-    "must be an id of the owner. Only the ref claim accepts a pattern, such as\n"
+    "with their client certificate. NAME is their user name in Caisson. If other\n"
+    "organizations share the issuer, one claim must identify yours, such as\n"
+    "repository_owner_id on GitHub. Only the ref claim accepts a pattern, such as\n"
     "ref=refs/tags/*. A certificate has one claim, its URI, such as\n"
     "uri=spiffe://example.org/web.\n"
     "\n"
     "Example:\n"
     "  caisson trust create web-ci --issuer github --claim repository_id=456789 \\\n"
-    "      --claim ref=refs/heads/main --grant 'pull,push:dev/web'\n";
+    "      --claim repository_owner_id=123456 --claim ref=refs/heads/main \\\n"
+    "      --grant 'pull,push:dev/web'\n";
 
 #define RULE_OPTIONS                                                                               \
     CLI_OPTION("--issuer", given.issuer), CLI_OPTION("--person", given.person),                    \

@@ -395,10 +395,10 @@ const struct cli_command cli_user_commands[] = {
     {"user delete", CLI_NEW, "delete a user",
      "Usage: caisson user delete NAME\n"
      "\n"
-     "Lists the gates and pipeline changes whose approvals can no longer be given\n"
-     "without the user. If a directory or an issuer still accepts the user, the next\n"
-     "login creates a new account with the permissions of their groups. To prevent\n"
-     "this, disable the user there first.\n"
+     "Warns if the deletion leaves a gate or pipeline change with too few approvers.\n"
+     "If a directory or an issuer still accepts the user, the next login creates a new\n"
+     "account with the permissions of their groups. To prevent this, disable the user\n"
+     "there first.\n"
      "\n"
      "Example:\n"
      "  caisson user delete bob\n",

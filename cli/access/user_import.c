@@ -53,7 +53,8 @@ static const char *const import_usage =
     "\n"
     "Examples:\n"
     "  caisson user import --htpasswd htpasswd --grant 'pull:**'\n"
-    "  caisson user import --from https://harbor.example.com --dry-run\n";
+    "  caisson user import --from https://harbor.example.com --source-user admin \\\n"
+    "    --source-password-file harbor.pw --dry-run\n";
 
 struct import {
     struct cli_client client;

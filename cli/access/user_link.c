@@ -89,7 +89,7 @@ const struct cli_command cli_user_link_commands[] = {
      "\n"
      "The user keeps all grants. From the next login on, the user also has the\n"
      "password and groups of the linked identity. Without a link, a directory user\n"
-     "cannot take over the name of an existing Caisson user.\n"
+     "cannot log in if a Caisson user has the same name.\n"
      "\n"
      "Examples:\n"
      "  caisson user link alice --directory corp\n"

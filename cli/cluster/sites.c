@@ -262,7 +262,7 @@ static bool is_site_name(const char *name)
     "                        (default: as many as `caisson replication` sets)\n"                   \
     "  --stale-for DURATION  as the standby site, keep serving pulls for this long\n"              \
     "                        without the active site, although tags and permissions\n"             \
-    "                        may be out of date (default: never)\n"
+    "                        may be out of date (default: no stale pulls)\n"
 
 static const struct cli_option create_options[] = {
     OPTIONS, CLI_OPTION("--standby", given.is_standby), {0}};
@@ -325,11 +325,11 @@ const struct cli_command cli_site_commands[] = {
     {"site forget", CLI_NEW, "end the warning about a node of the old cluster",
      "Usage: caisson site forget NODE\n"
      "\n"
-     "After a take-over, `caisson status` warns of each old node that is not fenced,\n"
-     "or that may have changes which the cluster lacks. Run this command when the node\n"
-     "is gone for good, or when you have dealt with the changes that `caisson site\n"
-     "show` lists. It also ends the warnings of nodes that know no other changes. The\n"
-     "images that the old nodes keep are not deleted.\n"
+     "After a take-over, `caisson status` warns of each old node that is not yet\n"
+     "fenced (made to reject clients), or may have changes that the cluster lacks. Run\n"
+     "this command when the node is gone for good, or when you have dealt with the\n"
+     "changes that `caisson site show` lists. Other old nodes are also forgotten if\n"
+     "NODE has all of their changes. Images on the old nodes are not deleted.\n"
      "\n"
      "Example:\n  caisson site forget node-1\n",
      /* The names of nodes have no other characters than those of sites. */

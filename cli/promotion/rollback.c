@@ -587,13 +587,13 @@ static const struct cli_option released_options[] = {
     "  --pipeline NAME        required if several pipelines have this stage\n"                     \
     "  --idempotency-key KEY  a retry with the same key returns the same rollback\n"               \
     "\n"                                                                                           \
-    "Creates a promotion that undoes the promotions after the revision. Every tag\n"               \
-    "that they moved points to its earlier image again, the releases of that time are\n"           \
-    "current again, and those that came since are withdrawn. Tags that retention\n"                \
-    "removed are not restored. The rollback must pass the gates in the\n"                          \
-    "stage's \"rollback\" setting. Without that setting, it must pass all gates except\n"          \
-    "soak, age, version, base-image, checklist and vulnerabilities. The command warns\n"           \
-    "if scans found critical or high vulnerabilities in an image that it restores.\n"              \
+    "Creates a promotion that undoes the promotions after the revision. Moved tags\n"              \
+    "return to their earlier images. The revision's releases become current again,\n"              \
+    "and later releases are withdrawn. Tags that retention removed are not restored.\n"            \
+    "The rollback must pass the gates in the stage's \"rollback\" setting. Without that\n"         \
+    "setting, it must pass all gates except soak, age, version, base-image, checklist\n"           \
+    "and vulnerabilities. The command warns if scans found critical or high\n"                     \
+    "vulnerabilities in an image that it restores.\n"                                              \
     "A rollback of more than 200 images is split into several promotions.\n" PROMOTION_EXIT_CODES  \
     "\nExamples:\n"                                                                                \
     "  caisson " name " prod/shop/web\n"                                                           \

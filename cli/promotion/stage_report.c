@@ -482,9 +482,9 @@ const struct cli_command cli_stage_report_commands[] = {
      "the pipeline. Without --file and --html, the JSON goes to standard output.\n"
      "`caisson stage verify` verifies it.\n"
      "\n"
-     "Exit codes: 0 if the report is complete; 2 if it was written, but lacks releases\n"
-     "that were removed from the history or that you may not see, or the report of a\n"
-     "check, or if images could enter the stage without a promotion.\n"
+     "Exit codes: 0 if the report is complete; 2 if it was written, but is incomplete.\n"
+     "For example, releases were removed from the history or are hidden from you, a\n"
+     "check's report is missing, or images could enter the stage without a promotion.\n"
      "\n"
      "Example:\n"
      "  caisson stage report prod --since 2026-11-01 --file prod.json --html prod.html\n",

@@ -308,9 +308,9 @@ static const char update_usage[] =
     "  --for DURATION                 lifetime of the robot's key\n"
     "  --key-file FILE                a new public Ed25519 key (PEM)\n"
     "\n"
-    "Changes only the settings that you specify. After you change the key or\n"
-    "--java-database, existing results are kept until the layers have been scanned\n"
-    "again. For images in use, those scans start immediately.\n"
+    "Changes only the settings that you specify. Changing the key or --java-database\n"
+    "requires new scans, which start immediately for images in use. Existing results\n"
+    "are kept until those scans finish.\n"
     "\n"
     "Example:\n"
     "  caisson scanner update trivy --database-max-age 7d\n";

@@ -305,7 +305,7 @@ const struct cli_command cli_virtual_commands[] = {
      "  --unset NAME                    push (reject pushes) or claim (remove all\n"
      "                                  claims)\n"
      "\n"
-     "Example:\n  caisson virtual update all --add-claim base=library/nginx\n",
+     "Example:\n  caisson virtual update all --add-claim apps=library/nginx\n",
      CLI_SETTING(update, virtual, ONE_VIRTUAL, update_options)},
     {"virtual delete", CLI_NEW, "delete a virtual repository, but not its members",
      "Usage: caisson virtual delete NAME\n\nExample:\n  caisson virtual delete all\n",
