@@ -165,9 +165,9 @@ static const struct cli_setting directory_setting = {
     "                               default: uid or sAMAccountName\n"                              \
     "  --user-filter FILTER         allow only users who match this LDAP filter, such\n"           \
     "                               as (employeeType=staff)\n"                                     \
-    "  --recheck DURATION           how often users are looked up again\n"                         \
+    "  --recheck DURATION           how often users are looked up again (default 15m)\n"           \
     "  --offline DURATION           how long cached passwords are accepted while the\n"            \
-    "                               directory is down\n"                                           \
+    "                               directory is down (default 4h)\n"                              \
     "  --tls yes|no                 with no, ldap:// sends passwords unencrypted\n"
 
 #define OPTIONS                                                                                    \
@@ -212,7 +212,7 @@ static const char update_usage[] =
     "  --unset NAME                 reset an option to its default, such as base\n"
     "\n"
     "Changes only the options that you specify. The stored password is kept, but you\n"
-    "must enter it again if you change the servers, the CA or the search user.\n"
+    "must enter it again if you change the servers, --tls, the CA or the search user.\n"
     "\n"
     "Example:\n"
     "  caisson directory update corp --recheck 5m --unset user-filter\n";
