@@ -152,8 +152,8 @@ static const struct cli_setting issuer_setting = {"issuer",
     "  --groups-claim CLAIM        the claim with the groups; default: groups\n"                   \
     "  --recheck DURATION          use refresh tokens at this interval, such as 15m,\n"            \
     "                              to detect users who have lost access\n"                         \
-    "  --lapse DURATION            how long access lasts if the issuer does not\n"                 \
-    "                              confirm it; default: 30d\n"                                     \
+    "  --lapse DURATION            how long a user keeps access after the last login\n"            \
+    "                              or successful recheck; default: 30d\n"                          \
     "  --jwks-file FILE            the issuer's keys, if the nodes cannot reach it\n"              \
     "  --issuer-ca-file FILE       the CA of the issuer's TLS certificate; default:\n"             \
     "                              the CAs that the nodes trust\n"                                 \

@@ -386,7 +386,7 @@ def pull_rows(answer, swept, repeated):
     add("p99 of pulls, median of all calls", swept, has_aim=False)
     if repeated:
         name = max(repeated, key=lambda name: statistics.median(one.ratio for one in repeated[name]))
-        add(f"p99 of pulls during the worst call, `{name}`", repeated[name], has_aim=True)
+        add(f"p99 of pulls during the call that slows them most, `{name}`", repeated[name], has_aim=True)
     answer.alone(f"calls with a p99 of over {PULL_RATIO} times in their first, short window",
                  f"{sum(one.ratio > PULL_RATIO for one in swept)} of {len(swept)}")
 

@@ -267,7 +267,7 @@ def ask_failover(options, answer, _enter):
     elections, alarms, checks = sick_disks.load_on_slow_disks(seconds)
     answer.alone(f"{seconds:.0f} s of full load, with syncs of 50 ms on all nodes",
                  f"{elections} elections, {alarms} false alarms in {checks} checks",
-                 report.verdict("none", elections + alarms == 0))
+                 report.verdict("0 of each", elections + alarms == 0))
 
 
 # --- growth ---------------------------------------------------------------------------------------
