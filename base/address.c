@@ -8,7 +8,9 @@
 #include "base/error.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <netinet/in.h>
+#include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 #include <uv.h>
@@ -208,4 +210,30 @@ enum error stream_listen(uv_tcp_t *listener, uv_loop_t *loop, const char *addres
     rv = uv_listen((uv_stream_t *)listener, backlog, on_connection);
     CHECK(rv == 0);
     return OK;
+}
+
+static uv_os_fd_t fd_of(const uv_tcp_t *listener)
+{
+    uv_os_fd_t fd;
+
+    CHECK(uv_fileno((const uv_handle_t *)listener, &fd) == 0);
+    return fd;
+}
+
+/* Linux cannot stop listening without resetting the queue, and a packet filter may need privileges.
+ * A listener that is bound to an unused interface index receives no SYN, so the kernel refuses new
+ * clients. A handshake keeps the index that the listener had when its SYN arrived. */
+void stream_listener_refuse_new(uv_tcp_t *listener)
+{
+    int unused_index = INT_MAX;
+
+    (void)setsockopt(fd_of(listener), SOL_SOCKET, SO_BINDTOIFINDEX, &unused_index,
+                     sizeof unused_index);
+}
+
+bool stream_listener_has_queued(const uv_tcp_t *listener)
+{
+    struct pollfd queue = {.fd = fd_of(listener), .events = POLLIN};
+
+    return poll(&queue, 1, 0) > 0;
 }

@@ -26,5 +26,10 @@ enum error stream_address_is_free(const char *address, struct reason *why) MUST_
 /* Bind and listen (SO_REUSEADDR, and SO_REUSEPORT when shared: one listener per worker). */
 enum error stream_listen(uv_tcp_t *listener, uv_loop_t *loop, const char *address, bool shared,
                          int backlog, uv_connection_cb on_connection, struct reason *why) MUST_USE;
+/* Refuse new connections, but keep those that are queued or in their TCP handshake, which closing
+ * the listener would reset. Has no effect before Linux 5.7, or in a VRF. */
+void stream_listener_refuse_new(uv_tcp_t *listener);
+/* True if a connection waits to be accepted. */
+bool stream_listener_has_queued(const uv_tcp_t *listener);
 
 #endif

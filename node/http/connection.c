@@ -416,7 +416,9 @@ static void ready_cb(struct stream *stream)
 {
     struct connection *c = stream->data;
 
-    c->deadline_ms = now_ms(c) + c->listener->options.idle_ms; /* Balancers connect in advance. */
+    /* Load balancers connect in advance. */
+    c->deadline_ms = now_ms(c) +
+                     (c->listener->is_closing ? FIRST_MS : c->listener->options.idle_ms);
 }
 
 static void received_cb(struct stream *stream, struct bytes bytes)

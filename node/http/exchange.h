@@ -164,6 +164,7 @@ struct http_listener_options {
     uint64_t body_ms;       /* To receive a body that is collected. */
     uint64_t stall_ms;      /* Between two pieces of a body that is streamed. */
     uint64_t write_ms;      /* Sending without progress. */
+    uint64_t connect_ms;    /* To finish a TCP handshake that began before the port was closed. */
 };
 
 /* Creates an exchange for a connection, which owns the first reference. */

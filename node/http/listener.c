@@ -22,15 +22,18 @@
 #include <sched.h>
 #include <stdlib.h>
 
-/* One port of one worker. A closing listener accepts no more connections. It closes idle ones at
- * once, new ones if no request arrives soon, and the others when their exchange is done or at the
- * deadline. Transfers have their own deadline (node/http/transfers.h). */
+/* One port of one worker. A closing listener refuses new connections, but still accepts those that
+ * clients have begun to open: a client tries another node after a refusal, but not after a reset.
+ * It closes idle connections at once, unused ones if no request arrives soon, and the others when
+ * their exchange is done or at the deadline. Transfers have their own deadline
+ * (node/http/transfers.h). */
 
 #define CONNECTIONS_MAX 10000
 #define HEADER_MS       15000
 #define IDLE_MS         75000
 #define BODY_MS         60000
 #define WRITE_MS        60000
+#define CONNECT_MS      300 /* The round trip to a client on another continent. */
 #define SWEEP_MS_MIN    20
 #define SWEEP_MS_MAX    1000
 #define TELL_MS         10000
@@ -48,6 +51,11 @@ static void defaults(struct http_listener_options *options)
     options->body_ms = options->body_ms == 0 ? BODY_MS : options->body_ms;
     options->stall_ms = options->stall_ms == 0 ? options->body_ms : options->stall_ms;
     options->write_ms = options->write_ms == 0 ? WRITE_MS : options->write_ms;
+    /* Other nodes retry after a reset, and a handshake on this machine takes no time. */
+    if (options->connect_ms == 0 && !options->is_internal &&
+        !address_is_loopback(options->address)) {
+        options->connect_ms = CONNECT_MS;
+    }
 }
 
 static uint64_t sweep_ms(const struct http_listener_options *options)
@@ -273,10 +281,10 @@ static void handle_closed_cb(uv_handle_t *handle)
     }
 }
 
-/* Close the last handles once the last connection is gone. */
+/* Close the last handles once the port is closed and the last connection is gone. */
 static void close_when_empty(struct http_listener *listener)
 {
-    if (listener->is_closing && listener->n_connections == 0 &&
+    if (uv_is_closing((uv_handle_t *)&listener->tcp) && listener->n_connections == 0 &&
         !uv_is_closing((uv_handle_t *)&listener->sweep)) {
         uv_close((uv_handle_t *)&listener->sweep, handle_closed_cb);
         uv_close((uv_handle_t *)&listener->idle, handle_closed_cb);
@@ -355,10 +363,11 @@ enum error http_listener_open(const struct http_listener_options *options,
         return error;
     }
     listener->tcp.data = listener;
-    listener->open_handles = 3;
+    listener->open_handles = 4;
+    CHECK(uv_timer_init(listener->loop, &listener->close_timer) == 0);
     CHECK(uv_timer_init(listener->loop, &listener->sweep) == 0);
     CHECK(uv_idle_init(listener->loop, &listener->idle) == 0);
-    listener->sweep.data = listener->idle.data = listener;
+    listener->close_timer.data = listener->sweep.data = listener->idle.data = listener;
     period = sweep_ms(&listener->options);
     CHECK(uv_timer_start(&listener->sweep, sweep_cb, period, period) == 0);
     *out = listener;
@@ -387,19 +396,36 @@ void http_listener_address(const struct http_listener *listener, char text[64])
     snprintf(text, 64, address.ss_family == AF_INET6 ? "[%s]:%u" : "%s:%u", host, port);
 }
 
+/* Repeats until the loop has accepted all queued connections. */
+static void close_port_cb(uv_timer_t *timer)
+{
+    struct http_listener *listener = timer->data;
+
+    if (uv_now(listener->loop) < listener->drain_deadline_ms &&
+        stream_listener_has_queued(&listener->tcp)) {
+        return;
+    }
+    uv_close((uv_handle_t *)timer, handle_closed_cb);
+    uv_close((uv_handle_t *)&listener->tcp, handle_closed_cb);
+    close_when_empty(listener);
+}
+
 void http_listener_close(struct http_listener *listener, uint64_t drain_ms,
                          void (*closed_cb)(void *data), void *data)
 {
+    uint64_t connect_ms = listener->options.connect_ms;
+
     PRE(!listener->is_closing);
     listener->is_closing = true;
     listener->drain_deadline_ms = uv_now(listener->loop) + drain_ms;
     listener->closed_cb = closed_cb;
     listener->closed_data = data;
-    uv_close((uv_handle_t *)&listener->tcp, handle_closed_cb);
+    stream_listener_refuse_new(&listener->tcp);
+    CHECK(uv_timer_start(&listener->close_timer, close_port_cb,
+                         connect_ms < drain_ms ? connect_ms : drain_ms, 1) == 0);
     LIST_FOR_EACH (item, &listener->connections) {
         connection_kick(container_of(item, struct connection, link));
     }
-    close_when_empty(listener);
 }
 
 bool http_listener_is_closing(const struct http_listener *listener)

@@ -18,7 +18,7 @@ enum error http_listener_open(const struct http_listener_options *options,
                               struct http_listener **out, struct reason *why) MUST_USE;
 /* The listening address, with the port that the kernel chose for port 0. */
 void http_listener_address(const struct http_listener *listener, char text[64]);
-/* Stop accepting, let running exchanges finish for at most drain_ms, then call closed_cb. After
+/* Refuse new clients, let running exchanges finish for at most drain_ms, then call closed_cb. After
  * transfers_await(), transfers have the time that it gave them. */
 void http_listener_close(struct http_listener *listener, uint64_t drain_ms,
                          void (*closed_cb)(void *data), void *data);

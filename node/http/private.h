@@ -59,8 +59,9 @@ struct http_listener {
     struct router *router;
     uv_loop_t *loop;
     uv_tcp_t tcp;
-    uv_timer_t sweep; /* One timer for all deadlines. */
-    uv_idle_t idle;   /* Runs the connections in ready. */
+    uv_timer_t close_timer; /* Closes tcp when no client is connecting any more. */
+    uv_timer_t sweep;       /* One timer for all deadlines. */
+    uv_idle_t idle;         /* Runs the connections in ready. */
     struct list connections, ready;
     size_t n_connections, n_open; /* All connections, and those that are not closing. */
     bool is_full;                 /* Logged once, until half of them are gone. */

@@ -50,7 +50,7 @@ def any_node(cluster):
         for turn in range(first, first + 3):
             try:
                 return cluster.call(turn % 3 + 1, path, method, body, headers)
-            except (ConnectionRefusedError, ConnectionResetError) as error:
+            except ConnectionRefusedError as error:
                 refusal = error
         raise refusal
     return call

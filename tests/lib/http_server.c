@@ -47,6 +47,11 @@ void http_server_start(struct http_server *server, const struct route *routes,
 void http_server_stop(struct http_server *server)
 {
     mailbox_post(&server->worker.mailbox, &server->stop);
+    http_server_join(server);
+}
+
+void http_server_join(struct http_server *server)
+{
     assert_int_equal(uv_thread_join(&server->thread), 0);
     assert_int_equal(uv_loop_close(&server->worker.loop), 0);
     access_cache_close(server->worker.access);

@@ -39,6 +39,8 @@ void http_server_start(struct http_server *server, const struct route *routes,
 
 /* Close the listener and join the thread. */
 void http_server_stop(struct http_server *server);
+/* Only join the thread, for a test that has posted the stop task itself. */
+void http_server_join(struct http_server *server);
 
 /* A connected, blocking socket. The caller closes it. */
 int http_client_open(const struct http_server *server);

@@ -12,6 +12,8 @@
 #include "tests/lib/http_answer.h"
 #include "tests/lib/http_corpus.h"
 
+#include <netinet/tcp.h>
+
 static struct http_server server;
 
 static void hello(struct exchange *exchange)
@@ -164,6 +166,66 @@ static void test_server__who_keeps_an_idle_connection_does_not_hold_up_the_end(v
     http_server_stop(&ending);
     assert_in_range(clock_monotonic_ms() - begun_ms, 0, 4500); /* Others linger for 5 s. */
     close(fd);
+}
+
+static uv_sem_t may_end;
+
+static void end_when_told(struct task *task)
+{
+    uv_sem_wait(&may_end);
+    end_with_patience(task);
+}
+
+/* Returns a connected socket, or -1 if the connection was refused. With is_distant, Linux delays
+ * the last packet of the handshake until the client sends data, for up to 200 ms. */
+static int connect_to_ending(bool is_distant)
+{
+    const struct sockaddr_in address = {.sin_family = AF_INET,
+                                        .sin_port = htons(ending.port),
+                                        .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    int fd = socket(AF_INET, SOCK_STREAM, 0), is_quick = !is_distant;
+
+    assert_int_equal(setsockopt(fd, IPPROTO_TCP, TCP_QUICKACK, &is_quick, sizeof is_quick), 0);
+    if (connect(fd, (const struct sockaddr *)&address, sizeof address) == 0) {
+        return fd;
+    }
+    assert_int_equal(errno, ECONNREFUSED);
+    close(fd);
+    return -1;
+}
+
+/* A client tries the next node after a refused connection, but fails after a reset. */
+static void test_server__a_closing_port_answers_everyone_who_has_connected(void **state)
+{
+    (void)state;
+    assert_int_equal(uv_sem_init(&may_end, 0), 0);
+    for (int is_distant = 0; is_distant <= 1; is_distant++) {
+        int fds[20], late;
+
+        ending = (struct http_server){.port = 0};
+        http_server_start(&ending, routes,
+                          &(struct http_listener_options){.connect_ms = is_distant ? 1000 : 0},
+                          true);
+        ending.stop.run = end_when_told;
+        mailbox_post(&ending.worker.mailbox, &ending.stop);
+        for (size_t i = 0; i < sizeof fds / sizeof fds[0]; i++) {
+            fds[i] = connect_to_ending(is_distant);
+            assert_true(fds[i] >= 0);
+        }
+        uv_sem_post(&may_end);
+        while ((late = connect_to_ending(false)) >= 0) {
+            close(late);
+        }
+        for (size_t i = 0; i < sizeof fds / sizeof fds[0]; i++) {
+            buffer_clear(&answer);
+            http_client_send(fds[i], BYTES_LITERAL("GET /hello HTTP/1.1\r\n" H "\r\n"));
+            assert_true(http_client_read(fds[i], &answer, NULL));
+            assert_answer("hello");
+            close(fds[i]);
+        }
+        http_server_join(&ending);
+    }
+    uv_sem_destroy(&may_end);
 }
 
 /* What the server does when an exchange is over, closing or waiting for the next, does not cut what
@@ -326,6 +388,7 @@ int main(void)
         cmocka_unit_test(test_parser__limits),
         cmocka_unit_test(test_server__slow_clients_are_let_go),
         cmocka_unit_test(test_server__who_keeps_an_idle_connection_does_not_hold_up_the_end),
+        cmocka_unit_test(test_server__a_closing_port_answers_everyone_who_has_connected),
         cmocka_unit_test(test_server__who_takes_an_answer_slowly_gets_all_of_it),
         cmocka_unit_test(test_server__over_the_limit_the_oldest_that_waits_goes),
         cmocka_unit_test(test_server__who_sends_too_many_requests_waits),
