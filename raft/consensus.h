@@ -281,7 +281,8 @@ enum consensus_role { ROLE_FOLLOWER, ROLE_CANDIDATE, ROLE_LEADER, ROLE_LEARNER, 
 
 const char *consensus_role_name(enum consensus_role role);
 
-/* Positions of a member's log and snapshot. */
+/* Positions of a member's log and snapshot. Readers of the machine see all entries up to
+ * applied_index. */
 struct log_progress {
     uint64_t term, commit_index, applied_index, last_index, snapshot_index;
     uint64_t log_bytes, snapshot_bytes;

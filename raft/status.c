@@ -16,6 +16,7 @@
 #include "raft/links/transport.h"
 #include "raft/log_clock.h"
 #include "raft/membership.h"
+#include "raft/pace.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -222,7 +223,7 @@ void status_publish_with(struct consensus *consensus, const struct gossip_links 
         .health = consensus->health.own,
         .progress.term = raft->current_term,
         .progress.commit_index = replay_committed(consensus),
-        .progress.applied_index = raft_last_applied(raft),
+        .progress.applied_index = pace_published(consensus),
         .progress.last_index = raft_last_index(raft),
         .clock_offset_ms = (int64_t)(log_clock_ms(consensus) - core_now(consensus)),
         .elections = consensus->guard.counters.barriers,

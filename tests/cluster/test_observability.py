@@ -114,6 +114,15 @@ def test_each_node_tells_how_far_every_member_is(cluster):
     caisson.wait_until(told, 20, "all members tell")
 
 
+def test_the_applied_index_counts_the_empty_entry_of_a_new_leader(cluster):
+    def advances_without_a_change():
+        index, state_hash = max(cluster.states())
+        cluster.make_leader(cluster.leader() % 3 + 1)
+        cluster.wait_same_state()
+        return cluster.states() == {(index + 1, state_hash)}
+    caisson.wait_until(advances_without_a_change, 20, "an election is the only entry, and all nodes count it")
+
+
 def push(cluster, repository):
     config, layer, manifest = cluster.image(repository)
     cluster.push_blob(1, repository, config)

@@ -24,12 +24,6 @@ def _own_network():
         yield
 
 
-def have_one_state(cluster, least_index):
-    """The indexes may stay different: a new leader's empty log entry counts only if a snapshot ends with it."""
-    indexes, hashes = zip(*cluster.states())
-    return min(indexes) >= least_index and len(set(hashes)) == 1
-
-
 @pytest.mark.parametrize("archive", ARCHIVES, ids=lambda path: "-".join(path.parts[-2:]))
 def test_stored_data_answers_as_then_and_goes_on(archive):
     with contextlib.closing(stored.Stored(archive)) as cluster:
@@ -37,12 +31,11 @@ def test_stored_data_answers_as_then_and_goes_on(archive):
         answers = cluster.then["answers"]
         for node in stored.numbers(cluster):
             answers_as_then(cluster, node, answers)
-        applied = min(index for index, _ in cluster.states())
         cluster.kill_all()
         cluster.forget_catalogs()
         cluster.start()
         # The rebuilt catalogs must be equal, so one node is enough for each question.
-        caisson.wait_until(lambda: have_one_state(cluster, applied), 20, "the rebuilt catalogs are equal")
+        cluster.wait_same_state()
         for node in stored.numbers(cluster):
             answers_as_then(cluster, node, dict(list(answers.items())[node - 1::cluster.nodes]))
         goes_on(cluster)

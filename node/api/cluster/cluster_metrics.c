@@ -44,7 +44,7 @@ static void log_metrics(const struct cluster_view *view, struct buffer *out)
     metric(out, "caisson_raft_commit_index", "gauge", "Highest index known to be committed.",
            log->progress.commit_index);
     metric(out, "caisson_raft_applied_index", "gauge",
-           "Highest index applied to this node's metadata database.", view->catalog_index);
+           "Highest index applied to this node's metadata database.", view->applied_index);
     metric(out, "caisson_raft_snapshot_index", "gauge", "Index of the newest snapshot.",
            log->progress.snapshot_index);
     metric(out, "caisson_raft_elections_total", "counter", "Elections that this node won.",

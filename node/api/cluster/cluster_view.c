@@ -302,7 +302,12 @@ void cluster_view_take(struct worker *worker, struct cluster_view *view)
     collector_status(worker->upkeep->collector, &view->collector);
     file_deleter_status(worker->upkeep->deleter, &view->deleter);
     catalog_read(worker->catalog, &txn);
-    view->catalog_index = catalog_txn_index(&txn);
+    /* The catalog does not count the log's own entries, such as the first one of a new leader. It
+     * may also have advanced since the log's status was taken. */
+    view->applied_index = catalog_txn_index(&txn);
+    if (view->applied_index < view->log.progress.applied_index) {
+        view->applied_index = view->log.progress.applied_index;
+    }
     catalog_txn_hash(&txn, view->state_hash);
     view->level = catalog_level(&txn);
     view->own_level = catalog_own_level(worker->catalog);
@@ -448,7 +453,7 @@ static json_t *node_json(const struct cluster_view *view)
         "id", json_id(view->log.id), "name", view->node_name, "role",
         consensus_role_name(view->log.role), "last_index", (json_int_t)log->last_index,
         "commit_index", (json_int_t)log->commit_index, "applied_index",
-        (json_int_t)view->catalog_index, "snapshot_index", (json_int_t)log->snapshot_index,
+        (json_int_t)view->applied_index, "snapshot_index", (json_int_t)log->snapshot_index,
         "state_hash", view->state_hash, "log_bytes", (json_int_t)log->log_bytes, "snapshot_bytes",
         (json_int_t)log->snapshot_bytes, "fsync_p50_us", (json_int_t)view->log.fsync_p50_us,
         "fsync_p99_us", (json_int_t)view->log.fsync_p99_us, "free_bytes",

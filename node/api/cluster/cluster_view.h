@@ -70,7 +70,7 @@ struct cluster_view {
     bool is_tls;              /* This node serves clients over TLS. */
     bool refuses_certificate; /* See struct self. */
     struct tls_period ca;     /* Validity of the CA between members. */
-    uint64_t catalog_index;
+    uint64_t applied_index;   /* The log entry that state_hash belongs to. */
     char state_hash[65];
     unsigned level;            /* store/catalog/level.h */
     unsigned own_level;        /* The highest that this program knows. */
