@@ -55,9 +55,19 @@ static bool is_recovering(const struct prepare_facts *facts)
     return is_set(facts->recover_of) && !differ(expected(facts), facts->recover_of);
 }
 
+static bool is_recovery_node(const struct prepare_facts *facts)
+{
+    return is_same(facts->recover_node, facts->name);
+}
+
 static bool is_chosen(const struct prepare_facts *facts)
 {
-    return is_recovering(facts) && is_same(facts->recover_node, facts->name);
+    return is_recovering(facts) && is_recovery_node(facts);
+}
+
+bool prepare_has_nothing_to_replace(const struct prepare_facts *facts)
+{
+    return is_recovery_node(facts) && differ(facts->volume_cluster, facts->recover_of);
 }
 
 /* --- peers ------------------------------------------------------------------------------------ */

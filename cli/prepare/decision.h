@@ -70,6 +70,9 @@ struct prepare_decision {
 };
 
 void prepare_decide(const struct prepare_facts *facts, struct prepare_decision *out);
+/* True if this is the recovery's node, and its volume has a node of another cluster than the one to
+ * replace. Either an earlier run has replaced it, or recover_of is wrong. */
+bool prepare_has_nothing_to_replace(const struct prepare_facts *facts);
 /* Does this peer admit new nodes to that cluster? */
 bool prepare_peer_admits(const struct discovered *peer, const char *cluster);
 

@@ -296,16 +296,21 @@ static enum error join(struct preparing *preparing, struct reason *why)
     return wait_for(preparing, text, inner.text, why);
 }
 
-static enum error make_cluster(const struct preparing *preparing, struct reason *why)
+static struct prepare_order order_of(const struct preparing *preparing)
 {
-    enum prepare_action action = preparing->decision.action;
-    const struct prepare_order order = {
+    return (struct prepare_order){
         .config = &preparing->config,
         .password_file = given.password_file,
         .makes_password = given.secret != NULL,
-        .recover_of = action == PREPARE_FOUND ? "" : or_none(given.recover_of),
+        .recover_of = preparing->decision.action == PREPARE_FOUND ? "" : or_none(given.recover_of),
         .backup = given.backup,
     };
+}
+
+static enum error make_cluster(const struct preparing *preparing, struct reason *why)
+{
+    enum prepare_action action = preparing->decision.action;
+    const struct prepare_order order = order_of(preparing);
 
     LOG_INFO("%s", preparing->decision.text);
     return action == PREPARE_FOUND     ? prepare_found(&order, why)
@@ -350,12 +355,14 @@ static enum error prepare(struct preparing *preparing, struct reason *why)
     int lock;
     enum error error = volume_lock(preparing->config.data_dir, &lock, why);
 
-    if (error == OK && strcmp(or_none(given.recover_node), preparing->config.name) == 0) {
-        prepare_repeat_report(&(struct prepare_order){
-            .config = &preparing->config, .recover_of = given.recover_of, .backup = given.backup});
-    }
-    while (error == OK && !preparing->is_done) {
+    for (bool is_first = true; error == OK && !preparing->is_done; is_first = false) {
         error = look(preparing, why);
+        /* Later, the volume may have been replaced by this run, which has printed the report. */
+        if (error == OK && is_first && prepare_has_nothing_to_replace(&preparing->facts)) {
+            const struct prepare_order order = order_of(preparing);
+
+            prepare_repeat_report(&order, preparing->volume.cluster);
+        }
         if (error == OK) {
             error = act(preparing, why);
         }

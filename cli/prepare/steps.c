@@ -185,21 +185,13 @@ static void repeat_restore(const char *cluster)
     (void)fflush(stdout);
 }
 
-void prepare_repeat_report(const struct prepare_order *order)
+void prepare_repeat_report(const struct prepare_order *order, const char *cluster)
 {
-    struct reason why = {""};
-    struct volume volume;
-
-    /* The next step reports an error. A volume with an interrupted step has no cluster yet. */
-    if (volume_read(order->config, &volume, &why) == OK && volume.cluster[0] != '\0' &&
-        strcmp(volume.cluster, order->recover_of) != 0) {
-        if (order->backup != NULL) {
-            repeat_restore(volume.cluster);
-        } else {
-            repeat_recovery(order, volume.cluster);
-        }
+    if (order->backup != NULL) {
+        repeat_restore(cluster);
+    } else {
+        repeat_recovery(order, cluster);
     }
-    memory_wipe(&volume, sizeof volume);
 }
 
 enum error prepare_join(const struct config *config, const char (*address)[80], const char *token,
