@@ -28,6 +28,7 @@
 #include "cli/output.h"
 #include "cli/progress.h"
 #include "cli/quantity.h"
+#include "cli/recovery/lost.h"
 #include "cli/report.h"
 #include "cli/transfer/source.h"
 
@@ -513,7 +514,7 @@ static int report(const struct creation *creation)
                           "no node has an intact copy of %zu of them; `caisson gc why DIGEST` "
                           "shows which images or receipts need them. Push these images again (for "
                           "scan findings: `caisson scan run IMAGE`), or run `caisson backup "
-                          "repair` with a location that has older backups",
+                          "repair` with a location that has older backups. " LOST_PUSH_NOTE,
                           n_missing);
 }
 

@@ -22,6 +22,7 @@
 #include "cli/place.h"
 #include "cli/progress.h"
 #include "cli/quantity.h"
+#include "cli/recovery/lost.h"
 #include "cli/report.h"
 #include "cli/transfer/import.h"
 #include "node/cluster/restore.h"
@@ -347,14 +348,15 @@ static int run_new(struct backup_restoring *restoring)
         return cli_fail_with(error, &why);
     }
     print_cluster(restoring, n_missing);
-    return n_missing == 0 ? CLI_OK
-                          : cli_fail(CLI_FAILED,
-                                     "content is missing: %" PRIu64
-                                     " blob%s, of which the backup has %zu damaged. `caisson "
-                                     "status` counts them; push their images again, or restore "
-                                     "them from another location with `caisson backup repair`",
-                                     n_missing, cli_plural((int64_t)n_missing),
-                                     atomic_load(&restoring->n_damaged));
+    return n_missing == 0
+               ? CLI_OK
+               : cli_fail(
+                     CLI_FAILED,
+                     "content is missing: %" PRIu64
+                     " blob%s, of which the backup has %zu damaged. `caisson "
+                     "status` counts them; push their images again, or restore "
+                     "them from another location with `caisson backup repair`. " LOST_PUSH_NOTE,
+                     n_missing, cli_plural((int64_t)n_missing), atomic_load(&restoring->n_damaged));
 }
 
 static int start_new(struct backup_restoring *restoring, bool is_dry_run)

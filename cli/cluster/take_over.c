@@ -16,6 +16,7 @@
 #include "cli/place.h"
 #include "cli/progress.h"
 #include "cli/quantity.h"
+#include "cli/recovery/lost.h"
 #include "cli/report.h"
 #include "node/core/peers/node_name.h"
 #include "store/catalog/member_labels.h"
@@ -339,6 +340,7 @@ static void print_result(const json_t *result, const char *site)
     {
         print_broken(item);
     }
+    cli_line(LOST_PUSH_NOTE);
     if ((size_t)n > json_array_size(tags)) {
         cli_line("Repair these, and run this command again to list the rest.");
     }

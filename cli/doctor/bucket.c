@@ -5,6 +5,7 @@
 #include "cli/answers.h"
 #include "cli/doctor/findings.h"
 #include "cli/quantity.h"
+#include "cli/recovery/lost.h"
 #include "cli/report.h"
 
 #include <inttypes.h>
@@ -156,5 +157,6 @@ void lost_images_report(const json_t *lost, struct findings *out)
     findings_add(out, FINDING_BAD, "content", "these images cannot be pulled: %s%s",
                  buffer_string(&names),
                  n > IMAGES_NAMED ? ", and more, which caisson status lists" : "");
+    findings_fix(out, "Push them again. " LOST_PUSH_NOTE);
     buffer_release(&names);
 }

@@ -1,6 +1,8 @@
 #ifndef CLI_DOCTOR_BUCKET_H
 #define CLI_DOCTOR_BUCKET_H
 
+#include "cli/recovery/lost.h"
+
 #include <jansson.h>
 
 struct findings;
@@ -9,7 +11,8 @@ struct findings;
     "a lifecycle rule of the bucket expires or archives this cluster's objects"
 #define BUCKET_UNREADABLE_REMEDY                                                                   \
     "Restore them in the bucket or restore the permission to read them, and they are used again "  \
-    "automatically. You can also push their images again, or run caisson backup repair PLACE."
+    "automatically. You can also push their images again, or run caisson backup repair "           \
+    "PLACE. " LOST_PUSH_NOTE
 
 /* Print a line for each condition that members of /api/v1/cluster report, with their names. */
 void bucket_print_members(const json_t *cluster);

@@ -156,7 +156,6 @@ static void print_lost(const json_t *report)
     cli_line("LOST: %" PRId64 " blob%s only on other nodes. Push these images again:", n,
              n == 1 ? " was" : "s were");
     cli_lost_print(json_object_get(report, "images"));
-    cli_line("crane uploads nothing if the tag already has the image, so push with another tag.");
     cli_line("You can also restore the blobs from a backup with `caisson backup repair PLACE`.");
 }
 

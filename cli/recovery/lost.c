@@ -25,6 +25,9 @@ void cli_lost_print(const json_t *images)
             cli_line("  %s:%s: %zu missing", repository, json_string_value(tag), n);
         }
     }
+    if (json_array_size(images) > 0) {
+        cli_line("  " LOST_PUSH_NOTE);
+    }
 }
 
 void cli_lost_receipts_print(const json_t *receipts)

@@ -3,8 +3,12 @@
 
 #include <jansson.h>
 
+/* Follows the advice to push an image again in order to repair it. */
+#define LOST_PUSH_NOTE                                                                             \
+    "crane uploads nothing if the tag already has the image, so push with another tag."
+
 /* Print a line for each image with content that no node has: "images" of GET /api/v1/lost
- * (node/http/handler/lost.h). */
+ * (node/http/handler/lost.h). LOST_PUSH_NOTE follows the last one. */
 void cli_lost_print(const json_t *images);
 /* The same for its "receipts", with the remedy. */
 void cli_lost_receipts_print(const json_t *receipts);
