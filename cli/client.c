@@ -192,11 +192,11 @@ static int transport_failed(const struct cli_client *client, const struct cli_ca
         text = "none of its addresses accepted a connection in time";
     }
     cli_proxy_hint(client->server, proxy);
-    (void)fail(why, ERROR_UNAVAILABLE, "%s does not respond: %s%s%s", client->server, text,
-               nobody && client->is_implied
-                   ? "; to use another node or registry, run: caisson login HOST"
-                   : advice(http->code, text),
-               proxy);
+    (void)fail(
+        why, ERROR_UNAVAILABLE, "%s %s: %s%s%s", client->server, blocking_symptom(http), text,
+        nobody && client->is_implied ? "; to use another node or registry, run: caisson login HOST"
+                                     : advice(http->code, text),
+        proxy);
     return report(call, nobody ? CLI_NO_QUORUM : CLI_FAILED, why);
 }
 

@@ -183,8 +183,8 @@ static enum error run(struct kubernetes *api, json_t **out, struct reason *why)
         error = buffer_status(&text) != OK
                     ? fail(why, ERROR_TOO_LARGE,
                            "a response from Kubernetes is larger than %zu MiB", ANSWER_MAX >> 20)
-                    : fail(why, ERROR_UNAVAILABLE, "Kubernetes does not respond at %s: %s",
-                           api->server, blocking_error(http));
+                    : fail(why, ERROR_UNAVAILABLE, "Kubernetes at %s %s: %s", api->server,
+                           blocking_symptom(http), blocking_error(http));
     } else {
         /* The parser's sentence could quote a secret. */
         error = json_parse_foreign(buffer_view(&text), ANSWER_MAX, VALUES_MAX, &answer, NULL);

@@ -163,9 +163,10 @@ bool endpoint_pause(const struct blocking *http, unsigned *tries)
     }
     if (wait_ms > SAID_MS) {
         cli_note(WHO " %s; retrying in %" PRIu64 " s",
-                 http->status == 429   ? "is rate limiting requests (429)"
-                 : http->status >= 400 ? CLI_PATH("responded with status %ld", http->status)
-                                       : CLI_PATH("does not respond: %s", blocking_error(http)),
+                 http->status == 429 ? "is rate limiting requests (429)"
+                 : http->status >= 400
+                     ? CLI_PATH("responded with status %ld", http->status)
+                     : CLI_PATH("%s: %s", blocking_symptom(http), blocking_error(http)),
                  (wait_ms + 999) / 1000);
     }
     uv_sleep((unsigned)wait_ms);
@@ -266,8 +267,8 @@ static enum error perform(struct endpoint *endpoint, struct blocking *http,
         char hint[CLI_PROXY_HINT_MAX];
 
         cli_proxy_hint(reader_url(endpoint->reader), hint);
-        return fail(why, ERROR_UNAVAILABLE, WHO " does not respond: %s%s", blocking_error(http),
-                    hint);
+        return fail(why, ERROR_UNAVAILABLE, WHO " %s: %s%s", blocking_symptom(http),
+                    blocking_error(http), hint);
     }
     read_headers(http, answer);
     return OK;

@@ -154,7 +154,8 @@ def test_all_nodes_show_one_certificate(binary, tmp_path):
         for options, is_trusted in (((), True), (("--ca-file", tmp_path / "root.pem"), True),
                                     (("--ca-file", tmp_path / "authority" / "certificate.pem"), False)):
             said = person.call(binary, "doctor", "--config", nodes[1].config, *options).stdout
-            assert "configuration" in said and ("does not respond" not in said) == is_trusted, (options, said)
+            assert "configuration" in said and "does not respond" not in said, (options, said)
+            assert ("has an untrusted certificate" not in said) == is_trusted, (options, said)
 
 
 @pytest.fixture(name="pebble")

@@ -298,7 +298,7 @@ def test_nodes_with_one_name_and_one_certificate(cluster, folder):
         assert "PASSED" in person.must(program, "drill", "run", "--hold", "1s", "--calm", "500ms", *third)
         said = person.call(program, "doctor", "--config", folder / "2.yaml", "--user", "admin",
                            "--password-file", folder / "password").stdout
-        assert "configuration" in said and "does not respond" not in said, said
+        assert "configuration" in said and "does not respond" not in said and "untrusted" not in said, said
         nodes[0].kill()
         done = person.call(program, "image", "import", folder / "image", "--trust", folder / "signer")
         assert done.returncode == 0 and "using https://127.0.0.1:" in done.stderr, done

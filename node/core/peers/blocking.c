@@ -225,6 +225,12 @@ const char *blocking_error(const struct blocking *http)
     return http->text[0] != '\0' ? http->text : curl_easy_strerror(http->code);
 }
 
+const char *blocking_symptom(const struct blocking *http)
+{
+    return http->code == CURLE_PEER_FAILED_VERIFICATION ? "has an untrusted certificate"
+                                                        : "does not respond";
+}
+
 const char *blocking_answer_header(const struct blocking *http, const char *name, size_t i)
 {
     struct curl_header *header;

@@ -73,6 +73,8 @@ void blocking_run_all(struct blocking *const *all, size_t n);
 
 /* A sentence about why the request failed: libcurl's, unless this machine lacks CAs. */
 const char *blocking_error(const struct blocking *http);
+/* The words between the server's name and that sentence, such as "does not respond". */
+const char *blocking_symptom(const struct blocking *http);
 /* The i-th header of this name in the answer, "" if there is none. Valid until the next call. */
 const char *blocking_answer_header(const struct blocking *http, const char *name, size_t i);
 /* The URL that gave the answer, after any redirects. The caller frees it. */
