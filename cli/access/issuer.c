@@ -149,7 +149,8 @@ static const struct cli_setting issuer_setting = {"issuer",
     "  --device-client-secret-file FILE  the second client's secret, if any\n"                     \
     "  --name-claim CLAIM          the claim with the user name; default:\n"                       \
     "                              preferred_username\n"                                           \
-    "  --groups-claim CLAIM        the claim with the groups; default: groups\n"                   \
+    "  --groups-claim CLAIM        the claim with the groups; default: groups,\n"                  \
+    "                              groups_direct, cognito:groups and roles\n"                      \
     "  --recheck DURATION          use refresh tokens at this interval, such as 15m,\n"            \
     "                              to detect users who have lost access\n"                         \
     "  --lapse DURATION            how long a user keeps access after the last login\n"            \

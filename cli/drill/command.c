@@ -74,7 +74,7 @@ static const char *const usage =
     "Access to the nodes (not needed for handover and switch-over):\n"
     "  --hook COMMAND        called as COMMAND ACTION NODE with ACTION one of kill,\n"
     "                        start, pause, resume, cut, heal, fill, free, freeze,\n"
-    "                        thaw, restart, rehearse; must exit with 0 within 60s\n"
+    "                        thaw, restart, rehearse; must exit with 0\n"
     "  --cluster-dir DIR     the directory of a cluster that scripts/cluster started\n"
     "  --local               use a temporary cluster\n"
     "  --nodes N             the size of the temporary cluster (default 3; with\n"

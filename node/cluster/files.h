@@ -93,7 +93,7 @@ enum error cluster_files_identity(const char *directory, struct node_identity *o
  * - ERROR_NOT_FOUND: the directory contains no member.
  * - ERROR_BUSY: another process uses the directory.
  * - ERROR_FOREIGN: it is incomplete, or has the certificates of another node or cluster.
- * - ERROR_DENIED: other users can read the key.
+ * - ERROR_DENIED: as from file_modes_restore().
  * - ERROR_CORRUPT: node.json or tls/ is damaged. */
 enum error cluster_files_open(const char *directory, struct cluster_files *out,
                               struct reason *why) MUST_USE;
