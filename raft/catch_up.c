@@ -22,7 +22,8 @@
 #define WINDOW_BYTES   (4u * 1024 * 1024) /* Sent and not confirmed: 50 MiB/s at 80 ms. */
 #define ASK_MS         250u               /* Between two questions whether a restore has ended. */
 #define RESEND_MS      2000u
-/* A member that restores answers nothing, so it cannot be told from one that is dead. */
+/* The leader waits up to half an hour for the member to load the snapshot. A member that restores
+ * answers nothing, so it cannot be told from one that is dead. */
 #define RESTORING_MS 1800000u
 #define FEEDING_MS   60000u
 

@@ -39,6 +39,8 @@ static void note_now(struct consensus *consensus)
     divergence->own[divergence->next++ % STATE_POINTS_OWN] = now;
 }
 
+/* Busy members are rarely at the same index when they compare their hashes, so each also remembers
+ * its hash at every 1,024th entry. */
 void divergence_applied(struct consensus *consensus, uint64_t index)
 {
     if (index % DIVERGENCE_INTERVAL == 0) {

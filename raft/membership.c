@@ -225,9 +225,11 @@ static void assign(struct consensus *consensus, uint64_t id, int role)
 }
 
 /* The member first becomes a spare, which gets no entries; raise_wanted() then makes it a learner.
- * If it were the only one to receive this entry before the leader fails, it would not stand for
- * election, and would refuse its vote to the others, who have shorter logs and may still need it.
- */
+ * Suppose that it became a learner directly, and the leader failed after sending the demotion only
+ * to that member. The member would not stand for election. The others would still count it as a
+ * voter, but it would refuse them its vote because their logs lack the demotion. The cluster could
+ * then stay without a leader. A spare gets no entries, so it can never be the only member that
+ * receives its demotion. */
 static void take_vote(struct consensus *consensus, uint64_t id)
 {
     struct membership_change *change = change_make(consensus, "take the vote of", id, "");

@@ -81,6 +81,9 @@ bool content_grace_is_short(struct worker *worker, struct bytes repository,
     return is_short;
 }
 
+/* A client that finds a blob with a HEAD request will not upload it, so that request renews the
+ * grace period. The blob could still be collected before the renewal is applied. The node therefore
+ * waits for the renewal, and reports the blob as missing if the renewal came too late. */
 static void renewed_cb(struct control_propose *propose, enum error error,
                        const struct command_result *result)
 {

@@ -6,7 +6,12 @@
  *   nobody has it, the origin is silent, and it may be empty ----> serve it here
  *   nobody has it otherwise -------------------------------------> 404
  *
- * An origin that has crashed since the POST knows as little as a silent one, and counts as that.
+ * There are three special cases:
+ * - During a planned restart of the origin, the receiving node waits.
+ * - After a crash, the origin has forgotten its uploads, and is treated as if it did not answer. A
+ *   cluster of one node responds with 404.
+ * - After `ca forget`, ids signed with the old key cannot be checked. Their uploads can continue
+ *   only on the node that already has them.
  *
  * A node creates its tentative session before it asks. So of two nodes that try at once, at least
  * one sees the other, and an upload that was handed over can always be found. */

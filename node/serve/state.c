@@ -147,8 +147,9 @@ static enum error open_store(struct node *node, struct reason *why)
 
         node->self.follows_crash = catalog_applied_index(node->catalog) == 0;
         segment = segment > LOG_SEGMENT_LEAST ? segment : LOG_SEGMENT_LEAST;
-        /* With a full disk, the log has room for about two segments; reserve as much for the
-         * catalog. */
+        /* With a full disk, the log has room for about two segments. The catalog preallocates the
+         * size of two segments, so that it has room to apply the entries that still fit in the
+         * log. */
         catalog_keep_ahead(node->catalog, 2 * segment);
         error = blob_store_open(node->config->data_dir, &node->blobs, why);
     }

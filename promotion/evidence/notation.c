@@ -33,6 +33,7 @@ enum notation_header notation_header(struct bytes name)
     return header;
 }
 
+/* Unknown critical headers are refused. */
 enum error notation_add_critical(struct notation *notation, struct bytes name,
                                  struct refusal *refusal)
 {
@@ -48,8 +49,8 @@ enum error notation_add_critical(struct notation *notation, struct bytes name,
     return OK;
 }
 
-/* Both signing schemes are treated alike: the second one states a time, but does not prove it, so
- * only a timestamp counts. */
+/* Both signing schemes are treated alike. With the scheme `notary.x509.signingAuthority`, the
+ * claimed signing time is ignored: the signature does not prove it, so only a timestamp counts. */
 static enum error check_headers(const struct notation *notation, uint64_t now_ms,
                                 struct refusal *refusal)
 {
@@ -80,6 +81,7 @@ static enum error check_headers(const struct notation *notation, uint64_t now_ms
     return OK;
 }
 
+/* `targetArtifact` must have the signed manifest's digest, media type and size. */
 static enum error check_target(const json_t *target, const struct evidence_source *source,
                                struct refusal *refusal)
 {

@@ -201,6 +201,7 @@ static enum error make_room(struct catalog_txn *txn, const struct finding_place 
     return OK;
 }
 
+/* Storing a finding also deletes up to four old findings, so the table needs no cleanup job. */
 static void forget_old(const struct command_context *context)
 {
     uint64_t before_ms = context->stamp_ms > FINDING_KEPT_MS ? context->stamp_ms - FINDING_KEPT_MS

@@ -132,8 +132,10 @@ static void read_next(struct snapshot_send *send)
     CHECK(rv == 0);
 }
 
-/* The window is what the peer has lately written in WINDOW_MS. So it grows until it fills a link
- * with a shorter round trip, and other frames wait for about that long behind the pieces. */
+/* The window is the limit for unacknowledged data, and follows the peer's speed: it is the amount
+ * that the peer stored in the last 400 ms (WINDOW_MS), but at least 1 MiB and at most 6 MiB. So it
+ * grows until it fills a link with a shorter round trip, and other frames wait for about that long
+ * behind the pieces. */
 static void fit_window(struct snapshot_send *send, const struct snapshot_piece *ack)
 {
     uint64_t took_ms = send->acked_ms - send->period_ms, window;
@@ -150,6 +152,8 @@ static void fit_window(struct snapshot_send *send, const struct snapshot_piece *
     send->period_acked = send->acked;
 }
 
+/* The leader gives up a transfer after two minutes without progress. After the last piece, the peer
+ * gets extra time to check the file. */
 void snapshot_send_check(struct peer *peer, uint64_t now_ms)
 {
     const struct snapshot_send *send = peer->sending;

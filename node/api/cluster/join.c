@@ -365,8 +365,10 @@ static bool is_in_the_way(const struct joining *joining, const struct member_rec
            consensus_is_connected(log, member->id);
 }
 
-/* A new node replaces the member with its name. A running member is only replaced by a node at its
- * own address, where it cannot be running any more: everything else is a mistake in a command. */
+/* A new node replaces the member with its name. If the old member seems to be running, the new node
+ * must use the same address, where the old one cannot be running any more. A different address
+ * suggests that someone reused the name by mistake. A running member's address under another name
+ * is a mistake too. */
 static enum error check_place(struct joining *joining, struct reason *why)
 {
     struct worker *worker = exchange_worker(joining->exchange);

@@ -162,7 +162,12 @@ static void prune(struct catalog_txn *txn, struct blob_record *blob)
 }
 
 /* Forget the member's release, because it has a copy again. False: it released the copy after
- * as_of_ms, so the claim is void. */
+ * as_of_ms, so the claim is void.
+ *
+ * When a member releases its copy and deletes the file, an earlier command that lists this member
+ * as a holder may still be on its way to the log. That command would record a copy that no longer
+ * exists. The blob's record therefore stores the time of blob.release, and apply ignores older
+ * claims that the member has a copy. */
 static bool release_forget(struct blob_record *blob, uint64_t member, uint64_t as_of_ms)
 {
     for (size_t i = 0; i < blob->n_releases; i++) {

@@ -45,6 +45,9 @@ struct object {
 
 static struct object *objects;
 
+/* Some bugs need a bucket with every seed. `--bug digest-key` names each object in a bucket by its
+ * digest alone, which loses content. `generation-key` and `stored-unbegun` break other rules for
+ * the names of objects, and also lose content. */
 bool bucket_is_there(void)
 {
     const struct world *world = world_current();
