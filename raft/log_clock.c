@@ -17,6 +17,7 @@ static int compare(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
+/* If only two members respond, the earlier of their two times is used. */
 int64_t log_clock_median(int64_t *offsets, size_t n)
 {
     PRE(n > 0);

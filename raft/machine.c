@@ -64,8 +64,11 @@ static bool is_followed(const struct raft *raft, raft_index index)
 }
 
 /* Entries after the newest snapshot are applied again after a crash. libraft counts entries, which
- * hold one command or many, so count the commands too. Under a load that would cause one snapshot
- * after another, pause between them, so that most of the time is left for the load. */
+ * hold one command or many, so count the commands too. Under heavy load, snapshots would follow
+ * each other without a pause. A busy node therefore starts the next snapshot only after four times
+ * snapshot_threshold commands, which take a second or two to replay. The interval between snapshots
+ * is also at least eight times the last one's duration, so that most of the time is left for the
+ * load. */
 static void count_unsaved(struct consensus *consensus, size_t n, size_t size)
 {
     uint64_t rest_ms = SNAPSHOT_REST * consensus->snapshot_took_ms;

@@ -69,6 +69,8 @@ const char *anonymous_refusal(enum open_access open, const struct anonymous_call
     if (host_read(caller->listen, &listen) && host_is_loopback(&listen)) {
         return wrong_host;
     }
+    /* IP addresses, the machine's host name and names in /etc/hosts pass, because an attacker's DNS
+     * cannot redirect them. */
     return has_host && (host_is_address(&host) || is_own_name(&host)) ? NULL : wrong_host;
 }
 

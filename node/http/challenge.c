@@ -81,6 +81,11 @@ bool exchange_has_token_login(const struct exchange *exchange)
     return exchange->connection != NULL && exchange->connection->listener->options.has_token_login;
 }
 
+/* A Bearer challenge sends the client to the registry's /token endpoint, which does not always
+ * work. A proxy may hide the registry's address from the node, or the cluster may lack a quorum to
+ * create the next signing key. The node then answers an anonymous GET /v2/ with a Basic challenge,
+ * even if public images exist. There is no such fallback with token_login, or for a request that
+ * already had a token. */
 static bool wants_token(const struct exchange *exchange)
 {
     struct bytes given = exchange_header(exchange, "Authorization"), token;

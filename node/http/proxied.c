@@ -80,8 +80,8 @@ bool proxied_is_tls(const struct exchange *exchange)
 }
 
 /* Proxies configured as in docs/install/load-balancers.md only add X-Forwarded-Proto, and forward
- * the client's Host, which may be "localhost". Without any configuration, nginx uses HTTP/1.0 and
- * adds no header. */
+ * the client's Host, which may be "localhost". By default, nginx adds no header that reveals it,
+ * but uses HTTP/1.0. A node therefore assumes that any HTTP/1.0 request came through a proxy. */
 bool proxied_is_likely(const struct exchange *exchange)
 {
     static const char *const headers[] = {"Forwarded",        "X-Forwarded-For",

@@ -99,8 +99,10 @@ static uint64_t arrived_at(const struct remote_watch *watch, const struct watche
     return index;
 }
 
-/* Every leader makes the same key for the same move of the tag: if a registry returns to an earlier
- * image, that is promoted again, but a rollback here lasts until the registry has another image. */
+/* The request's idempotency key is a hash of the stage, the tag, the image and the log entry that
+ * moved the tag. Every leader makes the same key for the same move of the tag: if a registry
+ * returns to an earlier image, that is promoted again, but a rollback here lasts until the registry
+ * has another image. */
 static void make_key(const struct remote_watch *watch, const struct watched_tag *tag,
                      const struct digest *image, struct digest *out)
 {

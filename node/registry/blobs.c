@@ -210,6 +210,7 @@ const struct route routes_blobs[] = {
     ROUTE(HTTP_PUT_, "/v2/{name}/blobs/uploads/{uuid}", ACCESS_PUSH, upload_body_handler),
     ROUTE(HTTP_GET_ | HTTP_HEAD_, "/v2/{name}/blobs/uploads/{uuid}", ACCESS_PUSH,
           upload_get_handler),
+    /* Cancelling an upload needs only push, because clients request no other scope for it. */
     ROUTE(HTTP_DELETE_, "/v2/{name}/blobs/uploads/{uuid}", ACCESS_PUSH, upload_delete_handler),
     ROUTE(HTTP_GET_ | HTTP_HEAD_, "/v2/{name}/blobs/{digest}", ACCESS_PULL, blob_get_handler),
     ROUTE(HTTP_DELETE_, "/v2/{name}/blobs/{digest}", ACCESS_DELETE, blob_delete_handler),

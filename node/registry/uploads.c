@@ -297,6 +297,9 @@ void upload_post_handler(struct exchange *exchange)
         if (exchange_query(exchange, "from", 0, &from)) {
             from = exchange_repository(exchange, from);
         }
+        /* A client may mount a blob from another repository with a token that covers only the
+         * target repository. The challenge then names both the source and the target. If the user
+         * may not read the source at all, the response is 202, which starts an upload. */
         if (exchange_wants_scope(exchange, from)) {
             return;
         }

@@ -254,7 +254,9 @@ static bool is_pushed_index(const struct search *search, const struct tag_interv
            manifest_has_index_type(&manifest);
 }
 
-/* The time at which a tag that was set at time_ms may be taken; 0: at once. */
+/* The time at which a tag that was set at time_ms may be taken; 0: at once. Only pushed images
+ * wait: other artifacts and promoted images need no delay. Later pushes wait too, because the stage
+ * has only one mark. */
 static uint64_t rest_end(const struct search *search, struct bytes tag, uint64_t time_ms)
 {
     const struct automatic_watch *watch = search->watch;

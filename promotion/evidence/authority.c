@@ -173,8 +173,11 @@ STACK_OF(X509) * authority_helpers(const struct authority *authority, X509 *cons
     STACK_OF(X509) *helpers = sk_X509_dup(authority->helpers);
 
     CHECK(helpers != NULL);
-    /* Otherwise a signature could bring an intermediate CA whose time is over, and count under
-     * another chain of the same root. */
+    /* For a chain of a trusted_root.json, ignore the signature's other certificates. A retired
+     * chain and a current chain often have the same root CA, but different intermediate CAs.
+     * Suppose that the retired intermediate CA issued a signer's certificate, and the signature
+     * includes that CA's certificate. These certificates lead to the shared root, so the signer
+     * would seem to belong to the current chain. */
     for (size_t i = 0; i < n && !authority->is_chain; i++) {
         CHECK(sk_X509_push(helpers, more[i]) > 0);
     }

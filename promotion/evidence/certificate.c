@@ -105,7 +105,7 @@ static bool is_for_code(X509 *leaf, bool is_notation)
 }
 
 /* Check the key usage of the signer's certificate, and of the certificates above it if they have
- * one. */
+ * one. OpenSSL 3.0 cannot check the usages digitalSignature and codeSigning, so Caisson does. */
 static enum error check_usage(STACK_OF(X509) * chain, bool is_notation, struct refusal *refusal)
 {
     X509 *leaf = sk_X509_value(chain, 0);

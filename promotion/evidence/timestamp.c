@@ -137,6 +137,7 @@ enum error timestamp_verify(const struct trust *trust, const struct signature_cl
     for (size_t i = 0; i < verification->n_timestamps; i++) {
         struct bytes der = buffer_view(&verification->timestamps[i]);
 
+        /* Version 2 of cosign timestamps the whole envelope, and version 3 only the signature. */
         if (read_timestamp(trust, der, claim->signature, now_ms, at_ms) ||
             (claim->stamped.size > 0 &&
              read_timestamp(trust, der, claim->stamped, now_ms, at_ms))) {

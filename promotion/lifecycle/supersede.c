@@ -199,6 +199,9 @@ static void end_rivals(const struct command_context *context, const struct promo
     free(rivals.ids);
 }
 
+/* The oldest promotion stays open when too many are waiting. A soak gate makes each promotion wait,
+ * for example for a day. If the oldest were closed, frequent pushes would let no promotion wait
+ * that long. */
 static void make_room(const struct command_context *context, const struct promotion *promotion,
                       const struct rivals *candidates)
 {

@@ -124,7 +124,9 @@ static enum error open_files(struct storage *storage, uint64_t segment_size, str
     error = error != OK ? error : remove_files(storage->log_directory, "spare-", why);
     error = error != OK ? error : remove_files(storage->snapshot_directory, "incoming-", why);
     error = error != OK ? error : remove_files(storage->snapshot_directory, "writing-", why);
-    /* Sync renames that an earlier process left unsynced: a power cut would undo them. */
+    /* Sync renames that an earlier process left unsynced. For example, the previous process may
+     * have failed to sync a new snapshot's directory entry. Without the sync at startup, a power
+     * cut could remove the snapshot that the node started from. */
     error = error != OK ? error : durable_sync_directory(storage->snapshot_directory, why);
     error = error != OK ? error : durable_sync_directory(storage->log_directory, why);
     if (error != OK) {

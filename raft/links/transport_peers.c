@@ -200,6 +200,9 @@ void transport_connect(struct transport *transport, uint64_t id, const char *add
     }
 }
 
+/* The address is from the peer's hello. A new member receives the log from its beginning, and the
+ * addresses in early entries may be outdated. The new member therefore learns the leader's current
+ * address from the leader's hello. */
 void peer_has_told(struct peer *peer, const char *address)
 {
     bool is_there = strcmp(peer_address(peer), address) == 0;

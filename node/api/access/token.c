@@ -187,8 +187,8 @@ static bool grants_something(const json_t *access)
 
 /* --- the answer ------------------------------------------------------------------------------- */
 
-/* Docker stores a refresh token in place of the password. Without token_login it would be locked
- * out as soon as a node asks for Basic authentication again (node/http/challenge.c). */
+/* Unless token_login is on, `docker login` gets no refresh token. Docker would store it in place of
+ * the password, which Basic challenges still need (node/http/challenge.c). */
 static bool must_keep_password(struct exchange *exchange)
 {
     struct bytes client;
@@ -255,6 +255,8 @@ static enum error write_tokens(struct exchange *exchange, struct catalog_txn *tx
     if (catalog_token_key(txn, 0, &key) != OK) {
         return ERROR_UNAVAILABLE;
     }
+    /* Refresh tokens are issued only once all nodes support POST /token, which Docker uses to send
+     * them. Robots get no refresh tokens, because their keys expire. */
     if (user.revision != 0 && exchange_login_key(exchange).size == 0 &&
         exchange_job(exchange) == NULL && catalog_level(txn) >= LEVEL_CLIENTS &&
         wants_refresh_token(exchange)) {
@@ -299,6 +301,7 @@ static void give_in_view(struct exchange *exchange)
         bool is_public = grants_something(access);
 
         json_decref(access);
+        /* An anonymous client gets 401 if all repositories in its token request are private. */
         if (!is_public) {
             exchange_fail(exchange, ERROR_UNAUTHORIZED, &(struct reason){"log in to get a token"});
             return;

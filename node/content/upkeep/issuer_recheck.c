@@ -285,7 +285,9 @@ static void read_claims(struct pass *pass)
 /* --- the token -------------------------------------------------------------------------------- */
 
 /* Is the error about this person's grant, and not about our client or request? Not so
- * access_denied, with which Keycloak answers everybody while a realm is disabled. */
+ * access_denied, with which Keycloak answers everybody while a realm is disabled. Keycloak's error
+ * "User disabled" gets no special treatment, because Keycloak returns it for every imported user
+ * while its own LDAP server is unreachable. */
 static bool is_refusal(const struct issuer_client *client)
 {
     static const char *const codes[] = {"invalid_grant", "interaction_required", "login_required",
@@ -384,6 +386,11 @@ static void send_token(struct pass *pass)
     issuer_client_post(client, "token_endpoint", refreshed_cb);
 }
 
+/* An issuer may replace the refresh token each time it is used. If the leader dies before it stores
+ * the new token, the next leader sends the old token, which the issuer rejects. To recognize this
+ * case, the leader records each attempt before it contacts the issuer, and records the result
+ * afterwards. If a rejection follows an attempt without a result, the user keeps access for a
+ * while, and has time to log in again. */
 static void discovered_cb(struct issuer_client *client, enum error error)
 {
     struct pass *pass = client->data;

@@ -112,6 +112,9 @@ static inline bool may_match(struct bytes glob, struct bytes repository)
 
 bool rights_match(struct bytes glob, unsigned grant, struct bytes repository)
 {
+    /* Permission checks treat the cluster as a repository with an empty name. To keep "*" from
+     * matching that name, grants created from feature level 3 on have a "repositories only"
+     * flag. */
     if (repository.size == 0 && (grant & GRANT_LOCAL) != 0) {
         return false;
     }
