@@ -138,6 +138,8 @@ static enum error translate(const struct config_text *file, const struct form_ki
                             struct reason *why)
 {
     struct form_place empty;
+    /* The command line checks for empty values, because it knows the line numbers, and because
+     * `null` must keep meaning "omitted" in the API. */
     enum error error = form_check_empty(kind, document, &empty, why);
     size_t line = error != OK ? config_line_of(file, &empty) : 0;
 

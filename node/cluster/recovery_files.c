@@ -63,6 +63,9 @@ static enum error replace_part(const char *directory, const char *name, struct r
     return error == OK ? data_path_remove(directory, new, why) : error;
 }
 
+/* To switch to the new files, the recovery first moves away the old `node.json`, which identifies
+ * the node. If the recovery is interrupted after this step, `caisson serve` refuses the directory
+ * until the recovery is completed. */
 enum error recovery_files_commit(const char *directory, struct reason *why)
 {
     /* The old log may be the only record of changes that the recovery gives up, so a lack of space

@@ -112,6 +112,10 @@ bool tls_identity_is_due(const struct cluster_files *files, const struct cluster
     if (tls_certificate_period(certificate, &period, NULL) != OK) {
         return true;
     }
+    /* A member can crash after it gets a certificate from a new CA, but before it takes a snapshot
+     * with that CA. It then starts with a certificate from the new CA, while its metadata has only
+     * the former CA. Renewing would go back to the former CA, so the member keeps the certificate
+     * unless it has expired. */
     if (are_newer(files, cas)) {
         return tls_period_has_ended(&period, now_ms);
     }

@@ -23,6 +23,9 @@ void wrong_note(struct wrong_digests *wrong, const struct digest *digest, uint64
     wrong->items[at].times++;
 }
 
+/* If the digest is wrong, the member cuts off the download. The client already has the corrupt
+ * beginning, and might fetch only the rest with a range request. Range requests for that blob are
+ * therefore refused for ten seconds, so that the client starts again. */
 bool wrong_allows(const struct wrong_digests *wrong, const struct digest *digest, uint64_t offset,
                   uint64_t now_ms)
 {

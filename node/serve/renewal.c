@@ -50,14 +50,18 @@ struct renewal_work {
     struct reason why;
 };
 
-/* The time that decides whether this member's certificate is due, and that dates the next one.
+/* Returns the time that decides whether this member's certificate is due, and that dates the next
+ * one.
  *
- * Without a quorum, tls_clock_ms() only continues the time that was last agreed on. It misses a
- * suspension of the machine and a correction of all clocks, and a member whose certificate has
- * expired for the others can never learn the time from them again. The later of both clocks is safe
- * whichever is right: members accept a certificate that begins in the future, and it is replaced
- * once there is a quorum. The certificates of others are still checked with tls_clock_ms(), so that
- * a wrong machine clock cuts no link. */
+ * Without a quorum, a node has two estimates of the time: its machine's clock, and the last agreed
+ * time plus the time since then (tls_clock_ms()). To decide when to renew, it uses whichever
+ * estimate is further ahead. The estimate from the agreed time stands still while the machine is
+ * suspended, and misses a correction of all clocks. If the node relied on that estimate alone, its
+ * certificate could expire unnoticed, and the node could not connect to learn the time.
+ *
+ * The later of both clocks is safe whichever is right: members accept a certificate that begins in
+ * the future, and it is replaced once there is a quorum. The certificates of others are still
+ * checked with tls_clock_ms(), so that a wrong machine clock cuts no link. */
 static uint64_t time_for_renewal(bool has_quorum)
 {
     uint64_t agreed_ms = tls_clock_ms(), machine_ms = clock_wall_ms();
@@ -352,11 +356,14 @@ static bool ca_is_due(const struct cluster_cas *cas)
             tls_period_is_ahead(&period, cas->time_ms));
 }
 
-/* After a crash, a member starts with the state of its newest snapshot. If the others had already
- * forgotten all CAs in it, the member would renew its TLS identity with a CA that nobody trusts. It
- * therefore reports that it no longer needs the former CAs only once a snapshot has the present
- * one. Until then it repeats that it still needs them: a member that does not lead takes a snapshot
- * with the next entry. */
+/* After a crash, a member starts with the metadata of its newest snapshot. That snapshot may be
+ * older than the current CA, and the member could then renew its certificate with the former CA. If
+ * `caisson ca forget` had already run, no other node would trust that certificate. A member
+ * therefore announces its new certificate only once it has a snapshot with the current CA, which
+ * makes `ca forget` wait for that snapshot.
+ *
+ * Until then, the member repeats that it still needs the former CAs, because a member that does not
+ * lead takes a snapshot with the next entry. */
 static bool keeps_ca(const struct node *node, const struct cluster_cas *cas,
                      const struct consensus_status *log, struct member_certificates *own)
 {

@@ -178,7 +178,8 @@ static enum error begin_again(struct node *node, struct reason *why)
     const struct reason damage = *why;
     enum error error;
 
-    /* If the node cannot join, its catalog may be the last copy of the state. `cluster recover`
+    /* If a damaged log prevents a node from starting, the node still closes its catalog cleanly. If
+     * the node cannot join, its catalog may be the last copy of the state, and `cluster recover`
      * only trusts one that was closed. */
     catalog_publish(node->catalog);
     catalog_close(node->catalog);

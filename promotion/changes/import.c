@@ -102,6 +102,10 @@ static enum error check_target(struct import *import, struct reason *why)
                     "%.*s is not in a promotion-only stage: import into it without --as-release",
                     BYTES_ARG(import->target));
     }
+    /* An import with --as-release is allowed only into a repository that has never had a tag. An
+     * empty tag history does not prove this, because the history may have been deleted. The import
+     * therefore also refuses a repository that has a prune mark, which records up to when its
+     * history was deleted. */
     if (table_first_key(tag_interval_cursor(import->context->txn, import->target, BYTES_NONE),
                         &first) ||
         catalog_prune_mark(import->context->txn, HISTORY_TAGS, import->target).n > 0) {

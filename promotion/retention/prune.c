@@ -71,8 +71,10 @@ static void audit_remove(struct catalog_txn *txn, struct bytes key)
 
 /* --- the history of tags ---------------------------------------------------------------------- */
 
-/* While a tag exists, its first interval tells a rollback whether the tag is newer than a revision,
- * or named an image then that is gone (environment_lost_tag()). */
+/* A rollback may find no record of what a tag pointed to at the target revision. Either the tag did
+ * not exist yet, or the record was deleted (environment_lost_tag()). To tell these cases apart,
+ * Caisson keeps each tag's first record (interval), which shows when the tag was created, for as
+ * long as the tag exists. */
 static bool begins_present_tag(struct catalog_txn *txn, struct bytes repository,
                                const struct tag_interval *interval)
 {

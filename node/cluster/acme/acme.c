@@ -332,7 +332,7 @@ static void note_held(struct acme *acme, const struct acme_record *record)
     if (strcmp(fresh.id, held->id) == 0 && fresh.period.ends_s == held->period.ends_s) {
         return;
     }
-    /* An authority that wants each new certificate renewed at once is asked less and less. */
+    /* If the CA keeps asking to replace new certificates, the leader waits longer each time. */
     acme->early_renewals = is_early ? acme->early_renewals + 1 : 0;
     fresh.ask_ms = clock_monotonic_ms() + schedule_pause_ms(acme->early_renewals, NULL, 0);
     fresh.advice.luck = random_u64();

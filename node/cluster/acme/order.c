@@ -513,8 +513,10 @@ static void take_problem(struct order *order, const json_t *problem)
         ask_again(order);
         return;
     }
-    /* alreadyReplaced, after an order that a former leader began; other errors for a certificate
-     * with other names, or one that the authority has forgotten. A plain order still works. */
+    /* The CA may reject an order that names the certificate that it replaces, for example if a
+     * former leader began the replacement (alreadyReplaced). It sends other errors for a
+     * certificate with other names, or one that it has forgotten. Unless the CA sends Retry-After,
+     * the leader then orders again without naming the old certificate. */
     if (order->step == ORDER_NEW && order->replaces && with.pause_ms == 0) {
         order->replaces = false;
         ask_with(order, ORDER_NEW, order->new_order, order_payload(order));

@@ -151,8 +151,10 @@ static bool is_being_synced(const struct mirrors *mirrors, const struct planned 
     return false;
 }
 
-/* The pulls that one check may make. All members share a budget, without knowing of each other's
- * checks. */
+/* Returns the pulls that one sync may make. A mirror's configured pull budget applies to all
+ * members together, and they do not know of each other's syncs. So one sync uses at most the
+ * remaining budget divided by the number of members of this site, but may make one pull while any
+ * is left. */
 static uint64_t share_of_pulls(const struct turn *turn, const struct planned *entry)
 {
     uint64_t left = mirror_pulls_left(&entry->state, &entry->settings, turn->now_ms);

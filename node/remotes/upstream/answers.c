@@ -105,8 +105,8 @@ void answer_broke(struct upstream_transfer *transfer, enum error error, const st
         transfer_end(transfer, error, RETRY_MS, why);
         return;
     }
-    /* Signed URLs expire, so ask the registry again, for the rest. Retry immediately the first
-     * time. */
+    /* Downloads resume at the registry, not at the target of a redirect, because signed URLs
+     * expire. The first retry is immediate. */
     wait_ms = transfer->n_tries == 0 ? 0 : wait_ms << (transfer->n_tries - 1);
     transfer->n_tries++;
     transfer_restart(transfer);

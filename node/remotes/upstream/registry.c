@@ -266,6 +266,8 @@ static uint64_t next_pause(const struct upstream_times *times, uint64_t last_ms)
                                      : most_ms;
 }
 
+/* A 429 pauses only the kind of request that got it, because Docker Hub limits manifests but still
+ * answers requests about tags. */
 uint64_t registry_limited(struct registry *registry, enum upstream_kind kind, uint64_t wait_ms)
 {
     uint64_t pause_ms = registry_pause_ms(registry, kind);

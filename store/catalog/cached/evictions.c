@@ -412,6 +412,11 @@ static bool make_room(const struct command_context *context, struct bytes glob,
         struct bytes name = bytes_of(image->name, image->name_size);
         bool is_needed = gone.bytes < wanted->bytes || gone.tags < wanted->tags;
 
+        /* Uploading layers never evicts a repository's newest image. A new build often shares
+         * layers with the newest image, and the client uploads only the layers that the cache
+         * lacks. If these uploads filled the cache and evicted the newest image, the shared layers
+         * would be gone, and the push would fail. The newest image can therefore be evicted only
+         * when a manifest is pushed. */
         if (is_needed || !pull_is_newest(context->txn, name, &image->digest)) {
             image_take_out(&acting, name, &image->digest, &gone);
         }

@@ -47,6 +47,9 @@ uint64_t catalog_last_pull(struct catalog_txn *txn, struct bytes repository,
     return number_get(txn, TABLE_PULLS, table_key_view(&key));
 }
 
+/* Pulling one platform's image normally counts as pulling its index. The pull does not count if
+ * that image has its own tag, or is also in another index. For example, an unchanged arm64 image
+ * can be in the indexes of ten releases. If its pulls counted, they would keep all ten indexes. */
 uint64_t image_last_pull(struct catalog_txn *txn, struct bytes repository,
                          const struct digest *digest)
 {

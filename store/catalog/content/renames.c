@@ -478,6 +478,8 @@ void apply_repository_rename(const struct command_context *context, struct unpac
     for (size_t i = 0; i < MOVED_N; i++) {
         records_move(context->txn, &moved[i], from, to);
     }
+    /* From LEVEL_GUARANTEES on, the first 5,000 history records (HISTORY_MOVE_MAX) move with the
+     * rename, and the rest follow in further log entries. */
     history_move_begin(context, from, to,
                        catalog_level(context->txn) >= LEVEL_GUARANTEES ? HISTORY_MOVE_MAX
                                                                        : SIZE_MAX);
