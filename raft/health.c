@@ -84,6 +84,11 @@ static bool has_better_disk(const struct health_of_other *other, const struct he
            other->disk_wait_ms + other->told_ms_ago + DISK_WATCH_MS < wait_ms;
 }
 
+/* A slow disk normally counts as hung only if a majority of the voters have disks that are four
+ * times as fast. Now suppose that two of three nodes have slow disks. The fast node is not a
+ * majority on its own, so the cluster still needs a slow node. A slow node then reports itself
+ * not ready only when its disk takes three times as long as the limit (stall_ms). The same
+ * applies to a node that hears no other voter. */
 void health_decide(const struct health_evidence *evidence, struct health *health)
 {
     uint64_t wait_ms = evidence->disk_wait_ms;

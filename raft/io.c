@@ -139,7 +139,8 @@ static void release_held(struct io *io)
     }
 }
 
-/* False: the message is lost. */
+/* libraft 0.15 assumes that a vote is stored at once, so its messages are delayed until the
+ * write has finished. Returns false if the message is lost. */
 static bool send_or_hold(struct io *io, const struct raft_message *message)
 {
     if (!storage_vote_is_durable(io->storage)) {

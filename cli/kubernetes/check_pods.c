@@ -80,7 +80,11 @@ static bool is_missing(const char *path)
 
 /* --- the plan --------------------------------------------------------------------------------- */
 
-/* Not by config_load(), which needs the files that only the nodes have. */
+/* The chart passes two files. The first is from the nodes' ConfigMap. While replicaCount is 0, a
+ * second ConfigMap remembers the previous number of pods. That ConfigMap is a Helm hook, so Helm
+ * does not delete it.
+ *
+ * The files are not read with config_load(), which needs the files that only the nodes have. */
 static int count_present_pods(size_t *out)
 {
     for (size_t i = 0; i < given.configs.n && *out == 0; i++) {
@@ -190,7 +194,9 @@ static bool pod_number(const char *member, size_t *out)
            parse_count(member + size + 1, out);
 }
 
-/* By name, not by number: Kubernetes removes the last pods, whichever nodes were deleted. */
+/* The check compares names, not counts, because Kubernetes always removes the highest-numbered
+ * pods. For example, if you delete the node caisson-1 and scale from four pods to three, the
+ * counts match. But Kubernetes removes caisson-3, which is still a member. */
 static int judge_members(const struct plan *plan, const json_t *members)
 {
     size_t n_kept = 0, number;

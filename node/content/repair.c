@@ -306,8 +306,14 @@ static void count_catalog(struct repair *repair)
     catalog_read_end(&txn);
 }
 
-/* Might the missing file be the last copy, on a disk that is not mounted yet? A damaged file that
- * was found since the start shows that the disk is there. */
+/* Might the missing file be the last copy, on a disk that is not mounted yet? While the node
+ * waits for that disk, the metadata still lists this node's copy of a missing blob. The copy is
+ * removed from the metadata only if it cannot be the last one: another node must have the blob,
+ * and that node must report no missing files. It is also enough that the catalog, the bucket or
+ * a remote has the content (node/content/last_copy.h).
+ *
+ * The wait ends when a check finds nothing missing, or when an administrator starts a scrub or
+ * repair. Finding a damaged file also ends the wait, because it proves that the disk is mounted. */
 static bool waits_for_disk(struct repair *repair, const struct digest *digest)
 {
     struct worker *worker = repair->worker;

@@ -269,6 +269,9 @@ static enum error save_at_once(struct blob_store *store, struct small_blob *blob
     return refused != OK ? refused : error;
 }
 
+/* This writes temporary files and then renames them. For 16 files or more, it syncs the whole
+ * file system after each of these steps. That needs Linux 5.17 and ext4, XFS, btrfs or tmpfs.
+ * Elsewhere syncfs() can miss writes or errors, so files are synced one by one. */
 enum error blob_save_many(struct blob_store *store, struct small_blob *blobs, size_t n,
                           struct reason *why)
 {

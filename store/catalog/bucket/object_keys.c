@@ -27,6 +27,10 @@ uint64_t object_number_make(const char *cluster, uint64_t random)
     return number > OBJECT_ADOPTED ? number : OBJECT_ADOPTED + 1;
 }
 
+/* If two new clusters write owner.json at the same time, both can upload objects until their
+ * nodes read it again, a minute later. The prefix then holds objects of both clusters. The
+ * number in an object's name begins with 24 bits of the uploading cluster's ID, so `bucket
+ * prune` recognizes the other cluster's objects and does not delete them. */
 bool object_number_is_of(const char *cluster, uint64_t number)
 {
     return number >> RANDOM_BITS == start_of(cluster);

@@ -92,14 +92,17 @@ static bool has_safe_files(const struct placement *placement, const struct place
            (state->live == 1 && placement->n == 1);
 }
 
+/* When all members that should have a copy have reported their files, the bytes are deleted from
+ * the catalog. If some members have not reported after three seconds (UNFILED_WAIT_MS), the
+ * bytes are deleted as soon as two members have the file, in two zones if pushes need that. */
 static bool is_filed(const struct placement *placement, const struct placement_state *state,
                      uint64_t n_waits)
 {
     return has_safe_files(placement, state) && (state->live >= state->wanted || n_waits > 0);
 }
 
-/* While too few members have filed it, one more in the order of the slot steps in after each wait.
- */
+/* While too few members have the file (see above), one more member is chosen to write it every
+ * three seconds, in the order of the slot. */
 bool blob_is_due_for_filing(const struct placement *placement, const struct blob_record *blob,
                             unsigned copies, uint64_t member, uint64_t now_ms)
 {
