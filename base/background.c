@@ -254,6 +254,8 @@ bool background_is_this_thread(void)
 
 /* --- memory ----------------------------------------------------------------------------------- */
 
+/* A document that exceeds the whole memory budget is still read, because refusing it would make a
+ * valid SBOM unreadable. */
 static bool fits(const struct background_job *claim)
 {
     size_t used = 0;

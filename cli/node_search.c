@@ -133,7 +133,10 @@ static const char *ask_in_turn(struct search *search, const json_t *urls)
         for (; next < search->n; next++) {
             struct candidate *candidate = &search->all[next];
 
-            /* Only libcurl knows whether the way to a candidate leads through the proxy. */
+            /* Once an address seems dead, the search normally connects directly to all remaining
+             * addresses at once. If a proxy is configured, some addresses may need the proxy, and
+             * only libcurl knows which. The search therefore first lets libcurl try every address
+             * in turn. */
             cli_proxy_hint(candidate->url, proxy);
             if (candidate->was_avoided || (has_dead && candidate->size > 0 && proxy[0] == '\0')) {
                 continue;
@@ -181,8 +184,10 @@ static bool collect(struct search *search, int wait_ms)
     return has_accepted;
 }
 
-/* A slow link, or the election after the loss of the first node, may need all the time. If that
- * node says itself that it is not ready, each newly silent address gets only a third. */
+/* The search waits up to 5.7 seconds for slow addresses, or for the election after the loss of the
+ * first node. The wait is shorter if the first node that the command asks does respond, but reports
+ * that it is not ready. The search then allows only 1.9 seconds for each address that has not
+ * responded, and no time for one that was already avoided before the search. */
 static uint64_t limit_ms(const struct search *search)
 {
     uint64_t sum_ms = 0;

@@ -90,7 +90,9 @@ static struct bytes take_part(struct bytes *text)
     return part;
 }
 
-/* Find the key named in the header. Its age counts, because an idle cluster keeps its keys. */
+/* Find the key named in the header. Its age counts, because an idle cluster keeps its keys. A key
+ * expires after two days. The key signs new tokens only during its first day. The second day lets
+ * those tokens run out: a CI job's credentials, for example, are valid for up to six hours. */
 static enum error find_key(struct catalog_txn *txn, struct bytes part, uint64_t now_s,
                            struct token_key *out)
 {

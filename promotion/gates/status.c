@@ -161,7 +161,10 @@ static bool counts(const struct gate_input *input, const struct wanted_context *
 }
 
 /* A report that came into the pipeline with its repository replaces only the reports of its own
- * scope. Otherwise a rename could lift another team's failure. */
+ * scope. Suppose that an image fails a check in the pipeline. Later, the image passes the same
+ * check in sandbox/web, which is outside the pipeline. Someone then renames sandbox/web so that it
+ * belongs to the pipeline. The success does not replace the failure, because the two have different
+ * scopes. Otherwise, a rename could clear another team's failure. */
 static bool is_replaced(const struct gate_input *input, const struct digest *digest,
                         const struct wanted_context *wanted, const struct status_record *status)
 {

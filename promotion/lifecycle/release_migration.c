@@ -15,9 +15,10 @@
 /* releases.migrate: the amount of work. In TABLE_META, RELEASES_MIGRATION_KEY has the key of
  * TABLE_TAG_INTERVALS from which the next command continues. */
 
-#define MOVES_OF_TAG_MAX                                                                           \
-    10000u             /* Rollbacks that lie further back in a tag's history are ignored. */
-#define LIST_WORK 200u /* What replaying the tags of a repository counts as. */
+/* The migration to level 9 looks for earlier rollbacks in the last 10,000 moves of each tag.
+ * Rollbacks that lie further back in a tag's history are ignored. */
+#define MOVES_OF_TAG_MAX 10000u
+#define LIST_WORK        200u /* What replaying the tags of a repository counts as. */
 
 struct migration {
     const struct command_context *context;

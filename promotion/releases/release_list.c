@@ -491,6 +491,9 @@ static int compare_entries(const void *left, const void *right)
     return order != 0 ? order : bytes_compare(a->tags[0].name, b->tags[0].name);
 }
 
+/* Images that enter together are processed from the lowest version up. Suppose that an import
+ * brings 1.4.0 and 1.5.0. In this order, 1.5.0 replaces 1.4.0. In the opposite order, both would
+ * stay current, because 1.4.0 does not replace a higher version. */
 bool release_list_enter(struct release_list *list, struct release_entry *entries, size_t n)
 {
     bool has_changed = false;

@@ -251,6 +251,8 @@ static bool add_channels_without_digits(struct releases *releases)
     return false;
 }
 
+/* The replay reads the 1,000 newest tags and the last 64 moves of each, until it has MOVES_MAX
+ * moves in all. Of an exact version or a commit ID, it reads only the last move. */
 void replay_tags(struct releases *releases, uint64_t after_ms)
 {
     struct replay replay = {.releases = releases, .after_ms = after_ms};

@@ -115,9 +115,14 @@ static void consider_entered(struct search *search, const struct digest *digest)
     }
 }
 
-/* A release that gives a tag back is withdrawn even if it was current at the revision, because
- * many teams promote a version first and move their channel in a second step. The release that gets
- * the tag takes its place, which it cannot do if it was withdrawn at the revision. */
+/* A release that gives a tag back is withdrawn even if it was current at the revision, because many
+ * teams promote a version first and move their channel in a second step. The release that gets the
+ * tag takes its place, which it cannot do if it was withdrawn at the revision.
+ *
+ * Suppose that a team promotes 1.5.0, and moves "stable" to it in a second promotion. The team then
+ * rolls back the second promotion, which moves "stable" back to the previous release. 1.5.0 entered
+ * the stage before that promotion, so it would normally stay current. Because it loses the tag
+ * "stable", it is withdrawn instead. */
 static void consider_restored_tag(struct search *search, const struct tag_interval *interval)
 {
     struct releases *then = &search->then;

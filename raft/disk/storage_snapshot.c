@@ -194,6 +194,9 @@ static enum error check_content(const struct storage *storage, const char *path,
     return error == ERROR_UNSUPPORTED ? OK : error;
 }
 
+/* If a node loads a snapshot whose hash is wrong, it appends a byte to the file and stops. The next
+ * start then finds a byte after the trailer and skips the file, instead of failing in the same way
+ * forever. */
 void storage_snapshot_reject(struct storage *storage, uint64_t index, uint64_t term)
 {
     char path[PATH_MAX];
@@ -264,7 +267,8 @@ static enum error publish(struct storage_snapshot *request, const char *from)
     FAILPOINT("snapshot.before_prune");
     if (error == OK && request->damaged_index != 0 &&
         request->damaged_index < request->about.index) {
-        /* It must not take the place of the intact one before it. */
+        /* A member keeps only its last two snapshots, so without this deletion it would keep the
+         * damaged snapshot and discard the older, intact one. */
         snapshot_path(directory, "snapshot", request->damaged_index, request->damaged_term, to);
         (void)unlink(to);
     }

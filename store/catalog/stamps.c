@@ -193,8 +193,8 @@ uint64_t stamp_settled_time(struct catalog_txn *txn, uint64_t now_ms)
 
 /* --- following the clocks --------------------------------------------------------------------- */
 
-/* At the limit, the oldest correction joins the next. Stamps between them then look too recent,
- * which deletes nothing early. */
+/* Up to 32 corrections are kept. At the limit, the oldest correction joins the next. Stamps between
+ * them then look too recent, which deletes nothing early. */
 static void add_correction(struct clock_record *clock, struct correction correction)
 {
     if (clock->n == CORRECTIONS_MAX) {
@@ -274,7 +274,9 @@ static bool step_forward(struct clock_record *clock, int64_t last_ms, int64_t no
     return true;
 }
 
-/* Regular entries keep an idle time from looking like the return of the clocks. */
+/* If the clocks jump forward again within seven days of a step back that may be a mistake, the
+ * correction is cancelled. During those days, the leader writes entries regularly, so that an idle
+ * period does not look like that jump. */
 static bool is_idle_too_long(const struct clock_record *clock, int64_t last_ms, int64_t now_ms)
 {
     const struct correction *last = clock->n > 0 ? &clock->corrections[clock->n - 1] : NULL;

@@ -100,6 +100,7 @@ void readme_make(const struct digest *digest, enum readme_kind kind, struct byte
         is_lasting = write_document(buffer_view(&text), is_plain, &out->json);
     }
     buffer_release(&text);
+    /* Nothing is cached if the parser's child process could not start or was killed early. */
     if (is_lasting) {
         keep(digest, kind, out);
     }

@@ -20,8 +20,10 @@
 #include <time.h>
 
 #define IDLE_MS 1000u /* Between checks whether a pass is due. */
-/* From the start of one pass to the next: so many times its CPU time, between these limits. The
- * upper one and PACED_MS leave a minute for the rest of a pass before ten minutes are over. */
+/* The job's interval, from the start of one pass to the next, is 1,000 times the CPU time of its
+ * last pass, so it normally takes 0.1 % of a core. The interval is at least ten seconds and at most
+ * eight minutes. The upper limit and PACED_MS leave a minute for the rest of a pass before ten
+ * minutes are over. */
 #define INTERVAL_FACTOR 1000u
 #define INTERVAL_MIN_MS 10000u
 #define INTERVAL_MAX_MS (8u * 60 * 1000)

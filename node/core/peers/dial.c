@@ -158,7 +158,8 @@ void dial_note_slowness(uint64_t connect_ms)
     slowness_ms = connect_ms;
 }
 
-/* TCP, TLS and the request need one round trip each. */
+/* If an address is slow to accept the connection, the command's timeouts grow by three times the
+ * connection time, because TCP, TLS and the request need one round trip each. */
 static uint64_t stretched(uint64_t limit_ms)
 {
     return limit_ms > 0 ? limit_ms + 3 * slowness_ms : 0;

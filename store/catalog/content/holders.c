@@ -264,8 +264,9 @@ static bool is_in_enough_zones(struct catalog_txn *txn, const struct blob_record
            (blob->is_unfiled && catalog_log_spans_zones(txn, &placement));
 }
 
-/* A push that began before a switch-over has made its copies in what is now the standby site. No
- * other push names enough holders there. */
+/* The sites can swap roles (a switch-over) during a push, which leaves all copies of that push in
+ * what is now the standby site. Raft's apply step therefore accepts a push whose copies are all in
+ * the standby site. No other push names enough holders there. */
 static bool is_from_before_switch_over(struct catalog_txn *txn, const struct claim *claim,
                                        unsigned write_quorum)
 {
