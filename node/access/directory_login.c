@@ -223,7 +223,8 @@ static bool counts_offline(struct login *login)
     return login_cache_get(login->logins->cache, login->check, true) == OK;
 }
 
-/* The directory could not be asked; its last answer may still count. */
+/* The directory could not be asked; its last answer may still count. Otherwise the login gets 503,
+ * because a 401 might make users try other passwords and lock their accounts. */
 static void give_up(struct login *login)
 {
     struct login_check *check = login->check;

@@ -52,6 +52,8 @@ uint64_t guess_tally_refused(const struct guess_tally *tally, size_t i)
     return tally->attempts[i].state == ATTEMPT_REFUSED ? vote_of(tally, i) : 0;
 }
 
+/* During a network partition, each side allows only its share of the three attempts, rounded down.
+ * For example, if five nodes split into groups of three and two, each group allows one attempt. */
 unsigned guess_share(size_t n_there, size_t n_members)
 {
     PRE(n_there <= n_members && n_members > 0);

@@ -81,7 +81,9 @@ void source_of_v1(json_t *details, const json_t *build)
             return;
         }
     }
-    /* BuildKit; builds of local files have no source. */
+    /* BuildKit writes configSource, but builds of local files have no source. For a local
+     * directory, buildx records the Git remote only as a hint. The files may differ from what was
+     * committed, so the gate does not accept the hint. */
     if (json_object_get(parameters, "configSource") != NULL) {
         source = json_object_get(parameters, "configSource");
     } else if (source == NULL) {

@@ -95,7 +95,9 @@ struct base_search {
     bool is_found, is_old;
 };
 
-/* An image without layers is no base: every image starts with it. */
+/* The gate compares layers by the digests of their stored bytes, because the diff_ids in an image
+ * config are only a claim by whoever pushed the image. An image without layers is no base: every
+ * image starts with it. */
 static void visit_base(void *data, const struct image_manifest *manifest)
 {
     struct base_search *search = data;

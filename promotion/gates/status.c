@@ -164,7 +164,8 @@ static bool counts(const struct gate_input *input, const struct wanted_context *
  * scope. Suppose that an image fails a check in the pipeline. Later, the image passes the same
  * check in sandbox/web, which is outside the pipeline. Someone then renames sandbox/web so that it
  * belongs to the pipeline. The success does not replace the failure, because the two have different
- * scopes. Otherwise, a rename could clear another team's failure. */
+ * scopes. Otherwise, a rename could clear another team's failure. The gate still fails until a
+ * success is reported in the pipeline. The same applies if sandbox/web was in another pipeline. */
 static bool is_replaced(const struct gate_input *input, const struct digest *digest,
                         const struct wanted_context *wanted, const struct status_record *status)
 {

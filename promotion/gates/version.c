@@ -53,8 +53,9 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
 }
 
 /* How surely the tag names the version of its image; 0: it is no version. An image is judged by its
- * surest tags, so the moving 1.4 beside 1.4.2 and the commit id 4815162 beside 2026.1 are ignored.
- */
+ * surest tags. The gate therefore ignores an all-digit commit ID, such as 4815162, if the image
+ * also has a version such as 2026.1. It also ignores a moving tag, such as 1.4, if the image has
+ * the more specific version 1.4.2. */
 static size_t read_tag(const struct gate_input *input, struct bytes tag, struct version *out)
 {
     const struct version_settings *settings = input->gate->settings;

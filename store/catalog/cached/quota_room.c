@@ -65,7 +65,9 @@ static enum error check_quotas(struct catalog_txn *txn, const struct addition *a
     return OK;
 }
 
-/* Content larger than the whole repository cannot be in it, whatever its digest. */
+/* `docker push` sends the digest only after the upload. Until then, the blob might be one that the
+ * repository already has, which needs no quota. The exception is a blob that is larger than
+ * everything in the repository together, because such a blob must be new. */
 static bool may_be_there(struct catalog_txn *txn, struct bytes repository,
                          const struct digest *digest, uint64_t size)
 {
