@@ -183,6 +183,8 @@ static void begin_order(struct image_job *job)
                                       .parts = job->owner->wants_parts ? &job->owner->parts : NULL};
 }
 
+/* An archive can contain an index that lacks some of its platforms. If the tag in Caisson already
+ * points to that original index, the import leaves the tag unchanged. */
 static enum error copy_tag(struct image_job *job, struct reason *why)
 {
     struct image_copier *copier = job->owner->round->copier;

@@ -29,6 +29,8 @@ static size_t find_smallest(const struct repair_parts *parts, const struct diges
     return smallest;
 }
 
+/* A node keeps up to REPAIR_PARTS_MAX partly fetched blobs for resuming, until it restarts or needs
+ * the space. */
 void repair_parts_keep(struct repair_parts *parts, const struct digest *digest,
                        struct upload *upload)
 {

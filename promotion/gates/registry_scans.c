@@ -275,7 +275,9 @@ static uint64_t waits_since(const struct gate_input *input, const struct registr
     return scan->ends_ms > since_ms ? scan->ends_ms : since_ms;
 }
 
-/* catalog_scan() leaves such a result out. Only results from LEVEL_VERIFIED on have blobs. */
+/* From LEVEL_VERIFIED on, the full results of a vulnerability scan are stored as blobs. If those
+ * blobs are lost, catalog_scan() leaves the result out, and the "vulnerabilities" gate waits for a
+ * new scan. */
 static bool has_lost_result(const struct evidence_case *one, const char *scanner)
 {
     struct scan_record row;

@@ -24,6 +24,10 @@ static bool was_removed_by_retention(const struct tag_interval *interval)
            bytes_starts_with(interval->to_actor, BYTES_LITERAL("retention/"));
 }
 
+/* A rollback does not restore a tag that a retention rule deleted. There is one exception. Suppose
+ * that "stable" pointed to 1.4.2 at the chosen revision, a promotion then moved "stable" to 1.5.0,
+ * and a rule later deleted the tag. The rollback undoes that promotion, so it restores "stable" to
+ * 1.4.2. */
 enum rollback_effect rollback_effect_of(struct catalog_txn *txn, const struct stage *stage,
                                         struct bytes repository, struct bytes tag,
                                         const struct tag_interval *then)

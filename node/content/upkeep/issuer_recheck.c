@@ -11,7 +11,10 @@
  *   ROUND_FIRST --some refused--> ROUND_SECOND --some refused twice--> ROUND_END_ACCESS
  *        `--nearly all refused--> ROUND_HOLD <--nearly all refused--'
  *
- * The second round finds an outage that began in the middle of the first. */
+ * The second round finds an outage that began in the middle of the first.
+ *
+ * Back-channel logout is not supported, because it reports that a session has ended, not that an
+ * account was removed. */
 
 #include "node/content/upkeep/issuer_recheck.h"
 
