@@ -105,7 +105,8 @@ static bool may_be_refused(const struct background_job *job)
 }
 
 /* Returns false, and counts the refusal, if the queue has no room for another job of the client.
- * There is always room for a client's first job, so that others cannot lock it out. */
+ * If a client has no job in the queue, its next one is accepted even when the total is reached, so
+ * that others cannot lock it out. */
 static bool admit(struct queue *queue, uint64_t client)
 {
     bool is_visitor = client == BACKGROUND_VISITORS;

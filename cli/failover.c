@@ -66,7 +66,8 @@ static bool is_other_member(const char *address, const char *login_host)
 
 /* Ask the node at url, and keep what is remembered of the key's cluster up to date. Only the
  * login's own server decides which cluster that is: the user chose it, and it may have been
- * recovered. */
+ * recovered. If the login has no saved cluster ID yet, the first command without --server saves the
+ * ID. */
 static enum member_state check(const char *url, const struct own_key *key, const char *ca_file,
                                bool wants_ready)
 {

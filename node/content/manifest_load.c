@@ -37,6 +37,7 @@
 #define READS_MAX  16 /* Concurrent reads, each with up to MANIFEST_SIZE_MAX in memory. */
 #define CACHED_MAX (2 * CACHE_MIB) /* Larger content would evict too much else. */
 
+/* The cache takes up to 16 MiB of the memory for caches, for each thread that serves clients. */
 static struct cache_kind manifests = {
     .limit = 16 * CACHE_MIB, .reserve = 8 * CACHE_MIB, .n_buckets = 4096};
 

@@ -6,7 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The value for a blob is an array of uint32_t with the hashes of its words, in ascending order. */
+/* The value for a blob is an array of uint32_t with the hashes of its words, in ascending order.
+ * This search index for `--cve` and `--package` takes the free part of the memory for caches.
+ * Results that do not fit are read again for each search. */
 static struct cache_kind blobs = {.limit = CACHE_BUDGET,
                                   .reserve = 4 * CACHE_MIB,
                                   .idle_ms = (uint64_t)10 * 60 * 1000,

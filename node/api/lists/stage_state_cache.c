@@ -4,6 +4,8 @@
 #include "base/cache.h"
 #include "base/digest.h"
 
+/* The cache for `image list --stage` and `stage diff` takes up to 16 MiB of the memory for caches.
+ * Results that do not fit are read again for each list. */
 static struct cache_kind values = {.limit = 16 * CACHE_MIB,
                                    .reserve = 2 * CACHE_MIB,
                                    .idle_ms = (uint64_t)2 * 60 * 1000,
