@@ -434,7 +434,8 @@ static void set_up_raft(struct consensus *consensus, const struct consensus_opti
     consensus->fsm = machine_fsm(consensus);
     io_member_address(address, consensus->id, consensus->address);
     CHECK(raft_init(raft, &consensus->guard.io, &consensus->fsm, consensus->id, address) == 0);
-    /* Members that count the same entries must not all snapshot at the same one. */
+    /* Members that count the same entries must not all snapshot at the same one. Some members
+     * therefore wait for up to 25% more commands. */
     consensus->snapshot_threshold = threshold + (unsigned)(consensus->id % (threshold / 4 + 1));
     consensus->election_timeout_ms = or_default(options->election_timeout_ms, ELECTION_TIMEOUT_MS);
     consensus->heartbeat_ms = or_default(options->heartbeat_ms, HEARTBEAT_MS);

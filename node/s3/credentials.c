@@ -49,6 +49,8 @@ struct s3_credentials {
     struct reason why;
 };
 
+/* The node keeps using `instance` credentials even after they expire, because S3 may still accept
+ * them while the metadata service is down. */
 static bool outlast_their_end(const struct s3_credentials *credentials)
 {
     return strcmp(credentials->options->role, "instance") == 0 && credentials->keys.id[0] != '\0';

@@ -237,6 +237,10 @@ static void expand(struct search *search, const struct queued *queued)
         if (!follow(search, &referrer)) {
             return;
         }
+        /* A BuildKit attestation belongs to the index that lists it. Suppose that a user rebuilds
+         * the same image under another tag while a promotion of the first index is open. The new
+         * attestation belongs to the new index, and does not count as a new attachment of the
+         * first. The open promotion therefore keeps its plan and approvals. */
         if (!manifest_is_build_attestation(search->txn, &record) &&
             !add_digest(search, &referrer, CLOSURE_MANIFEST | CLOSURE_REFERRER, record.size)) {
             return;

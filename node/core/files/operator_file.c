@@ -182,7 +182,8 @@ static struct reader *find_reader(const struct operator_file *file, const char *
     if (found == NULL) {
         return n < READERS_MAX ? start_reader(file, directory, name, FIRST_RETRY_MS) : NULL;
     }
-    /* A read may never return, although the path leads to a working mount by now. */
+    /* A read may never return, although the path leads to a working mount by now. The node tries to
+     * read the file again after 10 seconds (FIRST_RETRY_MS), and doubles that delay each time. */
     if (clock_monotonic_ms() - found->began_ms >= found->retry_ms && n < READERS_MAX / 2) {
         next = start_reader(file, directory, name, 2 * found->retry_ms);
     }

@@ -140,6 +140,10 @@ static bool are_unrelated_images(struct catalog_txn *txn, struct bytes repositor
     return !refers_to(&second, REFERENCE_LAYER, &top);
 }
 
+/* Caisson looks for two signs of an unfinished push in the push's last 2 seconds (SIBLING_MS). One
+ * sign is that the tag pointed to an attestation. The other sign is that a version tag moved from
+ * one image to another that lacks the first image's top layer. Tools that amend an image keep its
+ * layers, so Caisson assumes that the two images are different platforms. */
 bool tag_names_part(struct catalog_txn *txn, struct bytes repository, struct bytes tag,
                     bool is_version)
 {
