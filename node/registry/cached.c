@@ -139,6 +139,11 @@ struct fallback {
     uv_timer_t timer;
 };
 
+/* When Docker 29 pulls an image with a BuildKit attestation, it also requests the attestation's
+ * referrers, through the referrers API or the fallback tag sha256-HEX. Any error other than 404
+ * makes the whole pull fail. During an upstream outage, Caisson therefore answers the API request
+ * with the cached referrers, and the request for the tag with 404. Caisson adds a Warning header.
+ * Promotions do not rely on these responses. */
 static void fallback_answer(struct fallback *fallback)
 {
     struct exchange *exchange = fallback->exchange;

@@ -47,6 +47,8 @@ bool schedule_read_advice(const json_t *answer, struct advice *advice)
     return true;
 }
 
+/* The leader repeats the query for the time to renew as often as the CA requests, usually every six
+ * hours. */
 uint64_t schedule_advice_pause_ms(uint64_t asked_ms)
 {
     return asked_ms == 0 ? ADVICE_PAUSE_MS : least(most(asked_ms, MINUTE_MS), DAY_MS);

@@ -302,6 +302,13 @@ size_t catalog_objects_due(struct catalog_txn *txn, uint64_t now_ms, size_t skip
     return n;
 }
 
+/* A faulty bucket may lose or damage every new object, and each upload costs money. The cluster
+ * therefore slows down if it has had to replace the same layer's object three times within the
+ * `--keep-deleted` period. It then waits an hour before it uploads the layer again. The delay
+ * doubles each time, up to eight hours. Meanwhile, the layer remains on the disks, and partial
+ * backups include it. If a client uploads the layer again, the object is replaced immediately. If
+ * `caisson bucket verify` finds that the object which was to be replaced is intact after all, the
+ * cluster uses that object again. */
 uint64_t catalog_rewrite_due_ms(struct catalog_txn *txn, const struct digest *digest,
                                 const struct blob_record *blob)
 {
