@@ -16,7 +16,7 @@ INTERNAL = ("earlier",)  # The tables of these questions are on TARGETS_PAGE.
 RUN_MARK = "`scripts/bench --write`"  # Before the facts on PAGE, and before the aims on TARGETS_PAGE.
 COMPARED = ["benchmark", "Caisson", "compared with", "its result", "ratio"]
 DETAILS = ["aim", "CPU ratio", "limits"]  # Printed with each row, but written only to TARGETS_PAGE.
-TARGETS = ["question", "benchmark", "compared with", "result", *DETAILS]
+TARGETS = ["question", "benchmark", "compared with", *DETAILS]
 OLDER = "tables from earlier runs"
 NOT_MEASURED = "not measured"
 # The README repeats the rows of PAGE that have these names.
@@ -50,14 +50,13 @@ def verdict(aim, is_met):
 
 
 def within_limits(row):
-    """Returns the row, in which an aim above its lowest limit has become a share of that limit. It reads the cells, so
-    that it also applies to the rows that a page keeps from earlier runs."""
+    """Returns the row, in which an aim above its lowest limit has become a share of that limit."""
     aim = re.fullmatch(r"([\d.]+): \S+", row.get("aim", ""))
     named = (part.rpartition(" ") for part in row.get("limits", "").split(", ") if part)
     limits = [(float(value), name) for name, _, value in named if name != ALL_CORES]
     if not aim or not limits or float(aim[1]) <= min(limits)[0]:
         return row
-    (limit, name), result = min(limits), float((row.get("ratio") or row["result"]).split()[0])
+    (limit, name), result = min(limits), float(row["ratio"].split()[0])
     lowered = f'lowered from {aim[1]} to {SHARE_OF_LIMIT * limit:.2f} by the limit "{name}"'
     return {**row, "aim": verdict(lowered, result >= SHARE_OF_LIMIT * limit)}
 
@@ -186,14 +185,12 @@ class Report:
     def write(self):
         """A question without an answer keeps its table, and the facts name the commit of that table."""
         files, answers = dict(self.files), self._answers()
-        targets = [within_limits(row) for row in read_table(files[TARGETS_PAGE], RUN_MARK)
-                   if row["question"] not in answers]
+        targets = [row for row in read_table(files[TARGETS_PAGE], RUN_MARK) if row["question"] not in answers]
         for name, answer in answers.items():
             rows = [dict(zip(answer["head"], row["cells"])) for row in answer["rows"]]
             files[page_of(name)] = replace_table(files[page_of(name)], mark_of(name),
                                                  [column for column in answer["head"] if column not in DETAILS], rows)
-            targets += [{**row, "question": name, "result": row.get("ratio") or row.get("Caisson", "")}
-                        for row in rows if any(row.get(column) for column in DETAILS)]
+            targets += [{**row, "question": name} for row in rows if any(row.get(column) for column in DETAILS)]
         order = list(questions.ALL)
         files[TARGETS_PAGE] = replace_table(files[TARGETS_PAGE], RUN_MARK, TARGETS,
                                             sorted(targets, key=lambda row: order.index(row["question"])))
