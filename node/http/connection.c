@@ -140,13 +140,13 @@ static bool wait_for_head(struct connection *c, bool has_begun)
 }
 
 /* On a closing port, requests that have arrived are still answered. A new client is about to send
- * one, and would not retry. */
+ * one, and would not retry. Its time for that starts after the TLS handshake (ready_cb()). */
 static bool is_over(struct connection *c)
 {
     if (now_ms(c) >= c->listener->drain_deadline_ms || (c->is_used && c->view.size == 0)) {
         return true;
     }
-    if (c->view.size == 0) {
+    if (c->view.size == 0 && c->stream.state == STREAM_OPEN) {
         c->deadline_ms = now_ms(c) + FIRST_MS;
     }
     return false;

@@ -4,6 +4,7 @@ import contextlib
 import http.client
 import json
 import os
+import socket
 import ssl
 import subprocess
 
@@ -142,12 +143,34 @@ def test_a_certificate_is_a_login(node, authority):
     assert node.call("/v2/", client=web, login=("admin", "wrong")).status == 401
 
 
+@pytest.mark.long
+def test_a_stopping_node_waits_for_a_slow_tls_handshake(tmp_path):
+    def is_refused():
+        with socket.socket() as probe:
+            return probe.connect_ex(address) != 0
+
+    node = Node(tmp_path / "node")
+    address = ("127.0.0.1", node.base + 1)
+    with socket.create_connection(address) as slow:
+        node.process.terminate()
+        caisson.wait_until(is_refused, 20, "the port refuses new clients")
+        caisson.let_pass(3.2)  # Longer than a silent client may take after its handshake.
+        connection = node.connect()
+        context = ssl.create_default_context(cafile=node.directory / "certificate.pem")
+        connection.sock = context.wrap_socket(slow, server_hostname=address[0])
+        with contextlib.closing(connection):
+            assert node.call("/v2/", connection=connection).status == 401
+    node.process.wait(60)
+    node.close()
+
+
 def test_caisson_login_remembers_the_ca(node, tmp_path):
     def run(*arguments, **environment):
         return subprocess.run([caisson.BINARY, *arguments], capture_output=True, text=True, timeout=120, check=False,
                               env={"HOME": str(tmp_path), **environment})
     login = ("login", node.url.removeprefix("https://"), "--user", node.admin[0])
-    assert "--ca-file" in run(*login, CAISSON_PASSWORD=node.admin[1]).stderr
+    refusal = run(*login, CAISSON_PASSWORD=node.admin[1]).stderr
+    assert "has an untrusted certificate" in refusal and "--ca-file" in refusal, refusal
     assert run(*login, "--ca-file", node.directory / "certificate.pem", CAISSON_PASSWORD=node.admin[1]).returncode == 0
     assert node.url in run("whoami").stdout
     done = run("logout")
