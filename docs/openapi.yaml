@@ -673,7 +673,7 @@ paths:
                       properties:
                         repository: {type: string}
                         digest: {type: string}
-                        tags: {type: array, items: {type: string}}
+                        tags: {type: array, items: {type: string}, description: Its tags or else those of its index}
                         missing: {type: array, items: {type: string}, description: Digests of the content without a copy}
                   receipts:
                     type: array

@@ -6,6 +6,7 @@
 #include "store/catalog/access/joining.h"
 #include "store/catalog/repositories/blob_commands.h"
 #include "tests/lib/catalog_fixture.h"
+#include "tests/lib/nested_fixture.h"
 
 /* What people are told of a recovery: images that lack content, and changes that may be too much.
  */
@@ -73,6 +74,25 @@ static void test_lost__images_are_named_with_what_they_lack(void **state)
     find(&fixture, 1, &lost);
     assert_int_equal(lost.blobs, 2);
     assert_false(lost.is_complete);
+    json_decref(lost.images);
+    fixture_end(&fixture);
+}
+
+static void test_lost__a_platform_is_named_by_the_tag_of_its_index(void **state)
+{
+    struct catalog_fixture fixture;
+    struct lost_images lost;
+
+    (void)state;
+    fixture_init(&fixture);
+    fixture_set_level(&fixture, LEVEL_FIRST);
+    fixture_image(&fixture, "dev/web", "0", NULL);
+    assert_int_equal(nested_put(&fixture, "dev/web", 1, (unsigned[]){0}, 1, "1.0"), OK);
+    forget_copy(&fixture, "layer of 0");
+    find(&fixture, 1000, &lost);
+    assert_int_equal(json_array_size(lost.images), 1);
+    assert_int_equal(json_array_size(json_object_get(json_array_get(lost.images, 0), "tags")), 1);
+    assert_image(&lost, 0, "dev/web", "1.0", "layer of 0");
     json_decref(lost.images);
     fixture_end(&fixture);
 }
@@ -154,6 +174,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_lost__images_are_named_with_what_they_lack),
+        cmocka_unit_test(test_lost__a_platform_is_named_by_the_tag_of_its_index),
         cmocka_unit_test(test_doubtful__changes_are_told_by_name),
     };
 

@@ -18,6 +18,7 @@
 #include "node/api/verdicts.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
+#include "node/http/handler/image_tags.h"
 #include "node/http/handler/naming.h"
 #include "node/http/remote_name.h"
 #include "promotion/evidence/evidence.h"

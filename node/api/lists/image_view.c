@@ -5,7 +5,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/text/platform.h"
-#include "node/api/lists/tagged.h"
+#include "node/http/handler/image_tags.h"
 #include "promotion/record/image_walk.h"
 #include "store/catalog/content/artifact_kind.h"
 #include "store/catalog/content/commits.h"

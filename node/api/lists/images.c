@@ -8,6 +8,7 @@
 #include "node/api/lists/tagged.h"
 #include "node/api/operation.h"
 #include "node/http/exchange.h"
+#include "node/http/handler/image_tags.h"
 #include "node/http/remote_name.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"

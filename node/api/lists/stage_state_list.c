@@ -16,6 +16,7 @@
 #include "node/api/promotion/promotion.h"
 #include "node/api/version_tags.h"
 #include "node/http/exchange.h"
+#include "node/http/handler/image_tags.h"
 #include "promotion/evaluation/regate.h"
 #include "promotion/gates/gate_kinds.h"
 #include "promotion/policy/pipeline.h"

@@ -6,7 +6,6 @@
 #include "base/json.h"
 #include "node/api/version_tags.h"
 #include "node/http/exchange.h"
-#include "node/http/handler/naming.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/attachment.h"
 #include "promotion/record/image_walk.h"
@@ -23,9 +22,7 @@
 #include "store/catalog/stamps.h"
 
 /* Limits of the search for one list entry. */
-#define ATTACHED_MAX 1000u  /* Newer tags to skip, all of attachments. */
-#define NAMING_MAX   10000u /* Manifests and references, to find one index. */
-#define TAGS_MAX     50u
+#define ATTACHED_MAX 1000u /* Newer tags to skip, all of attachments. */
 #define LEASES_MAX   50u
 #define USERS_MAX    200u /* Repositories that have the image. */
 
@@ -125,47 +122,7 @@ void repository_summary_add(const struct tags_view *in, const struct stage *stag
     }
 }
 
-/* --- the tags of an image --------------------------------------------------------------------- */
-
-/* Append the manifest's own tags. False: it has none. */
-bool own_tags_add(struct catalog_txn *txn, struct bytes repository, const struct digest *digest,
-                  json_t *list)
-{
-    struct bytes tag;
-
-    TAG_OF_FOR_EACH (tag, txn, repository, digest) {
-        if (!attachment_tag_is(tag)) {
-            json_array_append_new(list, json_of_text(tag));
-        }
-        if (json_array_size(list) == TAGS_MAX) {
-            break;
-        }
-    }
-    return json_array_size(list) > 0;
-}
-
-json_t *image_tags_json(struct catalog_txn *txn, struct bytes repository,
-                        const struct digest *digest, struct digest *root, unsigned *left)
-{
-    const unsigned most = *left < NAMING_MAX ? *left : NAMING_MAX;
-    struct naming naming = {.digest = digest, .is_child = true, .left = most};
-    json_t *list = json_array();
-    struct manifest_record manifest;
-    struct digest index;
-
-    *root = *digest;
-    if (own_tags_add(txn, repository, digest, list)) {
-        return list;
-    }
-    NAMING_FOR_EACH (index, manifest, txn, repository, &naming) {
-        if (own_tags_add(txn, repository, &index, list)) {
-            *root = index;
-            break;
-        }
-    }
-    *left -= most - naming.left;
-    return list;
-}
+/* --- other uses of an image ------------------------------------------------------------------- */
 
 void image_holders_add(struct catalog_txn *txn, struct bytes repository,
                        const struct digest *digest, uint64_t now_ms, json_t *list)

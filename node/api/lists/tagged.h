@@ -31,20 +31,9 @@ void image_measures_add(struct catalog_txn *txn, struct bytes repository,
  * read_max bytes are not read. */
 json_t *image_description(struct catalog_txn *txn, struct bytes repository,
                           const struct digest *digest, size_t read_max);
-/* Append the first 50 tags of exactly this manifest to an empty list. False: it has none. */
-bool own_tags_add(struct catalog_txn *txn, struct bytes repository, const struct digest *digest,
-                  json_t *list);
 /* Appends the holders of the manifest's leases, until the list has 50 entries. */
 void image_holders_add(struct catalog_txn *txn, struct bytes repository,
                        const struct digest *digest, uint64_t now_ms, json_t *list);
-/* Manifests and references that one answer may read to find indexes. */
-#define INDEXES_EXAMINED_MAX 100000u
-/* The tags of a manifest. If an image of one platform has no tag of its own, a limited search looks
- * for an index that contains it: then the tags are those of the index, and *root is the index.
- * Otherwise *root is the image. left: the rest of INDEXES_EXAMINED_MAX, shared by all calls of an
- * answer. */
-json_t *image_tags_json(struct catalog_txn *txn, struct bytes repository,
-                        const struct digest *digest, struct digest *root, unsigned *left);
 /* Other tags that name the manifest, as "REPOSITORY:TAG", where the caller may pull; at most
  * max. */
 json_t *also_in_json(const struct exchange *exchange, struct catalog_txn *txn,

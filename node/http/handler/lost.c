@@ -7,6 +7,7 @@
 #include "base/digest.h"
 #include "base/json.h"
 #include "base/memory.h"
+#include "node/http/handler/image_tags.h"
 #include "promotion/record/kept_scans.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/manifests.h"
@@ -20,6 +21,7 @@ struct search {
     struct catalog_txn *txn;
     struct lost_images *out;
     uint64_t left;
+    unsigned indexes_left; /* For image_tags_json(). */
     size_t images_max;
     struct digest *lost;
     size_t n;
@@ -67,13 +69,29 @@ static void look_up(struct search *search, const struct digest *digest)
     }
 }
 
+/* Unlike other lists, this one has all tags of the manifest, also those of attachments. */
+static json_t *tags_json(struct search *search, struct bytes repository,
+                         const struct digest *digest)
+{
+    json_t *tags = json_array();
+    struct digest index;
+    struct bytes tag;
+
+    TAG_OF_FOR_EACH (tag, search->txn, repository, digest) {
+        json_array_append_new(tags, json_of_text(tag));
+    }
+    if (json_array_size(tags) > 0) {
+        return tags;
+    }
+    json_decref(tags);
+    return image_tags_json(search->txn, repository, digest, &index, &search->indexes_left);
+}
+
 /* List the manifest if it is lost, or a part of it. */
 static void check_manifest(struct search *search, struct bytes repository,
                            const struct digest *digest, const struct manifest_record *manifest)
 {
     struct reference reference;
-    struct bytes tag;
-    json_t *tags;
 
     search->left -= search->left > 0;
     search->missing = NULL;
@@ -90,13 +108,10 @@ static void check_manifest(struct search *search, struct bytes repository,
     if (search->missing == NULL) {
         return;
     }
-    tags = json_array();
-    TAG_OF_FOR_EACH (tag, search->txn, repository, digest) {
-        json_array_append_new(tags, json_of_text(tag));
-    }
     json_array_append_new(search->out->images,
                           json_pack("{s:o, s:o, s:o, s:o}", "repository", json_of_text(repository),
-                                    "digest", json_of_digest(digest), "tags", tags, "missing",
+                                    "digest", json_of_digest(digest), "tags",
+                                    tags_json(search, repository, digest), "missing",
                                     search->missing));
 }
 
@@ -153,7 +168,11 @@ json_t *lost_receipts_find(struct catalog_txn *txn, size_t max, bool *is_complet
 void lost_images_find(struct catalog_txn *txn, uint64_t left, size_t images_max,
                       struct lost_images *out)
 {
-    struct search search = {.txn = txn, .out = out, .left = left, .images_max = images_max};
+    struct search search = {.txn = txn,
+                            .out = out,
+                            .left = left,
+                            .indexes_left = INDEXES_EXAMINED_MAX,
+                            .images_max = images_max};
 
     list_lost(&search);
     *out = (struct lost_images){.blobs = (unsigned)search.n, .images = json_array()};

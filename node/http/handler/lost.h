@@ -13,7 +13,7 @@ struct catalog_txn;
 struct lost_images {
     unsigned blobs; /* Lost blobs, including manifests. */
     /* [{"repository", "digest", "tags": [...], "missing": [digest, ...]}], sorted by repository;
-     * the caller releases it. */
+     * the caller releases it. An untagged platform of an index has the tags of that index. */
     json_t *images;
     bool is_complete; /* False: a limit was reached. */
 };
