@@ -504,6 +504,8 @@ static void find_content(const json_t *cluster, struct findings *out)
     if (!lists_problems(cluster)) {
         find_own_repair(cluster, out);
     }
+    /* Lost blobs have too few copies too, but have their own finding, and cannot be repaired. */
+    few -= json_member_int(json_object_get(cluster, "repair"), "lost_blobs", 0);
     if (few > 0) {
         findings_add(out, is_under_way(cluster) ? FINDING_GOOD : FINDING_SOON, "content",
                      "%" PRId64 " blob%s too few copies; %s", few, few == 1 ? " has" : "s have",

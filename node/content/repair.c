@@ -405,8 +405,8 @@ static void update_status(struct repair *repair, uint64_t now)
     repair->status.bytes_per_second = transfer_rate_of(&repair->rate, now);
     uv_mutex_unlock(&repair->lock);
     if (repair->replication.lost > lost_before) {
-        LOG_ERROR("%" PRIu64 " blobs have no intact copy on any node: push them again, or bring "
-                  "back the disk of a node that had them",
+        LOG_ERROR("blobs with no intact copy on any node: %" PRIu64 ". Push them again, run "
+                  "`caisson backup repair`, or bring back the disk of a node that had them",
                   repair->replication.lost);
     }
 }

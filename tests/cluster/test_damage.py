@@ -229,7 +229,7 @@ def test_damage_everywhere_is_loud_and_a_push_repairs_it(damaged_cluster):
                        f"the loss is told\n{cluster.status()}\n{cluster.logs()}")
     caisson.wait_until(lambda: "no intact copy" in cluster.log(1), 10, "its log says so")
     for name in ("status", "doctor"):
-        assert "push with another tag" in " ".join(command.run(cluster, name, code=1, node=1).split())
+        assert "push to a new repository" in " ".join(command.run(cluster, name, code=1, node=1).split())
     answer = cluster.call(1, f"/v2/damage/all/blobs/{blobs[0][0]}")
     assert answer.status == 500 and "push it again" in answer.error()[1], answer
     assert cluster.call(1, f"/v2/damage/all/blobs/{blobs[0][0]}", "HEAD").status == 404

@@ -44,6 +44,17 @@ static void check_worst(const char *text, const char *what)
     free(found);
 }
 
+static void test_cluster__lost_blobs_are_not_being_repaired(void **state)
+{
+    struct findings *found = find(
+        CLUSTER(MEMBER("n1", ""), ", \"under_replicated\": 2, \"repair\": {\"lost_blobs\": 2}"),
+        cluster_find);
+
+    (void)state;
+    assert_int_equal(findings_count(found), 1);
+    free(found);
+}
+
 static void test_cluster__the_cause_comes_first(void **state)
 {
     (void)state;
@@ -371,6 +382,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_cluster__the_cause_comes_first),
+        cmocka_unit_test(test_cluster__lost_blobs_are_not_being_repaired),
         cmocka_unit_test(test_cluster__the_clock_of_the_fewest_is_wrong),
         cmocka_unit_test(test_cluster__its_time_is_compared_with_this_machine),
         cmocka_unit_test(test_cluster__copies_of_a_push_are_no_fault),
