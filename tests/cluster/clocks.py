@@ -24,9 +24,9 @@ def skew_of(cluster, node, other):
 
 def preload():
     """Returns the variables with which libfaketime changes only the wall clock. Its workaround for monotonic clocks
-    must be off, or timed waits return at once and idle threads use a whole core. File times must stay real,
-    or the node refuses to start. Do not use the command `faketime` instead: it fails if any killed process with the same
-    ID has left its semaphore behind."""
+    must be off, or timed waits return at once and idle threads use a whole core. File times must stay real, or the node
+    refuses to start. Do not use the command `faketime` instead: it fails if any killed process with the same ID has
+    left its semaphore behind."""
     return {"LD_PRELOAD": str(faketime()), "FAKETIME_DONT_FAKE_MONOTONIC": "1", "FAKETIME_FORCE_MONOTONIC_FIX": "0",
             "NO_FAKE_STAT": "1"}
 
