@@ -49,16 +49,16 @@ def verdict(aim, is_met):
     return f"{aim}: " + ("met" if is_met else "**missed**")
 
 
-def within_limits(row):
-    """Returns the row, in which an aim above its lowest limit has become a share of that limit."""
-    aim = re.fullmatch(r"([\d.]+): \S+", row.get("aim", ""))
-    named = (part.rpartition(" ") for part in row.get("limits", "").split(", ") if part)
-    limits = [(float(value), name) for name, _, value in named if name != ALL_CORES]
-    if not aim or not limits or float(aim[1]) <= min(limits)[0]:
-        return row
-    (limit, name), result = min(limits), float(row["ratio"].split()[0])
-    lowered = f'lowered from {aim[1]} to {SHARE_OF_LIMIT * limit:.2f} by the limit "{name}"'
-    return {**row, "aim": verdict(lowered, result >= SHARE_OF_LIMIT * limit)}
+def ratio_verdict(aim, speeds, limits):
+    """limits: {name: ratio}. An aim above the lowest limit becomes a share of that limit. Both that limit and the
+    result then count as the table shows them, so that a reader can check the verdict."""
+    limit, name = min(((round(ratio, 2), name) for name, ratio in limits.items() if name != ALL_CORES),
+                      default=(math.inf, ""))
+    if aim <= limit:
+        return verdict(aim, statistics.median(speeds) >= aim)
+    lowered = SHARE_OF_LIMIT * limit
+    return verdict(f'lowered from {aim} to {lowered:.2f} by the limit "{name}"',
+                   float(ratio_text(speeds).split()[0]) >= lowered)
 
 
 def line(cells):
@@ -76,7 +76,6 @@ class Answer:
         self.say, self.head, self.rows, self.is_whole = say, None, [], False
 
     def _add(self, head, cells, **more):
-        cells = list(within_limits(dict(zip(head, cells))).values())
         self.say(line(cells) if self.rows else table(head, [cells]).rstrip())
         self.head = head
         self.rows.append({"cells": cells, **more})
@@ -86,11 +85,12 @@ class Answer:
         def ratios(name, what="seconds"):
             return beside.ratios(getattr(found[name], what), getattr(found[theirs], what))
         speeds, (their_values, unit) = ratios(ours), shown(found[theirs], count)
+        limits = {name: statistics.median(ratios(name)) for name in limits}
         self._add(COMPARED + DETAILS, [
             work, figure(*shown(found[ours], count)), theirs, figure([statistics.median(their_values)], unit),
-            ratio_text(speeds), verdict(aim, statistics.median(speeds) >= aim) if aim else "",
+            ratio_text(speeds), ratio_verdict(aim, speeds, limits) if aim else "",
             f"{statistics.median(ratios(ours, 'cpu')):.2f}" if any(found[theirs].cpu) else "",
-            ", ".join(f"{name} {statistics.median(ratios(name)):.2f}" for name in limits)],
+            ", ".join(f"{name} {ratio:.2f}" for name, ratio in limits.items())],
             rounds={name: vars(found[name]) for name in (ours, theirs, *limits)})
 
     def memory(self, work, ours, peer, theirs, most):
