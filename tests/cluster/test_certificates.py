@@ -149,19 +149,16 @@ def test_a_stopping_node_waits_for_a_slow_tls_handshake(tmp_path):
         with socket.socket() as probe:
             return probe.connect_ex(address) != 0
 
-    node = Node(tmp_path / "node")
-    address = ("127.0.0.1", node.base + 1)
-    with socket.create_connection(address) as slow:
-        node.process.terminate()
-        caisson.wait_until(is_refused, 20, "the port refuses new clients")
-        caisson.let_pass(3.2)  # Longer than a silent client may take after its handshake.
-        connection = node.connect()
-        context = ssl.create_default_context(cafile=node.directory / "certificate.pem")
-        connection.sock = context.wrap_socket(slow, server_hostname=address[0])
-        with contextlib.closing(connection):
+    with contextlib.closing(Node(tmp_path / "node")) as node:
+        address = ("127.0.0.1", node.base + 1)
+        with socket.create_connection(address) as slow, contextlib.closing(node.connect()) as connection:
+            node.process.terminate()
+            caisson.wait_until(is_refused, 20, "the port refuses new clients")
+            caisson.let_pass(3.2)  # Longer than a silent client may take after its handshake.
+            context = ssl.create_default_context(cafile=node.directory / "certificate.pem")
+            connection.sock = context.wrap_socket(slow, server_hostname=address[0])
             assert node.call("/v2/", connection=connection).status == 401
-    node.process.wait(60)
-    node.close()
+        node.process.wait(60)
 
 
 def test_caisson_login_remembers_the_ca(node, tmp_path):
