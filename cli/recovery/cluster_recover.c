@@ -49,7 +49,7 @@ static const char *const usage =
     "\n"
     "Stop this node, and leave the other remaining nodes of all sites running. The\n"
     "command contacts them, and exits with 4 if one has newer changes or still has a\n"
-    "leader. The new cluster makes those that answered refuse clients. If the old\n"
+    "leader. After the recovery, the nodes that answered refuse clients. If the old\n"
     "nodes can still come back, start them instead, so that nothing is lost.\n"
     "\n"
     "The command reports what may be missing, and lists changes that the lost nodes\n"
