@@ -6606,7 +6606,7 @@ components:
                 properties:
                   peers: {type: string, description: Shown to other members}
                   clients: {type: string, description: Shown to clients; absent without TLS}
-        under_replicated: {type: integer, description: Blobs with fewer copies than they should have}
+        under_replicated: {type: integer, description: "Blobs with fewer copies than they should have, including lost blobs"}
         under_replicated_seconds: {type: integer, description: "The age of the oldest such blob. If there are more than 100, it is based on a sample"}
         can_lose_a_node:
           type: object

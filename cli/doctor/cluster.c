@@ -153,7 +153,7 @@ static const char *subject_of(const json_t *cluster, const json_t *problem)
         const char *kind, *subject;
     } subjects[] = {
         {"no_quorum", NULL},          {"no_room", NULL},
-        {"few_copies", NULL},         {"slow_disk", "disk"},
+        {"few_copies", "content"},    {"slow_disk", "disk"},
         {"log_link", "network"},      {"content_link", "network"},
         {"cannot_write", "content"},  {"no_room_for_copies", "content"},
         {"lost_content", "content"},  {"standby_node", "standby"},
@@ -453,17 +453,14 @@ static void find_versions(const json_t *members, struct findings *out)
     }
 }
 
-/* Pushes wait for two copies, and further copies follow. So a cluster in use always has some blobs
- * with too few copies. */
+/* For a node that lists no problems. Pushes wait for two copies, and further copies follow, so a
+ * cluster in use always has some blobs with too few copies. */
 static bool is_under_way(const json_t *cluster)
 {
     const json_t *repair = json_object_get(cluster, "repair");
     int64_t few = json_member_int(cluster, "under_replicated", 0);
     char names[160];
 
-    if (lists_problems(cluster)) {
-        return few > 0 && !cluster_has_problem(cluster, "few_copies");
-    }
     return few > 0 && few <= UNDER_WAY_MOST &&
            json_member_int(cluster, "under_replicated_seconds", 0) <= UNDER_WAY_SECONDS &&
            json_member_int(repair, "lost_blobs", 0) == 0 &&
@@ -472,12 +469,13 @@ static bool is_under_way(const json_t *cluster)
            list_unreachable(json_object_get(cluster, "members"), names, sizeof names) == 0;
 }
 
-/* A node that lists no problems knows these only of itself. */
-static void find_own_repair(const json_t *cluster, struct findings *out)
+/* For a node that lists no problems. It knows only its own difficulties with storing copies. */
+static void find_content(const json_t *cluster, struct findings *out)
 {
     const json_t *repair = json_object_get(cluster, "repair");
     const char *failure = json_member_string(repair, "write_failure");
     int64_t lost = json_member_int(repair, "lost_blobs", 0);
+    int64_t few = json_member_int(cluster, "under_replicated", 0) - lost;
 
     if (lost > 0) {
         findings_add(out, FINDING_BAD, "content", "%" PRId64 " blob%s no intact copy on any node",
@@ -495,23 +493,9 @@ static void find_own_repair(const json_t *cluster, struct findings *out)
                      name_of(json_object_get(cluster, "node")), failure);
         findings_fix(out, "Check its disk and its data directory. The node retries automatically.");
     }
-}
-
-static void find_content(const json_t *cluster, struct findings *out)
-{
-    int64_t few = json_member_int(cluster, "under_replicated", 0);
-
-    if (!lists_problems(cluster)) {
-        find_own_repair(cluster, out);
-    }
-    /* Lost blobs have too few copies too, but have their own finding, and cannot be repaired. */
-    few -= json_member_int(json_object_get(cluster, "repair"), "lost_blobs", 0);
-    if (few > 0) {
-        findings_add(out, is_under_way(cluster) ? FINDING_GOOD : FINDING_SOON, "content",
-                     "%" PRId64 " blob%s too few copies; %s", few, few == 1 ? " has" : "s have",
-                     cluster_has_problem(cluster, "no_room_for_copies")
-                         ? "repair is waiting for space on a node"
-                         : "repair is in progress");
+    if (few > 0 && !is_under_way(cluster)) {
+        findings_add(out, FINDING_SOON, "content", "%" PRId64 " blob%s too few copies", few,
+                     few == 1 ? " has" : "s have");
     }
 }
 
@@ -607,7 +591,9 @@ void cluster_find(const json_t *cluster, struct findings *out)
         return;
     }
     find_members(cluster, out);
-    find_content(cluster, out);
+    if (!lists_problems(cluster)) {
+        find_content(cluster, out);
+    }
     json_array_foreach(members, i, member)
     {
         find_disk(member, kept_free, out);

@@ -250,7 +250,7 @@ static void test_cluster__the_verdict_decides(void **state)
     check_worst(CLUSTER(MEMBER("n1", ""), PROBLEM("of_a_later_version", "true")), "later_version");
     check_worst(SHORT("20000, \"problems\": []"), "cannot lose a node now");
     check_worst(CLUSTER(MEMBER("n1", ""), ", \"under_replicated\": 20000, \"problems\": []"), NULL);
-    check_worst(SHORT("3" PROBLEM("few_copies", "false")), "3 blobs have too few copies");
+    check_worst(SHORT("3" PROBLEM("few_copies", "false")), "it is few_copies");
     check_worst(CLUSTER(MEMBER("n1", ", \"out_of_inodes\": true"), PROBLEM("no_room", "true")),
                 "n1 has no free inodes");
     check_worst(CLUSTER(MEMBER("n1", ", \"health\": \"not_reported\""), ""),

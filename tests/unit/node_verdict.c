@@ -9,6 +9,7 @@
 
 #include <ctype.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 static struct cluster_view view;
@@ -209,16 +210,28 @@ static void test_verdict__only_new_content_may_lack_a_copy(void **state)
     view.under_replicated_ms = 60000;
     check(VERDICT_YES, 0, "only new blobs are waiting");
     view.under_replicated = 5000;
-    check(VERDICT_NO, 1, "5000 blobs have fewer copies");
+    check(VERDICT_NO, 1, "5000 blobs have too few copies");
     view.under_replicated_ms = 2000;
     check(VERDICT_YES, 0, "only new blobs are waiting");
     told(3)->troubles = TROUBLE_REPAIR_BACKLOG;
-    check(VERDICT_NO, 1, "fewer copies");
+    check(VERDICT_NO, 1, "too few copies");
     told(3)->troubles = TROUBLE_REPAIR_FULL;
-    check(VERDICT_NO, 2, "fewer copies");
-    told(3)->troubles = 0;
-    view.lost = 1;
-    check(VERDICT_NO, 2, "1 blob has no intact copy");
+    check(VERDICT_NO, 2, "too few copies");
+}
+
+static void test_verdict__each_blob_belongs_to_one_problem(void **state)
+{
+    (void)state;
+    for (unsigned lost = 1; lost <= 3; lost++) {
+        for (unsigned few = 0; few <= 3; few++) {
+            begin(3);
+            view.lost = lost;
+            view.under_replicated = lost + few;
+            check(VERDICT_NO, few > 0 ? 2 : 1, "no intact copy");
+            assert_int_equal(strtoul(view.verdict.problems[0].text, NULL, 10), lost);
+            assert_int_equal(strtoul(view.verdict.problems[1].text, NULL, 10), few);
+        }
+    }
 }
 
 static void test_verdict__a_node_counts_only_with_its_files(void **state)
@@ -587,6 +600,7 @@ int main(void)
         cmocka_unit_test(test_verdict__earlier_versions_are_judged_from_outside),
         cmocka_unit_test(test_verdict__troubles_of_other_nodes_count),
         cmocka_unit_test(test_verdict__only_new_content_may_lack_a_copy),
+        cmocka_unit_test(test_verdict__each_blob_belongs_to_one_problem),
         cmocka_unit_test(test_verdict__a_node_counts_only_with_its_files),
         cmocka_unit_test(test_verdict__problems_beyond_the_list_count),
         cmocka_unit_test(test_verdict__storage_nodes_count_for_copies_but_not_for_the_quorum),

@@ -527,15 +527,17 @@ static bool is_under_way(const struct judge *judge)
 static void judge_content(struct judge *judge)
 {
     const struct cluster_view *view = judge->view;
+    /* Lost blobs count as under-replicated too, but the nodes have nothing to copy them from. */
+    uint64_t few = view->under_replicated > view->lost ? view->under_replicated - view->lost : 0;
 
     if (view->lost > 0) {
         add(judge, PROBLEM_LOST_CONTENT, NULL, NULL,
             "%" PRIu64 " blob%s no intact copy on any node", view->lost,
             view->lost == 1 ? " has" : "s have");
     }
-    if (view->under_replicated > 0 && !is_under_way(judge)) {
-        add(judge, PROBLEM_FEW_COPIES, NULL, NULL, "%" PRIu64 " blob%s fewer copies than required",
-            view->under_replicated, view->under_replicated == 1 ? " has" : "s have");
+    if (few > 0 && !is_under_way(judge)) {
+        add(judge, PROBLEM_FEW_COPIES, NULL, NULL, "%" PRIu64 " blob%s too few copies", few,
+            few == 1 ? " has" : "s have");
     }
 }
 
