@@ -102,10 +102,24 @@ static bool is_same_directory(const char *first, const char *second)
            a.st_ino == b.st_ino;
 }
 
-void cli_place_print_start(const struct cluster_files *files)
+/* A node that listens on all addresses keeps the client address that it was created with. */
+static void print_listen(const struct cli_place *place, const char *clients)
 {
-    const char *clients = files->identity.client_address;
-    bool is_name = address_is_name(clients);
+    char listen[ADDRESS_MAX];
+
+    if (place->listen != NULL && address_is_wildcard(place->listen)) {
+        snprintf(listen, sizeof listen, "%s", place->listen);
+    } else if (address_is_name(clients)) {
+        address_at("0.0.0.0", clients, listen);
+    } else {
+        snprintf(listen, sizeof listen, "%s", clients);
+    }
+    /* A shell takes the brackets of an IPv6 address for a pattern. */
+    printf(listen[0] == '[' ? " --listen '%s'" : " --listen %s", listen);
+}
+
+void cli_place_print_start(const struct cli_place *place, const struct cluster_files *files)
+{
     struct config config;
     struct reason why;
     bool has_config;
@@ -119,12 +133,11 @@ void cli_place_print_start(const struct cluster_files *files)
                files->directory);
         return;
     }
-    if (files->identity.listens_at_address) {
-        printf("Start it with:    caisson serve --data-dir %s\n", files->directory);
-    } else {
-        printf("Start it with:    caisson serve --data-dir %s --listen %s%s\n", files->directory,
-               is_name ? "0.0.0.0" : "", is_name ? strrchr(clients, ':') : clients);
+    printf("Start it with:    caisson serve --data-dir %s", files->directory);
+    if (!files->identity.listens_at_address) {
+        print_listen(place, files->identity.client_address);
     }
+    printf("\n");
     if (has_config) {
         printf("That command serves plain HTTP. It does not read " INSTALLED_CONFIG
                ", which is for another data directory.\n");

@@ -28,8 +28,8 @@ bool cli_place_is_empty(const struct cli_place *place);
  * initialized. ERROR_INVALID. */
 enum error cli_place_files(const struct cli_place *place, struct cluster_files *files,
                            struct reason *why) MUST_USE;
-/* Print on stdout how to start the new node. */
-void cli_place_print_start(const struct cluster_files *files);
+/* Print on stdout how to start the new node, whose files were made from this place. */
+void cli_place_print_start(const struct cli_place *place, const struct cluster_files *files);
 
 /* Parse a duration: "90s", "30m", "24h", "7d", or "0". Errors are those of duration_parse(). */
 enum error cli_parse_duration(const char *text, uint64_t *ms, struct reason *why) MUST_USE;

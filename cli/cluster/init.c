@@ -147,7 +147,7 @@ static void print_init(const struct cluster_init *init)
     }
     printf("Join token:       %s\n", init->token);
     printf("%s shown again. ", init->password[0] != '\0' ? "Neither is" : "The token is not");
-    cli_place_print_start(&init->files);
+    cli_place_print_start(&given.place, &init->files);
     print_join(init);
 }
 

@@ -508,7 +508,7 @@ static int join_new(struct join_request *request, struct reason *why)
     if (error == OK && !cli_node_print_for_scripts(identity, NULL)) {
         printf("%s is node %016" PRIx64 " of cluster %s.\n", identity->name, identity->member,
                identity->cluster);
-        cli_place_print_start(&request->files);
+        cli_place_print_start(&given.place, &request->files);
     }
     cluster_files_release(&request->files);
     return error == OK ? CLI_OK : cli_fail_with(error, why);

@@ -91,6 +91,17 @@ def test_a_rotated_ca_counts_until_it_is_forgotten(single):
     assert len(states()) == 1
 
 
+@pytest.mark.parametrize("options, listen", [
+    ("--listen [::]:6000 --address 192.0.2.1", "'[::]:6000'"),
+    ("--listen 0.0.0.0:6000 --address 192.0.2.1 --advertise 192.0.2.9:443", "0.0.0.0:6000"),
+    ("--listen [::1]:6000", "'[::1]:6000'"),
+    ("--advertise registry.example.com:6000", "0.0.0.0:6000"),
+])
+def test_init_suggests_a_start_command_that_listens_as_requested(run, tmp_path, options, listen):
+    made = run("cluster", "init", "--data-dir", tmp_path / "a", "--name", "a", *options.split())
+    assert f"caisson serve --data-dir {tmp_path / 'a'} --listen {listen}\n" in made.stdout, made
+
+
 def test_a_dry_run_of_init_makes_no_directory(run, tmp_path):
     init = ("cluster", "init", "--data-dir", tmp_path / "a", "--name", "a")
     assert "+ node a" in run(*init, "--dry-run").stdout and not (tmp_path / "a").exists()
