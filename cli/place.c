@@ -6,6 +6,7 @@
 #include "base/text/duration.h"
 #include "cli/installed.h"
 #include "cli/own_address.h"
+#include "cli/shell_word.h"
 #include "node/cluster/files.h"
 #include "node/core/config.h"
 #include "node/serve/addresses.h"
@@ -21,6 +22,21 @@ bool cli_place_is_empty(const struct cli_place *place)
 {
     return place->data_dir == NULL && place->name == NULL && place->listen == NULL &&
            place->advertise == NULL && place->raft_listen == NULL && place->data_listen == NULL;
+}
+
+enum error cli_place_towards(struct cli_place *place, const char *peer, char host[HOST_MAX],
+                             struct reason *why)
+{
+    if (place->address != NULL || (place->raft_listen != NULL && place->data_listen != NULL) ||
+        address_is_loopback(peer)) {
+        return OK;
+    }
+    place->address = host;
+    /* Clients may use another network than the nodes do. */
+    if (place->advertise == NULL && place->listen != NULL && !address_is_wildcard(place->listen)) {
+        place->advertise = place->listen;
+    }
+    return own_address_towards(peer, host, why);
 }
 
 /* A node with an address listens there, unless an option says otherwise. If it listens for clients
@@ -84,6 +100,9 @@ enum error cli_place_files(const struct cli_place *place, struct cluster_files *
     }
     memcpy(identity->name, config.name, sizeof identity->name);
     addresses_first(&config, identity);
+    if (place->listen != NULL || place->address != NULL) {
+        memcpy(files->client_listen, config.listen, sizeof files->client_listen);
+    }
     identity->listens_at_address = config.address[0] != '\0' && place->listen == NULL &&
                                    place->advertise == NULL;
     return OK;
@@ -102,24 +121,27 @@ static bool is_same_directory(const char *first, const char *second)
            a.st_ino == b.st_ino;
 }
 
-/* A node that listens on all addresses keeps the client address that it was created with. */
-static void print_listen(const struct cli_place *place, const char *clients)
+static void print_addresses(const struct cluster_files *files)
 {
+    const char *clients = files->identity.client_address;
     char listen[ADDRESS_MAX];
 
-    if (place->listen != NULL && address_is_wildcard(place->listen)) {
-        snprintf(listen, sizeof listen, "%s", place->listen);
+    if (files->client_listen[0] != '\0') {
+        snprintf(listen, sizeof listen, "%s", files->client_listen);
     } else if (address_is_name(clients)) {
         address_at("0.0.0.0", clients, listen);
     } else {
         snprintf(listen, sizeof listen, "%s", clients);
     }
-    /* A shell takes the brackets of an IPv6 address for a pattern. */
-    printf(listen[0] == '[' ? " --listen '%s'" : " --listen %s", listen);
+    printf(" --listen %s", CLI_SHELL(listen));
+    if (strcmp(listen, clients) != 0) {
+        printf(" --advertise %s", CLI_SHELL(clients));
+    }
 }
 
-void cli_place_print_start(const struct cli_place *place, const struct cluster_files *files)
+void cli_place_print_start(const struct cluster_files *files)
 {
+    const char *directory = CLI_SHELL(files->directory);
     struct config config;
     struct reason why;
     bool has_config;
@@ -130,12 +152,12 @@ void cli_place_print_start(const struct cli_place *place, const struct cluster_f
         printf("Start it with:    caisson serve --config " INSTALLED_CONFIG "\n"
                "If the package is installed, run this instead: chown -R caisson:caisson %s && "
                "systemctl start caisson\n",
-               files->directory);
+               directory);
         return;
     }
-    printf("Start it with:    caisson serve --data-dir %s", files->directory);
+    printf("Start it with:    caisson serve --data-dir %s", directory);
     if (!files->identity.listens_at_address) {
-        print_listen(place, files->identity.client_address);
+        print_addresses(files);
     }
     printf("\n");
     if (has_config) {

@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "cli/cli.h"
+#include "cli/own_address.h"
 
 #include <stdint.h>
 
@@ -24,12 +25,17 @@ struct cli_place {
 
 /* True if no option was given. */
 bool cli_place_is_empty(const struct cli_place *place);
+/* For a node that joins a peer ("host:port") on another machine. If the options would leave one of
+ * its cluster ports on loopback, sets the address to the one that reaches the peer. place then
+ * borrows host. Errors are those of own_address_towards(). */
+enum error cli_place_towards(struct cli_place *place, const char *peer, char host[HOST_MAX],
+                             struct reason *why) MUST_USE;
 /* Check the values as the configuration file does, and copy them into files, which is always
  * initialized. ERROR_INVALID. */
 enum error cli_place_files(const struct cli_place *place, struct cluster_files *files,
                            struct reason *why) MUST_USE;
-/* Print on stdout how to start the new node, whose files were made from this place. */
-void cli_place_print_start(const struct cli_place *place, const struct cluster_files *files);
+/* Print on stdout how to start the new node. */
+void cli_place_print_start(const struct cluster_files *files);
 
 /* Parse a duration: "90s", "30m", "24h", "7d", or "0". Errors are those of duration_parse(). */
 enum error cli_parse_duration(const char *text, uint64_t *ms, struct reason *why) MUST_USE;

@@ -28,6 +28,7 @@ static const char *const usage =
     "  --address HOST        host name or IP address that other machines connect to\n"
     "  --listen ADDRESS      address for clients, host:port (default 127.0.0.1:5000,\n"
     "                        or the --address of `cluster init` or `cluster join`)\n"
+    "  --advertise ADDRESS   the address that clients use\n"
     "  --open                allow everything without a login\n"
     "  --workers N           threads that serve clients (default: cores - 1)\n"
     "  --log-level LEVEL     debug, info, warn or error\n"
@@ -46,7 +47,7 @@ static const char *const usage =
     "  caisson serve --init --data-dir /srv/caisson --listen 0.0.0.0:5000\n";
 
 static struct {
-    const char *config, *data_dir, *name, *address, *listen, *workers, *log_level;
+    const char *config, *data_dir, *name, *address, *listen, *advertise, *workers, *log_level;
     bool open, init, check;
 } given;
 
@@ -72,7 +73,10 @@ static enum error listen_as_made(struct config *config, struct reason *why)
     address_host(identity.client_address, host);
     address_at(address_listen_host(host), identity.client_address, listen);
     error = config_set(config, "listen", listen, why);
-    return error == OK ? config_set(config, "advertise", identity.client_address, why) : error;
+    if (error == OK && given.advertise == NULL) {
+        error = config_set(config, "advertise", identity.client_address, why);
+    }
+    return error;
 }
 
 static enum error apply_options(struct config *config, struct reason *why)
@@ -80,11 +84,9 @@ static enum error apply_options(struct config *config, struct reason *why)
     bool is_bare;
     const struct {
         const char *key, *value;
-    } pairs[] = {{"name", given.name},
-                 {"address", given.address},
-                 {"listen", given.listen},
-                 {"workers", given.workers},
-                 {"log_level", given.log_level}};
+    } pairs[] = {{"name", given.name},       {"address", given.address},
+                 {"listen", given.listen},   {"advertise", given.advertise},
+                 {"workers", given.workers}, {"log_level", given.log_level}};
 
     for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++) {
         enum error error =
@@ -166,17 +168,12 @@ static enum error read_config(void *data, struct config *out, struct reason *why
 }
 
 static const struct cli_option options[] = {
-    CLI_OPTION("--config", given.config),
-    CLI_OPTION("--data-dir", given.data_dir),
-    CLI_OPTION("--name", given.name),
-    CLI_OPTION("--address", given.address),
-    CLI_OPTION("--listen", given.listen),
-    CLI_OPTION("--workers", given.workers),
-    CLI_OPTION("--log-level", given.log_level),
-    CLI_OPTION("--open", given.open),
-    CLI_OPTION("--init", given.init),
-    CLI_OPTION("--check", given.check),
-    {0},
+    CLI_OPTION("--config", given.config),   CLI_OPTION("--data-dir", given.data_dir),
+    CLI_OPTION("--name", given.name),       CLI_OPTION("--address", given.address),
+    CLI_OPTION("--listen", given.listen),   CLI_OPTION("--advertise", given.advertise),
+    CLI_OPTION("--workers", given.workers), CLI_OPTION("--log-level", given.log_level),
+    CLI_OPTION("--open", given.open),       CLI_OPTION("--init", given.init),
+    CLI_OPTION("--check", given.check),     {0},
 };
 
 static int run_serve(const struct cli_args *args)

@@ -305,7 +305,7 @@ static void print_cluster(const struct backup_restoring *restoring, uint64_t n_m
            files->identity.cluster, files->identity.name, files->identity.member, restoring->name);
     printf("Join token:       %s\n", restoring->cluster.token);
     printf("It is not shown again. ");
-    cli_place_print_start(&given.place, files);
+    cli_place_print_start(files);
     backup_restoring_print_notes(restoring);
 }
 

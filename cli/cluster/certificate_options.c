@@ -8,11 +8,11 @@
 #include "cli/installed.h"
 #include "cli/own_node.h"
 #include "cli/report.h"
+#include "cli/shell_word.h"
 #include "node/core/config.h"
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 int cli_certificate_check(const struct cli_certificate *given, bool is_installed)
 {
@@ -41,20 +41,11 @@ enum error cli_certificate_use(const struct cli_certificate *given, struct insta
     return error;
 }
 
-/* The user copies the command into a shell, so a path that needs quotes is left to the user. */
-static const char *shell_word(const char *path)
-{
-    static const char plain[] =
-        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-+@";
-
-    return path[strspn(path, plain)] == '\0' ? path : "FILE";
-}
-
 void cli_certificate_print(const struct cli_certificate *given)
 {
     if (given->certificate != NULL) {
-        printf(" --tls-certificate %s --tls-key %s", shell_word(given->certificate),
-               shell_word(given->key));
+        printf(" --tls-certificate %s --tls-key %s", CLI_SHELL(given->certificate),
+               CLI_SHELL(given->key));
     }
 }
 

@@ -14,6 +14,7 @@
 #include "cli/own_address.h"
 #include "cli/place.h"
 #include "cli/report.h"
+#include "cli/shell_word.h"
 #include "node/cluster/files.h"
 #include "node/cluster/label_json.h"
 #include "node/core/config.h"
@@ -114,17 +115,20 @@ static void print_join(const struct cluster_init *init)
     const char *peer = files->identity.data_address;
     bool is_local = address_is_loopback(peer);
     size_t size = strlen(files->directory);
+    char directory[sizeof files->directory + 2];
 
     while (size > 1 && files->directory[size - 1] == '/') {
         size--;
     }
-    printf("%s:\n\n    caisson cluster join --peer %s --token %s --data-dir %.*s",
+    snprintf(directory, sizeof directory, "%.*s%s", (int)size, files->directory,
+             is_local ? "-2" : "");
+    printf("%s:\n\n    caisson cluster join --peer %s --token %s --data-dir %s",
            is_local
                ? "Only this machine can reach the node (see --address). To add a node here, run"
                : "Then run this on each additional machine",
-           peer, init->token, (int)size, files->directory);
+           CLI_SHELL(peer), init->token, CLI_SHELL(directory));
     if (is_local) {
-        printf("-2 --name %.60s-2 --address 127.0.0.%d", files->identity.name,
+        printf(" --name %.60s-2 --address 127.0.0.%d", files->identity.name,
                strncmp(peer, "127.0.0.2:", 10) == 0 ? 3 : 2);
     }
     printf("\n");
@@ -147,7 +151,7 @@ static void print_init(const struct cluster_init *init)
     }
     printf("Join token:       %s\n", init->token);
     printf("%s shown again. ", init->password[0] != '\0' ? "Neither is" : "The token is not");
-    cli_place_print_start(&given.place, &init->files);
+    cli_place_print_start(&init->files);
     print_join(init);
 }
 
@@ -311,7 +315,7 @@ static void print_relocation(const struct relocation *relocation, bool is_starte
     printf("%s is reachable at %s. Its content was kept.\n", relocation->identity.name,
            relocation->host);
     if (!is_started) {
-        printf("Start it:\n\n    caisson serve --config %s\n\n", relocation->node.path);
+        printf("Start it:\n\n    caisson serve --config %s\n\n", CLI_SHELL(relocation->node.path));
     }
     if (relocation->is_move) {
         return;
@@ -319,7 +323,7 @@ static void print_relocation(const struct relocation *relocation, bool is_starte
     printf("On each additional machine, install Caisson%s and run:\n\n    caisson cluster join "
            "--peer %s --token %s",
            given.tls.certificate != NULL ? ", copy the certificate and its key," : "",
-           relocation->identity.data_address, relocation->token);
+           CLI_SHELL(relocation->identity.data_address), relocation->token);
     cli_certificate_print(&given.tls);
     printf("\n\n");
     if (installed_password(&relocation->node, password)) {

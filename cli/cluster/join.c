@@ -16,6 +16,7 @@
 #include "cli/place.h"
 #include "cli/preview.h"
 #include "cli/report.h"
+#include "cli/shell_word.h"
 #include "node/cluster/discovery.h"
 #include "node/cluster/file_modes.h"
 #include "node/cluster/files.h"
@@ -166,9 +167,8 @@ static enum error find_place(struct join_request *request, struct reason *why)
         CHECK(uname(&machine) == 0);
         place.name = machine.nodename;
     }
-    if (!has_address && !has_old && !address_is_loopback(peer)) {
-        error = own_address_towards(peer, host, why);
-        place.address = host;
+    if (has_address || !has_old) {
+        error = cli_place_towards(&place, peer, host, why);
     }
     error = error != OK ? error : cli_place_files(&place, &request->files, why);
     if (error == OK && !has_address && has_old) {
@@ -479,7 +479,7 @@ static int join_installed(struct join_request *request, struct reason *why)
            " of cluster %s. The cluster's users and passwords now apply.\n",
            identity->name, identity->member, identity->cluster);
     if (!is_started) {
-        printf("Start it with:    caisson serve --config %s\n", node.path);
+        printf("Start it with:    caisson serve --config %s\n", CLI_SHELL(node.path));
     }
     return CLI_OK;
 }
@@ -508,7 +508,7 @@ static int join_new(struct join_request *request, struct reason *why)
     if (error == OK && !cli_node_print_for_scripts(identity, NULL)) {
         printf("%s is node %016" PRIx64 " of cluster %s.\n", identity->name, identity->member,
                identity->cluster);
-        cli_place_print_start(&given.place, &request->files);
+        cli_place_print_start(&request->files);
     }
     cluster_files_release(&request->files);
     return error == OK ? CLI_OK : cli_fail_with(error, why);

@@ -1,6 +1,7 @@
 """The nouns of the cluster itself: status, cluster, node, join-token, ca, drill, health."""
 import json
 import re
+import shlex
 
 import pytest
 
@@ -91,15 +92,20 @@ def test_a_rotated_ca_counts_until_it_is_forgotten(single):
     assert len(states()) == 1
 
 
-@pytest.mark.parametrize("options, listen", [
-    ("--listen [::]:6000 --address 192.0.2.1", "'[::]:6000'"),
-    ("--listen 0.0.0.0:6000 --address 192.0.2.1 --advertise 192.0.2.9:443", "0.0.0.0:6000"),
-    ("--listen [::1]:6000", "'[::1]:6000'"),
-    ("--advertise registry.example.com:6000", "0.0.0.0:6000"),
+@pytest.mark.parametrize("options, listen, advertise", [
+    ("--listen [::1]:6000", "[::1]:6000", None),
+    ("--listen [::]:6000 --address 192.0.2.1", "[::]:6000", "192.0.2.1:6000"),
+    ("--listen 127.0.0.1:6000 --advertise registry.example:443", "127.0.0.1:6000", "registry.example:443"),
+    ("--address 192.0.2.1 --advertise registry.example:443", "192.0.2.1:5000", "registry.example:443"),
+    ("--advertise registry.example:6000", "0.0.0.0:6000", "registry.example:6000"),
 ])
-def test_init_suggests_a_start_command_that_listens_as_requested(run, tmp_path, options, listen):
-    made = run("cluster", "init", "--data-dir", tmp_path / "a", "--name", "a", *options.split())
-    assert f"caisson serve --data-dir {tmp_path / 'a'} --listen {listen}\n" in made.stdout, made
+def test_init_suggests_a_start_command_with_the_requested_addresses(run, tmp_path, options, listen, advertise):
+    directory = str(tmp_path / "it's $here")
+    made = run("cluster", "init", "--data-dir", directory, "--name", "a", *options.split())
+    assert shlex.split(re.search("caisson serve (.*)", made.stdout)[1]) == [
+        "--data-dir", directory, "--listen", listen, *(["--advertise", advertise] if advertise else [])]
+    join = shlex.split(re.search("caisson cluster join (.*)", made.stdout)[1])
+    assert join[join.index("--data-dir") + 1] in (directory, directory + "-2")
 
 
 def test_a_dry_run_of_init_makes_no_directory(run, tmp_path):

@@ -43,9 +43,12 @@ def test_addresses_are_enough(run, binary, tmp_path):
         start(made)
         join = shlex.split(re.search("caisson (cluster join .*)", made.stdout)[1])
         assert join[-2] == "--address" and re.search(r"Join token: +(\S+)", made.stdout)[1] in join
-        url = start(run(*join[:-1], network + ".2"))
+        start(run(*join[:-1], network + ".2"))
+        third = [word.replace("node-2", "node-3") for word in join[:-1]]
+        url = start(run(*third, network + ".3", "--advertise", "registry.example:443"))
         members = caisson.request(url + "/api/v1/cluster").json()["members"]
-        assert [member["address"] for member in members] == [f"{network}.{i}:5000" for i in (1, 2)]
+        assert [member["address"] for member in members] == [f"{network}.1:5000", f"{network}.2:5000",
+                                                             "registry.example:443"]
         assert caisson.request(url + "/v2/").status == 401
     finally:
         for node in nodes:
