@@ -41,6 +41,14 @@ const char *address_listen_host(const char *host)
     return address_parse(address, &literal, NULL) == OK ? host : "0.0.0.0";
 }
 
+void address_listener(const char *address, char out[ADDRESS_MAX])
+{
+    char host[HOST_MAX];
+
+    address_host(address, host);
+    address_at(address_listen_host(host), address, out);
+}
+
 /* address: a struct sockaddr_in or _in6. */
 static void format_host(const void *address, char host[HOST_MAX])
 {

@@ -26,5 +26,7 @@ void address_at(const char *host, const char *address, char out[ADDRESS_MAX]);
 /* The host to listen on so that others reach the node at `host`: the same, or all addresses if it
  * is a name. */
 const char *address_listen_host(const char *host);
+/* The same for "host:port". */
+void address_listener(const char *address, char out[ADDRESS_MAX]);
 
 #endif

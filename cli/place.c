@@ -4,9 +4,9 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/text/duration.h"
+#include "base/text/shell_word.h"
 #include "cli/installed.h"
 #include "cli/own_address.h"
-#include "cli/shell_word.h"
 #include "node/cluster/files.h"
 #include "node/core/config.h"
 #include "node/serve/addresses.h"
@@ -24,23 +24,30 @@ bool cli_place_is_empty(const struct cli_place *place)
            place->advertise == NULL && place->raft_listen == NULL && place->data_listen == NULL;
 }
 
+static bool names_a_host(const char *listen)
+{
+    return listen != NULL && !address_is_wildcard(listen);
+}
+
 enum error cli_place_towards(struct cli_place *place, const char *peer, char host[HOST_MAX],
                              struct reason *why)
 {
-    if (place->address != NULL || (place->raft_listen != NULL && place->data_listen != NULL) ||
+    if (place->address != NULL ||
+        (names_a_host(place->raft_listen) && names_a_host(place->data_listen)) ||
         address_is_loopback(peer)) {
         return OK;
     }
     place->address = host;
     /* Clients may use another network than the nodes do. */
-    if (place->advertise == NULL && place->listen != NULL && !address_is_wildcard(place->listen)) {
+    if (place->advertise == NULL && names_a_host(place->listen)) {
         place->advertise = place->listen;
     }
     return own_address_towards(peer, host, why);
 }
 
 /* A node with an address listens there, unless an option says otherwise. If it listens for clients
- * on all addresses, as behind NAT, it does so for other nodes, too. */
+ * on all addresses, as behind NAT, it does so for other nodes, too. 0.0.0.0 does not include an
+ * IPv6 address. */
 static void listen_at_address(const struct cli_place *place, struct config *config)
 {
     char host[HOST_MAX], listen[ADDRESS_MAX];
@@ -49,7 +56,8 @@ static void listen_at_address(const struct cli_place *place, struct config *conf
     if (place->listen == NULL) {
         address_at(host, config->listen, listen);
         snprintf(config->listen, sizeof config->listen, "%s", listen);
-    } else if (address_is_wildcard(config->listen)) {
+    } else if (address_is_wildcard(config->listen) &&
+               (config->listen[0] == '[' || host[0] != '[')) {
         address_host(config->listen, host);
     }
     if (place->raft_listen == NULL) {
@@ -100,9 +108,7 @@ enum error cli_place_files(const struct cli_place *place, struct cluster_files *
     }
     memcpy(identity->name, config.name, sizeof identity->name);
     addresses_first(&config, identity);
-    if (place->listen != NULL || place->address != NULL) {
-        memcpy(files->client_listen, config.listen, sizeof files->client_listen);
-    }
+    memcpy(files->client_listen, config.listen, sizeof files->client_listen);
     identity->listens_at_address = config.address[0] != '\0' && place->listen == NULL &&
                                    place->advertise == NULL;
     return OK;
@@ -121,27 +127,10 @@ static bool is_same_directory(const char *first, const char *second)
            a.st_ino == b.st_ino;
 }
 
-static void print_addresses(const struct cluster_files *files)
-{
-    const char *clients = files->identity.client_address;
-    char listen[ADDRESS_MAX];
-
-    if (files->client_listen[0] != '\0') {
-        snprintf(listen, sizeof listen, "%s", files->client_listen);
-    } else if (address_is_name(clients)) {
-        address_at("0.0.0.0", clients, listen);
-    } else {
-        snprintf(listen, sizeof listen, "%s", clients);
-    }
-    printf(" --listen %s", CLI_SHELL(listen));
-    if (strcmp(listen, clients) != 0) {
-        printf(" --advertise %s", CLI_SHELL(clients));
-    }
-}
-
 void cli_place_print_start(const struct cluster_files *files)
 {
-    const char *directory = CLI_SHELL(files->directory);
+    const char *directory = SHELL_WORD(files->directory);
+    const char *clients = files->identity.client_address;
     struct config config;
     struct reason why;
     bool has_config;
@@ -157,7 +146,10 @@ void cli_place_print_start(const struct cluster_files *files)
     }
     printf("Start it with:    caisson serve --data-dir %s", directory);
     if (!files->identity.listens_at_address) {
-        print_addresses(files);
+        printf(" --listen %s", SHELL_WORD(files->client_listen));
+        if (strcmp(files->client_listen, clients) != 0) {
+            printf(" --advertise %s", SHELL_WORD(clients));
+        }
     }
     printf("\n");
     if (has_config) {

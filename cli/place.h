@@ -25,8 +25,8 @@ struct cli_place {
 
 /* True if no option was given. */
 bool cli_place_is_empty(const struct cli_place *place);
-/* For a node that joins a peer ("host:port") on another machine. If the options would leave one of
- * its cluster ports on loopback, sets the address to the one that reaches the peer. place then
+/* For a node that joins a peer ("host:port") on another machine. Unless the options name a host for
+ * both cluster ports, sets the address to the one that reaches the peer. place then
  * borrows host. Errors are those of own_address_towards(). */
 enum error cli_place_towards(struct cli_place *place, const char *peer, char host[HOST_MAX],
                              struct reason *why) MUST_USE;

@@ -28,7 +28,7 @@ static const char *const usage =
     "  --address HOST        host name or IP address that other machines connect to\n"
     "  --listen ADDRESS      address for clients, host:port (default 127.0.0.1:5000,\n"
     "                        or the --address of `cluster init` or `cluster join`)\n"
-    "  --advertise ADDRESS   the address that clients use\n"
+    "  --advertise ADDRESS   the host:port that clients use\n"
     "  --open                allow everything without a login\n"
     "  --workers N           threads that serve clients (default: cores - 1)\n"
     "  --log-level LEVEL     debug, info, warn or error\n"
@@ -61,7 +61,7 @@ static bool is_loopback(const char *address)
 static enum error listen_as_made(struct config *config, struct reason *why)
 {
     struct node_identity identity;
-    char host[HOST_MAX], listen[ADDRESS_MAX];
+    char listen[ADDRESS_MAX];
     struct reason unread;
     enum error error;
 
@@ -70,8 +70,7 @@ static enum error listen_as_made(struct config *config, struct reason *why)
         !identity.listens_at_address) {
         return OK;
     }
-    address_host(identity.client_address, host);
-    address_at(address_listen_host(host), identity.client_address, listen);
+    address_listener(identity.client_address, listen);
     error = config_set(config, "listen", listen, why);
     if (error == OK && given.advertise == NULL) {
         error = config_set(config, "advertise", identity.client_address, why);

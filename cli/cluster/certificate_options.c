@@ -2,13 +2,13 @@
 
 #include "base/bytes.h"
 #include "base/memory.h"
+#include "base/text/shell_word.h"
 #include "cli/cli.h"
 #include "cli/doctor/findings.h"
 #include "cli/doctor/member_tls.h"
 #include "cli/installed.h"
 #include "cli/own_node.h"
 #include "cli/report.h"
-#include "cli/shell_word.h"
 #include "node/core/config.h"
 
 #include <stdio.h>
@@ -44,8 +44,8 @@ enum error cli_certificate_use(const struct cli_certificate *given, struct insta
 void cli_certificate_print(const struct cli_certificate *given)
 {
     if (given->certificate != NULL) {
-        printf(" --tls-certificate %s --tls-key %s", CLI_SHELL(given->certificate),
-               CLI_SHELL(given->key));
+        printf(" --tls-certificate %s --tls-key %s", SHELL_WORD(given->certificate),
+               SHELL_WORD(given->key));
     }
 }
 

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "base/text/shell_word.h"
 #include "cli/cli.h"
 #include "cli/cluster/certificate_options.h"
 #include "cli/cluster/label_options.h"
@@ -14,7 +15,6 @@
 #include "cli/own_address.h"
 #include "cli/place.h"
 #include "cli/report.h"
-#include "cli/shell_word.h"
 #include "node/cluster/files.h"
 #include "node/cluster/label_json.h"
 #include "node/core/config.h"
@@ -75,7 +75,8 @@ static const char *const init_usage =
     "  --data-dir DIR           an empty directory for the node\n"
     "  --name NAME              the name of the node\n"
     "  --listen ADDRESS         host:port for clients (default: port 5000)\n"
-    "  --advertise ADDRESS      the address that clients use (default: --listen)\n"
+    "  --advertise ADDRESS      the host:port that clients use (default: from\n"
+    "                           --address, or else --listen)\n"
     "  --raft-listen ADDRESS    host:port for Raft traffic (default: port 5100)\n"
     "  --data-listen ADDRESS    host:port for content transfers between nodes\n"
     "                           (default: port 5200)\n"
@@ -126,7 +127,7 @@ static void print_join(const struct cluster_init *init)
            is_local
                ? "Only this machine can reach the node (see --address). To add a node here, run"
                : "Then run this on each additional machine",
-           CLI_SHELL(peer), init->token, CLI_SHELL(directory));
+           SHELL_WORD(peer), init->token, SHELL_WORD(directory));
     if (is_local) {
         printf(" --name %.60s-2 --address 127.0.0.%d", files->identity.name,
                strncmp(peer, "127.0.0.2:", 10) == 0 ? 3 : 2);
@@ -315,7 +316,7 @@ static void print_relocation(const struct relocation *relocation, bool is_starte
     printf("%s is reachable at %s. Its content was kept.\n", relocation->identity.name,
            relocation->host);
     if (!is_started) {
-        printf("Start it:\n\n    caisson serve --config %s\n\n", CLI_SHELL(relocation->node.path));
+        printf("Start it:\n\n    caisson serve --config %s\n\n", SHELL_WORD(relocation->node.path));
     }
     if (relocation->is_move) {
         return;
@@ -323,7 +324,7 @@ static void print_relocation(const struct relocation *relocation, bool is_starte
     printf("On each additional machine, install Caisson%s and run:\n\n    caisson cluster join "
            "--peer %s --token %s",
            given.tls.certificate != NULL ? ", copy the certificate and its key," : "",
-           CLI_SHELL(relocation->identity.data_address), relocation->token);
+           SHELL_WORD(relocation->identity.data_address), relocation->token);
     cli_certificate_print(&given.tls);
     printf("\n\n");
     if (installed_password(&relocation->node, password)) {

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "base/text/shell_word.h"
 #include "base/tls/tls_chain.h"
 #include "cli/cli.h"
 #include "cli/cluster/certificate_options.h"
@@ -16,7 +17,6 @@
 #include "cli/place.h"
 #include "cli/preview.h"
 #include "cli/report.h"
-#include "cli/shell_word.h"
 #include "node/cluster/discovery.h"
 #include "node/cluster/file_modes.h"
 #include "node/cluster/files.h"
@@ -94,7 +94,8 @@ static const char *const join_usage =
     "\n"
     "  --data-dir DIR         an empty directory for the node\n"
     "  --listen ADDRESS       host:port for clients (default: port 5000)\n"
-    "  --advertise ADDRESS    the address that clients use (default: --listen)\n"
+    "  --advertise ADDRESS    the host:port that clients use (default: from\n"
+    "                         --address, or else --listen)\n"
     "  --raft-listen ADDRESS  host:port for Raft traffic (default: port 5100)\n"
     "  --data-listen ADDRESS  host:port for content transfers between nodes (default:\n"
     "                         port 5200)\n"
@@ -174,6 +175,7 @@ static enum error find_place(struct join_request *request, struct reason *why)
     if (error == OK && !has_address && has_old) {
         memcpy(old.name, request->files.identity.name, sizeof old.name);
         request->files.identity = old;
+        address_listener(old.client_address, request->files.client_listen);
     }
     return error;
 }
@@ -479,7 +481,7 @@ static int join_installed(struct join_request *request, struct reason *why)
            " of cluster %s. The cluster's users and passwords now apply.\n",
            identity->name, identity->member, identity->cluster);
     if (!is_started) {
-        printf("Start it with:    caisson serve --config %s\n", CLI_SHELL(node.path));
+        printf("Start it with:    caisson serve --config %s\n", SHELL_WORD(node.path));
     }
     return CLI_OK;
 }

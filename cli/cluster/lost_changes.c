@@ -1,6 +1,7 @@
 #include "cli/cluster/lost_changes.h"
 
 #include "base/json.h"
+#include "base/text/shell_word.h"
 #include "cli/answers.h"
 #include "cli/audit/audit.h"
 #include "cli/change.h"
@@ -188,7 +189,7 @@ static json_t *layout_notes(const json_t *nodes)
             json_array_append_new(
                 notes, json_sprintf("%s keeps the old cluster's last images. To give them up, run "
                                     "this there: rm -r %s",
-                                    cli_text(node, "node"), cli_text(node, "layout")));
+                                    cli_text(node, "node"), SHELL_WORD(cli_text(node, "layout"))));
         }
     }
     return notes;

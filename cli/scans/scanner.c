@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "base/text/shell_word.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
@@ -13,7 +14,6 @@
 #include "cli/report.h"
 #include "cli/scans/scanner_robot.h"
 #include "cli/scans/worker_file.h"
-#include "cli/shell_word.h"
 #include "cli/table.h"
 #include "store/catalog/scans/scanners.h"
 
@@ -178,7 +178,7 @@ static int write_worker_file(const char *name, const json_t *key)
     }
     cli_note("Wrote %s. Its password, a key of the robot %s, expires on %.10s.", given.worker_file,
              name, cli_text(key, "expires"));
-    cli_note("Start a worker with: caisson scan worker --config %s", CLI_SHELL(given.worker_file));
+    cli_note("Start a worker with: caisson scan worker --config %s", SHELL_WORD(given.worker_file));
     return CLI_OK;
 }
 

@@ -1,6 +1,7 @@
 #include "node/cluster/file_modes.h"
 
 #include "base/log.h"
+#include "base/text/shell_word.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -65,13 +66,13 @@ static enum error check_user(const char *directory, struct reason *why)
                    : fail(why, ERROR_DENIED,
                           "user %u may not read %s: run this as its owner, or `chown -R %u %s`; in "
                           "Kubernetes, set fsGroup",
-                          geteuid(), path, geteuid(), directory);
+                          geteuid(), path, geteuid(), SHELL_WORD(directory));
     }
     if (geteuid() == 0 && status.st_uid != 0) {
         return fail(why, ERROR_DENIED,
                     "%s belongs to user %u, who could not read what root writes: run this as that "
                     "user, or `chown -R root %s`",
-                    path, status.st_uid, directory);
+                    path, status.st_uid, SHELL_WORD(directory));
     }
     return OK;
 }

@@ -10,6 +10,7 @@
 #include "base/json.h"
 #include "base/memory.h"
 #include "base/pack.h"
+#include "base/text/shell_word.h"
 #include "base/tls/tls_authority.h"
 #include "base/tls/tls_names.h"
 #include "node/cluster/damaged_member.h"
@@ -126,7 +127,7 @@ enum error cluster_files_state(const char *directory, enum cluster_files_state *
         return fail(why, ERROR_FOREIGN,
                     "a recovery of %s was interrupted: run `caisson cluster recover --data-dir %s` "
                     "to finish it",
-                    directory, directory);
+                    directory, SHELL_WORD(directory));
     }
     if (error != OK && cluster_files_is_restoring(directory)) {
         return fail(why, ERROR_FOREIGN,

@@ -65,7 +65,7 @@ struct cluster_files {
     bool is_restored;
     /* The labels that a new member asks for. They are stored in the log, not in the directory. */
     struct label_change labels;
-    /* Where a new member is to listen for clients; "": it has not said. This is not stored. */
+    /* Where a new member is to listen for clients. This is not stored. */
     char client_listen[80];
 };
 

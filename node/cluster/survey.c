@@ -2,6 +2,7 @@
 
 #include "base/json.h"
 #include "base/text/byte_size.h"
+#include "base/text/shell_word.h"
 #include "store/catalog/level.h"
 #include "store/catalog/members.h"
 
@@ -111,8 +112,7 @@ void survey_describe_newer(const struct member_call *newer, const char *own_name
     struct log_end state = survey_log_end(newer);
     char option[40] = "";
 
-    if (directory == NULL || strlen(directory) > SHOWN_DIRECTORY_MAX ||
-        strpbrk(directory, " '\"\\$`;&|<>()*?") != NULL) {
+    if (directory == NULL || strlen(SHELL_WORD(directory)) > SHOWN_DIRECTORY_MAX) {
         directory = "DIR";
     }
     if (before > 0) {
@@ -122,8 +122,8 @@ void survey_describe_newer(const struct member_call *newer, const char *own_name
                "%s has newer changes than %s: its log ends with entry %" PRIu64 " of term %" PRIu64
                ", instead of entry %" PRIu64 " of term %" PRIu64 ". To keep them, stop that node, "
                "and run `caisson cluster recover --data-dir %s%s` there",
-               newer->name, own_name, state.index, state.term, own->index, own->term, directory,
-               option);
+               newer->name, own_name, state.index, state.term, own->index, own->term,
+               SHELL_WORD(directory), option);
 }
 
 enum error survey_refuse_newer(const struct reason *description, struct reason *why)

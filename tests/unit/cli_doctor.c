@@ -373,7 +373,7 @@ static void test_member_tls__one_common_host_is_enough(void **state)
         assert_non_null(found);
         member_tls_compare(cases[i].cluster, "n2", cases[i].member, found);
         assert_int_equal(found->n, cases[i].cause != NULL);
-        assert_true(found->n == 0 || strstr(found->list[0].what, cases[i].cause) != NULL);
+        assert_true(cases[i].cause == NULL || strstr(found->list[0].what, cases[i].cause) != NULL);
         free(found);
     }
 }

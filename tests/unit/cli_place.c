@@ -1,6 +1,7 @@
 #include "base/error.h"
 #include "cli/own_address.h"
 #include "cli/place.h"
+#include "node/cluster/files.h"
 #include "tests/lib/test.h"
 
 #include <stdbool.h>
@@ -34,9 +35,10 @@ static void test_place__a_joining_node_gets_an_address_unless_it_has_one(void **
     }
 }
 
-static void test_place__clients_are_not_sent_to_a_wildcard_address(void **state)
+static void test_place__a_wildcard_is_not_an_address(void **state)
 {
-    struct cli_place place = {.listen = "0.0.0.0:6000"};
+    struct cli_place place = {
+        .listen = "0.0.0.0:6000", .raft_listen = "0.0.0.0:6100", .data_listen = "[::]:6200"};
     char host[HOST_MAX];
     struct reason why;
 
@@ -46,11 +48,39 @@ static void test_place__clients_are_not_sent_to_a_wildcard_address(void **state)
     assert_null(place.advertise);
 }
 
+static void test_place__the_cluster_ports_cover_the_address(void **state)
+{
+    static const struct {
+        const char *address, *listen, *raft_listen;
+    } cases[] = {
+        {"192.0.2.1", "0.0.0.0:6000", "0.0.0.0:5100"},
+        {"192.0.2.1", "[::]:6000", "[::]:5100"},
+        {"192.0.2.1", "127.0.0.1:6000", "192.0.2.1:5100"},
+        {"[2001:db8::1]", "[::]:6000", "[::]:5100"},
+        {"[2001:db8::1]", "0.0.0.0:6000", "[2001:db8::1]:5100"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const struct cli_place place = {.data_dir = "data",
+                                        .name = "n",
+                                        .address = cases[i].address,
+                                        .listen = cases[i].listen};
+        struct cluster_files files;
+        struct reason why;
+
+        assert_int_equal(cli_place_files(&place, &files, &why), OK);
+        assert_string_equal(files.identity.raft_listen, cases[i].raft_listen);
+        cluster_files_release(&files);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_place__a_joining_node_gets_an_address_unless_it_has_one),
-        cmocka_unit_test(test_place__clients_are_not_sent_to_a_wildcard_address),
+        cmocka_unit_test(test_place__a_wildcard_is_not_an_address),
+        cmocka_unit_test(test_place__the_cluster_ports_cover_the_address),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

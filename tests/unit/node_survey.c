@@ -222,7 +222,7 @@ static void test_survey__the_refusal_has_a_command_that_can_be_pasted(void **sta
     } cases[] = {
         {"{\"directory\": \"/srv/c\"}", "`caisson cluster recover --data-dir /srv/c` there", 0},
         {"{\"directory\": \"/srv/c\"}", "--data-dir /srv/c --before 7` there", 7},
-        {"{\"directory\": \"/srv/a b\"}", "--data-dir DIR` there", 0},
+        {"{\"directory\": \"/srv/a b\"}", "--data-dir '/srv/a b'` there", 0},
         {"{}", "--data-dir DIR` there", 0},
     };
 

@@ -1,18 +1,16 @@
-#ifndef CLI_SHELL_WORD_H
-#define CLI_SHELL_WORD_H
-
-#include <limits.h>
+#ifndef BASE_TEXT_SHELL_WORD_H
+#define BASE_TEXT_SHELL_WORD_H
 
 /* Paths and addresses in commands that the user will paste into a shell. */
 
-/* Enough for any path, even one that consists of apostrophes. */
-#define SHELL_WORD_MAX (4 * PATH_MAX)
+#define SHELL_WORD_MAX 1024 /* Bytes, including the NUL. */
 
 /* The result lasts until the end of the enclosing block. */
-#define CLI_SHELL(text) shell_word(text, (char[SHELL_WORD_MAX]){0})
+#define SHELL_WORD(text) shell_word(text, (char[SHELL_WORD_MAX]){0})
 
 /* Returns text as one word for sh, bash and zsh: text itself if it needs no quotes, otherwise out.
- * text must be shorter than PATH_MAX. */
+ * If the quoted text does not fit, returns the placeholder "PATH", because a part of a path could
+ * name another file. */
 const char *shell_word(const char *text, char out[SHELL_WORD_MAX]);
 
 #endif
