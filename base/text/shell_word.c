@@ -2,8 +2,6 @@
 
 #include <string.h>
 
-#define APOSTROPHE "'\\''"
-
 const char *shell_word(const char *text, char out[SHELL_WORD_MAX])
 {
     static const char plain[] =
@@ -15,13 +13,12 @@ const char *shell_word(const char *text, char out[SHELL_WORD_MAX])
     }
     out[used++] = '\'';
     for (; *text != '\0'; text++) {
-        size_t size = *text == '\'' ? strlen(APOSTROPHE) : 1;
+        const char *piece = *text == '\'' ? "'\\''" : (const char[]){*text, '\0'};
 
-        if (used + size + sizeof "'" > SHELL_WORD_MAX) {
+        if (used + strlen(piece) + sizeof "'" > SHELL_WORD_MAX) {
             return "PATH";
         }
-        memcpy(out + used, *text == '\'' ? APOSTROPHE : text, size);
-        used += size;
+        used = (size_t)(stpcpy(out + used, piece) - out);
     }
     memcpy(out + used, "'", sizeof "'");
     return out;

@@ -1,3 +1,4 @@
+#include "base/assert.h"
 #include "base/text/shell_word.h"
 #include "tests/lib/test.h"
 
@@ -12,7 +13,7 @@ static void check_round_trip(const char *text)
     snprintf(script, sizeof script, "set -- %s; test $# = 1 && printf %%s \"$1\"",
              SHELL_WORD(text));
     shell = popen(script, "r"); /* NOLINT(cert-env33-c): the shell is what is being asked. */
-    assert_non_null(shell);
+    CHECK(shell != NULL);
     assert_int_equal(fread(output, 1, sizeof output - 1, shell), strlen(text));
     assert_int_equal(pclose(shell), 0);
     assert_string_equal(output, text);
