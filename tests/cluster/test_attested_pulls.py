@@ -139,6 +139,8 @@ def test_docker_pulls_by_digest_without_a_majority(fresh_cluster, hub):
     cluster.wait_copies()
     hub.mood.fail = 503
     remote.put(fresh="2s")
+    image.pull_like_docker(remote.get)  # Waits until the log has the signature, which takes a majority.
+    remote.put(fresh="3s")  # New settings end the lists that the node remembers.
     cluster.kill(2)
     cluster.kill(3)
     for name in names:
