@@ -25,6 +25,7 @@
 #include <uv.h>
 
 #define POLL_MS    250
+#define READY_MS   5000
 #define RESTART_MS (10u * 1000)
 #define SEARCH_MS  (3600u * 1000) /* A node reads all records, and verifies the files it finds. */
 #define NAMES_MAX  1100
@@ -236,6 +237,30 @@ static int drive(const struct cli_args *args, const json_t *preview, uint64_t ti
                     why.text);
 }
 
+/* A node answers the API a moment before it is ready after its restart, and the report tells the
+ * user to send clients to it. The take-over is complete even if the node needs longer. */
+static void wait_for_readiness(const struct cli_client *client)
+{
+    const struct cli_call call = {.method = "GET",
+                                  .path = "/readyz",
+                                  .text_type = "text/plain",
+                                  .timeout_ms = READY_MS,
+                                  .is_quiet = true,
+                                  .is_repeated = true};
+    uint64_t end_ms = clock_monotonic_ms() + READY_MS;
+
+    while (clock_monotonic_ms() < end_ms) {
+        struct cli_reply reply;
+        bool is_starting = cli_request(client, &call, &reply) == CLI_OK && reply.status == 503;
+
+        cli_reply_release(&reply);
+        if (!is_starting) {
+            return;
+        }
+        uv_sleep(POLL_MS);
+    }
+}
+
 /* --- afterwards ------------------------------------------------------------------------------- */
 
 /* The bucket may have been lost with the old site, and that site may have deleted objects since the
@@ -378,7 +403,10 @@ static int confirm_and_run(const struct cli_args *args, const json_t *preview, u
                                              args->items[0]));
     }
     code = code != CLI_OK ? code : drive(args, preview, timeout_ms, &result);
-    code = code != CLI_OK ? code : report(args, result);
+    if (code == CLI_OK) {
+        wait_for_readiness(args->client);
+        code = report(args, result);
+    }
     json_decref(result);
     return code;
 }
