@@ -1,4 +1,4 @@
-# One executable per file, linked to the library its name begins with: tests/unit/store_quota.c is the
+# One executable per file, linked to the library its name begins with: tests/unit/storage/store_quota.c is the
 # target unit_store_quota and tests store/. What tests share is the library of tests/lib.
 
 # What the thread sanitizer has to see: the unit tests that start threads. The others abort if they do.
@@ -58,8 +58,8 @@ list(JOIN fakes "|" apart)
 list(FILTER files EXCLUDE REGEX "/(${apart}|no_threads|visible_close)\\.c$")
 add_test_library(test_lib ${files})
 
-function(add_test_files label)
-    file(GLOB files CONFIGURE_DEPENDS ${label}/*.c)
+function(add_test_files label pattern)
+    file(GLOB files CONFIGURE_DEPENDS ${label}/${pattern})
     foreach(file ${files})
         get_filename_component(name ${file} NAME_WE)
         string(REGEX REPLACE "_.*" "" library ${name})
@@ -106,10 +106,10 @@ function(add_test_files label)
     endforeach()
 endfunction()
 
-add_test_files(unit)
+add_test_files(unit */*.c)
 # It also tests how commands choose among the addresses of a name.
 target_link_libraries(unit_node_dial PRIVATE caisson_cli)
-add_test_files(sim)
+add_test_files(sim *.c)
 # The longest begin first.
 set(longest unit/raft_power unit/store_snapshot)
 if(NOT CAISSON_SANITIZE STREQUAL "thread")

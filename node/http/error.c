@@ -12,7 +12,7 @@ struct row {
     enum reason_code reason;
 };
 
-/* In the order of ERROR_LIST, one row each (checked by tests/unit/node_oci_error.c). */
+/* In the order of ERROR_LIST, one row each (checked by tests/unit/registry/node_oci_error.c). */
 static const struct row rows[ERROR_N] = {
     [ERROR_INVALID] = {400, "UNSUPPORTED", "INVALID", REASON_INVALID},
     [ERROR_UNSUPPORTED] = {400, "UNSUPPORTED", "UNSUPPORTED", REASON_UNSUPPORTED},

@@ -1,5 +1,5 @@
 """The known differences between the answers of Caisson and those of Debian's docker-registry
-2.8.2, for tests/cluster/test_differential.py: (pattern, reason). A pattern matches whole
+2.8.2, for tests/cluster/registry/test_differential.py: (pattern, reason). A pattern matches whole
 lines "request: field: Caisson's value | docker-registry's value". A pattern without a
 matching line is an error, too."""
 

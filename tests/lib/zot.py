@@ -1,5 +1,5 @@
 """zot, another registry: the installed program, or a mock with the same answers, because building zot takes
-minutes. If the program is installed, tests/cluster/test_import.py compares the two."""
+minutes. If the program is installed, tests/cluster/backup/test_import.py compares the two."""
 import json
 import pathlib
 import re

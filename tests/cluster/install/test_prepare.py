@@ -1,5 +1,6 @@
 """`caisson cluster prepare` against a real API server, with the chart's own role. Pods are processes on loopback.
-tests/unit/cli_prepare.c has every row of the decision, tests/nemesis/kubernetes_recovery.py the manual's steps."""
+tests/unit/install/cli_prepare.c has every row of the decision,
+tests/nemesis/kubernetes_recovery.py the manual's steps."""
 import base64
 import contextlib
 import http.client

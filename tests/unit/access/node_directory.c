@@ -1,5 +1,5 @@
 /* What is sent to a directory, and what its settings mean; the rest is tested against real servers
- * (tests/cluster/test_directory.py). */
+ * (tests/cluster/access/test_directory.py). */
 
 #include "base/bytes.h"
 #include "base/json.h"

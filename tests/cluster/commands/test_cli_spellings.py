@@ -1,4 +1,5 @@
-"""Old spellings keep working, but nothing that people read names them. tests/unit/cli_grammar.c has the grammar."""
+"""Old spellings keep working, but nothing that people read names them.
+tests/unit/commands/cli_grammar.c has the grammar."""
 import re
 
 import pytest

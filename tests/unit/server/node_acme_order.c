@@ -1,5 +1,5 @@
 /* What an authority may answer, and what becomes of the order. One that signs is in
- * tests/cluster/test_acme.py. */
+ * tests/cluster/server/test_acme.py. */
 
 #include "base/assert.h"
 #include "base/bytes.h"

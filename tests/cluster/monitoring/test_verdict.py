@@ -1,4 +1,5 @@
-"""Every node gives the same verdict on the cluster. tests/nemesis/test_verdict_faults.py breaks networks and disks."""
+"""Every node gives the same verdict on the cluster.
+tests/nemesis/monitoring/test_verdict_faults.py breaks networks and disks."""
 import concurrent.futures
 import os
 import re

@@ -1,5 +1,5 @@
 """Events reach the receivers of webhooks: signed, in order and at least once, whatever the receivers and the leader
-do. tests/unit/node_sender.c has the pauses, and a receiver that is down for longer than the log lasts."""
+do. tests/unit/monitoring/node_sender.c has the pauses, and a receiver that is down for longer than the log lasts."""
 import concurrent.futures
 import contextlib
 import datetime

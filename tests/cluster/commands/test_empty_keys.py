@@ -1,5 +1,5 @@
 """An empty key in a settings file is refused with its line by every command, and exports remain valid.
-tests/unit/node_forms.c goes through all keys."""
+tests/unit/commands/node_forms.c goes through all keys."""
 import subprocess
 
 import pytest

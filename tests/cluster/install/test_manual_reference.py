@@ -1,5 +1,5 @@
 """The reference pages name what the program has, and nothing else. Routes and configuration keys are compared by
-tests/unit/node_openapi.c and node_config_keys.c, limits by test_limits.py, a node's metrics by
+tests/unit/server/node_openapi.c and node_config_keys.c, limits by test_limits.py, a node's metrics by
 test_observability.py."""
 import re
 import subprocess

@@ -1,5 +1,5 @@
-/* Seeded histories of changing files, against a model. tests/cluster/test_operator_files.py has the
- * time limit, and real connections. */
+/* Seeded histories of changing files, against a model. tests/cluster/server/test_operator_files.py
+ * has the time limit, and real connections. */
 
 #include "base/assert.h"
 #include "base/tls/tls_authority.h"

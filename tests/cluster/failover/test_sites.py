@@ -1,5 +1,6 @@
 """A standby site on loopback: its copies, its lag, the gate, pulls without the active site, and the switch-over. A site
-that is paused looks to the other one like a link that is down. tests/nemesis/test_site_link.py has a real link."""
+that is paused looks to the other one like a link that is down.
+tests/nemesis/failover/test_site_link.py has a real link."""
 import json
 import os
 import threading

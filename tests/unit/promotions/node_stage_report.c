@@ -1,4 +1,5 @@
-/* The checks of a release in a stage's report. tests/cluster/test_stage_report.py has the rest. */
+/* The checks of a release in a stage's report. tests/cluster/promotions/test_stage_report.py has
+ * the rest. */
 
 #include "node/api/promotion/stage_report.h"
 

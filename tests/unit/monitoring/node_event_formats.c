@@ -8,8 +8,8 @@
 #include "store/catalog/audit/kinds.h"
 #include "tests/lib/catalog_fixture.h"
 
-/* Sentences and their escapes. tests/cluster/test_event_formats.py has what receivers make of whole
- * bodies. */
+/* Sentences and their escapes. tests/cluster/monitoring/test_event_formats.py has what receivers
+ * make of whole bodies. */
 
 #define GAP       "\xe2\x80\x8b"
 #define DIGEST    "'digest':'sha256:0123456789abcdef'"

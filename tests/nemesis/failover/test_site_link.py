@@ -1,5 +1,5 @@
 """Two sites with a real link between them, which has a round trip of 80 ms and can drop all packets. The cases that
-need no link are in tests/cluster/test_sites.py."""
+need no link are in tests/cluster/failover/test_sites.py."""
 import contextlib
 import json
 import os

@@ -98,7 +98,7 @@ static void test_shape__of_an_index(void **state)
     assert_string_equal(
         judge(fixture, "shape", "\"platforms\":{\"require\":[\"linux/amd64\"]}", "amd64"),
         "PLATFORM_MISSING");
-    /* It has a tag of its own: tests/unit/promotion_image_gates.c has one that has none. */
+    /* It has a tag of its own: tests/unit/gates/promotion_image_gates.c has one that has none. */
     assert_string_equal(judge(fixture, "shape", "\"topLevelOnly\":true", "amd64"), "");
     assert_string_equal(judge(fixture, "shape", "\"topLevelOnly\":true", "multi"), "");
 }

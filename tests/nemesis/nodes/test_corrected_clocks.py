@@ -1,5 +1,5 @@
 """All clocks of a cluster are a year ahead, and are then corrected. Afterwards it works as if nothing had happened.
-tests/unit/promotion_clock.c has the cases for each kind of deadline."""
+tests/unit/promotions/promotion_clock.c has the cases for each kind of deadline."""
 import datetime
 import json
 import pathlib
@@ -17,7 +17,7 @@ from caisson import wait_until
 pytestmark = [pytest.mark.long, pytest.mark.skipif(clocks.faketime() is None, reason="faketime is not installed")]
 TIME = re.compile(r'"(\w+)": ?"(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)')
 DEADLINES = {"expires", "until", "ends", "peers"}
-API = pathlib.Path(__file__).resolve().parents[2] / "docs/openapi.yaml"
+API = pathlib.Path(__file__).resolve().parents[3] / "docs/openapi.yaml"
 # The scrub keeps what its own node's clock said, and a stream of events does not end.
 OTHERS = {"/api/v1/scrub", "/api/v1/events"}
 

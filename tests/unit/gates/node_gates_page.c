@@ -1,5 +1,5 @@
 /* The page of gates has a section for each type, with an example and all its settings as files
- * spell them. tests/cluster/test_gate_examples.py checks the examples. */
+ * spell them. tests/cluster/gates/test_gate_examples.py checks the examples. */
 
 #include "base/bytes.h"
 #include "node/api/forms/form.h"

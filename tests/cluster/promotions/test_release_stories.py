@@ -1,5 +1,5 @@
 """Stories about releases with the tags that real teams use, told through the command line.
-tests/unit/promotion_releases.c has many more cases of the rules themselves."""
+tests/unit/promotions/promotion_releases.c has many more cases of the rules themselves."""
 import json
 import shlex
 import subprocess

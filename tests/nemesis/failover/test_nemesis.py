@@ -11,7 +11,7 @@ import pytest
 import caisson
 
 pytestmark = pytest.mark.long
-NEMESIS = pathlib.Path(__file__).resolve().parent / "nemesis.py"
+NEMESIS = pathlib.Path(__file__).resolve().parents[1] / "nemesis.py"
 RUNS = int(os.environ.get("CAISSON_NEMESIS_RUNS", "2"))
 SECONDS = int(os.environ.get("CAISSON_NEMESIS_SECONDS", "15"))
 
