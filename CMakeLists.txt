@@ -1,6 +1,8 @@
 # Caisson: one library per top-level folder, one binary, one executable per test file.
 cmake_minimum_required(VERSION 3.25)
-project(caisson VERSION 0.9.0 LANGUAGES C)
+project(caisson VERSION 0.10.0 LANGUAGES C)
+# 1 only in the commits of a release. Otherwise, `caisson version` says that this is a development version.
+set(CAISSON_IS_RELEASE 0)
 
 set(CMAKE_C_STANDARD 17)
 set(CMAKE_C_STANDARD_REQUIRED ON)
@@ -39,11 +41,28 @@ add_library_of(node caisson_promotion caisson_raft llhttp PkgConfig::CURL PkgCon
     PkgConfig::EXPAT PkgConfig::ZLIB)
 add_library_of(cli caisson_node PkgConfig::ZLIB PkgConfig::ZSTD)
 
-# A third of the program, in which tests spend no time: optimising it for sanitizers would cost more than it saves.
+set_property(SOURCE cli/program/program.c PROPERTY COMPILE_DEFINITIONS CAISSON_IS_RELEASE=${CAISSON_IS_RELEASE})
+
+# This third of the program takes no part in pushes and pulls, and spends its time in other code. Less optimisation
+# shortens the build.
+file(GLOB_RECURSE seldom_run CONFIGURE_DEPENDS node/api/*.c cli/*.c)
+list(FILTER seldom_run EXCLUDE REGEX "/(tar|yaml_json)\\.c$") # These parse large inputs, and are fuzzed.
 if(CAISSON_SANITIZE)
-    file(GLOB_RECURSE seldom_run CONFIGURE_DEPENDS node/api/*.c cli/*.c)
-    list(FILTER seldom_run EXCLUDE REGEX "/(tar|yaml_json)\\.c$") # Fuzzed.
     set_source_files_properties(${seldom_run} PROPERTIES COMPILE_OPTIONS -O0)
+elseif(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
+    set_source_files_properties(${seldom_run} PROPERTIES COMPILE_OPTIONS -O1)
+endif()
+
+# Reading the same system headers for each file would take a sixth of the build. This hides missing includes, so the
+# other builds do without it, and CI makes one of those.
+if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
+    foreach(name base raft store promotion node cli)
+        target_precompile_headers(caisson_${name} PRIVATE <errno.h> <inttypes.h> <jansson.h> <stdatomic.h> <stdio.h>
+            <stdlib.h> <string.h> <unistd.h>)
+    endforeach()
+    foreach(name base raft node cli)
+        target_precompile_headers(caisson_${name} PRIVATE <uv.h>)
+    endforeach()
 endif()
 
 # The API's description is a part of the program.

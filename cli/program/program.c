@@ -177,8 +177,8 @@ static int run_command(int n_all, char **all)
     }
     if (strcmp(argv[1], "--version") == 0 || strcmp(argv[1], "version") == 0) {
         bool has_commit = build_commit[0] != '\0';
-        printf("caisson %s%s%s%s\n", CAISSON_VERSION, has_commit ? " (commit " : "", build_commit,
-               has_commit ? ")" : "");
+        printf("caisson %s%s%s%s%s\n", CAISSON_VERSION, has_commit ? " (commit " : "", build_commit,
+               has_commit ? ")" : "", CAISSON_IS_RELEASE ? "" : " - development version");
         return CLI_OK;
     }
     if (strcmp(argv[1], "help") == 0) {

@@ -22,7 +22,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 BINARY = pathlib.Path(os.environ.get("CAISSON", ROOT / "build" / "caisson")).absolute()
 # With failpoints; built by scripts/test --long for the sanitizers anyway.
 DEBUG = pathlib.Path(os.environ.get("CAISSON_DEBUG", ROOT / "build" / "asan" / "caisson")).absolute()
-# The folder with what a sanitized build lacks: caisson-next, the credential provider and the rules for installing.
+# The folder with what a sanitized build lacks, such as the credential provider and the rules for installing.
 BUILD = ROOT / "build" if crashes.IS_SANITIZED else BINARY.resolve().parent
 CLUSTERS = os.environ.get("CAISSON_CLUSTERS") or None  # For their files; None: the usual temporary directory.
 MANIFEST = "application/vnd.oci.image.manifest.v1+json"
@@ -37,6 +37,11 @@ answer_watchers = []  # Each is called with the method, the path and the answer 
 def version():
     """The version that the sources have. It is no constant, because some tests run in a tree without the sources."""
     return re.search(r"project\(caisson VERSION ([0-9.]+)", (ROOT / "CMakeLists.txt").read_text())[1]
+
+
+def version_note():
+    """What `caisson version` must print after the version and the commit."""
+    return "" if "set(CAISSON_IS_RELEASE 1)" in (ROOT / "CMakeLists.txt").read_text() else " - development version"
 
 
 def digest_of(data):
@@ -179,8 +184,8 @@ def built(program):
 
 
 @functools.cache
-def _knows_notice(program):
-    return b"notice_seconds" in built(program).read_bytes()
+def _contains(program, word):
+    return word in built(program).read_bytes()
 
 
 def quick(extra, program=None):
@@ -190,7 +195,10 @@ def quick(extra, program=None):
     program = pathlib.Path(program or os.environ.get("CAISSON", BINARY))
     if "log_segment_size" not in extra:
         extra = f"log_segment_size: 9MiB\n{extra}"
-    if "notice_seconds" in extra or not _knows_notice(program):
+    # On two cores, a node has one worker, and ThreadSanitizer would see no race between workers.
+    if crashes.IS_SANITIZED and "workers" not in extra and _contains(program, b"__tsan_init"):
+        extra = f"workers: 3\n{extra}"
+    if "notice_seconds" in extra or not _contains(program, b"notice_seconds"):
         return extra
     return f"notice_seconds: 0\n{extra}"
 

@@ -23,7 +23,7 @@ spec:
     seccompProfile: {type: RuntimeDefault}
   containers:
     - name: init
-      image: registry.example/caisson:0.9.0
+      image: registry.example/caisson:0.10.0
       args: [cluster, init, --data-dir, /var/lib/caisson, --name, caisson-0, --address, caisson-0-node,
              --listen, "0.0.0.0:5000", --raft-listen, "0.0.0.0:5100", --data-listen, "0.0.0.0:5200"]
       securityContext:

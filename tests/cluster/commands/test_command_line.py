@@ -5,6 +5,8 @@ import subprocess
 
 import pytest
 
+import caisson
+
 from command import listed, offered
 
 
@@ -68,8 +70,8 @@ def test_a_suggestion_is_never_a_change_by_accident(run, line, suggested):
 def test_the_version_names_the_commit(run):
     done = run("--version")
     assert done.returncode == 0 and run("version").stdout == done.stdout
-    assert re.fullmatch(r"caisson \d+\.\d+\.\d+( \(commit [0-9a-f]{12,}(, modified)?\))?\n",
-                        done.stdout), done.stdout
+    assert re.fullmatch(r"caisson \d+\.\d+\.\d+( \(commit [0-9a-f]{12,}(, modified)?\))?" +
+                        caisson.version_note() + "\n", done.stdout), done.stdout
 
 
 def test_the_manual_page_has_every_command_and_reads_well(run):

@@ -31,6 +31,7 @@ def test_status_shows_the_version_of_each_node(cluster):
 
 
 @pytest.mark.parametrize("version, words", [("0.1.0", "version 0.1.0 was already released"),
+                                            ("0.999.0 - development version", "this is a development version"),
                                             ("0.999.0", "FileExistsError")])
 def test_a_release_needs_a_new_version(tmp_path, version, words):
     """The folder exists, so a version that is accepted stops at the next step, and nothing is made."""

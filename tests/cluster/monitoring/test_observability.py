@@ -10,6 +10,8 @@ from command import admin_env
 from connections import on_peer_port
 from metrics_format import parse_metrics
 
+VERSION = r"caisson (\S+)(?: \(commit (.*)\))?(?: - development version)?\n"
+
 
 def test_metrics_keep_the_format_and_are_documented(cluster):
     cluster.push_image(1, "metrics/app", "one", "metrics")
@@ -71,7 +73,7 @@ def test_doctor_notes_the_open_steps_of_the_checklist(fresh_cluster, run, tmp_pa
 
 
 def test_metrics_name_the_build(cluster, run):
-    version, commit = re.fullmatch(r"caisson (\S+)(?: \(commit (.*)\))?\n", run("--version").stdout).groups("")
+    version, commit = re.fullmatch(VERSION, run("--version").stdout).groups("")
     families = parse_metrics(cluster.call(1, "/metrics").body.decode())
     level = cluster.status(1)["level"]
     labels = f'{{version="{version}",commit="{commit}",feature_level="{level}"}}'
@@ -83,8 +85,7 @@ def test_status_names_the_build_of_each_node(cluster, binary):
     def ask(*arguments):
         return subprocess.run([binary, *arguments], capture_output=True, text=True, timeout=20,
                               check=False).stdout
-    version, commit = re.fullmatch(r"caisson (\S+)(?: \(commit (.*)\))?\n",
-                                   ask("--version")).groups()
+    version, commit = re.fullmatch(VERSION, ask("--version")).groups()
     members = caisson.wait_until(lambda: all("version" in member for member in
                                              cluster.status(1)["members"]) and
                                  cluster.status(1)["members"], 20, "all members are announced")

@@ -14,7 +14,9 @@ def note(cluster, node, text):
 
 def test_the_minor_version_is_the_feature_level(cluster, run):
     level = caisson.wait_until(lambda: own_level(cluster), 20, "all announce their level")
-    assert run("--version").stdout.split(".")[1] == str(level)
+    minor = int(run("--version").stdout.split(".")[1])
+    # A development version gets its level with the first change that needs it.
+    assert minor == level or (caisson.version_note() and minor == level + 1)
 
 
 def test_a_rolling_upgrade_and_what_is_refused_on_the_way(fresh_cluster):
