@@ -75,7 +75,8 @@ function(add_test_files label pattern)
             endif()
         endforeach()
         target_link_libraries(${target} PRIVATE caisson_warnings caisson_${library} PkgConfig::CMOCKA)
-        target_link_options(${target} PRIVATE $<$<BOOL:${CAISSON_GOLD}>:-fuse-ld=gold>)
+        target_link_options(${target} PRIVATE $<$<BOOL:${CAISSON_GOLD}>:-fuse-ld=gold> -Wl,--build-id=none
+            $<$<C_COMPILER_ID:GNU>:-fno-use-linker-plugin>)
         if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
             target_link_options(${target} PRIVATE -Wl,--strip-debug) # Copying it is most of the linker's work.
         endif()
@@ -124,10 +125,21 @@ if(NOT CAISSON_SANITIZE STREQUAL "thread")
         WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
 endif()
 
+# The next version: node/core/control/command_tables.c replaced by one with a command kind more. The objects of an
+# executable come before those of the libraries.
+add_executable(caisson-next ${CMAKE_SOURCE_DIR}/cli/program/main.c next/command_tables.c)
+target_link_libraries(caisson-next PRIVATE caisson_warnings build_commit caisson_cli)
+set_target_properties(caisson-next PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+
+if(CAISSON_SANITIZE STREQUAL "thread")
+    target_sources(caisson PRIVATE lib/visible_close.c)
+    target_sources(caisson-next PRIVATE lib/visible_close.c)
+endif()
+
 # With sanitizers only tests and the node are run. The rest is compiled for clang's warnings.
 if(CAISSON_SANITIZE)
     if(CMAKE_C_COMPILER_ID STREQUAL "Clang")
-        file(GLOB files CONFIGURE_DEPENDS bench/*.c next/*.c sim/world/*.c lib/visible_close.c)
+        file(GLOB files CONFIGURE_DEPENDS bench/*.c fuzz/*.c released/*.c sim/world/*.c lib/visible_close.c)
         set_source_files_properties(${files} PROPERTIES COMPILE_OPTIONS "-O0;-fno-sanitize=all")
         add_library(not_run OBJECT ${files})
         target_link_libraries(not_run PRIVATE caisson_warnings caisson_node)
@@ -135,11 +147,8 @@ if(CAISSON_SANITIZE)
     return()
 endif()
 
-# The next version: node/core/control/command_tables.c replaced by one with a command kind more. The objects of an
-# executable come before those of the libraries.
-add_executable(caisson-next ${CMAKE_SOURCE_DIR}/cli/program/main.c next/command_tables.c)
-target_link_libraries(caisson-next PRIVATE caisson_warnings build_commit caisson_cli)
-set_target_properties(caisson-next PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+add_executable(released_replay released/replay.c)
+target_link_libraries(released_replay PRIVATE caisson_warnings caisson_node)
 
 # Built so that they keep compiling; run by scripts/bench, not by ctest.
 file(GLOB benches CONFIGURE_DEPENDS bench/*.c)

@@ -281,7 +281,8 @@ def sanitizer_options(environment):
     """Returns the variables that send reports to files, where they are found whatever a test does with the output
     and the exit code of a program."""
     path = f"log_path={_sanitizer_reports}/report"
-    given = {name: environment.get(name, os.environ.get(name, "")) for name in ("ASAN_OPTIONS", "UBSAN_OPTIONS")}
+    given = {name: environment.get(name, os.environ.get(name, ""))
+             for name in ("ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS")}
     return {name: value if value.endswith(path) else f"{value}:{path}" for name, value in given.items()}
 
 
@@ -295,6 +296,7 @@ def watch_everything():
         _sanitizer_reports = pathlib.Path(directory)
         os.environ.setdefault("UBSAN_OPTIONS", "print_stacktrace=1")
         os.environ.setdefault("ASAN_OPTIONS", "verify_asan_link_order=0")  # Tests preload clocks and faults.
+        os.environ.setdefault("TSAN_OPTIONS", "atexit_sleep_ms=0")  # Otherwise, each command waits a second.
         os.environ.update(sanitizer_options(os.environ))
         subprocess.Popen = Process
         yield

@@ -6,7 +6,7 @@ import pytest
 
 import caisson
 
-NEXT = caisson.BUILD / "caisson-next"
+NEXT = caisson.BINARY.resolve().with_name("caisson-next")
 
 
 @pytest.fixture(name="released", scope="module", params=("oldest", "previous"))

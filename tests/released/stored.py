@@ -15,6 +15,7 @@ import caisson
 import clocks
 
 ANY = {"Accept": ", ".join((caisson.MANIFEST, caisson.INDEX, "*/*"))}
+ARCHIVES = sorted(pathlib.Path(__file__).parent.glob("*/*.tar.xz"))
 CLONE_NEWNET = 0x40000000
 AGE = 24 * 3600  # In seconds: how old the stored data is by the clock of its nodes.
 
@@ -78,6 +79,22 @@ def record(path):
     return json.loads(lzma.decompress(path.read_bytes()))
 
 
+def record_of(archive):
+    return record(archive.with_name(archive.name.replace(".tar.xz", ".answers.json.xz")))
+
+
+def name_of(archive):
+    return "-".join(archive.parts[-2:])
+
+
+def unpack(archive, directory):
+    """Returns when the data was stored, in seconds since 1970."""
+    with tarfile.open(archive) as packed:
+        packed.extraction_filter = lambda member, _: member  # With its permissions.
+        packed.extractall(directory)
+        return max(member.mtime for member in packed)
+
+
 def versions():
     """Returns the folder of each released version. The answers before level 8 lack the version, which was also
     0.1.0."""
@@ -93,15 +110,12 @@ class Stored(caisson.Cluster):
     to the day after the data was stored, because its certificates, keys and approvals expire."""
 
     def __init__(self, archive):  # pylint: disable=super-init-not-called # That makes a new one.
-        self.then = record(archive.with_name(archive.name.replace(".tar.xz", ".answers.json.xz")))
+        self.then = record_of(archive)
         self.nodes, self.base_port = self.then.get("nodes", 3), self.then["port"]
         self.urls = [f"http://127.0.0.1:{self.base_port + i}" for i in numbers(self)]
         self.admin = ("admin", self.then["users"]["admin"])
         self.dir = pathlib.Path(tempfile.mkdtemp(prefix="caisson-test.", dir=caisson.CLUSTERS))
-        with tarfile.open(archive) as packed:
-            packed.extraction_filter = lambda member, _: member  # With its permissions.
-            packed.extractall(self.dir)
-            stored_at = max(member.mtime for member in packed)
+        stored_at = unpack(archive, self.dir)
         # The kernel's time, because this process may itself run with libfaketime.
         shift = int(stored_at + AGE - self.dir.stat().st_ctime)
         self.environment = {**clocks.preload(), "FAKETIME": f"{shift:+d}"}

@@ -1,7 +1,6 @@
 """The data of each release opens with this program: every answer is as it was, and the cluster goes
 on from there."""
 import contextlib
-import pathlib
 
 import pytest
 
@@ -11,7 +10,6 @@ import stored
 
 pytestmark = [pytest.mark.long,
               pytest.mark.skipif(clocks.faketime() is None, reason="libfaketime (Debian's faketime) is not installed")]
-ARCHIVES = sorted(pathlib.Path(__file__).parent.glob("*/*.tar.xz"))
 
 
 @pytest.fixture(autouse=True)
@@ -24,7 +22,7 @@ def _own_network():
         yield
 
 
-@pytest.mark.parametrize("archive", ARCHIVES, ids=lambda path: "-".join(path.parts[-2:]))
+@pytest.mark.parametrize("archive", stored.ARCHIVES, ids=stored.name_of)
 def test_stored_data_answers_as_then_and_goes_on(archive):
     with contextlib.closing(stored.Stored(archive)) as cluster:
         cluster.start()
