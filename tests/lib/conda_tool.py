@@ -1,13 +1,16 @@
 """Programs from conda-forge for tests: pinned versions, installed once into build/tools. Raises CannotRun if there
 is no micromamba, or if conda-forge does not answer.
 
-Run as a program, it installs those of scripts/test --long: scripts/setup --long does this."""
+Run as a program, it installs those of scripts/test --long (scripts/setup --long does this), or those that are named,
+and prints their paths. If a named one is not available, it exits with 77."""
 import fcntl
 import pathlib
 import shutil
 import subprocess
+import sys
 
 TOOLS = pathlib.Path(__file__).resolve().parents[2] / "build" / "tools"
+ACTIONLINT = ("actionlint", "1.7.12", "actionlint")
 HELM = ("kubernetes-helm", "4.2.0", "helm")
 COSIGN = ("cosign", "3.0.4", "cosign")
 COSIGN_2 = ("cosign", "2.6.0", "cosign")
@@ -57,9 +60,12 @@ def install(package, version, program):
 
 
 if __name__ == "__main__":
-    for tool in (HELM, COSIGN, COSIGN_2, KYVERNO, TRIVY, GRYPE, GARAGE, SEAWEEDFS, MINIO, KUBERNETES, KUBECTL,
-                 COREDNS):
+    named = [globals()[name] for name in sys.argv[1:]]
+    for tool in named or (HELM, COSIGN, COSIGN_2, KYVERNO, TRIVY, GRYPE, GARAGE, SEAWEEDFS, MINIO, KUBERNETES, KUBECTL,
+                          COREDNS):
         try:
             print(install(*tool))
         except CannotRun as why:
-            print(why)
+            print(why, file=sys.stderr)
+            if named:
+                sys.exit(77)

@@ -1,5 +1,6 @@
 """The scripts that install, build and test: they show progress, and are green only with evidence."""
 import os
+import re
 import runpy
 import shutil
 import subprocess
@@ -11,7 +12,12 @@ import caisson
 
 SCRIPTS = caisson.ROOT / "scripts"
 GREEN = "echo '5 passed, 0 failed, 0 skipped'"
-SKIP = "echo 'SKIPPED [1] test_a.py:1: {} is not installed'; echo '4 passed, 0 failed, 1 skipped'"
+
+
+@pytest.fixture(autouse=True)
+def _modules_of_scripts(monkeypatch):
+    monkeypatch.syspath_prepend(SCRIPTS)
+    monkeypatch.setenv("PYTHONPATH", str(SCRIPTS))
 
 
 def call(*command, cwd=None, **environment):
@@ -67,21 +73,55 @@ def test_sources_are_listed_without_a_repository(tmp_path):
     assert call(copy("scripts/list-sources", tmp_path), "*.c").stdout == "base/a.c\n"
 
 
-@pytest.mark.parametrize("bare, long, last_line", [
-    (GREEN, GREEN, "10 passed, 0 failed, 0 skipped"),
-    (GREEN, SKIP.format("zot"), "9 passed, 0 failed, 1 skipped"),
-    (GREEN, SKIP.format("podman"), "9 passed, 1 failed, 1 skipped"),
-    (SKIP.format("zot"), GREEN, "9 passed, 1 failed, 1 skipped"),
-    ("echo 'needs root'; exit 77", GREEN, "5 passed, 1 failed, 0 skipped"),
-    (GREEN, "true", "5 passed, 1 failed, 0 skipped"),
-    (GREEN, f"{GREEN}; exit 1", "10 passed, 1 failed, 0 skipped"),
-], ids=["green", "allowed skip", "skip on the host", "skip in the bare root", "no bare root", "no count", "exit code"])
-def test_ci_is_green_only_if_both_runs_prove_it(tmp_path, bare, long, last_line):
-    for name, body in (("setup", "true"), ("bare-debian", bare), ("test", long)):
-        write(tmp_path / "scripts" / name, f"#!/bin/sh\n{body}\n")
-    done = call(copy(".ci/run", tmp_path))
-    assert done.stdout.splitlines()[-1] == last_line
-    assert (done.returncode == 0) == (" 0 failed" in last_line)
+CI_STEPS = ["--part lint", "", "--part compatibility", "--part faults", "--part sanitized"]
+
+
+def run_ci(tree, odd_step, body):
+    """Runs .ci/run with steps that pass, except that one runs the body. Also returns the steps that began."""
+    write(tree / "scripts/bare-debian", '#!/bin/sh\nshift 3\nexec "$@"\n')
+    write(tree / "scripts/test",
+          f'#!/bin/sh\necho "$*" >>steps\nif [ "$*" = "{odd_step}" ]; then {body}; else {GREEN}; fi\n')
+    return call(copy(".ci/run", tree)), (tree / "steps").read_text().splitlines()
+
+
+@pytest.mark.parametrize("number", range(len(CI_STEPS)))
+@pytest.mark.parametrize("body", [
+    "echo '4 passed, 1 failed, 0 skipped'", "echo '4 passed, 0 failed, 1 skipped'", "echo 'needs root'; exit 77",
+    "true", f"{GREEN}; exit 1"], ids=["failure", "skip", "no bare root", "no count", "exit code"])
+def test_ci_stops_at_the_first_step_without_proof(tmp_path, number, body):
+    done, steps = run_ci(tmp_path, CI_STEPS[number], body)
+    assert steps == CI_STEPS[:number + 1]
+    assert done.returncode == 1 and " 1 failed" in done.stdout.splitlines()[-1]
+
+
+def test_ci_reports_each_time_and_each_flaky_test(tmp_path):
+    done, steps = run_ci(tmp_path, "", f"echo 'flaky: test_a'; {GREEN}")
+    assert (done.returncode, steps) == (0, CI_STEPS)
+    assert len(re.findall(r"^ +\d+ s  ", done.stdout, re.M)) == len(CI_STEPS) + 1
+    assert done.stdout.splitlines()[-3:] == ["flaky: test_a", "1 flaky (passed only when retried)",
+                                             "25 passed, 0 failed, 0 skipped"]
+
+
+@pytest.mark.parametrize("name, marks, belongs", [
+    ("tests/cluster/registry/test_blobs.py::test_new", "", True),
+    ("tests/cluster/registry/test_blobs.py::test_new", "long alone", True),
+    ("tests/cluster/registry/test_blobs.py::test_new", "interop", True),
+    ("tests/cluster/storage/test_quotas.py::test_new", "interop", False),
+    ("tests/cluster/new/test_new.py::test_new", "slow", False),
+    ("tests/bench/test_new.py::test_new", "", False),
+    ("unit/base_new", "", True),
+    ("other/base_new", "", False)])
+def test_a_test_outside_of_all_parts_is_found(name, marks, belongs):
+    problems = runpy.run_path(str(SCRIPTS / "check-parts"))["problems_of"]({name: set(marks.split())})
+    assert any(problem.startswith(f"{name} belongs neither") for problem in problems) != belongs
+
+
+def test_the_features_together_have_every_test_file_once():
+    runner = runpy.run_path(str(SCRIPTS / "run-tests"))
+    units, _, files = runner["choose"](runner["parts"].FEATURES)
+    assert sorted(units) == sorted(f"unit/{path.stem}" for path in caisson.ROOT.glob("tests/unit/**/*.c"))
+    assert sorted(caisson.ROOT / file for file in files) == sorted(
+        path for path in caisson.ROOT.glob("tests/**/test_*.py") if path.parent.name != "released")
 
 
 def test_only_an_ordinary_failure_of_a_unit_test_may_be_retried():
@@ -131,7 +171,7 @@ def test_second():
     (FAILS_ONCE.format("==7==ERROR: AddressSanitizer: heap-use-after-free"), 0, 1),
     (HANGS_ONCE, 0, 1),
     (FAILS_IN_A_THREAD, 0, 1),
-    (BROKEN_BY_ITS_NEIGHBOUR, 0, 1),
+    (BROKEN_BY_ITS_NEIGHBOUR, 1, 0),
     ("", 0, 1),
 ], ids=["flaky", "sanitizer", "hang", "thread", "neighbour", "no test"])
 def test_a_retry_is_counted_and_hides_nothing(tmp_path, source, flaky, failed):
@@ -141,9 +181,24 @@ def test_a_retry_is_counted_and_hides_nothing(tmp_path, source, flaky, failed):
 import runpy
 runner = runpy.run_path({str(SCRIPTS / "run-tests")!r})
 runner["pytest"].__globals__["TEST_SECONDS"] = {1 if source is HANGS_ONCE else 120}
-runner["run_whole"](lambda: runner["pytest"](1, "test_probe.py"))
+runner["run_whole"](lambda: runner["pytest"](runner["parts"].Pytest(["test_probe.py"], workers=1)))
 print(runner["counts"]["failed"], "failed")""", cwd=tmp_path)
     assert done.stdout.splitlines()[-2:] == [f"{flaky} flaky (passed only when retried)", f"{failed} failed"]
+
+
+@pytest.mark.parametrize("body, first", [("pytest.skip('zot is not installed')", "ok"), ("assert False", "FAILED"),
+                                         ("pytest.skip('podman is not installed')", "FAILED")])
+def test_a_part_fails_for_a_skip_and_the_next_one_still_runs(tmp_path, body, first):
+    shutil.copy(caisson.ROOT / "tests" / "conftest.py", tmp_path)
+    write(tmp_path / "test_probe.py", f"import pytest\ndef test_it(): {body}\n")
+    write(tmp_path / "scripts/setup", "#!/bin/sh\n")
+    done = call(sys.executable, "-c", f"""
+import parts, runpy
+parts.PARTS = dict(a=parts.Part("", "", [parts.Pytest(["test_probe.py"], workers=1)]),
+                   b=parts.Part("", "", [parts.Check("a check", "true")]))
+runpy.run_path({str(SCRIPTS / "run-tests")!r}, run_name="__main__")""", "--part", "a", "b", cwd=tmp_path)
+    assert re.findall(r"^(\w+) +scripts/test --part (\w)", done.stdout, re.M) == [(first, "a"), ("ok", "b")], done
+    assert (done.returncode == 0) == (first == "ok")
 
 
 def test_a_silent_command_is_stopped_and_fails():

@@ -1,0 +1,220 @@
+"""Decides which tests belong to CI, and which to the release check. scripts/run-tests runs these parts, and
+scripts/check-parts fails if they leave out a test. Paths are relative to the root of the project."""
+import dataclasses
+import os
+import pathlib
+from collections.abc import Sequence
+
+CORES = int(os.environ.get("CAISSON_JOBS") or len(os.sched_getaffinity(0)))
+PYTHON = "/usr/bin/python3"  # The one that has Debian's modules.
+MINUTES_MOST = 30  # For one part, on two slow cores, after the parts `programs` and `tools`.
+ROOT = pathlib.Path(__file__).resolve().parents[1]
+
+# The kinds of end-to-end tests, by their marks (tests/conftest.py).
+SHORT_AND_SLOW = "not long and not alone and not interop"
+SHORT = f"not slow and {SHORT_AND_SLOW}"
+LONG = "(slow or long) and not alone and not interop"
+ALONE = "alone and not interop"
+
+
+@dataclasses.dataclass(frozen=True)
+class Build:
+    """Without targets, it builds everything. A failure ends the part."""
+    preset: str
+    targets: Sequence[str] = ()
+
+
+@dataclasses.dataclass(frozen=True)
+class Check:
+    """A command that counts as one test."""
+    name: str
+    command: str
+
+
+@dataclasses.dataclass(frozen=True)
+class Together:
+    """Checks that run side by side, one on each core."""
+    checks: Sequence[Check]
+
+
+@dataclasses.dataclass(frozen=True)
+class Ctest:
+    """The test programs whose names match the regular expression."""
+    preset: str
+    pattern: str
+
+
+@dataclasses.dataclass(frozen=True)
+class Pytest:
+    """The end-to-end tests with these paths and marks, against nodes of the preset's build."""
+    paths: Sequence[str]
+    marks: str = ""
+    preset: str = "release"
+    workers: int = CORES + 2
+    without: Sequence[str] = ()  # The beginnings of names.
+
+
+Step = Build | Check | Together | Ctest | Pytest
+
+
+@dataclasses.dataclass(frozen=True)
+class Part:
+    summary: str
+    packages: str  # The option of scripts/setup.
+    steps: Sequence[Step]
+
+
+def find(pattern: str) -> dict[str, str]:
+    """Returns the matching paths below tests/, by the file's name without its extension."""
+    return {path.stem: str(path.relative_to(ROOT)) for path in sorted(ROOT.glob(f"tests/{pattern}"))}
+
+
+UNIT_FILES = find("unit/*/*.c")
+END_TO_END_FILES = find("nemesis/*/test_*.py") | find("released/test_*.py") | find("cluster/*/test_*.py")
+FEATURES = sorted({path.split("/")[2] for path in [*UNIT_FILES.values(), *find("*/*/test_*.py").values()]})
+# Each of these takes minutes, so a late start would leave the cores idle.
+LONGEST_FILES = ("test_manual", "test_take_over", "test_page", "test_drill", "test_production", "test_upgrades")
+
+
+def named(names: str) -> list[str]:
+    """Returns pytest's paths for words such as `test_blobs` and `test_blobs::test_mounts`."""
+    return [END_TO_END_FILES[file] + colons + test
+            for file, colons, test in (name.partition("::") for name in names.split())]
+
+
+def files_of(features: str) -> list[str]:
+    """Returns the files with the end-to-end tests of these features."""
+    names = sorted(END_TO_END_FILES, key=lambda name: name not in LONGEST_FILES)
+    return [path for name in names if (path := END_TO_END_FILES[name]).split("/")[2] in features.split()]
+
+
+NODES = ("caisson", "caisson-next")
+END_TO_END = ("tests/nemesis", "tests/released", "tests/cluster")
+
+# --- CI -------------------------------------------------------------------------------------------------------------
+
+# These are the tests of a plain `scripts/test`. Most of the end-to-end tests wait for timers.
+UNIT_TESTS = Ctest("release", "^unit/")
+SHORT_TESTS = Pytest(END_TO_END, SHORT, workers=CORES + 3)
+
+SOURCE_CHECKS = [
+    Check("format, shell scripts, Python", "scripts/check-format"),
+    Check("house rules", "scripts/check-style"),
+    Check("includes go one way", "scripts/check-layers"),
+    Check("the scripts of the page", "scripts/check-page"),
+    Check("the seeded bugs still apply", "scripts/seeded-bugs --dry-run"),
+]
+CONFIGURE = Check("configure the release build", "cmake --preset release")
+HARDENING = [Check(f"hardening of {program}", f"scripts/check-hardening {program}")
+             for program in ("build/caisson", "build/caisson-credential-provider")]
+LEVELS = sorted(int(path.parent.name) for path in ROOT.glob("tests/released/*/killed.tar.xz"))
+STORED_SAMPLE = " ".join(f"test_stored::test_stored_data_answers_as_then_and_goes_on[{level}-killed.tar.xz]"
+                         for level in LEVELS[:1] + LEVELS[-2:])
+# These files feed nodes with foreign input, or end requests half way. Unit tests cover little of that.
+FOR_SANITIZERS = named("""
+    test_attachments test_bad_input test_blobs test_client_manifests test_content test_distribution
+    test_distribution_errors test_distribution_uploads test_documents test_evidence test_headers test_issuers
+    test_leadership test_remote_downloads test_requests_under_way test_scan_intake test_sessions test_stop test_tls
+    test_tokens test_upstreams test_webhook""")
+# One long test for each feature or promise that has no short one. Some faults do not work with sanitizers.
+FAULT_SAMPLE = named("""
+    test_nemesis::test_nemesis__seeds
+    test_clocks
+    test_damaged_members::test_damage__of_a_member_is_healed_or_it_joins_again[snapshot]
+    test_floods::test_connections_that_say_nothing_keep_nobody_out
+    test_full_disk::test_full__everywhere_is_an_error_that_says_so_and_passes
+    test_half_dead::test_an_upload_through_a_healthy_node_does_not_wait_for_a_hung_one
+    test_push_steps::test_killed_and_wiped_right_after_the_201""")
+# These need the failpoints of the sanitized build, or tools that a bare Debian lacks.
+LONG_SAMPLE = named("""
+    test_backup_bucket
+    test_bucket_cold::test_a_byte_flipped_on_the_way_is_neither_served_nor_kept
+    test_bucket_writer::test_each_blob_gets_one_object_also_while_a_holder_is_dead
+    test_chart::test_chart__the_node_takes_its_configuration
+    test_chart::test_chart__caisson_serves_the_package
+    test_divergence::test_divergence__the_node_with_another_state_stops
+    test_page::test_what_people_push_and_report_is_text""")
+
+CI = {
+    "lint": Part("linters and type checkers", "--clang", [
+        CONFIGURE,
+        Together([*SOURCE_CHECKS, Check("every test belongs to a part", "scripts/check-parts"),
+                  Check("the workflow for GitHub", "scripts/check-workflow"),
+                  Check("headers stand alone", "scripts/check-headers")]),
+        Check("clang-tidy and cppcheck on new code", "scripts/check-tidy --new")]),
+    "compatibility": Part("the interfaces and logs of all releases, the data of three, and the simulator", "--tests", [
+        Build("release"),
+        Pytest(named(f"{STORED_SAMPLE} test_interface test_replay")),
+        Ctest("release", "^sim/(pinned|replay|world-1)$")]),
+    "faults": Part("a sample of the tests in which disks, networks and clocks fail", "--tests", [
+        Build("release", NODES), Pytest(FAULT_SAMPLE)]),
+    "sanitized": Part("foreign input and a sample of the long tests, with sanitized nodes", "--clang", [
+        Build("asan", [*NODES, "not_run"]),
+        Pytest(FOR_SANITIZERS, SHORT, "asan"),
+        Pytest(LONG_SAMPLE, preset="asan")]),
+}
+
+# --- the release check ----------------------------------------------------------------------------------------------
+
+# Features share a part, so that the tests of one use the cores while those of another wait.
+GROUPS = {"nodes": "nodes failover", "content": "registry storage backup remotes",
+          "policy": "access gates promotions commands", "operation": "install monitoring server web"}
+PROGRAMS = [Build("release"), Build("asan", NODES)]  # The sanitized build is also the one with failpoints.
+# A test would prepare these itself, but that would slow down the tests beside it.
+TOOLS = [*(Check(f"build the release {release}", f"tests/released/build-old {release}")
+           for release in ("oldest", "level-7", "previous")),
+         *(Check(f"prepare {tool}", f"{PYTHON} tests/lib/{tool}.py") for tool in ("samba", "go_tool"))]
+
+LONG_PARTS = {
+    "programs": Part("this machine's builds", "--long", [*PROGRAMS, *HARDENING]),
+    "tools": Part("builds of earlier releases, and of other clients", "--long", TOOLS),
+    "analysis": Part("clang-tidy and cppcheck on all files", "--clang", [
+        CONFIGURE, Check("clang-tidy and cppcheck", "scripts/check-tidy")]),
+    "released": Part("the data of all releases", "--tests", [Build("release"), Pytest(["tests/released"])]),
+    **{f"long-{group}": Part(f"the slow and long tests of: {features}", "--long", [
+        *PROGRAMS, *TOOLS, Pytest(files_of(features), LONG)]) for group, features in GROUPS.items()},
+    "alone": Part("the tests with tight time limits", "--long", [*PROGRAMS, Pytest(END_TO_END, ALONE, workers=1)]),
+    "simulator": Part("all seeds of the simulator, and the seeded bugs", "--tests", [
+        Build("release"), Ctest("release", "^sim/"),
+        Check("seeded bugs are caught", f"scripts/in-memory scripts/seeded-bugs --jobs {CORES}")]),
+    "sanitized-units": Part("the unit tests with sanitizers", "--clang", [Build("asan"), Ctest("asan", ".")]),
+    "fuzz": Part("every fuzz target", "--clang", [
+        Build("fuzz", ["fuzz"]),
+        Together([Check(f"fuzz: {name}", f"scripts/fuzz 4 {name}") for name in find("fuzz/*.c")])]),
+    "package": Part("the Debian package on Debian 12 and 13", "--long", [
+        Build("release", NODES),
+        Check("the program and its package on Debian 13", "scripts/check-debian-13"),
+        Check("the Debian package: install, upgrade, remove, purge", "scripts/check-package")]),
+}
+
+SANITIZED_PARTS = {
+    **{f"sanitized-{group}": Part(f"the short and slow tests with sanitized nodes: {features}", "--clang", [
+        Build("release", NODES), Build("asan", NODES),
+        Pytest(files_of(features), SHORT_AND_SLOW, "asan", CORES + 1)]) for group, features in GROUPS.items()},
+    "threads": Part("ThreadSanitizer, in unit tests and in whole nodes", "--clang", [
+        Build("tsan"), Ctest("tsan", "^unit/"), Pytest(FOR_SANITIZERS, SHORT_AND_SLOW, "tsan", CORES + 1)]),
+}
+
+
+def interop(summary: str, paths: Sequence[str], without: Sequence[str] = ()) -> Part:
+    return Part(summary, "--long", [Build("release", NODES), Pytest(paths, "interop", workers=CORES, without=without)])
+
+
+FLUX, JOBS = named("test_kubernetes::TestFlux"), named("test_kubernetes::TestJobs")
+INTEROP_PARTS = {
+    "interop-access": interop("real directories and identity providers", files_of("access")),
+    "interop-clients": interop("container engines and other clients", files_of("registry")),
+    "interop-tools": interop("scanners, signing tools, proxies, Firefox and CI runners",
+                             files_of("gates server web") + named("test_ci_runners")),
+    "interop-container": interop("the demo and the image's build in podman", named("test_engine")),
+    "interop-packages": interop("the packages and the image, also for arm64", named("test_packages")),
+    "interop-static": interop("the static programs", named("test_static test_manual")),
+    "interop-kubernetes": interop("the chart and the manifests", named("test_kubernetes"), FLUX + JOBS),
+    "interop-jobs": interop("the chart's jobs in Kubernetes", JOBS),
+    "interop-flux": interop("Flux in Kubernetes", FLUX),
+}
+
+RELEASE = LONG_PARTS | SANITIZED_PARTS | INTEROP_PARTS
+PARTS = CI | RELEASE
+# The parts that each option of scripts/test runs.
+RUNS = {"--release": RELEASE, "--long": CI | LONG_PARTS, "--sanitized": SANITIZED_PARTS, "--interop": INTEROP_PARTS}
