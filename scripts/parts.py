@@ -77,8 +77,9 @@ LONGEST_FILES = ("test_manual", "test_take_over", "test_page", "test_drill", "te
 
 
 def named(names: str) -> list[str]:
-    """Returns pytest's paths for words such as `test_blobs` and `test_blobs::test_mounts`."""
-    return [END_TO_END_FILES[file] + colons + test
+    """Returns pytest's paths for words such as `test_blobs` and `test_blobs::test_mounts`. An unknown name stays as
+    it is, and scripts/check-parts reports it."""
+    return [END_TO_END_FILES.get(file, file) + colons + test
             for file, colons, test in (name.partition("::") for name in names.split())]
 
 

@@ -3,7 +3,8 @@ also fails every test during which something crashed: see tests/cluster/crashes.
 
 The list goes to the file that CAISSON_OUTCOMES names. A line is `passed`, `skipped`, `failed` or `crashed`, the seconds
 that the test took, and its name as pytest takes it. A test that crashed must not be tried again. One that
-pytest-timeout stopped counts as crashed."""
+pytest-timeout stopped counts as crashed. So does a failed teardown, because the fixture may be that of another test,
+which a retry would not run."""
 import collections
 import contextlib
 import os
@@ -162,7 +163,8 @@ def pytest_runtest_teardown():
 def pytest_runtest_logreport(report):
     """Setup, call and teardown are reported one by one: the worst of them counts."""
     before = outcomes.get(report.nodeid, "passed")
-    outcome = "crashed" if report.failed and CRASH_IN_FAILURE.search(report.longreprtext) else report.outcome
+    is_final = report.failed and (report.when == "teardown" or CRASH_IN_FAILURE.search(report.longreprtext))
+    outcome = "crashed" if is_final else report.outcome
     outcomes[report.nodeid] = max(before, outcome, key=ORDER.index)
     seconds[report.nodeid] += report.duration
 

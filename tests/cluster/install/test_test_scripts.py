@@ -157,6 +157,17 @@ def test_it():
     thread.start()
     thread.join()
 """
+FAILS_AFTER_THE_LAST_TEST = """
+import pytest
+@pytest.fixture(scope="module")
+def shared():
+    yield
+    assert False
+def test_first(shared):
+    pass
+def test_last():
+    pass
+"""
 BROKEN_BY_ITS_NEIGHBOUR = """
 left = []
 def test_first():
@@ -171,9 +182,10 @@ def test_second():
     (FAILS_ONCE.format("==7==ERROR: AddressSanitizer: heap-use-after-free"), 0, 1),
     (HANGS_ONCE, 0, 1),
     (FAILS_IN_A_THREAD, 0, 1),
+    (FAILS_AFTER_THE_LAST_TEST, 0, 1),
     (BROKEN_BY_ITS_NEIGHBOUR, 1, 0),
     ("", 0, 1),
-], ids=["flaky", "sanitizer", "hang", "thread", "neighbour", "no test"])
+], ids=["flaky", "sanitizer", "hang", "thread", "teardown", "neighbour", "no test"])
 def test_a_retry_is_counted_and_hides_nothing(tmp_path, source, flaky, failed):
     shutil.copy(caisson.ROOT / "tests" / "conftest.py", tmp_path)
     write(tmp_path / "test_probe.py", source)
