@@ -136,13 +136,10 @@ static void take_old(struct list *sessions, uint64_t idle_ms, uint64_t abandoned
 
     LIST_FOR_EACH (item, sessions) {
         struct session *session = container_of(item, struct session, link);
-        uint64_t limit;
+        uint64_t limit = session->state == SESSION_FINISHED ? UPLOADS_FINISHED_MS : idle_ms;
 
-        if (session->is_busy) {
-            continue; /* Its request changes its state without the lock, on any worker. */
-        }
-        limit = session->state == SESSION_FINISHED ? UPLOADS_FINISHED_MS : idle_ms;
-        if (now - session->used_ms > limit || now - session->asked_ms > abandoned_ms) {
+        if (!session->is_busy &&
+            (now - session->used_ms > limit || now - session->asked_ms > abandoned_ms)) {
             session_unlink(session);
             list_append(old, &session->link);
         }

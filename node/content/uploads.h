@@ -81,7 +81,9 @@ struct session_target {
 
 struct session {
     char uuid[UPLOAD_UUID_SIZE + 1];
-    enum session_state state;
+    /* The request that has checked out the session changes this without the table's lock. The
+     * sweep and status requests read it meanwhile, on other workers. */
+    _Atomic enum session_state state;
     struct upload *upload; /* NULL once the content is stored. */
     /* All bytes received so far, while they are few enough to keep in memory. The upload's file
      * is then empty. */
