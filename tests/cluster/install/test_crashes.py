@@ -80,7 +80,7 @@ def test_passed_expected_abort(tmp_path):
     run_stand_in(tmp_path, "kill -ABRT $$")
 
 @pytest.mark.expects_crash("SIGABRT")
-def test_failed_without_the_expected_abort():
+def test_crashed_without_the_expected_abort():
     pass
 
 @pytest.mark.allows_crash("SIGABRT")
