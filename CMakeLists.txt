@@ -43,14 +43,15 @@ add_library_of(cli caisson_node PkgConfig::ZLIB PkgConfig::ZSTD)
 
 set_property(SOURCE cli/program/program.c PROPERTY COMPILE_DEFINITIONS CAISSON_IS_RELEASE=${CAISSON_IS_RELEASE})
 
-# This third of the program takes no part in pushes and pulls, and spends its time in other code. Less optimisation
-# shortens the build.
-file(GLOB_RECURSE seldom_run CONFIGURE_DEPENDS node/api/*.c cli/*.c)
-list(FILTER seldom_run EXCLUDE REGEX "/(tar|yaml_json)\\.c$") # These parse large inputs, and are fuzzed.
+# A third of the program, in which tests spend no time: optimising it for sanitizers would cost more than it saves.
 if(CAISSON_SANITIZE)
+    file(GLOB_RECURSE seldom_run CONFIGURE_DEPENDS node/api/*.c cli/*.c)
+    list(FILTER seldom_run EXCLUDE REGEX "/(tar|yaml_json)\\.c$") # Fuzzed.
     set_source_files_properties(${seldom_run} PROPERTIES COMPILE_OPTIONS -O0)
 elseif(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
-    set_source_files_properties(${seldom_run} PROPERTIES COMPILE_OPTIONS -O1)
+    # Commands spend their time in libraries and on the network, and this shortens the build. It must apply to a whole
+    # library, because gcc 14 refuses precompiled headers of another level.
+    target_compile_options(caisson_cli PRIVATE -O1)
 endif()
 
 # Reading the same system headers for each file would take a sixth of the build. This hides missing includes, so the
