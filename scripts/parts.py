@@ -3,7 +3,7 @@ scripts/check-parts fails if they leave out a test. Paths are relative to the ro
 import dataclasses
 import os
 import pathlib
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 
 CORES = int(os.environ.get("CAISSON_JOBS") or len(os.sched_getaffinity(0)))
 PYTHON = "/usr/bin/python3"  # The one that has Debian's modules.
@@ -33,15 +33,16 @@ class Check:
 
 @dataclasses.dataclass(frozen=True)
 class Together:
-    """Checks that run side by side, one on each core."""
-    checks: Sequence[Check]
+    """Steps that run side by side, one on each core."""
+    steps: Sequence["Step"]
 
 
 @dataclasses.dataclass(frozen=True)
 class Ctest:
-    """The test programs whose names match the regular expression."""
+    """The test programs whose names match the first regular expression, but not the second."""
     preset: str
-    pattern: str
+    pattern: str = "^unit/"
+    without: str = "^$"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -94,9 +95,31 @@ END_TO_END = ("tests/nemesis", "tests/released", "tests/cluster")
 
 # --- CI -------------------------------------------------------------------------------------------------------------
 
-# These are the tests of a plain `scripts/test`. Most of the end-to-end tests wait for timers.
-UNIT_TESTS = Ctest("release", "^unit/")
-SHORT_TESTS = Pytest(END_TO_END, SHORT, workers=CORES + 3)
+# A new user waits for a plain `scripts/test`, so it leaves these files to the part `variations`. Each goes through many
+# cases of something that another file also tests, or checks the project's own scripts and texts.
+UNIT_VARIATIONS = """
+    base_stream cli_drill_check node_blob_faults node_decision node_remote_blobs promotion_closure promotion_hostile
+    promotion_releases_random promotion_years raft_power raft_surviving_state store_blob_scan store_record_size
+    store_renames store_repository_properties store_snapshot store_virtuals""".split()
+VARIATIONS = named("""
+    test_account_names test_advice test_answers test_backup_repair test_bad_input test_cli_access test_cli_cluster
+    test_cli_failover test_cli_files test_cli_images test_cli_lists test_cli_login test_cli_old_spellings
+    test_cli_output test_cli_pipelines test_cli_releases test_cli_rules test_cli_spellings test_command_line
+    test_directory_settings test_distribution_errors test_distribution_uploads test_documents test_drill_standby
+    test_drill_zone test_effects test_engine test_evidence_certificates test_first_start test_health
+    test_import_complete test_import_files test_index_parts test_job_platforms test_join_secret test_limits
+    test_linked_promotions test_lists_folders test_long_entries test_manual_reference test_manual_text test_names
+    test_nested_indexes test_open test_products test_promotion_files test_reasons test_release_stories
+    test_remote_downloads test_remote_stages test_rollback_preview test_saved_files test_scan_blobs test_scan_intake
+    test_scan_queue test_scan_search test_scan_tools test_sign_on_providers test_stage_diff test_stage_images
+    test_startup test_team_holds test_test_scripts test_trusted_root test_two_teams test_version_number test_visible
+    test_webhook_settings test_zone_status""")
+UNIT_VARIATIONS_PATTERN = f"^unit/({'|'.join(UNIT_VARIATIONS)})$"
+
+# These are the programs and tests of a plain `scripts/test`. Most of the end-to-end tests wait for timers.
+SHORT_TARGETS = [*NODES, *(f"unit_{name}" for name in UNIT_FILES if name not in UNIT_VARIATIONS)]
+UNIT_TESTS = Ctest("release", without=UNIT_VARIATIONS_PATTERN)
+SHORT_TESTS = Pytest([path for path in END_TO_END_FILES.values() if path not in VARIATIONS], SHORT, workers=CORES + 3)
 
 SOURCE_CHECKS = [
     Check("format, shell scripts, Python", "scripts/check-format"),
@@ -137,12 +160,16 @@ LONG_SAMPLE = named("""
     test_page::test_what_people_push_and_report_is_text""")
 
 CI = {
-    "lint": Part("linters and type checkers", "--clang", [
+    "lint": Part("linters, type checkers, and the links of the manual", "--clang", [
         CONFIGURE,
         Together([*SOURCE_CHECKS, Check("every test belongs to a part", "scripts/check-parts"),
                   Check("the workflow for GitHub", "scripts/check-workflow"),
                   Check("headers stand alone", "scripts/check-headers")]),
+        Pytest(named("test_manual_text::test_links_are_alive_also_when_installed"), workers=1),
         Check("clang-tidy and cppcheck on new code", "scripts/check-tidy --new")]),
+    "variations": Part("the short tests that a plain scripts/test leaves out", "--tests", [
+        Build("release", [*NODES, *(f"unit_{name}" for name in UNIT_VARIATIONS)]),
+        Together([Pytest(VARIATIONS, SHORT), Ctest("release", UNIT_VARIATIONS_PATTERN)])]),
     "compatibility": Part("the interfaces and logs of all releases, the data of three, and the simulator", "--tests", [
         Build("release"),
         Pytest(named(f"{STORED_SAMPLE} test_interface test_replay")),
@@ -188,12 +215,18 @@ LONG_PARTS = {
         Check("the Debian package: install, upgrade, remove, purge", "scripts/check-package")]),
 }
 
+
+def sanitized(subject: str, paths: Sequence[str], without: Sequence[str] = ()) -> Part:
+    return Part(f"the short and slow tests with sanitized nodes: {subject}", "--clang", [
+        Build("release", NODES), Build("asan", NODES), Pytest(paths, SHORT_AND_SLOW, "asan", CORES + 1, without)])
+
+
 SANITIZED_PARTS = {
-    **{f"sanitized-{group}": Part(f"the short and slow tests with sanitized nodes: {features}", "--clang", [
-        Build("release", NODES), Build("asan", NODES),
-        Pytest(files_of(features), SHORT_AND_SLOW, "asan", CORES + 1)]) for group, features in GROUPS.items()},
+    "sanitized-input": sanitized("foreign input", FOR_SANITIZERS),
+    **{f"sanitized-{group}": sanitized(f"the rest of {features}", files_of(features), FOR_SANITIZERS)
+       for group, features in GROUPS.items()},
     "threads": Part("ThreadSanitizer, in unit tests and in whole nodes", "--clang", [
-        Build("tsan"), Ctest("tsan", "^unit/"), Pytest(FOR_SANITIZERS, SHORT_AND_SLOW, "tsan", CORES + 1)]),
+        Build("tsan"), Ctest("tsan"), Pytest(FOR_SANITIZERS, SHORT_AND_SLOW, "tsan", CORES + 1)]),
 }
 
 
@@ -218,4 +251,6 @@ INTEROP_PARTS = {
 RELEASE = LONG_PARTS | SANITIZED_PARTS | INTEROP_PARTS
 PARTS = CI | RELEASE
 # The parts that each option of scripts/test runs.
-RUNS = {"--release": RELEASE, "--long": CI | LONG_PARTS, "--sanitized": SANITIZED_PARTS, "--interop": INTEROP_PARTS}
+RUNS: dict[str, Iterable[str]] = {
+    "--release": RELEASE, "--long": ["lint", "variations", *LONG_PARTS, "sanitized-input"],
+    "--sanitized": SANITIZED_PARTS, "--interop": INTEROP_PARTS}

@@ -66,6 +66,26 @@ def test_needs_for_space_add_up_on_one_file_system(tmp_path):
     assert check(60, 41, ignore="1").returncode == 0
 
 
+def test_a_build_is_configured_only_when_its_settings_change(tmp_path):
+    copy("scripts/progress", tmp_path)
+    write(tmp_path / "bin/cmake", '#!/bin/sh\necho "$1" >>calls\ntouch build/CMakeCache.txt\n[ ! -e broken ]\n')
+    presets, build = write(tmp_path / "CMakePresets.json", "{}"), copy("scripts/build", tmp_path)
+
+    def configures():
+        calls = write(tmp_path / "calls", "")
+        call(build, "release", PATH=f"{tmp_path}/bin:{os.environ['PATH']}")
+        return "--preset" in calls.read_text().split()
+
+    broken = write(tmp_path / "broken", "")
+    assert configures() and configures()
+    broken.unlink()
+    assert configures() and not configures()
+    presets.write_text("{ }")
+    assert configures() and not configures()
+    (tmp_path / "build/CMakeCache.txt").unlink()
+    assert configures()
+
+
 def test_sources_are_listed_without_a_repository(tmp_path):
     copy(".gitignore", tmp_path)
     for name in ("base/a.c", "base/a.h", "build/generated.c"):
@@ -73,7 +93,7 @@ def test_sources_are_listed_without_a_repository(tmp_path):
     assert call(copy("scripts/list-sources", tmp_path), "*.c").stdout == "base/a.c\n"
 
 
-CI_STEPS = ["--part lint", "", "--part compatibility", "--part faults", "--part sanitized"]
+CI_STEPS = ["--part lint", "", "--part variations", "--part compatibility", "--part faults", "--part sanitized"]
 
 
 def run_ci(tree, odd_step, body):
@@ -86,12 +106,41 @@ def run_ci(tree, odd_step, body):
 
 @pytest.mark.parametrize("number", range(len(CI_STEPS)))
 @pytest.mark.parametrize("body", [
-    "echo '4 passed, 1 failed, 0 skipped'", "echo '4 passed, 0 failed, 1 skipped'", "echo 'needs root'; exit 77",
-    "true", f"{GREEN}; exit 1"], ids=["failure", "skip", "no bare root", "no count", "exit code"])
+    "echo '4 passed, 1 failed, 0 skipped'", "echo 'needs root'; exit 77", "true", f"{GREEN}; exit 1"],
+    ids=["failure", "no bare root", "no count", "exit code"])
 def test_ci_stops_at_the_first_step_without_proof(tmp_path, number, body):
     done, steps = run_ci(tmp_path, CI_STEPS[number], body)
     assert steps == CI_STEPS[:number + 1]
     assert done.returncode == 1 and " 1 failed" in done.stdout.splitlines()[-1]
+
+
+SKIPPING_RUNNER = f"""
+import parts, runpy, sys
+parts.PARTS = dict.fromkeys(parts.PARTS, parts.Part("", "", [parts.Check("a check", "./skip")]))
+runner = runpy.run_path({str(SCRIPTS / "run-tests")!r})["main"].__globals__
+runner["run_short"] = lambda: runner["perform"](parts.Check("one", "true"), parts.Check("a check", "./skip"))
+sys.exit(not runner["main"]())
+"""
+
+
+def write_skipping_runner(tree):
+    write(tree / "skip", "#!/bin/sh\nexit 77\n")
+    write(tree / "scripts/setup", "#!/bin/sh\n")
+    return write(tree / "runner", f"#!{sys.executable}{SKIPPING_RUNNER}")
+
+
+@pytest.mark.parametrize("number", range(len(CI_STEPS)))
+def test_a_skip_fails_each_step_of_ci(tmp_path, number):
+    write_skipping_runner(tmp_path)
+    done, steps = run_ci(tmp_path, CI_STEPS[number], './runner "$@"')
+    assert steps == CI_STEPS[:number + 1]
+    assert done.returncode == 1 and done.stdout.endswith(" 1 failed, 1 skipped\n"), done
+
+
+@pytest.mark.parametrize("options, code", [("", 0), ("--long", 0), ("--interop", 0), ("--release", 1)])
+def test_only_the_release_check_fails_for_a_skip_outside_of_ci(tmp_path, options, code):
+    done = call(write_skipping_runner(tmp_path), *options.split(), cwd=tmp_path)
+    assert done.returncode == code and "skipped a check" in done.stdout, done
 
 
 def test_ci_reports_each_time_and_each_flaky_test(tmp_path):
@@ -99,7 +148,7 @@ def test_ci_reports_each_time_and_each_flaky_test(tmp_path):
     assert (done.returncode, steps) == (0, CI_STEPS)
     assert len(re.findall(r"^ +\d+ s  ", done.stdout, re.M)) == len(CI_STEPS) + 1
     assert done.stdout.splitlines()[-3:] == ["flaky: test_a", "1 flaky (passed only when retried)",
-                                             "25 passed, 0 failed, 0 skipped"]
+                                             "30 passed, 0 failed, 0 skipped"]
 
 
 @pytest.mark.parametrize("name, marks, belongs", [
