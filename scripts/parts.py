@@ -95,8 +95,8 @@ END_TO_END = ("tests/nemesis", "tests/released", "tests/cluster")
 
 # --- CI -------------------------------------------------------------------------------------------------------------
 
-# A new user waits for a plain `scripts/test`, so it leaves these files to the part `variations`. Each goes through many
-# cases of something that another file also tests, or checks the project's own scripts and texts.
+# A new user waits for a plain `scripts/test`, so it leaves these files to the part `variations`. They go through many
+# cases or details of a feature whose main use other files test, or they check the project's own scripts and texts.
 UNIT_VARIATIONS = """
     base_stream cli_drill_check node_blob_faults node_decision node_remote_blobs promotion_closure promotion_hostile
     promotion_releases_random promotion_years raft_power raft_surviving_state store_blob_scan store_record_size
@@ -207,8 +207,7 @@ LONG_PARTS = {
         Check("seeded bugs are caught", f"scripts/in-memory scripts/seeded-bugs --jobs {CORES}")]),
     "sanitized-units": Part("the unit tests with sanitizers", "--clang", [Build("asan"), Ctest("asan", ".")]),
     "fuzz": Part("every fuzz target", "--clang", [
-        Build("fuzz", ["fuzz"]),
-        Together([Check(f"fuzz: {name}", f"scripts/fuzz 4 {name}") for name in find("fuzz/*.c")])]),
+        Build("fuzz", ["fuzz"]), Check("fuzz every target", "scripts/fuzz 4")]),
     "package": Part("the Debian package on Debian 12 and 13", "--long", [
         Build("release", NODES),
         Check("the program and its package on Debian 13", "scripts/check-debian-13"),

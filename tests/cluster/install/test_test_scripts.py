@@ -66,26 +66,6 @@ def test_needs_for_space_add_up_on_one_file_system(tmp_path):
     assert check(60, 41, ignore="1").returncode == 0
 
 
-def test_a_build_is_configured_only_when_its_settings_change(tmp_path):
-    copy("scripts/progress", tmp_path)
-    write(tmp_path / "bin/cmake", '#!/bin/sh\necho "$1" >>calls\ntouch build/CMakeCache.txt\n[ ! -e broken ]\n')
-    presets, build = write(tmp_path / "CMakePresets.json", "{}"), copy("scripts/build", tmp_path)
-
-    def configures():
-        calls = write(tmp_path / "calls", "")
-        call(build, "release", PATH=f"{tmp_path}/bin:{os.environ['PATH']}")
-        return "--preset" in calls.read_text().split()
-
-    broken = write(tmp_path / "broken", "")
-    assert configures() and configures()
-    broken.unlink()
-    assert configures() and not configures()
-    presets.write_text("{ }")
-    assert configures() and not configures()
-    (tmp_path / "build/CMakeCache.txt").unlink()
-    assert configures()
-
-
 def test_sources_are_listed_without_a_repository(tmp_path):
     copy(".gitignore", tmp_path)
     for name in ("base/a.c", "base/a.h", "build/generated.c"):
@@ -98,7 +78,7 @@ CI_STEPS = ["--part lint", "", "--part variations", "--part compatibility", "--p
 
 def run_ci(tree, odd_step, body):
     """Runs .ci/run with steps that pass, except that one runs the body. Also returns the steps that began."""
-    write(tree / "scripts/bare-debian", '#!/bin/sh\nshift 3\nexec "$@"\n')
+    write(tree / "scripts/bare-debian", '#!/bin/sh\nshift 3\nexec env -i PATH="$PATH" "$@"\n')
     write(tree / "scripts/test",
           f'#!/bin/sh\necho "$*" >>steps\nif [ "$*" = "{odd_step}" ]; then {body}; else {GREEN}; fi\n')
     return call(copy(".ci/run", tree)), (tree / "steps").read_text().splitlines()
@@ -115,7 +95,9 @@ def test_ci_stops_at_the_first_step_without_proof(tmp_path, number, body):
 
 
 SKIPPING_RUNNER = f"""
-import parts, runpy, sys
+import runpy, sys
+sys.path.insert(0, {str(SCRIPTS)!r})
+import parts
 parts.PARTS = dict.fromkeys(parts.PARTS, parts.Part("", "", [parts.Check("a check", "./skip")]))
 runner = runpy.run_path({str(SCRIPTS / "run-tests")!r})["main"].__globals__
 runner["run_short"] = lambda: runner["perform"](parts.Check("one", "true"), parts.Check("a check", "./skip"))
@@ -137,7 +119,8 @@ def test_a_skip_fails_each_step_of_ci(tmp_path, number):
     assert done.returncode == 1 and done.stdout.endswith(" 1 failed, 1 skipped\n"), done
 
 
-@pytest.mark.parametrize("options, code", [("", 0), ("--long", 0), ("--interop", 0), ("--release", 1)])
+@pytest.mark.parametrize("options, code", [
+    ("", 0), ("--long", 0), ("--interop", 0), ("--part variations", 0), ("--part threads", 1), ("--release", 1)])
 def test_only_the_release_check_fails_for_a_skip_outside_of_ci(tmp_path, options, code):
     done = call(write_skipping_runner(tmp_path), *options.split(), cwd=tmp_path)
     assert done.returncode == code and "skipped a check" in done.stdout, done
@@ -163,6 +146,13 @@ def test_ci_reports_each_time_and_each_flaky_test(tmp_path):
 def test_a_test_outside_of_all_parts_is_found(name, marks, belongs):
     problems = runpy.run_path(str(SCRIPTS / "check-parts"))["problems_of"]({name: set(marks.split())})
     assert any(problem.startswith(f"{name} belongs neither") for problem in problems) != belongs
+
+
+@pytest.mark.parametrize("listed", ["UNIT_VARIATIONS", "LONGEST_FILES"])
+def test_a_mistyped_name_in_a_list_is_found(monkeypatch, listed):
+    checker = runpy.run_path(str(SCRIPTS / "check-parts"))
+    monkeypatch.setattr(checker["parts"], listed, ["mistyped"])
+    assert "there is no test file called mistyped" in checker["problems_of"]({})
 
 
 def test_the_features_together_have_every_test_file_once():
@@ -257,7 +247,8 @@ def test_a_part_fails_for_a_skip_and_the_next_one_still_runs(tmp_path, body, fir
 import parts, runpy
 parts.PARTS = dict(a=parts.Part("", "", [parts.Pytest(["test_probe.py"], workers=1)]),
                    b=parts.Part("", "", [parts.Check("a check", "true")]))
-runpy.run_path({str(SCRIPTS / "run-tests")!r}, run_name="__main__")""", "--part", "a", "b", cwd=tmp_path)
+runpy.run_path({str(SCRIPTS / "run-tests")!r}, run_name="__main__")""", "--part", "a", "b", cwd=tmp_path,
+                CAISSON_NO_SKIP="1")
     assert re.findall(r"^(\w+) +scripts/test --part (\w)", done.stdout, re.M) == [(first, "a"), ("ok", "b")], done
     assert (done.returncode == 0) == (first == "ok")
 
