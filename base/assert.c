@@ -20,7 +20,7 @@ _Noreturn void assert_failed(const char *kind, const char *text, const char *fil
 
 _Noreturn void fail_stop(const char *format, ...)
 {
-    char text[512], entry[CRASH_TEXT_MAX];
+    char text[1024], entry[CRASH_TEXT_MAX];
     va_list args;
 
     va_start(args, format);

@@ -5,10 +5,10 @@
 #include "base/error.h"
 #include "base/text/duration.h"
 #include "base/text/shell_word.h"
-#include "cli/installed.h"
-#include "cli/own_address.h"
+#include "cli/report.h"
 #include "node/cluster/files.h"
 #include "node/core/config.h"
+#include "node/core/own_address.h"
 #include "node/serve/addresses.h"
 
 #include <stdio.h>
@@ -112,6 +112,44 @@ enum error cli_place_files(const struct cli_place *place, struct cluster_files *
     identity->listens_at_address = config.address[0] != '\0' && place->listen == NULL &&
                                    place->advertise == NULL;
     return OK;
+}
+
+bool cli_place_keeps_host(const struct node_identity *old, const char *peer)
+{
+    bool was_forwarded = old->raft_listen[0] != '\0' &&
+                         strcmp(old->raft_listen, old->raft_address) != 0;
+
+    if (address_is_loopback(old->raft_address)) {
+        return peer != NULL && address_is_loopback(peer);
+    }
+    return was_forwarded || own_address_is_local(old->raft_address);
+}
+
+void cli_place_note_forwarding(const struct node_identity *identity, const char *remedy)
+{
+    char host[HOST_MAX];
+
+    address_host(identity->raft_address, host);
+    if (own_address_is_forwarded(host) && address_is_wildcard(identity->raft_listen)) {
+        cli_note(
+            "%s is not an address of this machine, so the node listens on all addresses, as it "
+            "must behind NAT. If the address is mistyped, %s.",
+            host, remedy);
+    }
+}
+
+void cli_place_warn_of_ports(const struct cluster_files *files)
+{
+    const char *const listeners[] = {files->client_listen, files->identity.raft_listen,
+                                     files->identity.data_listen};
+    struct reason why;
+
+    for (size_t i = 0; i < sizeof listeners / sizeof listeners[0]; i++) {
+        if (listeners[i][0] != '\0' && stream_address_is_free(listeners[i], &why) != OK) {
+            cli_note("warning: the node could not start now: %s", why.text);
+            return;
+        }
+    }
 }
 
 enum error cli_parse_duration(const char *text, uint64_t *ms, struct reason *why)

@@ -3,13 +3,15 @@
 
 #include "base/error.h"
 #include "cli/cli.h"
-#include "cli/own_address.h"
+#include "node/core/own_address.h"
 
 #include <stdint.h>
 
-/* The options that `cluster init` and `cluster join` share: a node's directory and addresses. */
+/* The options that `cluster init`, `cluster join` and `backup restore` share: a node's directory
+ * and addresses. */
 
 struct cluster_files;
+struct node_identity;
 
 struct cli_place {
     const char *data_dir, *name, *listen, *advertise, *raft_listen, *data_listen;
@@ -34,6 +36,15 @@ enum error cli_place_towards(struct cli_place *place, const char *peer, char hos
  * initialized. ERROR_INVALID. */
 enum error cli_place_files(const struct cli_place *place, struct cluster_files *files,
                            struct reason *why) MUST_USE;
+/* Returns true if a node that replaces `old` on this machine can have its host, to reach the peer.
+ * peer may be NULL, and then stands for another machine. */
+bool cli_place_keeps_host(const struct node_identity *old, const char *peer);
+/* Says so if the node is reached at an IP address that this machine does not have. remedy says how
+ * to correct a typing error. */
+void cli_place_note_forwarding(const struct node_identity *identity, const char *remedy);
+/* Warns if the new node could not listen now. It is no error, because a directory may be prepared
+ * for another machine or container. */
+void cli_place_warn_of_ports(const struct cluster_files *files);
 /* Print on stdout how to start the new node. */
 void cli_place_print_start(const struct cluster_files *files);
 

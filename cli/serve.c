@@ -2,14 +2,15 @@
 #include "base/log.h"
 #include "base/tls/tls_context.h"
 #include "cli/cli.h"
-#include "cli/own_address.h"
 #include "cli/report.h"
+#include "cli/service_user.h"
+#include "cli/start_check.h"
 #include "node/cluster/files.h"
 #include "node/core/client_tls.h"
 #include "node/core/config.h"
 #include "node/core/config_warnings.h"
+#include "node/core/own_address.h"
 #include "node/core/traffic/access_log.h"
-#include "node/serve/identity.h"
 #include "node/serve/node.h"
 
 #include <stdio.h>
@@ -123,32 +124,45 @@ static void log_warning(void *data, const char *sentence)
     LOG_WARN("%s", sentence);
 }
 
+static enum error check_other_files(const struct config *config, struct reason *why)
+{
+    struct tls_context *tls = NULL;
+    enum error error;
+
+    service_user_enter(service_user_of_start(config));
+    error = client_tls_open(config, &tls, why);
+    if (error == OK && client_tls_is_late(config, tls, why)) {
+        print_warning(NULL, why->text);
+    }
+    tls_context_release(tls);
+    error = error != OK ? error : access_log_check(config->access_log, why);
+    service_user_leave();
+    return error;
+}
+
 /* A missing node is no error of the configuration. */
 static int check(const struct config *config)
 {
-    struct tls_context *tls = NULL;
+    struct start_check found;
     struct reason why = {""};
-    enum error error = client_tls_open(config, &tls, &why);
+    enum error error = check_other_files(config, &why);
 
     if (error != OK) {
         return cli_fail_with(error, &why);
     }
-    if (client_tls_is_late(config, tls, &why)) {
-        (void)cli_fail(CLI_FAILED, "%s", why.text);
-    }
-    tls_context_release(tls);
-    error = access_log_check(config->access_log, &why);
-    if (error != OK) {
-        return cli_fail_with(error, &why);
-    }
-    error = cluster_check(config, &why);
+    error = start_check_run(config, &found, &why);
     if (error != OK && error != ERROR_NOT_FOUND) {
-        return cli_fail_with(error, &why);
+        return found.advice.text[0] == '\0'
+                   ? cli_fail_with(error, &why)
+                   : cli_fail(CLI_FAILED, "%s. %s", why.text, found.advice.text);
     }
     config_warnings(config, print_warning, NULL);
+    if (found.warning.text[0] != '\0') {
+        print_warning(NULL, found.warning.text);
+    }
     printf("The configuration is valid.\n");
     if (error == ERROR_NOT_FOUND) {
-        printf("But %s.\n", why.text);
+        cli_line("But %s. %s.", why.text, found.advice.text);
     }
     return CLI_OK;
 }

@@ -19,10 +19,9 @@
 #include "raft/announce.h"
 #include "raft/busy.h"
 #include "raft/catch_up.h"
-#include "raft/contradiction.h"
 #include "raft/core.h"
-#include "raft/disk/rejoin_advice.h"
 #include "raft/disk/storage.h"
+#include "raft/exclusion.h"
 #include "raft/gossip.h"
 #include "raft/guard_io.h"
 #include "raft/health.h"
@@ -95,7 +94,7 @@ static void moved(void *data)
     core_schedule(consensus);
     if (consensus->raft.state == RAFT_UNAVAILABLE) {
         if (consensus->guard.is_contradicted) {
-            contradiction_stop(consensus->directory);
+            exclusion_stop_contradicted(consensus);
         }
         if (consensus->life != LIFE_CLOSING) {
             fail_stop("libraft failed: %s", raft_errmsg(&consensus->raft));
@@ -133,7 +132,7 @@ static void transport_message(void *data, struct raft_message *message)
         !consensus->has_seceded) {
         if (message->type == RAFT_IO_APPEND_ENTRIES &&
             replay_is_contradicted(consensus, &message->append_entries)) {
-            contradiction_stop(consensus->directory);
+            exclusion_stop_contradicted(consensus);
         }
         io_receive(&consensus->io, message);
     } else {
@@ -192,6 +191,26 @@ static void transport_link(void *data, uint64_t id, bool up)
 static void transport_leader_busy(void *data, uint64_t id, uint64_t term)
 {
     leader_on_busy(consensus_of_io(data), id, term);
+}
+
+static void transport_removed(void *data, uint64_t id)
+{
+    const struct consensus *consensus = consensus_of_io(data);
+
+    exclusion_stop(consensus, EXCLUSION_DELETED,
+                   "%s reports that this node was removed from the cluster, or replaced by another "
+                   "node with the same name",
+                   member_name(&consensus->io.names, id).text);
+}
+
+static void transport_superseded(void *data, uint64_t id)
+{
+    const struct consensus *consensus = consensus_of_io(data);
+
+    exclusion_stop(consensus, EXCLUSION_CLONED,
+                   "this data directory is a copy: %s is connected to another process that runs as "
+                   "this node",
+                   member_name(&consensus->io.names, id).text);
 }
 
 static bool transport_is_retired(void *data, uint64_t id)
@@ -392,7 +411,8 @@ static enum error open_disk_and_network(struct consensus *consensus,
         .n_places = options->n_places,
         .tls = options->tls,
         .names = &consensus->io.names,
-        .events = {transport_message, transport_frame, transport_link, transport_leader_busy},
+        .events = {transport_message, transport_frame, transport_link, transport_leader_busy,
+                   transport_removed, transport_superseded},
         .snapshots = io_transport_snapshots(),
         .is_retired = transport_is_retired,
         .data = &consensus->io,
@@ -468,6 +488,7 @@ enum error consensus_open(const struct consensus_options *options, struct consen
     consensus->machine = options->machine;
     consensus->disk_watch = options->disk_watch;
     consensus->is_retired = options->is_retired;
+    consensus->advise = options->advise;
     consensus->data = options->data;
     consensus->gossip.kept_free = options->kept_free;
     consensus->directory = memory_string(options->directory);
@@ -532,17 +553,21 @@ static enum error check_machine(const struct consensus *consensus, struct reason
     }
     return fail(why, ERROR_CORRUPT,
                 "the log ends at index %" PRIu64 ", but %" PRIu64
-                " entries were applied here: the log was lost or replaced. " REJOIN_ADVICE,
+                " entries were applied here: the log was lost or replaced",
                 disk.last_index, applied);
 }
 
 enum error consensus_start(struct consensus *consensus, struct reason *why)
 {
-    enum error error = contradiction_check(consensus->directory, why);
+    enum exclusion exclusion = exclusion_read(consensus->directory, why);
+    enum error error;
     int rv;
 
     PRE(consensus->life == LIFE_OPEN);
-    error = error != OK ? error : check_machine(consensus, why);
+    if (exclusion != EXCLUSION_NONE && !exclusion_is_provisional(exclusion)) {
+        return ERROR_DENIED;
+    }
+    error = check_machine(consensus, why);
     if (error != OK) {
         return error;
     }

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/list.h"
 #include "raft/disk/numbers.h"
+#include "raft/exclusion.h"
 
 #include <uv.h>
 
@@ -119,12 +120,14 @@ struct consensus_options {
     /* Returns true if the member with this id has left the cluster. Its connections are then
      * refused, although its certificate is still valid. May be NULL. */
     bool (*is_retired)(void *data, uint64_t id);
+    /* Writes what the operator can do about a member that stops for good. May be NULL. */
+    void (*advise)(void *data, enum exclusion kind, struct reason *out);
     void *data;
 };
 
 /* Opens the files and the listener, but does not start the member. Returns ERROR_BUSY if another
  * process uses them, or ERROR_CORRUPT for damage other than a torn last write, in which case the
- * reason names the file and a solution. May also return ERROR_FOREIGN or ERROR_IO. */
+ * reason names the file. May also return ERROR_FOREIGN or ERROR_IO. */
 enum error consensus_open(const struct consensus_options *options, struct consensus **out,
                           struct reason *why) MUST_USE;
 /* Makes this member the only voter of a new cluster. Call it directly after consensus_open().
@@ -132,8 +135,8 @@ enum error consensus_open(const struct consensus_options *options, struct consen
 enum error consensus_bootstrap(struct consensus *consensus, struct reason *why) MUST_USE;
 /* Replays the log and starts to participate in the cluster. If the newest snapshot is ahead of
  * the machine, the machine is restored from it. Returns ERROR_CORRUPT if the log cannot be
- * replayed or ends before the machine's last applied entry. For ERROR_DENIED, see
- * raft/contradiction.h. */
+ * replayed or ends before the machine's last applied entry. Returns ERROR_DENIED if the member is
+ * excluded for good (raft/exclusion.h). */
 enum error consensus_start(struct consensus *consensus, struct reason *why) MUST_USE;
 /* Stops the member. A leader first transfers its leadership, for at most one election timeout.
  * Waiting calls fail with ERROR_CANCELED, and connections and files are closed. The loop then

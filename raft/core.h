@@ -45,6 +45,7 @@ struct consensus {
     struct machine machine;
     struct disk_watch *disk_watch;
     bool (*is_retired)(void *data, uint64_t id);
+    void (*advise)(void *data, enum exclusion kind, struct reason *out);
     void *data;
     _Atomic bool has_seceded;
     unsigned election_timeout_ms, heartbeat_ms, snapshot_threshold, snapshot_trailing;

@@ -55,7 +55,7 @@ void divergence_forget(struct consensus *consensus)
 
 /* True once this member has applied an entry of the present leader, which proves that they share
  * the log before it. Until then another hash may come from another log, and this member may be the
- * one that is right (raft/contradiction.h). */
+ * one that is right (raft/exclusion.h). */
 static bool has_leaders_log(const struct consensus *consensus)
 {
     const struct raft *raft = &consensus->raft;
@@ -160,8 +160,8 @@ static void differ(struct consensus *consensus, struct gossip_state *member,
         fail_stop("the state of this node differs from the cluster's: at entry %" PRIu64
                   " its hash is %.16s..., %zu of %zu voters have %.16s.... Its responses could be "
                   "wrong. Its next start rebuilds the metadata from the snapshot and log; if it "
-                  "stops again, check the other nodes with `caisson status`, move the data "
-                  "directory aside to find out why, and let the node join again",
+                  "stops again, check the other nodes with `caisson status`, and replace this "
+                  "one with `caisson cluster join --force`",
                   ours->index, ours->hash, against, core_voters(consensus), theirs->hash);
     }
     if (theirs->index > member->told.differs_at && theirs->index > member->told.agrees_at) {

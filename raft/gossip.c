@@ -8,9 +8,9 @@
 #include "base/pack.h"
 #include "raft/consensus.h"
 #include "raft/core.h"
-#include "raft/disk/rejoin_advice.h"
 #include "raft/disk/storage.h"
 #include "raft/divergence.h"
+#include "raft/exclusion.h"
 #include "raft/health.h"
 #include "raft/links/frame.h"
 #include "raft/links/member_name.h"
@@ -105,11 +105,11 @@ static void check_own_mark(struct consensus *consensus, uint64_t from, uint64_t 
     uint64_t last = raft_last_index(&consensus->raft);
 
     if (mark > last) {
-        fail_stop(
-            "this data directory was rolled back: %s knows that entry %" PRIu64
-            " was stored here, but the log ends at %" PRIu64
-            ". It has lost entries that it promised to keep, so it must not vote. " REJOIN_ADVICE,
-            member_name(&consensus->io.names, from).text, mark, last);
+        exclusion_stop(consensus, EXCLUSION_REVERTED,
+                       "this data directory was rolled back: %s knows that entry %" PRIu64
+                       " was stored here, but the log ends at %" PRIu64
+                       ". It has lost entries that it promised to keep, so it must not vote",
+                       member_name(&consensus->io.names, from).text, mark, last);
     }
 }
 

@@ -144,6 +144,7 @@ FOR_SANITIZERS = named("""
 FAULT_SAMPLE = named("""
     test_nemesis::test_nemesis__seeds
     test_clocks
+    test_data_states::test_states__every_command_names_it_and_its_advice_works[reverted]
     test_damaged_members::test_damage__of_a_member_is_healed_or_it_joins_again[snapshot]
     test_floods::test_connections_that_say_nothing_keep_nobody_out
     test_full_disk::test_full__everywhere_is_an_error_that_says_so_and_passes

@@ -40,7 +40,7 @@ struct tls_period {
 
 struct tls_expected {
     char cluster[33];
-    uint64_t node; /* 0: any node of the cluster; only with a pinned CA. */
+    uint64_t node; /* 0: any node of the cluster. */
     /* For a joining node, which knows only this digest of the DER of the cluster's CA certificate:
      * trust the server's CA if it matches. Otherwise trust the CAs of the context. */
     bool is_pinned;

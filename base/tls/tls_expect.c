@@ -69,7 +69,6 @@ void tls_expect_node(void *native_context, const struct tls_expected *expected)
 {
     PRE(native_context != NULL);
     PRE(strlen(expected->cluster) == 32);
-    PRE(expected->node != 0 || expected->is_pinned);
     CHECK(SSL_CTX_set_ciphersuites(native_context, CIPHERS_TLS13) == 1);
     SSL_CTX_set_verify(native_context, SSL_VERIFY_PEER, NULL);
     SSL_CTX_set_cert_verify_callback(native_context, expect_cb, (void *)(uintptr_t)expected);

@@ -9,13 +9,16 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/memory.h"
+#include "base/text/shell_word.h"
 #include "cli/backup/backup.h"
 #include "cli/backup/backup_store.h"
 #include "cli/backup/contents.h"
 #include "cli/backup/images.h"
+#include "cli/backup/restore_installed.h"
 #include "cli/backup/restore_point.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/cluster/certificate_options.h"
 #include "cli/events/paused.h"
 #include "cli/input.h"
 #include "cli/output.h"
@@ -25,6 +28,7 @@
 #include "cli/recovery/lost.h"
 #include "cli/report.h"
 #include "cli/transfer/import.h"
+#include "node/cluster/data_path.h"
 #include "node/cluster/restore.h"
 #include "store/blobs/blob_store.h"
 #include "store/blobs/read.h"
@@ -37,6 +41,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
 #include <uv.h>
 
 #define PIECE_SIZE ((size_t)1 << 20)
@@ -45,36 +51,57 @@
 static struct {
     struct cli_client client; /* Only for --repository. */
     struct cli_place place;
-    const char *backup, *password_file, *ttl, *repository;
+    struct cli_certificate tls;
+    const char *backup, *password_file, *ttl, *repository, *config;
+    bool is_forced;
     struct import_order images;
 } given;
 
 static const char *const restore_usage =
-    "Usage: caisson backup restore PLACE --data-dir DIR --name NAME [OPTIONS]\n"
+    "Usage: caisson backup restore PLACE [OPTIONS]\n"
+    "       caisson backup restore PLACE --data-dir DIR --name NAME [OPTIONS]\n"
     "\n"
     "  --backup NAME               a name from `backup list` (default: the newest)\n"
-    "  --data-dir DIR              an empty directory\n"
     "  --name NAME                 the name of the first node\n"
-    "  --listen ADDRESS            host:port for clients (default 127.0.0.1:5000)\n"
-    "  --advertise ADDRESS         the address that clients use (default: --listen)\n"
-    "  --raft-listen ADDRESS       host:port for Raft traffic (default\n"
-    "                              127.0.0.1:5100)\n"
-    "  --data-listen ADDRESS       host:port for content transfers between nodes\n"
-    "                              (default 127.0.0.1:5200)\n"
+    "  --address HOST              the host name or IP address at which other\n"
+    "                              machines reach this one\n"
     "  --admin-password-file FILE  set the admin password from this file ('-' for\n"
     "                              stdin)\n"
     "  --token-ttl DURATION        lifetime of the join token; 0 never expires\n"
     "                              (default 24h)\n"
     "\n"
-    "Creates a new cluster from a backup, with its first node in DIR. The new cluster\n"
-    "has all the data of the backup, including its users and passwords. It gets its\n"
-    "own certificates and never contacts the old nodes. Additional nodes join as\n"
-    "usual. To copy images into a running cluster instead, see `caisson help image\n"
-    "import`.\n"
-    "\n" BACKUP_PLACE_USAGE "\n"
-    "Exit codes: 0 on success; 1 if some content is missing; 4 if DIR is not empty.\n"
+    "Creates a new cluster from a backup. The new cluster has all the data of the\n"
+    "backup, including its users and passwords. It gets its own certificates and\n"
+    "never contacts the old nodes. Additional nodes join as usual. To copy images\n"
+    "into a running cluster instead, see `caisson help image import`.\n"
     "\n"
-    "Example:\n"
+    "The first form replaces the unused registry that is installed on this machine,\n"
+    "restarts the service, and waits until it is ready. By default, the node has the\n"
+    "machine's name and its only address.\n"
+    "\n"
+    "  --force                     also replace a registry that is in use\n"
+    "  --config FILE               the configuration file of the installed node\n"
+    "                              (default /etc/caisson/caisson.yaml)\n"
+    "  --tls-certificate FILE      serve HTTPS with this certificate, and require a\n"
+    "                              login for metrics; the file is copied\n"
+    "  --tls-key FILE              the key of that certificate; the file is copied\n"
+    "\n"
+    "The second form creates the node in a directory. The node listens on --address,\n"
+    "which defaults to 127.0.0.1.\n"
+    "\n"
+    "  --data-dir DIR              an empty directory\n"
+    "  --listen ADDRESS            host:port for clients (default: port 5000)\n"
+    "  --advertise ADDRESS         the host:port that clients use (default: from\n"
+    "                              --address, or else --listen)\n"
+    "  --raft-listen ADDRESS       host:port for Raft traffic (default: port 5100)\n"
+    "  --data-listen ADDRESS       host:port for content transfers between nodes\n"
+    "                              (default: port 5200)\n"
+    "\n" BACKUP_PLACE_USAGE "\n"
+    "Exit codes: 0 on success; 1 if some content is missing; 4 if the directory has\n"
+    "a registry.\n"
+    "\n"
+    "Examples:\n"
+    "  caisson backup restore /mnt/backup\n"
     "  caisson backup restore /mnt/backup --data-dir /srv/caisson --name node-1\n";
 
 /* --- content of a new cluster ----------------------------------------------------------------- */
@@ -158,25 +185,70 @@ static enum error put_item(void *data, const struct content_item *item, int fd,
     return error;
 }
 
-static enum error check_room(const struct backup_restoring *restoring,
-                             const struct contents *contents, struct reason *why)
+static enum error fail_for_room(const struct backup_restoring *restoring, uint64_t needed,
+                                uint64_t free_bytes, struct reason *why)
 {
-    struct blob_store_space space;
-    uint64_t needed = ROOM_KEPT;
-
-    for (size_t i = 0; i < contents->n; i++) {
-        needed += blob_exists(restoring->cluster.blobs, &contents->items[i].digest)
-                      ? 0
-                      : contents->items[i].size;
-    }
-    blob_store_space(restoring->cluster.blobs, &space);
-    if (needed <= space.free_bytes) {
-        return OK;
-    }
     return fail(why, ERROR_FULL,
                 "%s: %s are needed, and the disk has only %s free; free some space, and run the "
                 "same command again",
-                restoring->cluster.files.directory, CLI_SIZE(needed), CLI_SIZE(space.free_bytes));
+                restoring->cluster.files.directory, CLI_SIZE(needed), CLI_SIZE(free_bytes));
+}
+
+/* blobs: those that are there already, or NULL. */
+static uint64_t room_for(const struct contents *contents, struct blob_store *blobs)
+{
+    uint64_t needed = ROOM_KEPT;
+
+    for (size_t i = 0; i < contents->n; i++) {
+        const struct content_item *item = &contents->items[i];
+
+        needed += blobs != NULL && blob_exists(blobs, &item->digest) ? 0 : item->size;
+    }
+    return needed;
+}
+
+static enum error check_room(const struct backup_restoring *restoring,
+                             const struct contents *contents, struct reason *why)
+{
+    uint64_t needed = room_for(contents, restoring->cluster.blobs);
+    struct blob_store_space space;
+
+    blob_store_space(restoring->cluster.blobs, &space);
+    return needed <= space.free_bytes ? OK
+                                      : fail_for_room(restoring, needed, space.free_bytes, why);
+}
+
+/* If the directory has blobs, only its store can tell how many of them are needed. */
+static enum error check_room_ahead(const struct backup_restoring *restoring,
+                                   struct catalog *catalog, struct reason *why)
+{
+    const char *directory = restoring->cluster.files.directory;
+    struct contents contents = {.n = 0};
+    char blobs[DATA_PATH_SIZE];
+    uint64_t needed, free_bytes;
+    struct statvfs disk;
+
+    data_path_join(directory, "blobs", blobs);
+    if (data_path_has_files(directory, "blobs") ||
+        (statvfs(blobs, &disk) != 0 && statvfs(directory, &disk) != 0)) {
+        return OK;
+    }
+    contents_of(catalog, CONTENTS_FOR_DISKS, &contents);
+    needed = room_for(&contents, NULL);
+    contents_release(&contents);
+    free_bytes = (uint64_t)disk.f_bavail * disk.f_frsize;
+    return needed <= free_bytes ? OK : fail_for_room(restoring, needed, free_bytes, why);
+}
+
+enum error backup_restoring_check(const struct backup_restoring *restoring, struct reason *why)
+{
+    struct restore_point_state state = {.catalog = NULL};
+    enum error error =
+        restore_point_state_open_named(restoring->store, restoring->name, &state, why);
+
+    error = error != OK ? error : check_room_ahead(restoring, state.catalog, why);
+    restore_point_state_close(&state);
+    return error;
 }
 
 static enum error begin(void *data, int fd, struct reason *why)
@@ -275,7 +347,30 @@ void backup_restoring_print_notes(const struct backup_restoring *restoring)
     print_bucket(&restoring->cluster);
 }
 
-static void print_cluster(const struct backup_restoring *restoring, uint64_t n_missing)
+static void print_next_steps(const struct backup_restoring *restoring,
+                             const struct installed_restore *installed)
+{
+    const struct cluster_files *files = &restoring->cluster.files;
+
+    if (installed == NULL) {
+        printf("Join token:       %s\n", restoring->cluster.token);
+        printf("It is not shown again. ");
+        cli_place_print_start(files);
+        return;
+    }
+    if (!installed->node.is_service) {
+        printf("Start it:\n\n    caisson serve --config %s\n\n", SHELL_WORD(installed->node.path));
+    }
+    printf("On each additional machine, run this. On a machine of the old cluster, add --force.\n\n"
+           "    caisson cluster join --peer %s --token %s",
+           SHELL_WORD(files->identity.data_address), restoring->cluster.token);
+    cli_certificate_print(&given.tls);
+    printf("\n\n");
+}
+
+/* installed is NULL for a directory of its own. */
+static void print_cluster(const struct backup_restoring *restoring, uint64_t n_missing,
+                          const struct installed_restore *installed)
 {
     const struct cluster_files *files = &restoring->cluster.files;
 
@@ -293,6 +388,9 @@ static void print_cluster(const struct backup_restoring *restoring, uint64_t n_m
             json_object_set_new(made, "bytes_in_bucket",
                                 json_integer((json_int_t)restoring->cluster.bytes_in_bucket));
         }
+        if (installed != NULL) {
+            json_object_set_new(made, "started", json_boolean(installed->is_started));
+        }
         cli_print_data(made);
         json_decref(made);
         return;
@@ -303,23 +401,16 @@ static void print_cluster(const struct backup_restoring *restoring, uint64_t n_m
     }
     printf("Cluster %s has its first node, %s (%016" PRIx64 "), from backup %s.\n",
            files->identity.cluster, files->identity.name, files->identity.member, restoring->name);
-    printf("Join token:       %s\n", restoring->cluster.token);
-    printf("It is not shown again. ");
-    cli_place_print_start(files);
+    print_next_steps(restoring, installed);
     backup_restoring_print_notes(restoring);
 }
 
 static int show_dry_run(const struct backup_restoring *restoring)
 {
     struct reason why = {""};
-    struct restore_point_state state = {.catalog = NULL};
     json_t *about = NULL;
-    enum error error = cluster_restore_check_directory(restoring->cluster.files.directory, &why);
+    enum error error = backup_restoring_check(restoring, &why);
 
-    error = error != OK
-                ? error
-                : restore_point_state_open_named(restoring->store, restoring->name, &state, &why);
-    restore_point_state_close(&state);
     error = error != OK ? error
                         : restore_point_about(restoring->store, restoring->name, &about, &why);
     if (error != OK) {
@@ -331,23 +422,16 @@ static int show_dry_run(const struct backup_restoring *restoring)
     } else if (!cli_is_quiet()) {
         cli_line("Backup %s of %s (%s) would become a new cluster in %s.", restoring->name,
                  CLI_TIME(cli_time_of(json_object_get(about, "taken"))),
-                 CLI_SIZE((uint64_t)json_member_int(about, "bytes", 0)), given.place.data_dir);
+                 CLI_SIZE((uint64_t)json_member_int(about, "bytes", 0)),
+                 restoring->cluster.files.directory);
         cli_line("This was a dry run: nothing was changed.");
     }
     json_decref(about);
     return CLI_OK;
 }
 
-static int run_new(struct backup_restoring *restoring)
+static int judge_content(const struct backup_restoring *restoring, uint64_t n_missing)
 {
-    struct reason why = {""};
-    uint64_t n_missing = 0;
-    enum error error = backup_restoring_run(restoring, &n_missing, &why);
-
-    if (error != OK) {
-        return cli_fail_with(error, &why);
-    }
-    print_cluster(restoring, n_missing);
     return n_missing == 0
                ? CLI_OK
                : cli_fail(
@@ -359,14 +443,67 @@ static int run_new(struct backup_restoring *restoring)
                      n_missing, cli_plural((int64_t)n_missing), atomic_load(&restoring->n_damaged));
 }
 
+static int run_in_directory(struct backup_restoring *restoring, bool is_dry_run)
+{
+    struct cluster_files *files = &restoring->cluster.files;
+    struct reason why = {""};
+    uint64_t n_missing = 0;
+    enum error error;
+
+    if (cli_place_files(&given.place, files, &why) != OK) {
+        return cli_fail(CLI_USAGE, "%s", why.text);
+    }
+    error = cluster_restore_check_directory(files, &why);
+    if (error != OK) {
+        return cli_fail_with(error, &why);
+    }
+    cli_place_note_forwarding(&files->identity, "start the node with the right --address");
+    cli_place_warn_of_ports(files);
+    if (is_dry_run) {
+        return show_dry_run(restoring);
+    }
+    error = backup_restoring_run(restoring, &n_missing, &why);
+    if (error != OK) {
+        return cli_fail_with(error, &why);
+    }
+    print_cluster(restoring, n_missing, NULL);
+    return judge_content(restoring, n_missing);
+}
+
+static int run_installed(struct backup_restoring *restoring, bool is_dry_run)
+{
+    struct installed_restore restore = {.restoring = restoring,
+                                        .address = given.place.address,
+                                        .name = given.place.name,
+                                        .is_forced = given.is_forced};
+    struct reason why = {""};
+    enum error error = installed_open(&restore.node, given.config, &why);
+
+    error = error != OK ? error : cli_certificate_use(&given.tls, &restore.node, is_dry_run, &why);
+    error = error != OK ? error : installed_restore_plan(&restore, &why);
+    if (error != OK) {
+        return cli_fail_with(error, &why);
+    }
+    cli_place_note_forwarding(&restoring->cluster.files.identity,
+                              "repeat this command with the right --address and --force");
+    if (is_dry_run) {
+        return show_dry_run(restoring);
+    }
+    error = installed_restore_run(&restore, &why);
+    if (restore.is_restored) {
+        print_cluster(restoring, restore.n_missing, &restore);
+    }
+    return error != OK ? cli_fail_with(error, &why) : judge_content(restoring, restore.n_missing);
+}
+
 static int start_new(struct backup_restoring *restoring, bool is_dry_run)
 {
     struct reason why = {""};
     char *password = NULL;
     int code;
 
-    if (cli_place_files(&given.place, &restoring->cluster.files, &why) != OK ||
-        cli_parse_duration(given.ttl == NULL ? "24h" : given.ttl, &restoring->cluster.token_ttl_ms,
+    cluster_files_init(&restoring->cluster.files);
+    if (cli_parse_duration(given.ttl == NULL ? "24h" : given.ttl, &restoring->cluster.token_ttl_ms,
                            &why) != OK) {
         return cli_fail(CLI_USAGE, "%s", why.text);
     }
@@ -377,7 +514,8 @@ static int start_new(struct backup_restoring *restoring, bool is_dry_run)
         }
     }
     restoring->cluster.admin_password = password;
-    code = is_dry_run ? show_dry_run(restoring) : run_new(restoring);
+    code = given.place.data_dir != NULL ? run_in_directory(restoring, is_dry_run)
+                                        : run_installed(restoring, is_dry_run);
     cluster_restore_release(&restoring->cluster);
     if (password != NULL) {
         memory_wipe(password, strlen(password));
@@ -388,14 +526,35 @@ static int start_new(struct backup_restoring *restoring, bool is_dry_run)
 
 /* --- the command ------------------------------------------------------------------------------ */
 
-static int check_options(void)
+static int check_place(void)
 {
-    if (given.repository == NULL && given.place.data_dir == NULL) {
+    const struct cli_place *place = &given.place;
+    bool has_listener = place->listen != NULL || place->advertise != NULL ||
+                        place->raft_listen != NULL || place->data_listen != NULL;
+
+    if (place->data_dir == NULL &&
+        (has_listener || (given.config == NULL && access(INSTALLED_CONFIG, F_OK) != 0))) {
         return cli_fail(CLI_USAGE, "specify the new cluster's --data-dir; `caisson image import "
                                    "--from-backup` copies images into a running one");
     }
-    if (given.repository != NULL &&
-        (!cli_place_is_empty(&given.place) || given.password_file != NULL || given.ttl != NULL)) {
+    if (place->data_dir != NULL && (given.config != NULL || given.is_forced)) {
+        return cli_fail(CLI_USAGE, "--config and --force apply to the installed node and cannot be "
+                                   "combined with --data-dir");
+    }
+    return cli_certificate_check(&given.tls, place->data_dir == NULL);
+}
+
+static int check_options(void)
+{
+    bool has_new_option = !cli_place_is_empty(&given.place) || given.place.address != NULL ||
+                          given.password_file != NULL || given.ttl != NULL ||
+                          given.config != NULL || given.is_forced ||
+                          given.tls.certificate != NULL || given.tls.key != NULL;
+
+    if (given.repository == NULL && check_place() != CLI_OK) {
+        return CLI_USAGE;
+    }
+    if (given.repository != NULL && has_new_option) {
         return cli_fail(CLI_USAGE, "--repository is for a running cluster, --data-dir and its "
                                    "options for a new one: use only one of them");
     }
@@ -409,6 +568,10 @@ static int check_options(void)
 
 static const struct cli_option options[] = {
     CLI_PLACE_OPTIONS(given.place),
+    CLI_CERTIFICATE_OPTIONS(given.tls),
+    CLI_OPTION("--address", given.place.address),
+    CLI_OPTION("--config", given.config),
+    CLI_OPTION("--force", given.is_forced),
     CLI_OPTION("--backup", given.backup),
     CLI_OPTION("--admin-password-file", given.password_file),
     CLI_DURATION_OPTION("--token-ttl", given.ttl),

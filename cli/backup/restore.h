@@ -22,6 +22,10 @@ struct backup_restoring {
 /* Open the place, and find the backup. wanted and errors as for restore_point_find(). */
 enum error backup_restoring_open(struct backup_restoring *restoring, const char *place,
                                  const char *wanted, struct reason *why) MUST_USE;
+/* Checks the backup's metadata and the free space, and changes nothing. Errors are
+ * those of backup_restoring_run(). */
+enum error backup_restoring_check(const struct backup_restoring *restoring,
+                                  struct reason *why) MUST_USE;
 /* *n_missing and errors as in node/cluster/restore.h; ERROR_FULL. */
 enum error backup_restoring_run(struct backup_restoring *restoring, uint64_t *n_missing,
                                 struct reason *why) MUST_USE;

@@ -6,7 +6,7 @@
 #include "cli/cli.h"
 #include "cli/doctor/findings.h"
 #include "cli/doctor/member_tls.h"
-#include "cli/installed.h"
+#include "cli/installed_config.h"
 #include "cli/own_node.h"
 #include "cli/report.h"
 #include "node/core/config.h"

@@ -1,7 +1,5 @@
 #include "node/cluster/init.h"
 #include "base/address.h"
-#include "base/bytes.h"
-#include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/text/shell_word.h"
@@ -11,23 +9,27 @@
 #include "cli/cluster/local_change.h"
 #include "cli/input.h"
 #include "cli/installed.h"
+#include "cli/installed_config.h"
+#include "cli/installed_service.h"
 #include "cli/output.h"
-#include "cli/own_address.h"
 #include "cli/place.h"
 #include "cli/report.h"
+#include "node/cluster/data_verdict.h"
 #include "node/cluster/files.h"
 #include "node/cluster/label_json.h"
+#include "node/cluster/standing.h"
 #include "node/core/config.h"
+#include "node/core/own_address.h"
 #include "node/serve/addresses.h"
+#include "node/serve/identity.h"
 #include "store/catalog/member_labels.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#define TOKEN_WAIT_MS 60000
+#define REPEAT "repeat this command with the right --address"
 
 /* `caisson cluster init`: creates the first node of a cluster in its own data directory, or makes
  * the installed node reachable for others. `caisson node move`: gives the installed node a new
@@ -58,8 +60,9 @@ static const char *const init_usage =
     "  --votes yes              the first node always votes\n"
     "\n"
     "The first form lets other nodes join the registry that is installed on this\n"
-    "machine, and keeps its content. It restarts the service and prints the command\n"
-    "to run on the other machines.\n"
+    "machine, and keeps its content. It restarts the service, waits until it is\n"
+    "ready, and prints the command to run on the other machines. To correct the\n"
+    "address, repeat it.\n"
     "\n"
     "  --config FILE            the configuration file of the installed node (default\n"
     "                           /etc/caisson/caisson.yaml)\n"
@@ -156,11 +159,27 @@ static void print_init(const struct cluster_init *init)
     print_join(init);
 }
 
+/* Until its first start, a registry has nothing to lose, and the same command with other addresses
+ * replaces it. */
+static bool is_correction(const struct cluster_files *files)
+{
+    const struct node_identity *new = &files->identity;
+    struct node_identity old;
+
+    return cluster_files_never_ran(files->directory) &&
+           cluster_files_identity(files->directory, &old, NULL) == OK &&
+           strcmp(old.name, new->name) == 0 &&
+           (strcmp(old.raft_address, new->raft_address) != 0 ||
+            strcmp(old.data_address, new->data_address) != 0);
+}
+
 static int make_cluster(struct cluster_init *init, struct reason *why)
 {
     enum error error = cluster_init(init, why);
 
     if (error == OK) {
+        cli_place_note_forwarding(&init->files.identity, REPEAT);
+        cli_place_warn_of_ports(&init->files);
         print_init(init);
     }
     cluster_files_release(&init->files);
@@ -171,22 +190,25 @@ static int make_cluster(struct cluster_init *init, struct reason *why)
 
 struct relocation {
     struct installed node;
-    struct node_identity identity; /* Before the change, then after it. */
-    char old_host[HOST_MAX], host[HOST_MAX];
-    bool is_move; /* Create no token. */
+    struct data_verdict verdict;
+    struct installed_plan plan;
+    struct cluster_init init; /* Its files describe the node after the change. It gets the token. */
+    bool is_move;             /* Create no token. */
     bool is_dry_run;
-    uint64_t token_ttl_ms;
-    struct label_change labels;
-    char token[JOIN_TOKEN_MAX]; /* Result. */
 };
 
 /* `cluster init` is only for a single node: in a larger cluster, the other members know its
  * address, and `join-token create` creates tokens. */
-static enum error check_is_alone(const struct installed *node, struct reason *why)
+static enum error check_is_alone(const struct relocation *relocation, struct reason *why)
 {
     struct catalog_counts counts;
-    enum error error = installed_peek(node, &counts, why);
+    enum error error;
 
+    /* It was alone when it got these commands, and has not worked since. */
+    if (cluster_files_has_bootstrap(relocation->verdict.directory)) {
+        return OK;
+    }
+    error = installed_peek(&relocation->node, &relocation->verdict, &counts, why);
     if (error == OK && counts.members > 1) {
         error = fail(why, ERROR_EXISTS,
                      "this cluster already has %" PRIu64
@@ -196,125 +218,153 @@ static enum error check_is_alone(const struct installed *node, struct reason *wh
     return error;
 }
 
+static enum error check_directory(struct relocation *relocation, struct reason *why)
+{
+    struct data_verdict *verdict = &relocation->verdict;
+
+    installed_verdict(&relocation->node, verdict);
+    if (verdict->state == DATA_MEMBER) {
+        standing_ask_if_moved(verdict);
+    }
+    if (verdict->state == DATA_MEMBER) {
+        return relocation->is_move ? OK : check_is_alone(relocation, why);
+    }
+    return verdict->state == DATA_EMPTY && !relocation->is_move
+               ? OK
+               : data_verdict_fail(verdict, relocation->node.config.file, why);
+}
+
 /* The host of the node, unless given. By default, a name stays; `node move` and a node on a
  * loopback address take the machine's only address; other addresses stay. */
-static enum error find_host(struct relocation *relocation, const char *address, struct reason *why)
+static enum error find_host(struct relocation *relocation, struct reason *why)
 {
-    enum error error;
+    const char *old = relocation->verdict.has_identity ? relocation->verdict.identity.raft_address
+                                                       : NULL;
+    struct installed_plan *plan = &relocation->plan;
 
-    installed_as_owner(&relocation->node);
-    error = cluster_files_identity(relocation->node.config.data_dir, &relocation->identity, why);
-    installed_as_self(&relocation->node);
-    if (error != OK) {
-        return error;
+    if (old != NULL) {
+        address_host(old, plan->old_host);
     }
-    address_host(relocation->identity.raft_address, relocation->old_host);
-    if (address != NULL) {
-        return own_address_parse(address, relocation->host, why);
+    if (plan->host[0] != '\0') {
+        return OK;
     }
-    if ((relocation->is_move && !address_is_name(relocation->identity.raft_address)) ||
-        address_is_loopback(relocation->identity.raft_address)) {
-        return own_address_only(relocation->host, why);
+    if (old == NULL || address_is_loopback(old) || (relocation->is_move && !address_is_name(old))) {
+        return own_address_only(plan->host, why);
     }
-    memcpy(relocation->host, relocation->old_host, sizeof relocation->host);
+    memcpy(plan->host, plan->old_host, sizeof plan->host);
     return OK;
 }
 
-static enum error add_token(struct relocation *relocation, struct reason *why)
-{
-    struct cluster_files files;
-    enum error error;
-
-    installed_as_owner(&relocation->node);
-    error = cluster_files_open(relocation->node.config.data_dir, &files, why);
-    if (error == OK) {
-        files.labels = relocation->labels;
-        error = cluster_add_labels(&files, why);
-    }
-    if (error == OK) {
-        error = cluster_add_token(&files, relocation->token_ttl_ms, relocation->token, why);
-    }
-    cluster_files_release(&files);
-    installed_as_self(&relocation->node);
-    return error;
-}
-
 /* The address to listen on: the configured one, or else one that fits the new host. */
-static void listen_at(const struct relocation *relocation, const char *configured, const char *old,
+static void listen_at(const char *host, const char *configured, const char *old,
                       char out[ADDRESS_MAX])
 {
     if (configured[0] != '\0') {
         snprintf(out, ADDRESS_MAX, "%s", configured);
     } else {
-        address_at(address_listen_host(relocation->host), old, out);
+        address_at(address_listen_host(host), old, out);
     }
 }
 
-static enum error move(struct relocation *relocation, struct reason *why)
+static enum error plan_move(struct relocation *relocation, struct reason *why)
 {
-    const struct config *config = &relocation->node.config;
-    const struct node_identity *old = &relocation->identity;
+    const struct node_identity *old = &relocation->verdict.identity;
+    struct cluster_files *files = &relocation->init.files;
+    struct node_identity *new = &files->identity;
+    struct installed_plan *plan = &relocation->plan;
+    enum error error;
+
+    memcpy(plan->name, old->name, sizeof plan->name);
+    error = installed_plan(&relocation->node, plan, why);
+    *new = *old;
+    address_at(plan->host, old->raft_address, new->raft_address);
+    address_at(plan->host, old->data_address, new->data_address);
+    address_at(plan->host, old->client_address, new->client_address);
+    addresses_keep_number(old->raft_address, new);
+    listen_at(plan->host, plan->config.raft_listen, old->raft_address, new->raft_listen);
+    listen_at(plan->host, plan->config.data_listen, old->data_address, new->data_listen);
+    return error != OK || relocation->is_move ? error
+                                              : config_labels(&plan->config, &files->labels, why);
+}
+
+static enum error make_plan(struct relocation *relocation, struct reason *why)
+{
+    struct installed *node = &relocation->node;
+    struct cluster_files *files = &relocation->init.files;
+    enum error error = check_directory(relocation, why);
+
+    cluster_files_init(files);
+    error = error != OK ? error : cluster_check_name(&node->config, &relocation->verdict, why);
+    error = error != OK ? error : find_host(relocation, why);
+    error = error != OK ? error
+                        : cli_certificate_use(&given.tls, node, relocation->is_dry_run, why);
+    if (error == OK) {
+        error = relocation->verdict.state == DATA_EMPTY
+                    ? installed_plan_member(node, NULL, &relocation->plan, files, why)
+                    : plan_move(relocation, why);
+    }
+    return error == OK ? cli_labels_read(&given.labels, &files->labels, why) : error;
+}
+
+/* Add the token first: with a new address but no token, the user could not continue. Change the
+ * identity last: it tells which addresses in the configuration are outdated. After a crash between
+ * two steps, the next attempt completes the rest. */
+static enum error move(void *data, struct reason *why)
+{
+    struct relocation *relocation = data;
+    struct cluster_init *init = &relocation->init;
+    const struct installed *node = &relocation->node;
     struct cluster_files files;
     enum error error;
 
-    installed_as_owner(&relocation->node);
-    error = cluster_files_open(relocation->node.config.data_dir, &files, why);
-    if (error == OK) {
-        address_at(relocation->host, old->raft_address, files.identity.raft_address);
-        address_at(relocation->host, old->data_address, files.identity.data_address);
-        address_at(relocation->host, old->client_address, files.identity.client_address);
-        addresses_keep_number(old->raft_address, &files.identity);
-        listen_at(relocation, config->raft_listen, old->raft_address, files.identity.raft_listen);
-        listen_at(relocation, config->data_listen, old->data_address, files.identity.data_listen);
-        error = cluster_files_move(&files, why);
-        relocation->identity = files.identity;
+    service_user_enter(node->user);
+    error = cluster_files_open(node->config.data_dir, &files, why);
+    if (error == OK && !relocation->is_move) {
+        files.labels = init->files.labels;
+        error = cluster_add_labels(&files, why);
+        error = error != OK ? error
+                            : cluster_add_token(&files, init->token_ttl_ms, init->token, why);
     }
+    service_user_leave();
+    error = error != OK ? error : installed_configure(node, &relocation->plan, why);
+    files.identity = init->files.identity;
+    service_user_enter(node->user);
+    error = error != OK ? error : cluster_files_move(&files, why);
+    service_user_leave();
     cluster_files_release(&files);
-    installed_as_self(&relocation->node);
     return error;
 }
 
-/* The token is valid once the node has proposed it to the cluster. */
-static enum error wait_for_token(const struct relocation *relocation, struct reason *why)
+static enum error create(void *data, struct reason *why)
 {
-    uint64_t end_ms = clock_monotonic_ms() + TOKEN_WAIT_MS;
-    struct cluster_files files;
-    size_t n = 1;
+    struct relocation *relocation = data;
+    struct cluster_init *init = &relocation->init;
+    const struct installed *node = &relocation->node;
+    enum error error;
 
-    cluster_files_init(&files);
-    snprintf(files.directory, sizeof files.directory, "%s", relocation->node.config.data_dir);
-    while (n > 0 && clock_monotonic_ms() < end_ms) {
-        struct bytes commands[BOOTSTRAP_COMMANDS_MAX];
-        struct buffer text;
-        enum error error;
-
-        usleep(50 * 1000);
-        installed_as_owner(&relocation->node);
-        error = cluster_files_bootstrap(&files, &text, commands, &n, why);
-        installed_as_self(&relocation->node);
-        buffer_release(&text);
-        if (error != OK) {
-            return error;
-        }
-    }
-    return n == 0 ? OK
-                  : fail(why, ERROR_UNAVAILABLE,
-                         "the node was started, but is not ready after %d s; see journalctl -u "
-                         "caisson for the cause",
-                         TOKEN_WAIT_MS / 1000);
+    service_user_enter(node->user);
+    error = cluster_init(init, why);
+    service_user_leave();
+    cluster_files_release(&init->files);
+    error = error != OK ? error : installed_password_write(node, init->password, why);
+    memory_wipe(init->password, sizeof init->password);
+    return error == OK ? installed_configure(node, &relocation->plan, why) : error;
 }
 
 static void print_relocation(const struct relocation *relocation, bool is_started)
 {
+    const struct node_identity *identity = &relocation->init.files.identity;
     char password[PATH_MAX];
 
-    if (cli_node_print_for_scripts(&relocation->identity,
-                                   json_pack("{s:b, s:s*}", "started", is_started, "token",
-                                             relocation->is_move ? NULL : relocation->token))) {
+    cli_place_note_forwarding(identity, REPEAT);
+    if (cli_node_print_for_scripts(
+            identity, json_pack("{s:b, s:s*}", "started", is_started, "token",
+                                relocation->is_move ? NULL : relocation->init.token))) {
         return;
     }
-    printf("%s is reachable at %s. Its content was kept.\n", relocation->identity.name,
-           relocation->host);
+    printf("%s is reachable at %s. %s\n", identity->name, relocation->plan.host,
+           relocation->verdict.state == DATA_EMPTY ? "It has a new, empty registry."
+                                                   : "Its content was kept.");
     if (!is_started) {
         printf("Start it:\n\n    caisson serve --config %s\n\n", SHELL_WORD(relocation->node.path));
     }
@@ -324,7 +374,7 @@ static void print_relocation(const struct relocation *relocation, bool is_starte
     printf("On each additional machine, install Caisson%s and run:\n\n    caisson cluster join "
            "--peer %s --token %s",
            given.tls.certificate != NULL ? ", copy the certificate and its key," : "",
-           SHELL_WORD(relocation->identity.data_address), relocation->token);
+           SHELL_WORD(identity->data_address), relocation->init.token);
     cli_certificate_print(&given.tls);
     printf("\n\n");
     if (installed_password(&relocation->node, password)) {
@@ -332,76 +382,60 @@ static void print_relocation(const struct relocation *relocation, bool is_starte
     }
 }
 
-/* Add the token first: with a new address but no token, the user could not continue. Change the
- * identity last: it tells which addresses in the configuration are outdated. After a crash between
- * two steps, the next attempt completes the rest. */
-static enum error change(struct relocation *relocation, struct reason *why)
+static int show_relocation(const struct relocation *relocation)
 {
-    enum error error = relocation->is_move ? OK : add_token(relocation, why);
+    const struct cluster_files *files = &relocation->init.files;
+    json_t *after;
 
-    if (error == OK) {
-        error =
-            installed_configure(&relocation->node, relocation->old_host, relocation->host, "", why);
+    if (relocation->verdict.state == DATA_EMPTY) {
+        return cli_show_new_node(files);
     }
-    return error == OK ? move(relocation, why) : error;
+    after = json_pack("{s:s, s:s*}", "host", relocation->plan.host, "join-token",
+                      relocation->is_move ? NULL : "(new)");
+    json_object_update_new(after, label_change_json(&files->labels));
+    return cli_show_local_dry_run("node", files->identity.name,
+                                  json_pack("{s:s}", "host", relocation->plan.old_host), after);
 }
 
-static int relocate(struct relocation *relocation, struct reason *why)
+/* A node is ready only when the cluster has its new token. A move may be what a cluster without a
+ * quorum needs, so it does not wait for that. */
+static int relocate(struct relocation *relocation)
 {
-    bool is_started = false;
-    struct reason inner = {""};
-    enum error error = installed_stop(&relocation->node, why);
+    struct installed_change change = {.config = &relocation->plan.config,
+                                      .identity = &relocation->init.files.identity,
+                                      .run = relocation->verdict.state == DATA_EMPTY ? create
+                                                                                     : move,
+                                      .data = relocation,
+                                      .ready_ms = relocation->is_move ? 0 : INSTALLED_READY_MS};
+    struct reason why = {""};
+    enum error error = installed_change(&relocation->node, &change, &why);
 
-    if (error == OK) {
-        error = change(relocation, why);
-    }
-    if (installed_start(&relocation->node, &is_started, &inner) != OK && error == OK) {
-        error = fail(why, ERROR_UNAVAILABLE, "%s", inner.text);
-    }
-    if (error == OK && is_started && !relocation->is_move) {
-        error = wait_for_token(relocation, why);
-    }
     if (error != OK) {
-        return cli_fail_with(error, why);
+        return cli_fail_with(error, &why);
     }
-    print_relocation(relocation, is_started);
+    print_relocation(relocation, change.is_started);
     return CLI_OK;
 }
 
-static int run_installed(struct relocation *relocation, const char *config, const char *address)
+static int run_installed(struct relocation *relocation)
 {
     struct reason why = {""};
     enum error error;
 
-    if (address != NULL && own_address_parse(address, relocation->host, &why) != OK) {
+    if (given.address != NULL &&
+        own_address_parse(given.address, relocation->plan.host, &why) != OK) {
         return cli_fail(CLI_USAGE, "%s", why.text);
     }
-    error = installed_open(&relocation->node, config, &why);
-    if (error == ERROR_NOT_FOUND && config == NULL) {
+    error = installed_open(&relocation->node, given.config, &why);
+    if (error == ERROR_NOT_FOUND && given.config == NULL) {
         return cli_fail(CLI_USAGE, "no node is installed here (%s)%s", why.text,
                         relocation->is_move ? "" : ": --data-dir and --name are required");
     }
-    if (error == OK && !relocation->is_move) {
-        error = check_is_alone(&relocation->node, &why);
-        error = error != OK ? error
-                            : config_labels(&relocation->node.config, &relocation->labels, &why);
-        error = error != OK ? error : cli_labels_read(&given.labels, &relocation->labels, &why);
+    error = error != OK ? error : make_plan(relocation, &why);
+    if (error != OK) {
+        return cli_fail_with(error, &why);
     }
-    if (error == OK) {
-        error = find_host(relocation, address, &why);
-    }
-    if (error == OK) {
-        error = cli_certificate_use(&given.tls, &relocation->node, relocation->is_dry_run, &why);
-    }
-    if (error == OK && relocation->is_dry_run) {
-        json_t *after = json_pack("{s:s, s:s*}", "host", relocation->host, "join-token",
-                                  relocation->is_move ? NULL : "(new)");
-
-        json_object_update_new(after, label_change_json(&relocation->labels));
-        return cli_show_local_dry_run("node", relocation->identity.name,
-                                      json_pack("{s:s}", "host", relocation->old_host), after);
-    }
-    return error == OK ? relocate(relocation, &why) : cli_fail_with(error, &why);
+    return relocation->is_dry_run ? show_relocation(relocation) : relocate(relocation);
 }
 
 static const struct cli_option move_options[] = {
@@ -414,7 +448,7 @@ static int run_move(const struct cli_args *args)
 {
     struct relocation relocation = {.is_move = true, .is_dry_run = args->is_dry_run};
 
-    return run_installed(&relocation, given.config, given.address);
+    return run_installed(&relocation);
 }
 
 /* --- the command ------------------------------------------------------------------------------ */
@@ -439,6 +473,7 @@ static int run_new(const struct cli_place *place, const char *password_file, con
         }
     }
     init.admin_password = password;
+    init.files.gives_up = given.address != NULL && is_correction(&init.files);
     code = is_dry_run ? cli_show_new_node(&init.files) : make_cluster(&init, &why);
     if (password != NULL) {
         memory_wipe(password, strlen(password));
@@ -463,22 +498,23 @@ static int run_init(const struct cli_args *args)
 {
     struct relocation relocation = {.is_dry_run = args->is_dry_run};
     bool is_installed = given.password_file == NULL && cli_place_is_empty(&given.place);
+    struct label_change labels = {.votes = VOTES_KEEP};
     struct reason why = {""};
 
     if (cli_certificate_check(&given.tls, is_installed) != CLI_OK) {
         return CLI_USAGE;
     }
-    if (cli_labels_read(&given.labels, &relocation.labels, &why) != OK) {
+    if (cli_labels_read(&given.labels, &labels, &why) != OK) {
         return cli_fail(CLI_USAGE, "%s", why.text);
     }
-    if (relocation.labels.votes == VOTES_NO) {
+    if (labels.votes == VOTES_NO) {
         return cli_fail(CLI_USAGE, "the first node of a cluster must vote: omit --votes, and run "
                                    "`caisson node update` when other nodes have joined");
     }
     if (is_installed) {
-        return cli_parse_duration(given.ttl == NULL ? "24h" : given.ttl, &relocation.token_ttl_ms,
-                                  &why) == OK
-                   ? run_installed(&relocation, given.config, given.address)
+        return cli_parse_duration(given.ttl == NULL ? "24h" : given.ttl,
+                                  &relocation.init.token_ttl_ms, &why) == OK
+                   ? run_installed(&relocation)
                    : cli_fail(CLI_USAGE, "%s", why.text);
     }
     if (given.config != NULL) {

@@ -2,6 +2,7 @@
 #include "base/address.h"
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/bytes_trim.h"
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/text/shell_word.h"
@@ -11,21 +12,24 @@
 #include "cli/cluster/keep_content.h"
 #include "cli/cluster/label_options.h"
 #include "cli/cluster/local_change.h"
+#include "cli/cluster/resident.h"
 #include "cli/input.h"
 #include "cli/installed.h"
-#include "cli/own_address.h"
+#include "cli/installed_config.h"
+#include "cli/installed_service.h"
 #include "cli/place.h"
 #include "cli/preview.h"
 #include "cli/report.h"
+#include "cli/service_user.h"
+#include "node/cluster/data_path.h"
 #include "node/cluster/discovery.h"
-#include "node/cluster/file_modes.h"
 #include "node/cluster/files.h"
 #include "node/cluster/join_token.h"
+#include "node/cluster/standing.h"
 #include "node/core/config.h"
+#include "node/core/own_address.h"
 #include "store/catalog/member_labels.h"
 
-#include <errno.h>
-#include <ftw.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -34,8 +38,8 @@
 #include <unistd.h>
 
 /* `caisson cluster join`: creates a new member with a token or the shared secret and the help of an
- * existing member, in its own data directory or in place of the unused registry that is installed
- * here. */
+ * existing member, in a data directory of its own or as the installed node. cli/cluster/resident.h
+ * decides what becomes of a node that is already there. */
 
 static struct {
     struct cli_place place;
@@ -44,7 +48,7 @@ static struct {
     struct cli_list peers;
     const char *token, *token_file, *secret_file, *timeout;
     const char *address, *config_file; /* For the installed node. */
-    bool is_witness, keeps_content;
+    bool is_witness, keeps_content, is_forced;
 } given;
 
 static const char *const join_usage =
@@ -74,14 +78,16 @@ static const char *const join_usage =
     "  --weight N             its disk size relative to the other nodes, from 1 to\n"
     "                         100 (default 1)\n"
     "  --votes yes|no         no: store content without enlarging the quorum\n"
-    "  --keep-content         after a take-over or recovery, rejoin this machine's\n"
-    "                         stopped node, and keep its blobs, name and labels.\n"
-    "                         First prints and saves the changes that the new cluster\n"
-    "                         lacks\n"
+    "  --keep-content         bring back a node that was deleted, rolled back,\n"
+    "                         cloned, damaged or shut out, and keep its blobs, name\n"
+    "                         and address. After a take-over or recovery, first\n"
+    "                         prints and saves the changes that the new cluster lacks\n"
+    "  --force                replace a working node, or discard a registry that the\n"
+    "                         cluster has not taken over from\n"
     "\n"
     "The first form joins the node that is installed on this machine to the cluster,\n"
-    "and restarts the service. Its registry must be unused, with no content and no\n"
-    "users other than 'admin'.\n"
+    "restarts the service, and waits until it is ready. Its registry must be unused,\n"
+    "with no content and no users other than 'admin'. Repeating a join is harmless.\n"
     "\n"
     "  --config FILE          the configuration file of the installed node (default\n"
     "                         /etc/caisson/caisson.yaml)\n"
@@ -92,7 +98,7 @@ static const char *const join_usage =
     "\n"
     "The second form creates a node in a directory. The node listens on --address.\n"
     "\n"
-    "  --data-dir DIR         an empty directory for the node\n"
+    "  --data-dir DIR         the directory for the node\n"
     "  --listen ADDRESS       host:port for clients (default: port 5000)\n"
     "  --advertise ADDRESS    the host:port that clients use (default: from\n"
     "                         --address, or else --listen)\n"
@@ -126,10 +132,15 @@ static enum error join_peers(const struct cli_list *list, struct config *config,
 }
 
 struct join_request {
-    struct config config; /* Its join_peers hold the checked addresses. */
-    struct cluster_files files;
+    struct config config;   /* Its join_peers hold the checked addresses. */
+    struct installed *node; /* NULL for a directory of its own. */
+    struct service_user user;
+    struct resident resident;
+    enum resident_fate fate;
+    struct installed_plan plan;
+    struct cluster_files files; /* The new member, or the resident if it stays. */
     struct join_options join;
-    char cluster[33]; /* The one to join, for the installed node; "": not known yet. */
+    char cluster[33]; /* The one to join; "": not known yet. */
     bool is_dry_run;
 };
 
@@ -141,61 +152,29 @@ static bool is_installed(void)
            place->raft_listen == NULL && place->data_listen == NULL;
 }
 
-/* Like the installed node, one in a directory has the machine's name by default, and the address
- * that reaches the first peer unless an option names a listener. With --keep-content, the defaults
- * are those of the old member. */
-static enum error find_place(struct join_request *request, struct reason *why)
+static bool has_address(void)
 {
-    struct cli_place place = given.place;
-    const char *peer = request->config.join_peers.items[0];
-    struct utsname machine;
-    struct node_identity old;
-    char host[HOST_MAX];
-    bool has_old = given.keeps_content && place.data_dir != NULL &&
-                   cluster_files_identity(place.data_dir, &old, why) == OK;
-    bool has_address = place.address != NULL || place.listen != NULL || place.advertise != NULL ||
-                       place.raft_listen != NULL || place.data_listen != NULL;
-    enum error error = OK;
+    const struct cli_place *place = &given.place;
 
-    if (given.keeps_content && !has_old && place.name == NULL) {
-        return fail(why, ERROR_INVALID,
-                    "--keep-content needs the --data-dir of a node. If an earlier attempt was "
-                    "interrupted, also specify the node's --name and addresses");
-    }
-    if (place.name == NULL && has_old) {
-        place.name = old.name;
-    } else if (place.name == NULL) {
-        CHECK(uname(&machine) == 0);
-        place.name = machine.nodename;
-    }
-    if (has_address || !has_old) {
-        error = cli_place_towards(&place, peer, host, why);
-    }
-    error = error != OK ? error : cli_place_files(&place, &request->files, why);
-    if (error == OK && !has_address && has_old) {
-        memcpy(old.name, request->files.identity.name, sizeof old.name);
-        request->files.identity = old;
-        address_listener(old.client_address, request->files.client_listen);
-    }
-    return error;
+    return place->address != NULL || place->listen != NULL || place->advertise != NULL ||
+           place->raft_listen != NULL || place->data_listen != NULL;
 }
 
 static enum error check_request(struct join_request *request, struct reason *why)
 {
+    struct label_change labels = {.votes = VOTES_KEEP};
     enum error error;
 
     if ((given.token != NULL) + (given.token_file != NULL) + (given.secret_file != NULL) != 1) {
         return fail(why, ERROR_INVALID,
                     "specify exactly one of --token, --token-file and --secret-file");
     }
+    if (!is_installed() && given.place.data_dir == NULL) {
+        return fail(why, ERROR_INVALID, "--data-dir is required with these options");
+    }
     error = join_peers(&given.peers, &request->config, why);
-    if (error == OK && !is_installed()) {
-        error = find_place(request, why);
-    }
-    if (error == OK) {
-        error = cli_labels_read(&given.labels, &request->files.labels, why);
-    }
-    if (error == OK && given.is_witness && request->files.labels.votes == VOTES_NO) {
+    error = error != OK ? error : cli_labels_read(&given.labels, &labels, why);
+    if (error == OK && given.is_witness && labels.votes == VOTES_NO) {
         error = fail(why, ERROR_INVALID, "a witness must vote: omit --witness or --votes");
     }
     if (error == OK) {
@@ -208,211 +187,13 @@ static enum error check_request(struct join_request *request, struct reason *why
     return error;
 }
 
-/* --- the installed node ----------------------------------------------------------------------- */
-
-/* An earlier attempt may have joined already. */
-static bool is_member_already(const struct installed *node, struct join_request *request)
-{
-    struct node_identity *identity = &request->files.identity;
-    struct reason why;
-    bool is_member;
-
-    installed_as_owner(node);
-    is_member = cluster_files_identity(node->config.data_dir, identity, &why) == OK &&
-                strcmp(identity->cluster, request->cluster) == 0;
-    installed_as_self(node);
-    return is_member;
-}
-
-static int is_file(const char *path, const struct stat *status, int kind, struct FTW *place)
-{
-    (void)path, (void)status, (void)place;
-    return kind == FTW_F;
-}
-
-/* A node that was stopped while it replayed its log may have blobs that its catalog does not list
- * yet. */
-static bool holds_content(const char *data_dir)
-{
-    char path[PATH_MAX];
-
-    snprintf(path, sizeof path, "%s/blobs", data_dir);
-    return nftw(path, is_file, 16, FTW_PHYS) == 1;
-}
-
-static enum error check_is_unused(const struct installed *node, struct reason *why)
-{
-    enum cluster_files_state state;
-    struct catalog_counts counts;
-    enum error error;
-    bool is_used;
-
-    if (given.keeps_content) {
-        return OK;
-    }
-    installed_as_owner(node);
-    error = cluster_files_state(node->config.data_dir, &state, why);
-    is_used = holds_content(node->config.data_dir);
-    installed_as_self(node);
-    if (error != OK || state == CLUSTER_FILES_EMPTY) {
-        return error;
-    }
-    error = installed_peek(node, &counts, why);
-    if (error != OK || (!is_used && counts.members <= 1 && counts.users <= 1 &&
-                        counts.repositories == 0 && counts.blobs == 0 && counts.pipelines == 0)) {
-        return error;
-    }
-    return fail(why, ERROR_EXISTS,
-                "the registry in %s is in use (%" PRIu64 " repositor%s, %" PRIu64
-                " user%s, %" PRIu64
-                " node%s), and joining would abandon that data. To keep it, run `caisson cluster "
-                "init` here and join the other machines to this one. To discard it, stop the "
-                "service and empty that directory first",
-                node->config.data_dir, counts.repositories, counts.repositories == 1 ? "y" : "ies",
-                counts.users, cli_plural((int64_t)counts.users), counts.members,
-                cli_plural((int64_t)counts.members));
-}
-
-/* A listener as installed_configure() will set it. */
-static void listen_at(const char *host, const char *configured, const char *address,
-                      char out[ADDRESS_MAX])
-{
-    if (configured[0] != '\0' && !address_is_loopback(configured)) {
-        snprintf(out, ADDRESS_MAX, "%s", configured);
-    } else {
-        address_at(address_listen_host(host), address, out);
-    }
-}
-
-/* Fill in name, directory, addresses and labels of the new member. */
-static enum error fill_identity(struct join_request *request, const struct installed *node,
-                                char host[HOST_MAX], struct reason *why)
-{
-    struct node_identity *identity = &request->files.identity;
-    struct config scratch;
-    struct utsname machine;
-    const char *name = given.place.name;
-    const char *raft = node->config.raft_listen, *data = node->config.data_listen;
-    enum error error = given.address != NULL
-                           ? own_address_parse(given.address, host, why)
-                           : own_address_towards(request->join.peers[0], host, why);
-
-    if (error != OK) {
-        return error;
-    }
-    CHECK(uname(&machine) == 0);
-    name = name != NULL                   ? name
-           : node->config.name[0] != '\0' ? node->config.name
-                                          : machine.nodename;
-    config_init(&scratch);
-    error = config_set(&scratch, "name", name, why);
-    if (error != OK) {
-        return error;
-    }
-    memcpy(identity->name, scratch.name, sizeof identity->name);
-    memcpy(request->files.directory, node->config.data_dir, sizeof request->files.directory);
-    address_at(host, raft[0] != '\0' ? raft : "127.0.0.1:5100", identity->raft_address);
-    address_at(host, data[0] != '\0' ? data : "127.0.0.1:5200", identity->data_address);
-    address_at(host, node->config.listen, identity->client_address);
-    listen_at(host, raft, identity->raft_address, identity->raft_listen);
-    listen_at(host, data, identity->data_address, identity->data_listen);
-    error = config_labels(&node->config, &request->files.labels, why);
-    return error == OK ? cli_labels_read(&given.labels, &request->files.labels, why) : error;
-}
-
-/* The password of the old registry is removed with it. Rename its file before the join, so that a
- * later attempt does not confuse it with the cluster's own password file, which may have the same
- * path. */
-static void set_password_aside(const struct installed *node, bool is_aside)
-{
-    char password[PATH_MAX], aside[PATH_MAX + 8];
-
-    (void)installed_password(node, password);
-    snprintf(aside, sizeof aside, "%s.old", password);
-    if (rename(is_aside ? password : aside, is_aside ? aside : password) != 0 && errno != ENOENT) {
-        fprintf(stderr, "caisson: %s belongs to the old registry: %m\n", password);
-    }
-}
-
-static void forget_password(const struct installed *node)
-{
-    char password[PATH_MAX], aside[PATH_MAX + 8];
-
-    (void)installed_password(node, password);
-    snprintf(aside, sizeof aside, "%s.old", password);
-    (void)unlink(aside);
-}
-
-/* Replace the old registry once the cluster has accepted the new member. */
-static enum error replace(struct join_request *request, struct installed *node, struct reason *why)
-{
-    char host[HOST_MAX];
-    enum error error = OK;
-
-    cluster_files_init(&request->files);
-    if (!is_member_already(node, request)) {
-        error = check_is_unused(node, why);
-        if (error == OK) {
-            error = fill_identity(request, node, host, why);
-        }
-        if (error == OK && given.keeps_content) {
-            installed_as_owner(node);
-            error =
-                keep_content_prepare(&request->files, &request->join, request->cluster, false, why);
-            error = error != OK ? error : join_cluster(&request->files, &request->join, why);
-            cluster_files_release(&request->files);
-            installed_as_self(node);
-        } else if (error == OK) {
-            request->files.gives_up = true;
-            set_password_aside(node, true);
-            installed_as_owner(node);
-            error = join_cluster(&request->files, &request->join, why);
-            cluster_files_release(&request->files);
-            installed_as_self(node);
-            if (error != OK) {
-                set_password_aside(node, false);
-            }
-        }
-    }
-    if (error == OK) {
-        address_host(request->files.identity.raft_address, host);
-        error = installed_configure(node, "", host, request->files.identity.name, why);
-    }
-    if (error == OK) {
-        forget_password(node);
-    }
-    return error;
-}
-
-static int show_replacement(struct join_request *request, const struct installed *node,
-                            struct reason *why)
-{
-    char host[HOST_MAX];
-    enum error error;
-
-    cluster_files_init(&request->files);
-    request->files.gives_up = true;
-    error = fill_identity(request, node, host, why);
-    return error == OK ? cli_show_new_node(&request->files) : cli_fail_with(error, why);
-}
-
-static int show_no_change(const struct node_identity *identity)
-{
-    json_t *changes = json_array();
-
-    cli_note("%s is already a node of this cluster", identity->name);
-    cli_preview_print(changes);
-    json_decref(changes);
-    return CLI_OK;
-}
-
 static enum error check_invitation(struct join_request *request, struct reason *why)
 {
     struct join_token parsed;
     enum error error;
 
     if (request->join.token == NULL) {
-        return shared_secret_check(bytes_of_string(request->join.secret), why);
+        return shared_secret_check(bytes_trim(bytes_of_string(request->join.secret)), why);
     }
     error = join_token_parse(request->join.token, &parsed, why);
     memcpy(request->cluster, parsed.cluster, sizeof request->cluster);
@@ -420,8 +201,10 @@ static enum error check_invitation(struct join_request *request, struct reason *
     return error;
 }
 
+/* --- what is there already -------------------------------------------------------------------- */
+
 /* A shared secret does not name its cluster, as a token does. */
-static void discover_cluster(struct join_request *request)
+static enum error discover_cluster(struct join_request *request, struct reason *why)
 {
     for (size_t i = 0; request->cluster[0] == '\0' && i < request->join.n_peers; i++) {
         struct discovered peer;
@@ -429,91 +212,366 @@ static void discover_cluster(struct join_request *request)
         discovery_ask(request->join.peers[i], request->join.secret, &peer);
         if (peer.is_proven) {
             memcpy(request->cluster, peer.cluster, sizeof request->cluster);
+        } else {
+            (void)fail(why, ERROR_UNAVAILABLE, "node at %s: %.400s", request->join.peers[i],
+                       peer.why.text);
         }
         memory_wipe(&peer, sizeof peer);
+    }
+    return request->cluster[0] != '\0' ? OK : ERROR_UNAVAILABLE;
+}
+
+static void ask_about_member(struct join_request *request)
+{
+    struct resident *resident = &request->resident;
+
+    resident->is_working = resident->verdict.is_running;
+    if (!request->is_dry_run) {
+        resident->doubt = standing_ask(&resident->verdict, request->join.peers,
+                                       request->join.n_peers, &resident->is_working,
+                                       &resident->doubt_why);
+    }
+}
+
+static enum error examine(struct join_request *request, const char *directory, struct reason *why)
+{
+    struct resident *resident = &request->resident;
+    struct data_verdict *verdict = &resident->verdict;
+    enum error error;
+
+    *resident =
+        (struct resident){.config_file = request->node != NULL ? request->node->config.file : "",
+                          .keeps_content = given.keeps_content,
+                          .is_forced = given.is_forced,
+                          .has_name = given.place.name != NULL,
+                          .has_address = has_address()};
+    service_user_enter(request->user);
+    data_verdict_read(directory, verdict);
+    service_user_leave();
+    if (!data_verdict_has_member(verdict) || !verdict->has_identity) {
+        return OK;
+    }
+    error = discover_cluster(request, why);
+    resident->is_ours = strcmp(verdict->identity.cluster, request->cluster) == 0;
+    if (resident->is_ours && verdict->state == DATA_MEMBER) {
+        ask_about_member(request);
+    } else if (!resident->is_ours) {
+        resident->doubt = request->node != NULL
+                              ? installed_check_unused(request->node, verdict, &resident->doubt_why)
+                              : fail(&resident->doubt_why, ERROR_EXISTS,
+                                     "%s already contains a node of another cluster", directory);
+        resident->is_unused = resident->doubt == OK;
+    }
+    /* The join itself waits for a silent peer, but only an unused registry may go for any cluster.
+     */
+    return resident->is_unused ? OK : error;
+}
+
+/* --- the new member --------------------------------------------------------------------------- */
+
+/* By default, a node has the machine's name, and the address that reaches the first peer unless an
+ * option names a listener. */
+static enum error place_in_directory(struct join_request *request, const struct node_identity *old,
+                                     struct reason *why)
+{
+    struct cli_place place = given.place;
+    const char *peer = request->join.peers[0];
+    bool keeps_addresses = old != NULL && !has_address() && cli_place_keeps_host(old, peer);
+    struct node_identity *identity = &request->files.identity;
+    struct utsname machine;
+    char host[HOST_MAX];
+    enum error error = keeps_addresses ? OK : cli_place_towards(&place, peer, host, why);
+
+    CHECK(uname(&machine) == 0);
+    place.name = place.name != NULL ? place.name : old != NULL ? old->name : machine.nodename;
+    error = error != OK ? error : cli_place_files(&place, &request->files, why);
+    if (error == OK && keeps_addresses) {
+        struct node_identity kept = *old;
+
+        memcpy(kept.name, identity->name, sizeof kept.name);
+        *identity = kept;
+        address_listener(kept.client_address, request->files.client_listen);
+    }
+    return error;
+}
+
+static enum error place_installed(struct join_request *request, const struct node_identity *old,
+                                  struct reason *why)
+{
+    const struct data_verdict *verdict = &request->resident.verdict;
+    struct installed_plan *plan = &request->plan;
+    const char *peer = request->join.peers[0], *name = given.place.name;
+    struct utsname machine;
+    struct config scratch;
+    enum error error = OK;
+
+    if (verdict->has_identity) {
+        address_host(verdict->identity.raft_address, plan->old_host);
+    }
+    if (given.address != NULL) {
+        error = own_address_parse(given.address, plan->host, why);
+    } else if (old != NULL && (request->resident.is_working || cli_place_keeps_host(old, peer))) {
+        memcpy(plan->host, plan->old_host, sizeof plan->host);
+    } else {
+        error = own_address_towards(peer, plan->host, why);
+    }
+    CHECK(uname(&machine) == 0);
+    /* A clone's configuration has the name of the original. */
+    if (error == OK && (name != NULL || verdict->state == DATA_CLONED)) {
+        config_init(&scratch);
+        error = config_set(&scratch, "name", name != NULL ? name : machine.nodename, why);
+        memcpy(plan->name, scratch.name, sizeof plan->name);
+    }
+    request->join.is_witness |= request->node->config.join_witness;
+    return error == OK ? installed_plan_member(request->node, old, plan, &request->files, why)
+                       : error;
+}
+
+/* Errors in the options are ERROR_INVALID. */
+static enum error make_plan(struct join_request *request, struct reason *why)
+{
+    const struct node_identity *old = resident_defaults(&request->resident);
+    enum error error = request->node != NULL ? place_installed(request, old, why)
+                                             : place_in_directory(request, old, why);
+
+    return error == OK ? cli_labels_read(&given.labels, &request->files.labels, why) : error;
+}
+
+/* --- joining ---------------------------------------------------------------------------------- */
+
+static enum error save_last_changes(struct join_request *request, struct reason *why)
+{
+    struct reason failure = {""};
+    enum error error = keep_content_prepare(&request->files, &request->join, request->cluster,
+                                            request->is_dry_run, &failure);
+
+    if (error != ERROR_NOT_FOUND && error != ERROR_FOREIGN && error != ERROR_DENIED) {
+        *why = failure;
+        return error;
+    }
+    if (given.is_forced) {
+        cli_note("the last changes of this node are not saved: %s", failure.text);
+        return OK;
+    }
+    return fail(why, error,
+                "%.300s. To join anyway, as after a restore, add --force. Images that only this "
+                "node has are then lost",
+                failure.text);
+}
+
+/* Runs as the node's user. */
+static enum error join_or_stay(struct join_request *request, struct reason *why)
+{
+    enum error error = request->fate == RESIDENT_FORKED ? save_last_changes(request, why) : OK;
+
+    if (error == OK && request->fate != RESIDENT_STAYS) {
+        error = join_cluster(&request->files, &request->join, why);
+        cluster_files_release(&request->files);
+    }
+    if (error == ERROR_DENIED && request->fate == RESIDENT_REPLACED_UNLESS_REPEATED) {
+        cli_note("the node was not replaced: %s", why->text);
+        request->fate = RESIDENT_STAYS;
+        error = OK;
+    }
+    if (request->fate == RESIDENT_STAYS) {
+        request->files.identity = request->resident.verdict.identity;
+    }
+    return error;
+}
+
+static enum error change_installed(void *data, struct reason *why)
+{
+    struct join_request *request = data;
+    const struct resident *resident = &request->resident;
+    const struct installed *node = request->node;
+    bool loses_password = request->fate == RESIDENT_REPLACED && resident->verdict.has_identity &&
+                          !resident->is_ours;
+    enum error error = OK;
+
+    if (resident->is_unused) { /* It may have got content while its service was still running. */
+        struct data_verdict stopped;
+
+        installed_verdict(node, &stopped);
+        error = given.is_forced ? OK : installed_check_unused(node, &stopped, why);
+    }
+    if (error == OK && loses_password) {
+        installed_password_set_aside(node);
+    }
+    if (error == OK) {
+        service_user_enter(node->user);
+        error = join_or_stay(request, why);
+        service_user_leave();
+        if (error != OK && loses_password) {
+            installed_password_put_back(node);
+        }
+    }
+    error = error != OK ? error : installed_configure(node, &request->plan, why);
+    if (error == OK) {
+        installed_password_forget(node);
+    }
+    return error;
+}
+
+static void print_result(const struct join_request *request, json_t *more_taken)
+{
+    const struct node_identity *identity = &request->files.identity;
+    const struct node_identity *old = &request->resident.verdict.identity;
+    struct label_change labels = {.votes = VOTES_KEEP};
+    bool stays = request->fate == RESIDENT_STAYS;
+
+    if (stays && cli_labels_read(&given.labels, &labels, NULL) == OK &&
+        (given.is_witness || !label_change_is_empty(&labels))) {
+        cli_note("%s keeps the site, zone, weight, vote and kind that it has. To change them, use "
+                 "`caisson node update`",
+                 identity->name);
+    }
+    if (!stays && request->resident.is_ours && request->resident.verdict.state != DATA_CLONED &&
+        request->resident.verdict.state != DATA_DELETED && strcmp(old->name, identity->name) != 0) {
+        cli_note("unless another machine has replaced %s, remove it with `caisson node delete %s`",
+                 old->name, SHELL_WORD(old->name));
+    }
+    cli_certificate_warn(buffer_string(request->join.tls_hosts), identity->name,
+                         request->node != NULL ? request->node->path : NULL);
+    if (cli_node_print_for_scripts(identity, more_taken)) {
+        return;
+    }
+    printf("%s is %snode %016" PRIx64 " of cluster %s.%s\n", identity->name,
+           stays ? "already " : "", identity->member, identity->cluster,
+           request->node != NULL && !stays ? " The cluster's users and passwords now apply." : "");
+    if (request->node == NULL) {
+        cli_place_print_start(&request->files);
+    } else if (!request->node->is_service && !(stays && request->resident.verdict.is_running)) {
+        printf("Start it with:    caisson serve --config %s\n", SHELL_WORD(request->node->path));
     }
 }
 
 static int join_installed(struct join_request *request, struct reason *why)
 {
-    const struct node_identity *identity = &request->files.identity;
-    struct reason inner = {""};
-    struct installed node;
-    bool is_started = false, is_member;
-    enum error error = installed_open(&node, given.config_file, why);
+    const struct installed *node = request->node;
+    uint64_t timeout_ms = request->join.timeout_ms;
+    struct installed_change change = {
+        .config = &request->plan.config,
+        .identity = &request->files.identity,
+        .run = change_installed,
+        .data = request,
+        .ready_ms = timeout_ms > INSTALLED_READY_MS ? timeout_ms : INSTALLED_READY_MS};
+    enum error error;
 
-    if (error == ERROR_NOT_FOUND && given.config_file == NULL) {
+    if (request->fate == RESIDENT_STAYS && request->resident.is_working &&
+        !request->plan.changes_files) {
+        request->files.identity = request->resident.verdict.identity;
+        error = node->is_service ? installed_wait_ready(change.config, change.ready_ms, why) : OK;
+    } else {
+        error = installed_change(node, &change, why);
+    }
+    if (error == ERROR_UNAVAILABLE && change.is_made) {
+        return cli_fail(CLI_NO_QUORUM,
+                        "%s has joined, but %s. The other nodes must reach it at %s and %s: open "
+                        "these ports, or repeat this command with the right --address",
+                        change.identity->name, why->text, change.identity->raft_address,
+                        change.identity->data_address);
+    }
+    if (error != OK) {
+        return cli_fail_with(error, why);
+    }
+    print_result(request, json_pack("{s:b}", "started", node->is_service));
+    return CLI_OK;
+}
+
+static int join_in_directory(struct join_request *request, struct reason *why)
+{
+    enum error error;
+
+    if (request->fate != RESIDENT_STAYS && !request->resident.verdict.is_running) {
+        cli_place_warn_of_ports(&request->files);
+    }
+    service_user_enter(request->user);
+    error = join_or_stay(request, why);
+    service_user_leave();
+    if (error != OK) {
+        return cli_fail_with(error, why);
+    }
+    print_result(request, NULL);
+    return CLI_OK;
+}
+
+static int show_dry_run(struct join_request *request, struct reason *why)
+{
+    enum error error = OK;
+
+    if (request->fate == RESIDENT_STAYS) {
+        json_t *changes = json_array();
+
+        cli_note("%s is already a node of this cluster", request->resident.verdict.identity.name);
+        cli_preview_print(changes);
+        json_decref(changes);
+        return CLI_OK;
+    }
+    if (request->fate == RESIDENT_FORKED && request->node != NULL &&
+        request->resident.verdict.is_running) {
+        cli_note("to see the changes that the new cluster lacks, stop the node before the dry run");
+    } else if (request->fate == RESIDENT_FORKED) {
+        service_user_enter(request->user);
+        error = save_last_changes(request, why);
+        service_user_leave();
+    }
+    return error == OK ? cli_show_new_node(&request->files) : cli_fail_with(error, why);
+}
+
+/* A new directory belongs to the caller, and one that has files to their owner. */
+static enum error open_directory(struct join_request *request, struct reason *why)
+{
+    const char *directory = given.place.data_dir;
+
+    request->user = (struct service_user){geteuid(), getegid()};
+    if (strlen(directory) >= sizeof request->files.directory) {
+        return fail(why, ERROR_INVALID, "--data-dir is too long");
+    }
+    return data_path_exists(directory, "blobs")
+               ? service_user_of_files(directory, &request->user, why)
+               : OK;
+}
+
+static int join(struct join_request *request, struct reason *why)
+{
+    struct installed *node = request->node;
+    enum error error = node != NULL ? installed_open(node, given.config_file, why)
+                                    : open_directory(request, why);
+
+    if (error == ERROR_NOT_FOUND && node != NULL && given.config_file == NULL) {
         return cli_fail(CLI_USAGE,
                         "no node is installed here (%s): --data-dir and --name are required",
                         why->text);
     }
+    if (error == OK && node != NULL) {
+        request->user = node->user;
+        error = cli_certificate_use(&given.tls, node, request->is_dry_run, why);
+    }
     error = error != OK ? error : check_invitation(request, why);
-    error = error != OK ? error : cli_certificate_use(&given.tls, &node, request->is_dry_run, why);
-    if (error == OK) {
-        discover_cluster(request);
-    }
-    is_member = error == OK && is_member_already(&node, request);
-    if (error == OK && !is_member) {
-        /* Check before the service stops. */
-        error = check_is_unused(&node, why);
-    }
+    error = error != OK ? error
+                        : examine(request,
+                                  node != NULL ? node->config.data_dir : given.place.data_dir, why);
     if (error != OK) {
         return cli_fail_with(error, why);
     }
-    if (request->is_dry_run) {
-        return is_member ? show_no_change(identity) : show_replacement(request, &node, why);
+    error = make_plan(request, why);
+    if (error == ERROR_INVALID && node == NULL) {
+        return cli_fail(CLI_USAGE, "%s", why->text);
     }
-    error = installed_stop(&node, why);
-    if (error == OK) {
-        error = replace(request, &node, why);
-    }
-    if (installed_start(&node, &is_started, &inner) != OK && error == OK) {
-        error = fail(why, ERROR_UNAVAILABLE, "%s", inner.text);
-    }
+    error = error != OK ? error
+                        : resident_decide(&request->resident, &request->files.identity,
+                                          &request->fate, why);
     if (error != OK) {
         return cli_fail_with(error, why);
     }
-    cli_certificate_warn(buffer_string(request->join.tls_hosts), identity->name, node.path);
-    if (cli_node_print_for_scripts(identity, json_pack("{s:b}", "started", is_started))) {
-        return CLI_OK;
+    request->files.gives_up = request->fate != RESIDENT_NONE;
+    if (request->fate != RESIDENT_STAYS) {
+        cli_place_note_forwarding(&request->files.identity,
+                                  "repeat this command with the right --address");
     }
-    printf("%s is node %016" PRIx64
-           " of cluster %s. The cluster's users and passwords now apply.\n",
-           identity->name, identity->member, identity->cluster);
-    if (!is_started) {
-        printf("Start it with:    caisson serve --config %s\n", SHELL_WORD(node.path));
-    }
-    return CLI_OK;
-}
-
-/* --- a data directory of its own -------------------------------------------------------------- */
-
-static int join_new(struct join_request *request, struct reason *why)
-{
-    const struct node_identity *identity = &request->files.identity;
-    enum error error = request->is_dry_run || given.keeps_content ? check_invitation(request, why)
-                                                                  : OK;
-
-    if (error == OK && given.keeps_content) {
-        error = file_modes_become_owner(request->files.directory, why);
-        error = error != OK ? error
-                            : keep_content_prepare(&request->files, &request->join,
-                                                   request->cluster, request->is_dry_run, why);
-    }
-    if (request->is_dry_run) {
-        return error == OK ? cli_show_new_node(&request->files) : cli_fail_with(error, why);
-    }
-    error = error != OK ? error : join_cluster(&request->files, &request->join, why);
-    if (error == OK) {
-        cli_certificate_warn(buffer_string(request->join.tls_hosts), identity->name, NULL);
-    }
-    if (error == OK && !cli_node_print_for_scripts(identity, NULL)) {
-        printf("%s is node %016" PRIx64 " of cluster %s.\n", identity->name, identity->member,
-               identity->cluster);
-        cli_place_print_start(&request->files);
-    }
-    cluster_files_release(&request->files);
-    return error == OK ? CLI_OK : cli_fail_with(error, why);
+    return request->is_dry_run ? show_dry_run(request, why)
+           : node != NULL      ? join_installed(request, why)
+                               : join_in_directory(request, why);
 }
 
 static int join_with(struct join_request *request, const char *text, struct reason *why)
@@ -528,7 +586,7 @@ static int join_with(struct join_request *request, const char *text, struct reas
     }
     buffer_init(&tls_hosts, TLS_HOSTS_MAX);
     request->join.tls_hosts = &tls_hosts;
-    code = is_installed() ? join_installed(request, why) : join_new(request, why);
+    code = join(request, why);
     request->join.tls_hosts = NULL;
     buffer_release(&tls_hosts);
     return code;
@@ -547,13 +605,16 @@ static const struct cli_option options[] = {
     CLI_OPTION("--address", given.address),
     CLI_OPTION("--witness", given.is_witness),
     CLI_OPTION("--keep-content", given.keeps_content),
+    CLI_OPTION("--force", given.is_forced),
     CLI_OPTION("--config", given.config_file),
     {0},
 };
 
 static int run_join(const struct cli_args *args)
 {
-    struct join_request request = {.is_dry_run = args->is_dry_run};
+    struct installed node;
+    struct join_request request = {.node = is_installed() ? &node : NULL,
+                                   .is_dry_run = args->is_dry_run};
     struct reason why = {""};
     enum error error;
     char *secret;
@@ -568,9 +629,6 @@ static int run_join(const struct cli_args *args)
     }
     given.place.address = given.address;
     error = check_request(&request, &why);
-    if (error == ERROR_UNAVAILABLE || error == ERROR_TIMEOUT) {
-        return cli_fail_with(ERROR_UNAVAILABLE, &why);
-    }
     if (error != OK) {
         return cli_fail(CLI_USAGE, "%s", why.text);
     }

@@ -6,7 +6,6 @@
 #include "cli/cluster/lost_changes.h"
 #include "cli/output.h"
 #include "cli/report.h"
-#include "node/cluster/damaged_member.h"
 #include "node/cluster/files.h"
 #include "node/cluster/fork_report.h"
 #include "node/cluster/fork_summary.h"
@@ -94,19 +93,8 @@ enum error keep_content_prepare(struct cluster_files *files, struct join_options
                                .peers = join->peers,
                                .n_peers = join->n_peers,
                                .is_dry_run = is_dry_run};
-    struct node_identity old;
-    enum error error = cluster_files_identity(files->directory, &old, why);
+    enum error error = fork_report_make(&fork, why);
 
-    if (error == ERROR_NOT_FOUND && damaged_member_is_marked(files->directory)) {
-        return OK; /* An interrupted attempt has saved the report, and given up the member. */
-    }
-    if (error == OK && strcmp(old.cluster, cluster) == 0) {
-        return fail(why, ERROR_EXISTS, "%s is already a node of that cluster: start it", old.name);
-    }
-    if (error != OK) {
-        return error;
-    }
-    error = fork_report_make(&fork, why);
     if (error == OK) {
         print_report(fork.report);
     }
@@ -114,8 +102,7 @@ enum error keep_content_prepare(struct cluster_files *files, struct join_options
         strcmp(cluster, cli_text(fork.report, "cluster")) != 0) {
         error = fail(why, ERROR_FOREIGN,
                      "the token is for cluster %s, but %s has taken over from this node's cluster: "
-                     "create a token there. If that cluster was taken over as well, move the "
-                     "data directory aside, and join with an empty one",
+                     "create a token there, unless it was taken over as well",
                      cluster, cli_text(fork.report, "cluster"));
     }
     if (error == OK && !is_dry_run) {
@@ -127,7 +114,6 @@ enum error keep_content_prepare(struct cluster_files *files, struct join_options
         keep_labels(&fork.labels, &files->labels);
         join->cluster = cluster;
         join->is_witness |= fork.is_witness;
-        files->gives_up = true;
     }
     fork_report_release(&fork);
     return error;

@@ -30,14 +30,10 @@ static json_t *addresses_of(const struct node_identity *identity)
 
 int cli_show_new_node(const struct cluster_files *files)
 {
-    enum cluster_files_state state = CLUSTER_FILES_EMPTY;
     struct reason why = {""};
-    enum error error = files->gives_up ? OK : cluster_files_state(files->directory, &state, &why);
+    enum error error = files->gives_up ? OK : cluster_files_check_place(files, &why);
     json_t *node;
 
-    if (error == OK && state == CLUSTER_FILES_MEMBER) {
-        error = fail(&why, ERROR_EXISTS, "a node already exists in %s", files->directory);
-    }
     if (error != OK) {
         return cli_fail_with(error, &why);
     }

@@ -275,9 +275,9 @@ static const char *const delete_usage =
     "Permanently removes a failed or unneeded node from the cluster. The command\n"
     "fails if the remaining nodes would have no quorum, or if content would be lost.\n"
     "\n"
-    "The node's process exits automatically. Its data directory cannot be reused, but\n"
-    "the machine can join again with an empty one (`caisson cluster join`). You do\n"
-    "not need to delete a node that you replace with a node of the same name.\n"
+    "The node's process exits automatically. The machine can come back with `caisson\n"
+    "cluster join --keep-content`. You do not need to delete a node that you replace\n"
+    "with a node of the same name.\n"
     "\n"
     "Example:\n"
     "  caisson node delete node-4\n";

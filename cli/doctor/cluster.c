@@ -207,8 +207,8 @@ static bool is_answer_of_standby(const json_t *cluster)
 
 /* A restored cluster rejects the old nodes, which cannot tell that from an outage. */
 #define REJOIN                                                                                     \
-    "If the cluster was restored or recovered without this node, empty this node's data "          \
-    "directory and join again. "
+    "If the cluster was restored or recovered without this node, run caisson cluster join "        \
+    "--keep-content here. "
 
 bool cluster_advise_without_quorum(const json_t *cluster, char out[FINDING_TEXT_MAX])
 {

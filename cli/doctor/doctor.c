@@ -27,7 +27,6 @@
 #include "cli/output.h"
 #include "cli/own_node.h"
 #include "cli/report.h"
-#include "node/cluster/files.h"
 #include "node/core/config.h"
 #include "node/core/local_url.h"
 
@@ -269,19 +268,9 @@ static void ask_cluster(const struct cli_client *client, bool is_own_node, struc
 
 /* --- this machine ----------------------------------------------------------------------------- */
 
-/* A data directory that the caller may not read probably holds a node, which can still be asked. */
-static bool has_node(const struct config *config)
-{
-    enum cluster_files_state state = CLUSTER_FILES_EMPTY;
-    struct reason why;
-
-    return machine_is_denied(config->data_dir) ||
-           (cluster_files_state(config->data_dir, &state, &why) == OK &&
-            state == CLUSTER_FILES_MEMBER);
-}
-
 /* path NULL: the package's file, if it exists. False: there is no usable configuration. */
-static bool check_machine(const char *path, struct config *config, struct findings *out)
+static bool check_machine(const char *path, struct config *config, bool *has_node,
+                          struct findings *out)
 {
     const char *file = path != NULL ? path : INSTALLED_CONFIG;
     struct reason why = {""};
@@ -304,7 +293,7 @@ static bool check_machine(const char *path, struct config *config, struct findin
         return false;
     }
     findings_add(out, FINDING_GOOD, "configuration", "%s", file);
-    machine_find(config, out);
+    *has_node = machine_find(config, out);
     return true;
 }
 
@@ -330,13 +319,12 @@ static int run_doctor(const struct cli_args *args)
     struct cli_client client = given.client;
     char url[LOCAL_URL_MAX];
     struct config config;
-    bool is_here, is_own_node = false;
+    bool is_here, has_node = false, is_own_node = false;
     int code;
 
     (void)args;
-    is_here = check_machine(given.path, &config, found);
-    if (client.server == NULL && cli_variable("CAISSON_URL") == NULL && is_here &&
-        has_node(&config)) {
+    is_here = check_machine(given.path, &config, &has_node, found);
+    if (client.server == NULL && cli_variable("CAISSON_URL") == NULL && has_node) {
         local_url(&config, url);
         client.server = url;
         is_own_node = true;

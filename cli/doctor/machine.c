@@ -12,11 +12,12 @@
 #include "base/tls/tls_context.h"
 #include "cli/doctor/findings.h"
 #include "cli/report.h"
+#include "cli/service_user.h"
+#include "cli/start_check.h"
 #include "node/cluster/discovery.h"
 #include "node/core/client_tls.h"
 #include "node/core/config.h"
 #include "node/core/config_warnings.h"
-#include "node/serve/identity.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -81,22 +82,26 @@ static bool skips(const struct config *config, const char *path, enum finding_le
     return true;
 }
 
-static void find_node(const struct config *config, struct findings *out)
+/* Returns true if the directory has a node that may be running. */
+static bool find_node(const struct config *config, struct findings *out)
 {
+    struct start_check check;
     struct reason why = {""};
-    enum error error = cluster_check(config, &why);
+    enum error error = start_check_run(config, &check, &why);
 
-    if (error == OK) {
+    if (error != OK) {
+        findings_add(out, error == ERROR_NOT_FOUND ? FINDING_GOOD : FINDING_BAD,
+                     error == ERROR_BUSY ? "ports" : "node", "%s", why.text);
+    } else if (check.warning.text[0] != '\0') {
+        findings_add(out, FINDING_SOON, "node", "%s", check.warning.text);
+    } else {
         findings_add(out, FINDING_GOOD, "node", "%s and its ports are ready for the node to start",
                      config->data_dir);
-    } else if (error == ERROR_NOT_FOUND) {
-        findings_add(out, FINDING_GOOD, "node", "no node exists in %s yet", config->data_dir);
-        findings_fix(
-            out,
-            "Run caisson cluster init to create a cluster, or caisson cluster join to join one.");
-    } else {
-        findings_add(out, FINDING_BAD, error == ERROR_BUSY ? "ports" : "node", "%s", why.text);
     }
+    if (check.advice.text[0] != '\0') {
+        findings_fix(out, "%s.", check.advice.text);
+    }
+    return check.verdict.state == DATA_MEMBER || check.verdict.is_running;
 }
 
 /* --- certificates ----------------------------------------------------------------------------- */
@@ -497,16 +502,20 @@ static void find_secret(const struct config *config, const bool *is_reached, str
     memory_wipe(secret, sizeof secret);
 }
 
-void machine_find(const struct config *config, struct findings *out)
+bool machine_find(const struct config *config, struct findings *out)
 {
     bool is_reached[sizeof config->join_peers.items / sizeof config->join_peers.items[0]];
+    const struct service_user user = service_user_of_start(config);
     char folder[PATH_MAX];
+    bool has_node;
 
     config_warnings(config, add_warning, out);
-    if (!skips(config, config->data_dir, FINDING_BAD, "node", "the data directory", out)) {
-        find_node(config, out);
-    }
+    /* A data directory that the caller may not read probably holds a node. */
+    has_node = skips(config, config->data_dir, FINDING_BAD, "node", "the data directory", out) ||
+               find_node(config, out);
+    service_user_enter(user);
     find_certificates(config, out);
+    service_user_leave();
     find_folder(config->data_dir, folder);
     find_file_system(folder, out);
     find_space(config, folder, out);
@@ -520,6 +529,9 @@ void machine_find(const struct config *config, struct findings *out)
     if (config->join_secret_file[0] != '\0' &&
         !skips(config, config->join_secret_file, FINDING_SOON, "join secret", "the join secret",
                out)) {
+        service_user_enter(user);
         find_secret(config, is_reached, out);
+        service_user_leave();
     }
+    return has_node;
 }

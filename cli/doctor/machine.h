@@ -10,8 +10,8 @@
 
 struct config;
 
-/* config: after config_check(). */
-void machine_find(const struct config *config, struct findings *out);
+/* config: after config_check(). Returns true if the machine has a node that may be running. */
+bool machine_find(const struct config *config, struct findings *out);
 /* Returns true if the caller lacks the permission to read path. */
 bool machine_is_denied(const char *path);
 /* Adds the finding that subject, such as "the certificate", was not checked for that reason. */

@@ -306,7 +306,7 @@ enum error drill_standby_check_report(const struct drill_setup *setup, unsigned 
                 ? fail(why, ERROR_IO,
                        "the hook's action 'rehearse' lacks --dry-run, and made %s a cluster of its "
                        "own. It stays stopped: delete it with `caisson node delete`, and join it "
-                       "again with an empty data directory",
+                       "again with `caisson cluster join --force`",
                        setup->nodes[node].name)
                 : check_findings(setup, node, json_object_get(result, "report"), standby, why);
     json_decref(result);

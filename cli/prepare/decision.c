@@ -216,6 +216,21 @@ static bool waits_for_rival(const struct prepare_facts *facts, struct prepare_de
                   facts->secret_name);
 }
 
+/* A damaged or reverted node joins again by itself, and one that is shut out has to start to learn
+ * whether it still is. */
+static bool stops_for_verdict(const struct prepare_facts *facts, struct prepare_decision *out)
+{
+    if (facts->data == DATA_CONTRADICTED) {
+        return decide(
+            out, PREPARE_STOP,
+            "%s. Keep this volume, which may have the only copy, and recover from it: set "
+            "recovery.of to %s and recovery.node to %s." PREPARE_NEW_VALUES,
+            facts->finding, facts->volume_cluster, facts->name);
+    }
+    return (facts->data == DATA_DELETED || facts->data == DATA_CLONED) &&
+           decide(out, PREPARE_STOP, "%s. " PREPARE_NEW_VOLUME, facts->finding);
+}
+
 static bool decide_node(const struct prepare_facts *facts, struct prepare_decision *out)
 {
     if (stops_for_secret(facts, out) ||
@@ -224,6 +239,9 @@ static bool decide_node(const struct prepare_facts *facts, struct prepare_decisi
     }
     if (is_same(facts->volume_cluster, facts->recover_of)) {
         return decide_lost_node(facts, out);
+    }
+    if (stops_for_verdict(facts, out)) {
+        return true;
     }
     if (facts->secret == SECRET_UNUSED || facts->secret == SECRET_UNKNOWN ||
         (is_set(facts->secret_cluster) && facts->has_join_secret)) {

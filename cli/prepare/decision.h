@@ -1,6 +1,7 @@
 #ifndef CLI_PREPARE_DECISION_H
 #define CLI_PREPARE_DECISION_H
 
+#include "node/cluster/data_verdict.h"
 #include "node/cluster/discovery.h"
 
 #include <stdbool.h>
@@ -13,6 +14,9 @@
 /* In its place, if the way out is a value: a StatefulSet does not update pods that are not ready.
  */
 #define PREPARE_NEW_VALUES " New values apply to a pod only after you delete it." PREPARE_MANUAL
+
+/* The way out for a node that cannot join again by itself. */
+#define PREPARE_NEW_VOLUME "To add this node again, delete its claim and this pod." PREPARE_MANUAL
 
 enum volume_state {
     VOLUME_EMPTY,
@@ -39,6 +43,8 @@ struct prepare_facts {
     bool has_backup;
 
     enum volume_state volume;
+    enum data_state data; /* Of a volume with a node, with the finding of that verdict. */
+    const char *finding;
     const char *volume_cluster;
     const char *replaces; /* The cluster that a new node's cluster replaces; "": it was founded. */
 

@@ -164,6 +164,8 @@ static enum error look(struct preparing *preparing, struct reason *why)
         return error;
     }
     facts->volume = preparing->volume.state;
+    facts->data = preparing->volume.verdict.state;
+    facts->finding = preparing->volume.verdict.finding.text;
     facts->n_peers = 0;
     read_secret(preparing);
     prepare_decide(facts, decision);
@@ -444,7 +446,7 @@ static enum error read_config(struct config *config, struct reason *why)
         error = fail(why, ERROR_INVALID,
                      "%s needs join.secret_file, and name unless --name is given", given.config);
     }
-    return error == OK ? cluster_check_joining(config, why) : error;
+    return error == OK ? cluster_complete_config(config, NULL, why) : error;
 }
 
 static struct prepare_facts first_facts(const struct preparing *preparing)

@@ -5,9 +5,7 @@
 #include "base/durable.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "node/cluster/damaged_member.h"
 #include "node/cluster/files.h"
-#include "node/cluster/recovery_files.h"
 #include "node/core/config.h"
 #include "node/core/secret_file.h"
 
@@ -121,16 +119,8 @@ static enum error read_note(const char *directory, struct volume *volume, struct
 
 static enum error read_node(const struct config *config, struct volume *out, struct reason *why)
 {
-    struct node_identity identity = {.name = ""};
-    enum error error = cluster_files_identity(config->data_dir, &identity, why);
+    const struct node_identity identity = out->verdict.identity;
 
-    if (error == ERROR_CORRUPT) {
-        out->state = VOLUME_DAMAGED;
-        return OK;
-    }
-    if (error != OK) {
-        return error;
-    }
     if (strcmp(identity.name, config->name) != 0) {
         return fail(why, ERROR_FOREIGN,
                     "%s belongs to node '%s' of cluster %s, not to '%s': reattach each volume to "
@@ -160,21 +150,26 @@ static enum error check_parent(const char *directory, struct reason *why)
 
 enum error volume_read(const struct config *config, struct volume *out, struct reason *why)
 {
-    const char *directory = config->data_dir;
-    enum cluster_files_state state;
-    enum error error = cluster_files_state(directory, &state, why);
+    const struct data_verdict *verdict = &out->verdict;
 
     *out = (struct volume){.state = VOLUME_EMPTY};
-    if (recovery_is_interrupted(directory)) {
-        out->state = VOLUME_RECOVERING;
-    } else if (error == OK && state == CLUSTER_FILES_MEMBER) {
+    data_verdict_read(config->data_dir, &out->verdict);
+    if (data_verdict_has_member(verdict) && verdict->has_identity) {
         return read_node(config, out, why);
-    } else if (error == ERROR_FOREIGN && cluster_files_is_restoring(directory)) {
+    }
+    if (verdict->state == DATA_EMPTY) {
+        return check_parent(config->data_dir, why);
+    }
+    if (verdict->state == DATA_RECOVERING) {
+        out->state = VOLUME_RECOVERING;
+    } else if (verdict->state == DATA_RESTORING) {
         out->state = VOLUME_RESTORING;
-    } else if (error == OK && damaged_member_is_marked(directory)) {
+    } else if (verdict->state == DATA_GIVEN_UP || verdict->error == ERROR_CORRUPT) {
         out->state = VOLUME_DAMAGED;
     } else {
-        return error == OK ? check_parent(directory, why) : error;
+        return data_verdict_has_member(verdict)
+                   ? fail(why, verdict->error, "%.300s. " PREPARE_NEW_VOLUME, verdict->finding.text)
+                   : data_verdict_fail(verdict, config->file, why);
     }
     return OK;
 }

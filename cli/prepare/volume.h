@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "cli/prepare/decision.h"
+#include "node/cluster/data_verdict.h"
 #include "node/cluster/init.h"
 
 /* The data directory as `caisson cluster prepare` sees it. Blocking.
@@ -18,6 +19,7 @@ struct config;
 /* The caller wipes it. */
 struct volume {
     enum volume_state state;
+    struct data_verdict verdict;
     char cluster[33];
     /* From the note of a new node. */
     char replaces[33];

@@ -10,7 +10,6 @@
 #include "cli/cli.h"
 #include "cli/events/paused.h"
 #include "cli/output.h"
-#include "cli/own_address.h"
 #include "cli/place.h"
 #include "cli/quantity.h"
 #include "cli/recovery/lost.h"
@@ -20,6 +19,7 @@
 #include "node/cluster/files.h"
 #include "node/cluster/recover.h"
 #include "node/cluster/recovery_files.h"
+#include "node/core/own_address.h"
 
 #include <inttypes.h>
 #include <stdio.h>

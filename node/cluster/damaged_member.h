@@ -5,9 +5,8 @@
 
 #include <stdbool.h>
 
-/* A member whose identity, log or snapshots are damaged may have lost votes or entries that it
- * acknowledged, so it must never vote again. If its configuration says how to join, it returns
- * automatically as a new member (docs/decisions/0025). Its old files are put aside
+/* A member that must not vote again (node/cluster/data_verdict.h) is given up, and its node returns
+ * as a new member (docs/decisions/0025). Its old files are put aside
  * (node/cluster/member_parts.h). Its blobs stay in place, since each is checked before it counts.
  * Blocking. The caller has locked the directory, and calls in this order:
  *

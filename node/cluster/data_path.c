@@ -21,6 +21,21 @@ bool data_path_exists(const char *directory, const char *name)
     return access(path, F_OK) == 0;
 }
 
+static int is_file_cb(const char *path, const struct stat *status, int kind, struct FTW *place)
+{
+    (void)path, (void)status, (void)place;
+    return kind == FTW_F;
+}
+
+bool data_path_has_files(const char *directory, const char *name)
+{
+    char path[DATA_PATH_SIZE], below[DATA_PATH_SIZE];
+
+    data_path_join(directory, name, path);
+    data_path_join(path, ".", below); /* The name may be a link to another disk. */
+    return nftw(below, is_file_cb, 16, FTW_PHYS) == 1;
+}
+
 enum error data_path_move(const char *directory, const char *from, const char *to,
                           struct reason *why)
 {

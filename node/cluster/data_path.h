@@ -13,6 +13,8 @@
 /* Writes directory/name to path. The result must fit, which it does for every valid data_dir. */
 void data_path_join(const char *directory, const char *name, char path[DATA_PATH_SIZE]);
 bool data_path_exists(const char *directory, const char *name);
+/* Returns true if there is a file at any depth below that name. */
+bool data_path_has_files(const char *directory, const char *name);
 /* Renames a file or directory. A missing source is no error, because an interrupted earlier attempt
  * may have moved it. */
 enum error data_path_move(const char *directory, const char *from, const char *to,

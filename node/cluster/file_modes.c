@@ -54,7 +54,7 @@ void file_modes_claim(const char *directory)
     (void)take_away(directory, ".", SHARED, &stay);
 }
 
-static enum error check_user(const char *directory, struct reason *why)
+enum error file_modes_check_user(const char *directory, struct reason *why)
 {
     char path[PATH_MAX];
     struct stat status;
@@ -71,25 +71,21 @@ static enum error check_user(const char *directory, struct reason *why)
     if (geteuid() == 0 && status.st_uid != 0) {
         return fail(why, ERROR_DENIED,
                     "%s belongs to user %u, who could not read what root writes: run this as that "
-                    "user, or `chown -R root %s`",
-                    path, status.st_uid, SHELL_WORD(directory));
+                    "user, or start the service with `systemctl start caisson`",
+                    path, status.st_uid);
     }
     return OK;
 }
 
-enum error file_modes_restore(const char *directory, struct reason *why)
+void file_modes_restore(const char *directory)
 {
     static const char *const private[] = {
         KEY_FILE, "tls",   "bootstrap.msgpack", "joining.json", "log",   "snapshots",
         "meta",   "blobs", "uploads",           "quarantine",   "trash",
     };
-    enum error error = check_user(directory, why);
     bool stay = false, root_stays = false;
     mode_t open = 0;
 
-    if (error != OK) {
-        return error;
-    }
     (void)take_away(directory, ".", S_IRWXO, &root_stays);
     for (size_t i = 0; i < sizeof private / sizeof private[0]; i++) {
         open |= take_away(directory, private[i], SHARED, &stay);
@@ -106,7 +102,6 @@ enum error file_modes_restore(const char *directory, struct reason *why)
         LOG_INFO("files in %s were accessible to their group; their permissions are now restricted",
                  directory);
     }
-    return OK;
 }
 
 enum error file_modes_owner(const char *directory, struct stat *out, struct reason *why)

@@ -10,17 +10,14 @@
 #include "base/json.h"
 #include "base/memory.h"
 #include "base/pack.h"
-#include "base/text/shell_word.h"
 #include "base/tls/tls_authority.h"
 #include "base/tls/tls_names.h"
 #include "node/cluster/damaged_member.h"
 #include "node/cluster/data_path.h"
+#include "node/cluster/data_verdict.h"
 #include "node/cluster/file_modes.h"
-#include "node/cluster/recovery_files.h"
 #include "node/cluster/tls_identity.h"
-#include "raft/disk/rejoin_advice.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -28,122 +25,11 @@
 /* Everything is written durably, and node.json last: after an earlier crash, init and join treat
  * the directory as empty; after a later one it is complete. */
 
-#define BOOTSTRAP_FILE "bootstrap.msgpack"
-#define FILE_MAX       (64u * 1024)
-#define BOOTSTRAP_MAX  (256u * 1024)
+#define FILE_MAX      (64u * 1024)
+#define BOOTSTRAP_MAX (256u * 1024)
 
-static const char *const registry_directories[] = {"log",   "snapshots", "meta",
-                                                   "blobs", "uploads",   "quarantine"};
-#define N_DIRECTORIES (sizeof registry_directories / sizeof registry_directories[0])
-
-/* --- state of a directory --------------------------------------------------------------------- */
-
-static bool is_one_of(const char *name, const char *const *names, size_t n)
-{
-    for (size_t i = 0; i < n; i++) {
-        if (strcmp(name, names[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool directory_is_empty(const char *parent, const char *name)
-{
-    char path[768];
-    struct dirent *entry;
-    size_t n = 0;
-    DIR *dir;
-
-    snprintf(path, sizeof path, "%s/%s", parent, name);
-    dir = opendir(path);
-    if (dir == NULL) {
-        return errno == ENOENT;
-    }
-    while ((entry = readdir(dir)) != NULL) {
-        n += strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0;
-    }
-    closedir(dir);
-    return n == 0;
-}
-
-/* Could an interrupted init or join have left this entry? Temporary files of durable_write() start
- * with a dot and one of our names. */
-static bool is_leftover(const char *directory, const char *name)
-{
-    static const char *const own[] = {
-        ".",           "..",           "lock",       "lost+found", RESTORING_FILE, "tls",
-        "caisson.log", BOOTSTRAP_FILE, JOINING_FILE, ".snapshot",  PREPARING_FILE};
-
-    if (is_one_of(name, own, sizeof own / sizeof own[0]) ||
-        strncmp(name, "." IDENTITY_FILE ".", sizeof IDENTITY_FILE + 1) == 0 ||
-        strncmp(name, "." BOOTSTRAP_FILE ".", sizeof BOOTSTRAP_FILE + 1) == 0 ||
-        strncmp(name, "." PREPARING_FILE ".", sizeof PREPARING_FILE + 1) == 0 ||
-        strncmp(name, "." RESTORING_FILE ".", sizeof RESTORING_FILE + 1) == 0 ||
-        strncmp(name, "." JOINING_FILE ".", sizeof JOINING_FILE + 1) == 0) {
-        return true;
-    }
-    return is_one_of(name, registry_directories, N_DIRECTORIES) &&
-           directory_is_empty(directory, name);
-}
-
-bool cluster_files_is_restoring(const char *directory)
-{
-    char path[DATA_PATH_SIZE];
-
-    return snprintf(path, sizeof path, "%s/" RESTORING_FILE, directory) < (int)sizeof path &&
-           access(path, F_OK) == 0;
-}
-
-enum error cluster_files_state(const char *directory, enum cluster_files_state *state,
-                               struct reason *why)
-{
-    struct dirent *entry;
-    enum error error = OK;
-    DIR *dir = opendir(directory);
-
-    *state = CLUSTER_FILES_EMPTY;
-    if (dir == NULL) {
-        return errno == ENOENT
-                   ? OK
-                   : fail_errno(why, errno, "cannot read %s (run this as the user that owns it)",
-                                directory);
-    }
-    while ((entry = readdir(dir)) != NULL) {
-        if (strcmp(entry->d_name, IDENTITY_FILE) == 0) {
-            *state = CLUSTER_FILES_MEMBER;
-            error = OK;
-            break;
-        }
-        if (error == OK && !is_leftover(directory, entry->d_name)) {
-            error = fail(why, ERROR_FOREIGN,
-                         "%s contains '%.64s' but no " IDENTITY_FILE
-                         ": it is not a node's data directory; specify an empty directory",
-                         directory, entry->d_name);
-        }
-    }
-    closedir(dir);
-    if (recovery_is_interrupted(directory)) {
-        return fail(why, ERROR_FOREIGN,
-                    "a recovery of %s was interrupted: run `caisson cluster recover --data-dir %s` "
-                    "to finish it",
-                    directory, SHELL_WORD(directory));
-    }
-    if (error != OK && cluster_files_is_restoring(directory)) {
-        return fail(why, ERROR_FOREIGN,
-                    "a restore into %s was interrupted: run the same command again, or empty the "
-                    "directory",
-                    directory);
-    }
-    if (error != OK && data_path_exists(directory, "log/vote") &&
-        !damaged_member_is_marked(directory)) {
-        return fail(why, ERROR_FOREIGN,
-                    "%s contains the log of a node but no " IDENTITY_FILE
-                    "; restore that file from a copy if you have one. " REJOIN_ADVICE,
-                    directory);
-    }
-    return *state == CLUSTER_FILES_EMPTY && damaged_member_is_marked(directory) ? OK : error;
-}
+const char *const registry_directories[REGISTRY_DIRECTORIES_N] = {
+    "log", "snapshots", "meta", "blobs", "uploads", "quarantine"};
 
 /* --- node.json -------------------------------------------------------------------------------- */
 
@@ -214,20 +100,19 @@ static void read_optional(const json_t *object, struct node_identity *identity)
     }
 }
 
-enum error cluster_files_identity(const char *directory, struct node_identity *out,
-                                  struct reason *why)
+static enum error read_identity(const char *directory, const char *name, struct node_identity *out,
+                                struct reason *why)
 {
     json_t *object = NULL;
     struct buffer text;
-    enum error error = durable_read(directory, IDENTITY_FILE, FILE_MAX, &text, why);
+    enum error error = durable_read(directory, name, FILE_MAX, &text, why);
 
     if (error == OK) {
         error = json_parse(buffer_view(&text), FILE_MAX, &object, why);
         if (error != OK || !read_identity_object(object, out)) {
             error = fail(why, ERROR_CORRUPT,
-                         "%s/" IDENTITY_FILE
-                         " is damaged; restore it from a copy if you have one. " REJOIN_ADVICE,
-                         directory);
+                         "%s/%s is damaged; restore it from a copy if you have one", directory,
+                         name);
         } else {
             read_optional(object, out);
         }
@@ -242,25 +127,18 @@ enum error cluster_files_identity(const char *directory, struct node_identity *o
     return error;
 }
 
-/* --- keys and certificates -------------------------------------------------------------------- */
-
-static enum error read_tls(struct cluster_files *files, struct reason *why)
+enum error cluster_files_identity(const char *directory, struct node_identity *out,
+                                  struct reason *why)
 {
-    char path[DATA_PATH_SIZE];
-    enum error error = file_modes_restore(files->directory, why);
-
-    data_path_join(files->directory, "tls", path);
-    if (error == OK) {
-        error = durable_read(path, "node.key", FILE_MAX, &files->key, why);
-    }
-    if (error == OK) {
-        error = durable_read(path, "node.crt", FILE_MAX, &files->certificate, why);
-    }
-    if (error == OK) {
-        error = durable_read(path, "ca.crt", FILE_MAX, &files->ca, why);
-    }
-    return error;
+    return read_identity(directory, IDENTITY_FILE, out, why);
 }
+
+bool cluster_files_given_up(const char *directory, struct node_identity *out)
+{
+    return read_identity(directory, GIVEN_UP_FILE, out, NULL) == OK;
+}
+
+/* --- keys and certificates -------------------------------------------------------------------- */
 
 static enum error check_certificate(const struct cluster_files *files, struct reason *why)
 {
@@ -285,10 +163,45 @@ static enum error check_certificate(const struct cluster_files *files, struct re
     if (error != OK) {
         return fail(why, ERROR_CORRUPT,
                     "%s/tls: %s: node.crt, node.key or ca.crt is damaged; restore the file from a "
-                    "copy if you have one. " REJOIN_ADVICE,
+                    "copy if you have one",
                     files->directory, inner.text);
     }
     return OK;
+}
+
+static enum error read_tls(struct cluster_files *files, struct reason *why)
+{
+    char path[DATA_PATH_SIZE];
+    struct reason inner = {""};
+    enum error error = file_modes_check_user(files->directory, &inner);
+
+    data_path_join(files->directory, "tls", path);
+    error = error != OK ? error : durable_read(path, "node.key", FILE_MAX, &files->key, &inner);
+    error = error != OK ? error
+                        : durable_read(path, "node.crt", FILE_MAX, &files->certificate, &inner);
+    error = error != OK ? error : durable_read(path, "ca.crt", FILE_MAX, &files->ca, &inner);
+    if (error == ERROR_NOT_FOUND) {
+        return fail(why, ERROR_FOREIGN, "%s; restore it from a copy if you have one", inner.text);
+    }
+    if (error != OK) {
+        return fail(why, error, "%s", inner.text);
+    }
+    tls_identity_find_key(files);
+    return check_certificate(files, why);
+}
+
+enum error cluster_files_check_tls(const char *directory, const struct node_identity *identity,
+                                   struct reason *why)
+{
+    struct cluster_files files;
+    enum error error;
+
+    cluster_files_init(&files);
+    snprintf(files.directory, sizeof files.directory, "%s", directory);
+    files.identity = *identity;
+    error = read_tls(&files, why);
+    cluster_files_release(&files);
+    return error;
 }
 
 void cluster_files_init(struct cluster_files *files)
@@ -302,7 +215,6 @@ void cluster_files_init(struct cluster_files *files)
 
 enum error cluster_files_open(const char *directory, struct cluster_files *out, struct reason *why)
 {
-    enum cluster_files_state state;
     enum error error;
 
     cluster_files_init(out);
@@ -310,31 +222,13 @@ enum error cluster_files_open(const char *directory, struct cluster_files *out, 
         (int)sizeof out->directory) {
         return fail(why, ERROR_INVALID, "the path of the data directory is too long");
     }
-    error = cluster_files_state(directory, &state, why);
-    if (error == OK && state == CLUSTER_FILES_EMPTY) {
-        error =
-            fail(why, ERROR_NOT_FOUND,
-                 "%s contains no node; create one with `caisson cluster init` or `cluster join`",
-                 directory);
-    }
+    /* A directory without a member gets no lock file. */
+    error = data_path_exists(directory, IDENTITY_FILE) ? durable_lock(directory, &out->lock, why)
+                                                       : OK;
+    error = error != OK ? error : cluster_files_identity(directory, &out->identity, why);
+    error = error != OK ? error : read_tls(out, why);
     if (error == OK) {
-        error = durable_lock(directory, &out->lock, why);
-    }
-    if (error == OK) {
-        error = cluster_files_identity(out->directory, &out->identity, why);
-    }
-    if (error == OK) {
-        error = read_tls(out, why);
-        if (error == ERROR_NOT_FOUND && why != NULL) {
-            const struct reason missing = *why;
-
-            error = fail(why, error, "%s; restore it from a copy if you have one. " REJOIN_ADVICE,
-                         missing.text);
-        }
-    }
-    if (error == OK) {
-        tls_identity_find_key(out);
-        error = check_certificate(out, why);
+        file_modes_restore(directory);
     }
     return error;
 }
@@ -364,7 +258,7 @@ static enum error make_registry_directories(const struct cluster_files *files, s
     char path[DATA_PATH_SIZE];
     enum error error = OK;
 
-    for (size_t i = 0; error == OK && i < N_DIRECTORIES; i++) {
+    for (size_t i = 0; error == OK && i < REGISTRY_DIRECTORIES_N; i++) {
         data_path_join(files->directory, registry_directories[i], path);
         error = durable_make_directory(path, why);
     }
@@ -379,24 +273,36 @@ enum error cluster_files_lock(struct cluster_files *files, struct reason *why)
     return error == OK ? durable_lock(files->directory, &files->lock, why) : error;
 }
 
-/* Lock the directory, check that no member lives there (or give it up), and make it private. In a
- * directory that does not belong to a node, not even the lock file is created. */
-static enum error claim(struct cluster_files *files, struct reason *why)
+static enum error judge_place(const struct cluster_files *files, bool *is_vacant,
+                              struct reason *why)
 {
-    enum cluster_files_state state = CLUSTER_FILES_EMPTY;
-    enum error error = OK;
+    struct data_verdict verdict;
 
+    data_verdict_read(files->directory, &verdict);
+    *is_vacant = data_verdict_is_vacant(&verdict);
+    return files->gives_up && (data_verdict_has_member(&verdict) || verdict.state == DATA_RESTORING)
+               ? OK
+               : data_verdict_check_vacant(&verdict, "", why);
+}
+
+enum error cluster_files_check_place(const struct cluster_files *files, struct reason *why)
+{
+    return judge_place(files, &(bool){false}, why);
+}
+
+enum error cluster_files_claim(struct cluster_files *files, struct reason *why)
+{
+    enum error error = OK;
+    bool is_vacant = true;
+
+    /* In a directory that does not belong to a node, not even the lock file is created. */
     if (files->lock == -1) {
-        error = cluster_files_state(files->directory, &state, why);
-        error = error == ERROR_FOREIGN ? error : cluster_files_lock(files, why);
+        error = cluster_files_check_place(files, why);
+        error = error != OK && error != ERROR_EXISTS ? error : cluster_files_lock(files, why);
     }
-    if (error == OK && !files->is_restored) {
-        error = cluster_files_state(files->directory, &state, why);
-    }
-    if (error == OK && state != CLUSTER_FILES_EMPTY) {
-        error = files->gives_up
-                    ? damaged_member_mark(files->directory, why)
-                    : fail(why, ERROR_EXISTS, "%s already contains a node", files->directory);
+    error = error != OK ? error : judge_place(files, &is_vacant, why);
+    if (error == OK && !is_vacant) {
+        error = damaged_member_mark(files->directory, why);
     }
     if (error == OK) {
         file_modes_claim(files->directory);
@@ -435,7 +341,7 @@ enum error cluster_files_create(struct cluster_files *files, struct bytes bootst
     enum error error;
 
     PRE(files->identity.member != 0 && strlen(files->identity.cluster) == 32);
-    error = claim(files, why);
+    error = files->is_restored ? OK : cluster_files_claim(files, why);
     if (error == OK) {
         error = damaged_member_clear(files->directory, why);
     }
@@ -511,6 +417,11 @@ bool cluster_files_has_bootstrap(const char *directory)
 
     return snprintf(path, sizeof path, "%s/" BOOTSTRAP_FILE, directory) < (int)sizeof path &&
            access(path, F_OK) == 0;
+}
+
+bool cluster_files_never_ran(const char *directory)
+{
+    return cluster_files_has_bootstrap(directory) && !data_path_exists(directory, "log/vote");
 }
 
 enum error cluster_files_add_bootstrap(const struct cluster_files *files, struct bytes command,

@@ -29,6 +29,7 @@
  * (node/cluster/fork_summary.h) lock               held by the process that uses the directory log/
  * snapshots/ meta/ blobs/ uploads/ quarantine/   the registry itself */
 
+#define BOOTSTRAP_FILE "bootstrap.msgpack"
 #define IDENTITY_FILE  "node.json"
 #define JOINING_FILE   "joining.json"
 #define PREPARING_FILE "preparing.json"
@@ -59,7 +60,7 @@ struct cluster_files {
     struct node_identity identity;
     struct buffer key, certificate, ca; /* PEM. */
     int lock;                           /* A file descriptor, or -1. */
-    /* For cluster_files_create(): replace the damaged member in the directory. */
+    /* For cluster_files_create(): replace the member or the unfinished restore in the directory. */
     bool gives_up;
     /* For cluster_files_create(): a restore has already filled the directory. */
     bool is_restored;
@@ -69,38 +70,41 @@ struct cluster_files {
     char client_listen[80];
 };
 
-enum cluster_files_state {
-    /* The directory is available for a new node. It is missing or empty, or was left by an
-     * interrupted init or join, or by a member that was given up
-     * (node/cluster/damaged_member.h). */
-    CLUSTER_FILES_EMPTY,
-    CLUSTER_FILES_MEMBER, /* It contains a complete member. */
-};
+#define REGISTRY_DIRECTORIES_N 6
+extern const char *const registry_directories[REGISTRY_DIRECTORIES_N];
 
 /* Initializes files with empty buffers and no lock. Call this before cluster_files_create().
  * cluster_files_open() calls it itself. */
 void cluster_files_init(struct cluster_files *files);
-/* Examines a directory without changing it. Returns ERROR_FOREIGN if it contains files that do
- * not belong to a node. */
-enum error cluster_files_state(const char *directory, enum cluster_files_state *state,
-                               struct reason *why) MUST_USE;
-/* Returns true if a restore into the directory has started but not finished. */
-bool cluster_files_is_restoring(const char *directory);
 /* Reads only node.json. It does not take the lock, so the node may be running. Returns
  * ERROR_NOT_FOUND if the file is missing, and ERROR_CORRUPT if it is damaged. */
 enum error cluster_files_identity(const char *directory, struct node_identity *out,
                                   struct reason *why) MUST_USE;
-/* Takes the lock and reads all files. Call cluster_files_release() afterwards, even after one of
+/* The same for the member that was given up there. Returns false if that is not known. */
+bool cluster_files_given_up(const char *directory, struct node_identity *out);
+/* Checks the key and the certificates in tls/, without the lock. Errors are those of
+ * cluster_files_open(). */
+enum error cluster_files_check_tls(const char *directory, const struct node_identity *identity,
+                                   struct reason *why) MUST_USE;
+/* Takes the lock and reads all files. node/cluster/data_verdict.h says whether the member is
+ * usable. Call cluster_files_release() afterwards, even after one of
  * these errors:
  * - ERROR_NOT_FOUND: the directory contains no member.
  * - ERROR_BUSY: another process uses the directory.
  * - ERROR_FOREIGN: it is incomplete, or has the certificates of another node or cluster.
- * - ERROR_DENIED: as from file_modes_restore().
+ * - ERROR_DENIED: as from file_modes_check_user().
  * - ERROR_CORRUPT: node.json or tls/ is damaged. */
 enum error cluster_files_open(const char *directory, struct cluster_files *out,
                               struct reason *why) MUST_USE;
+/* Checks that a new member may be created in files->directory, and changes nothing. Errors are
+ * those of data_verdict_check_vacant(). */
+enum error cluster_files_check_place(const struct cluster_files *files,
+                                     struct reason *why) MUST_USE;
 /* Create the directory if necessary, and take its lock. */
 enum error cluster_files_lock(struct cluster_files *files, struct reason *why) MUST_USE;
+/* Does both of the above, and gives up any member in the directory if files->gives_up. The caller
+ * may have taken the lock before. */
+enum error cluster_files_claim(struct cluster_files *files, struct reason *why) MUST_USE;
 /* Writes a new member into an empty or missing directory. files must contain the directory, the
  * identity and the PEM texts. Afterwards it also holds the lock, which the caller may have taken
  * before. bootstrap is the content of bootstrap.msgpack, or empty. */
@@ -120,6 +124,8 @@ enum error cluster_files_bootstrap(const struct cluster_files *files, struct buf
                                    struct reason *why) MUST_USE;
 /* Returns true if bootstrap.msgpack exists. This needs no lock, so the node may be running. */
 bool cluster_files_has_bootstrap(const char *directory);
+/* Returns true for the first member of a cluster until its first start. */
+bool cluster_files_never_ran(const char *directory);
 /* Adds a command for the next start, after any existing commands. Returns ERROR_TOO_LARGE if
  * there are too many. */
 enum error cluster_files_add_bootstrap(const struct cluster_files *files, struct bytes command,

@@ -283,8 +283,7 @@ static enum error find_notice(const struct fork_report *fork, const char *from, 
         fence_notice_find(fork->directory, from, fork->peers, fork->n_peers, facts, why);
 
     if (error == ERROR_NOT_FOUND && fork->n_peers > 0) {
-        reason_prefix(
-            why, "--keep-content is for a node whose cluster was taken over by that of the peer");
+        reason_prefix(why, "this node belongs to another cluster");
     }
     return error;
 }

@@ -400,16 +400,12 @@ enum error join_cluster(struct cluster_files *files, const struct join_options *
                         struct reason *why)
 {
     struct join join = {.files = files, .options = options};
-    enum cluster_files_state state;
     struct reason reason = {""};
     enum error error = take_invitation(&join, &reason);
 
     PRE(options->n_peers > 0 && files->identity.name[0] != '\0');
     if (error == OK) {
-        error = cluster_files_state(files->directory, &state, &reason);
-    }
-    if (error == OK && state == CLUSTER_FILES_MEMBER && !files->gives_up) {
-        error = fail(&reason, ERROR_EXISTS, "%s already contains a node", files->directory);
+        error = cluster_files_check_place(files, &reason);
     }
     if (error == OK) {
         error = cluster_files_lock(files, &reason);

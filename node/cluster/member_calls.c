@@ -70,6 +70,7 @@ static void end(struct transfer *transfer, struct member_call *call)
     struct blocking *http = transfer->http;
     json_t *body = NULL;
 
+    call->status = http->status;
     call->is_foreign = http->code == CURLE_PEER_FAILED_VERIFICATION;
     if (http->code != CURLE_OK) {
         (void)fail(&call->why, ERROR_UNAVAILABLE, "%s", blocking_error(http));

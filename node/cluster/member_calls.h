@@ -11,11 +11,12 @@
  * a cluster that this node has left. */
 
 struct member_call {
-    uint64_t id;
+    uint64_t id; /* 0: any member. */
     char name[64];
     char address[80]; /* The data address. */
     /* The results. */
     json_t *answer; /* The object in a response with 200, or else NULL. */
+    long status;    /* 0: there was no response. */
     /* Something runs at the address whose certificate is not that of this member. */
     bool is_foreign;
     struct reason why; /* Why there is no answer. */

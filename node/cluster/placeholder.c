@@ -10,7 +10,8 @@
 #include "base/tls/tls.h"
 #include "base/tls/tls_authority.h"
 #include "base/tls/tls_context.h"
-#include "node/cluster/damaged_member.h"
+#include "node/cluster/data_path.h"
+#include "node/cluster/data_verdict.h"
 #include "node/cluster/discovery.h"
 #include "node/cluster/fence_notice.h"
 #include "node/cluster/files.h"
@@ -110,12 +111,14 @@ static json_t *fenced(struct placeholder *placeholder)
 /* Peers found a new cluster if all are empty: a damaged node must not say that it is. */
 static json_t *state_of(const struct config *config)
 {
-    enum cluster_files_state state;
-    struct reason why;
-    bool is_empty = cluster_files_state(config->data_dir, &state, &why) == OK &&
-                    state == CLUSTER_FILES_EMPTY && !damaged_member_is_marked(config->data_dir);
+    struct data_verdict verdict = {.state = DATA_MEMBER};
 
-    return json_pack("{s:s, s:s}", "state", is_empty ? "empty" : "stopped", "name", config->name);
+    /* The verdict on a member would try its lock, which this process may be about to take. */
+    if (!data_path_exists(config->data_dir, IDENTITY_FILE)) {
+        data_verdict_read(config->data_dir, &verdict);
+    }
+    return json_pack("{s:s, s:s}", "state", verdict.state == DATA_EMPTY ? "empty" : "stopped",
+                     "name", config->name);
 }
 
 static void answer_request(struct visit *visit, const struct http_message *request)

@@ -17,6 +17,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/random.h"
+#include "node/cluster/data_verdict.h"
 #include "node/cluster/fence_notice.h"
 #include "node/cluster/files.h"
 #include "node/cluster/init.h"
@@ -62,7 +63,8 @@ struct recover {
     struct cluster_recovery *recovery;
     const char *directory;
     struct node_identity old;
-    struct cluster_files files; /* The new member's files, in recovery/. */
+    const struct data_verdict *verdict; /* On the old member; NULL if it only follows a plan. */
+    struct cluster_files files;         /* The new member's files, in recovery/. */
     struct buffer ca_key;
     struct join_token token;
     struct buffer notice; /* Empty if the old members are not to be fenced. */
@@ -244,12 +246,14 @@ static enum error ask_others(struct recover *recover, struct reason *why)
 
     recover->survey = (struct recover_survey){.directory = recover->directory,
                                               .self = &recover->old,
+                                              .verdict = recover->verdict,
                                               .state = end_of(&recover->surviving),
                                               .before = recovery->before};
     catalog_read(recover->catalog, &txn);
     recover_survey_run(&recover->survey, &txn);
     catalog_read_end(&txn);
-    if (is_alone(&recover->surviving) && !recover->survey.has_successor) {
+    if (is_alone(&recover->surviving) && !recover->survey.has_successor &&
+        (recover->verdict->state == DATA_MEMBER || recover->verdict->is_provisional)) {
         return fail(
             why, ERROR_EXISTS,
             "%s is the only node of its cluster that votes, so it needs no recovery: start it",
@@ -510,11 +514,12 @@ static void release(struct recover *recover)
 }
 
 /* make fills recovery/ with the new member's files. */
-static enum error begin(struct cluster_recovery *recovery,
+static enum error begin(struct cluster_recovery *recovery, const struct data_verdict *verdict,
                         enum error (*make)(struct recover *recover, struct reason *why),
                         struct reason *why)
 {
-    struct recover recover = {.recovery = recovery, .directory = recovery->directory};
+    struct recover recover = {
+        .recovery = recovery, .directory = recovery->directory, .verdict = verdict};
     struct reason inner = {""};
     enum error error = cluster_files_identity(recovery->directory, &recover.old, why);
 
@@ -558,11 +563,27 @@ static enum error go_on(struct cluster_recovery *recovery, struct reason *why)
                        : error;
 }
 
+/* A recovery needs no key or certificate, so it does not matter what is wrong with them. */
+static enum error check_has_member(const struct data_verdict *verdict, struct reason *why)
+{
+    if (data_verdict_is_vacant(verdict)) {
+        return fail(why, ERROR_NOT_FOUND, "%s: there is nothing to recover", verdict->finding.text);
+    }
+    if (verdict->state == DATA_UNKNOWN && verdict->error == ERROR_FOREIGN) {
+        /* The verdict's advice is for new nodes. */
+        return fail(why, ERROR_FOREIGN,
+                    "%s has no node.json: it is not the data directory of a node",
+                    verdict->directory);
+    }
+    return verdict->has_identity || verdict->state == DATA_RECOVERING
+               ? OK
+               : data_verdict_fail(verdict, "", why);
+}
+
 enum error cluster_recover(struct cluster_recovery *recovery, struct reason *why)
 {
-    bool is_interrupted;
-    enum cluster_files_state state = CLUSTER_FILES_EMPTY;
-    enum error error = OK;
+    struct data_verdict verdict;
+    enum error error;
     int lock = -1;
 
     recovery->report = NULL;
@@ -572,24 +593,13 @@ enum error cluster_recover(struct cluster_recovery *recovery, struct reason *why
     if (strlen(recovery->directory) > DIRECTORY_MAX) {
         return fail(why, ERROR_INVALID, "the path of the data directory is too long");
     }
-    is_interrupted = recovery_is_interrupted(recovery->directory);
-    if (!is_interrupted) {
-        error = cluster_files_state(recovery->directory, &state, why);
-        if (error == ERROR_FOREIGN) { /* The original advice is for new nodes. */
-            return fail(why, error, "%s has no node.json: it is not the data directory of a node",
-                        recovery->directory);
-        }
-    }
-    if (error == OK && !is_interrupted && state == CLUSTER_FILES_EMPTY) {
-        return fail(why, ERROR_NOT_FOUND, "%s contains no node: there is nothing to recover",
-                    recovery->directory);
-    }
-    if (error == OK) {
-        error = durable_lock(recovery->directory, &lock, why);
-    }
+    data_verdict_read(recovery->directory, &verdict);
+    error = check_has_member(&verdict, why);
+    error = error != OK ? error : durable_lock(recovery->directory, &lock, why);
     if (error == OK) { /* Another process may have finished it meanwhile. */
-        error = recovery_is_interrupted(recovery->directory) ? go_on(recovery, why)
-                                                             : begin(recovery, make_all, why);
+        error = recovery_is_interrupted(recovery->directory)
+                    ? go_on(recovery, why)
+                    : begin(recovery, &verdict, make_all, why);
     }
     if (lock >= 0) {
         close(lock);
@@ -603,6 +613,6 @@ enum error cluster_recover(struct cluster_recovery *recovery, struct reason *why
 
 enum error cluster_follow_recovery(const char *directory, const json_t *plan, struct reason *why)
 {
-    return begin(&(struct cluster_recovery){.directory = directory, .plan = plan}, make_member,
-                 why);
+    return begin(&(struct cluster_recovery){.directory = directory, .plan = plan}, NULL,
+                 make_member, why);
 }

@@ -1,6 +1,7 @@
 #include "node/cluster/recover_survey.h"
 
 #include "base/json.h"
+#include "node/cluster/data_verdict.h"
 #include "node/cluster/fence_notice.h"
 #include "node/cluster/files.h"
 #include "node/cluster/tls_identity.h"
@@ -45,6 +46,13 @@ static json_t *find_successor(const struct recover_survey *survey, const struct 
                : NULL;
 }
 
+/* The members that know better may be stopped now. */
+static bool is_left_behind(const struct data_verdict *verdict)
+{
+    return verdict->state == DATA_DELETED || verdict->state == DATA_REVERTED ||
+           verdict->state == DATA_SHUT_OUT;
+}
+
 /* objection is the refusal without the advice to use --force. */
 static void judge(struct recover_survey *survey, const struct member_call *others, size_t n,
                   struct reason *objection)
@@ -74,12 +82,21 @@ static void judge(struct recover_survey *survey, const struct member_call *other
                    led->name);
         (void)fail(
             &survey->refusal, ERROR_CONFLICT,
-            "%.300s. If it has just failed, try again. Otherwise start this node, or join it "
-            "again. To recover anyway, use --force",
+            "%.300s. If it has just failed, try again. Otherwise start this node, or bring it "
+            "back with `caisson cluster join --keep-content`. To recover anyway, use --force",
             objection->text);
     } else if (newer != NULL) {
         survey_describe_newer(newer, survey->self->name, &survey->state, survey->before, objection);
         (void)survey_refuse_newer(objection, &survey->refusal);
+    } else if (is_left_behind(survey->verdict)) {
+        (void)fail(objection, ERROR_CONFLICT,
+                   "%.250s. The cluster went on without this state, so another node has newer "
+                   "changes",
+                   survey->verdict->finding.text);
+        (void)fail(&survey->refusal, ERROR_CONFLICT,
+                   "%.350s. Recover that node, or join its cluster with `caisson cluster join "
+                   "--keep-content`. If it is lost, use --force",
+                   objection->text);
     }
 }
 

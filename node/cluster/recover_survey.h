@@ -13,13 +13,15 @@
  *    "objection"                    what speaks against the recovery, or null} */
 
 struct catalog_txn;
+struct data_verdict;
 struct node_identity;
 
 struct recover_survey {
     const char *directory;
     const struct node_identity *self; /* In the old cluster. */
-    struct log_end state;             /* The end of this member's whole log. */
-    uint64_t before;                  /* As for survey_is_newer(). */
+    const struct data_verdict *verdict;
+    struct log_end state; /* The end of this member's whole log. */
+    uint64_t before;      /* As for survey_is_newer(). */
     /* The results. */
     struct reason refusal; /* It is empty if the recovery may go on without --force. */
     bool has_successor;    /* A take-over or a recovery has already replaced the cluster. */

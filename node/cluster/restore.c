@@ -7,7 +7,9 @@
 #include "base/durable.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "node/cluster/damaged_member.h"
 #include "node/cluster/data_path.h"
+#include "node/cluster/data_verdict.h"
 #include "node/cluster/init.h"
 #include "node/core/control/catalog_machine.h"
 #include "node/core/control/level_file.h"
@@ -67,39 +69,38 @@ static enum error empty(const struct cluster_restore *restore, const char *name,
     return error;
 }
 
-enum error cluster_restore_check_directory(const char *directory, struct reason *why)
+enum error cluster_restore_check_directory(const struct cluster_files *files, struct reason *why)
 {
-    enum cluster_files_state found = CLUSTER_FILES_EMPTY;
-    enum error error = cluster_files_state(directory, &found, why);
+    struct cluster_files place = *files;
+    struct data_verdict verdict;
 
-    if (error == ERROR_FOREIGN && cluster_files_is_restoring(directory)) {
-        error = OK;
-    }
-    return error == OK && found == CLUSTER_FILES_MEMBER
-               ? fail(why, ERROR_EXISTS,
-                      "%s already contains a node: restore into an empty directory", directory)
-               : error;
+    data_verdict_read(files->directory, &verdict);
+    place.gives_up |= verdict.state == DATA_RESTORING;
+    return cluster_files_check_place(&place, why);
 }
 
-/* Lock the directory and mark it. Only content of an earlier try stays. In a directory that does
- * not belong to a node, not even the lock file is created. */
+/* Lock the directory and mark it. Only content of an earlier try, or of a member that is given up,
+ * stays. */
 static enum error claim(struct cluster_restore *restore, struct reason *why)
 {
     static const char *const names[] = {"log", "snapshots", "meta"};
-    const char *directory = restore->files.directory;
-    enum error error = cluster_restore_check_directory(directory, why);
+    struct cluster_files *files = &restore->files;
+    const char *directory = files->directory;
+    enum error error = cluster_restore_check_directory(files, why);
+    struct data_verdict verdict;
 
-    if (error == ERROR_FOREIGN) {
-        return error;
-    }
-    error = cluster_files_lock(&restore->files, why);
-    if (error == OK) {
-        error = cluster_restore_check_directory(directory, why);
+    error = error != OK ? error : cluster_files_lock(files, why);
+    data_verdict_read(directory, &verdict);
+    /* A second attempt must not replace the files that the first one has put aside. */
+    if (error == OK && verdict.state != DATA_RESTORING) {
+        error = cluster_files_claim(files, why);
+        error = error != OK ? error : damaged_member_clear(directory, why);
     }
     if (error == OK) {
         error = durable_write(directory, RESTORING_FILE, 0600,
                               BYTES_LITERAL("caisson backup restore\n"), why);
     }
+    error = error != OK ? error : damaged_member_finish(directory, why);
     for (size_t i = 0; i < sizeof names / sizeof names[0] && error == OK; i++) {
         error = empty(restore, names[i], why);
     }

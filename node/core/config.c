@@ -256,6 +256,7 @@ enum error config_load(struct config *config, const char *path, struct reason *w
     if (file == NULL) {
         return fail_errno(why, errno, "cannot read the configuration %s", path);
     }
+    snprintf(config->file, sizeof config->file, "%s", path);
     buffer_init(&text, FILE_MAX);
     do {
         n = fread(piece, 1, sizeof piece, file);

@@ -13,6 +13,8 @@
  * overrides the file. Parsing is strict. An unknown or repeated key, a value of the wrong type,
  * or a missing directory is an error that names the file, the line and the key. */
 
+#define INSTALLED_CONFIG "/etc/caisson/caisson.yaml" /* The file of the package. */
+
 #define CONFIG_TEXT_MAX 256
 #define CONFIG_LIST_MAX 16
 
@@ -64,6 +66,7 @@ struct config {
 #define KEY(key, field, type, ...) CONFIG_FIELD_##type(field)
 #include "node/core/config_keys.def"
 #undef KEY
+    char file[CONFIG_TEXT_MAX]; /* The path that config_load() has read, for messages; or "". */
     bool may_init; /* Allows an empty data directory to become a single-node cluster. A file can
                       never set this, because a disk that was not mounted must not turn into a new
                       registry. */

@@ -65,7 +65,15 @@ static enum error set_path(const struct config_key *key, char *field, const char
     struct stat status;
 
     if (stat(value, &status) != 0) {
-        return fail_errno(why, errno, "%s %.200s", wants_directory ? "directory" : "file", value);
+        enum error error =
+            fail_errno(why, errno, "%s %.200s", wants_directory ? "directory" : "file", value);
+
+        if (error == ERROR_NOT_FOUND && wants_directory && why != NULL) {
+            const struct reason missing = *why;
+
+            (void)fail(why, error, "%.400s (is the disk mounted?)", missing.text);
+        }
+        return error;
     }
     if (wants_directory != (bool)S_ISDIR(status.st_mode)) {
         return fail(why, ERROR_INVALID, "%.200s is %s", value,

@@ -5,19 +5,22 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "node/cluster/data_verdict.h"
 #include "node/cluster/files.h"
 #include "node/cluster/init.h"
 #include "node/cluster/join.h"
 #include "node/cluster/placeholder.h"
-#include "node/cluster/shared_secret.h"
+#include "node/cluster/standing.h"
 #include "node/cluster/successor.h"
 #include "node/core/config.h"
-#include "node/core/control/level_file.h"
+#include "node/core/own_address.h"
 #include "node/serve/addresses.h"
 #include "node/serve/greeting.h"
+#include "raft/exclusion.h"
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/utsname.h>
 
 #define JOIN_TIMEOUT_MS (600u * 1000)
 /* Short, so that the operator soon sees the damage: a supervisor restarts the node. */
@@ -35,65 +38,109 @@ void cluster_files_of(const struct config *config, struct cluster_files *files)
     CHECK(config_labels(config, &files->labels, NULL) == OK);
 }
 
-enum error cluster_check_joining(const struct config *config, struct reason *why)
-{
-    struct node_identity identity = {.name = ""};
+/* --- the defaults of a join ------------------------------------------------------------------- */
 
-    addresses_first(config, &identity);
-    if (config->name[0] == '\0' || config->raft_listen[0] == '\0' ||
-        config->data_listen[0] == '\0') {
-        return fail(why, ERROR_INVALID,
-                    "to join, a node needs name, raft_listen and data_listen in its configuration");
-    }
-    if (address_is_wildcard(identity.raft_address) || address_is_wildcard(identity.data_address)) {
-        return fail(why, ERROR_INVALID,
-                    "to join, a node that listens on all addresses needs address in its "
-                    "configuration: the name or IP address at which the others reach it");
-    }
-    return OK;
+static bool names_a_host(const char *listen)
+{
+    return listen[0] != '\0' && !address_is_wildcard(listen);
 }
 
-static enum error join_vacant(const struct config *config, struct cluster_files *files,
-                              struct join_options options, struct reason *why)
+static enum error complete_address(struct config *config, const struct node_identity *old,
+                                   struct reason *why)
 {
-    struct node_identity before;
+    char host[HOST_MAX];
+    enum error error = old != NULL ? OK : ERROR_UNAVAILABLE;
+
+    if (config->address[0] != '\0' ||
+        (names_a_host(config->raft_listen) && names_a_host(config->data_listen))) {
+        return OK;
+    }
+    if (old != NULL) {
+        address_host(old->raft_address, host);
+    }
+    for (size_t i = 0; error != OK && i < config->join_peers.n; i++) {
+        error = own_address_towards(config->join_peers.items[i], host, why);
+    }
+    error = error != OK ? error : config_set(config, "address", host, why);
+    if (error == OK && address_is_wildcard(config->advertise)) {
+        address_at(host, config->listen, config->advertise);
+    }
+    return error;
+}
+
+/* before: any address with the port to use. */
+static void complete_listener(const char *host, const char *before, char listen[ADDRESS_MAX])
+{
+    if (listen[0] == '\0') {
+        address_at(address_listen_host(host), before, listen);
+    }
+}
+
+enum error cluster_complete_config(struct config *config, const struct node_identity *old,
+                                   struct reason *why)
+{
+    enum error error = OK;
+    struct utsname machine;
+
+    CHECK(uname(&machine) == 0);
+    if (config->name[0] == '\0') {
+        error = config_set(config, "name", old != NULL ? old->name : machine.nodename, why);
+    }
+    error = error != OK ? error : complete_address(config, old, why);
+    if (error == OK) {
+        complete_listener(config->address, old != NULL ? old->raft_address : ":5100",
+                          config->raft_listen);
+        complete_listener(config->address, old != NULL ? old->data_address : ":5200",
+                          config->data_listen);
+    }
+    return error;
+}
+
+/* --- new members ------------------------------------------------------------------------------ */
+
+static enum error join_vacant(const struct config *config, struct cluster_files *files,
+                              const struct join_options *options, struct reason *why)
+{
     struct placeholder *placeholder;
-    struct reason unread;
     enum error error = placeholder_open(
         config, "this node is waiting to be admitted to the cluster: see its log for details",
         &placeholder, why);
 
-    /* A damaged node keeps its blobs, which another cluster would take for garbage. */
-    if (files->gives_up && cluster_files_identity(config->data_dir, &before, &unread) == OK) {
-        options.cluster = before.cluster;
-    }
     if (error == OK) {
-        error = join_cluster(files, &options, why);
+        error = join_cluster(files, options, why);
         placeholder_close(placeholder);
     }
     return error;
 }
 
-static enum error start_by_joining(const struct config *config, struct cluster_files *files,
-                                   struct reason *why)
+static enum error start_by_joining(const struct config *given, const struct data_verdict *verdict,
+                                   struct cluster_files *files, struct reason *why)
 {
+    const struct node_identity *old = verdict->has_identity ? &verdict->identity : NULL;
+    bool gives_up = data_verdict_has_member(verdict);
     const struct join_options options = {
-        .token = config->join_token[0] != '\0' ? config->join_token : NULL,
-        .secret_file = config->join_secret_file,
-        .peers = config->join_peers.items,
-        .n_peers = config->join_peers.n,
-        .timeout_ms = files->gives_up ? AGAIN_TIMEOUT_MS : JOIN_TIMEOUT_MS,
-        .is_witness = config->join_witness,
+        .token = given->join_token[0] != '\0' ? given->join_token : NULL,
+        .secret_file = given->join_secret_file,
+        /* The node keeps its blobs, which another cluster would take for garbage. */
+        .cluster = gives_up && old != NULL ? old->cluster : NULL,
+        .peers = given->join_peers.items,
+        .n_peers = given->join_peers.n,
+        .timeout_ms = gives_up ? AGAIN_TIMEOUT_MS : JOIN_TIMEOUT_MS,
+        .is_witness = given->join_witness,
     };
-    enum error error = cluster_check_joining(config, why);
+    struct config config = *given;
+    enum error error = cluster_complete_config(&config, old, why);
 
     if (error != OK) {
         return error;
     }
-    LOG_INFO("%s is %s: joining a cluster as %s", config->data_dir,
-             files->gives_up ? "damaged or replaced" : "empty", config->name);
+    cluster_files_of(&config, files);
+    files->gives_up = gives_up;
+    LOG_INFO("%s is %s: joining a cluster as %s", config.data_dir,
+             gives_up ? "damaged or replaced" : "empty", config.name);
     error = options.token != NULL ? join_cluster(files, &options, why)
-                                  : join_vacant(config, files, options, why);
+                                  : join_vacant(&config, files, &options, why);
+    files->gives_up = false;
     if (error == OK) {
         LOG_INFO("joined cluster %s as member %016llx", files->identity.cluster,
                  (unsigned long long)files->identity.member);
@@ -116,48 +163,41 @@ static enum error start_by_init(struct cluster_files *files, struct reason *why)
     return error;
 }
 
-static enum error start_member(const struct config *config, struct cluster_files *files,
-                               struct reason *why)
-{
-    enum error error = cluster_files_open(config->data_dir, files, why);
+/* --- members ---------------------------------------------------------------------------------- */
 
-    if (error == OK && config->name[0] != '\0' && strcmp(config->name, files->identity.name) != 0) {
-        error = fail(why, ERROR_FOREIGN,
-                     "%s belongs to node '%s', but the configuration is for '%s'. If it is another "
-                     "node's directory, correct `name` or `data_dir`. Otherwise its " IDENTITY_FILE
-                     " is damaged: correct the name there, or move the directory aside and let "
-                     "this node join again",
-                     config->data_dir, files->identity.name, config->name);
+enum error cluster_check_name(const struct config *config, const struct data_verdict *verdict,
+                              struct reason *why)
+{
+    if (!data_verdict_has_member(verdict) || !verdict->has_identity || config->name[0] == '\0' ||
+        strcmp(config->name, verdict->identity.name) == 0 || verdict->state == DATA_CLONED) {
+        return OK;
     }
-    return error;
+    return fail(why, ERROR_FOREIGN,
+                "%s belongs to node '%s', but the configuration is for '%s'. If it is another "
+                "node's directory, correct `name` or `data_dir`. Otherwise its " IDENTITY_FILE
+                " is damaged: correct the name there, or replace the node with `caisson cluster "
+                "join --force`",
+                config->data_dir, verdict->identity.name, config->name);
+}
+
+bool cluster_joins_again(const struct config *config, const struct data_verdict *verdict)
+{
+    return verdict->error == ERROR_CORRUPT && config->join_peers.n > 0;
 }
 
 enum error cluster_start_again(const struct config *config, struct cluster_files *files,
-                               const struct reason *damage, struct reason *why)
+                               const struct data_verdict *verdict, struct reason *why)
 {
     struct reason inner = {""};
 
-    if (config->join_peers.n == 0) {
-        return fail(why, ERROR_CORRUPT, "%s", damage->text);
-    }
-    LOG_ERROR("%s", damage->text);
-    cluster_files_of(config, files);
-    files->gives_up = true;
-    if (start_by_joining(config, files, &inner) != OK) {
+    if (cluster_joins_again(config, verdict)) {
+        LOG_ERROR("%s", verdict->finding.text);
+        if (start_by_joining(config, verdict, files, &inner) == OK) {
+            return OK;
+        }
         LOG_ERROR("this node could not join again: %s", inner.text);
-        return fail(why, ERROR_CORRUPT, "%s", damage->text);
     }
-    files->gives_up = false;
-    return OK;
-}
-
-static enum error fail_empty(const struct config *config, struct reason *why)
-{
-    return fail(
-        why, ERROR_NOT_FOUND,
-        "%s contains no node (is the disk mounted?); create one with `caisson cluster init` or "
-        "`cluster join`, or start a single-node registry with `caisson serve --init`",
-        config->data_dir);
+    return data_verdict_fail(verdict, config->file, why);
 }
 
 /* The node may run even if this file cannot be updated, for instance on a full disk. */
@@ -182,118 +222,75 @@ static void settle_addresses(const struct config *config, struct cluster_files *
     }
 }
 
-/* ERROR_CORRUPT: the member has to be given up like a damaged one, and its blobs stay. */
-static enum error check_is_current(const struct config *config, const struct cluster_files *files,
-                                   struct reason *why)
+/* Corrects the verdict on a member whose files are open. */
+static void ask_network(const struct config *config, const struct cluster_files *files,
+                        struct data_verdict *verdict)
 {
-    if (!successor_is_absent(files, config->join_peers.items, config->join_peers.n)) {
+    struct reason why;
+
+    if (verdict->state == DATA_MEMBER) {
+        standing_ask_if_moved(verdict);
+    }
+    if (verdict->state == DATA_CLONED) {
+        if (exclusion_store(config->data_dir, EXCLUSION_CLONED, verdict->finding.text, &why) !=
+            OK) {
+            LOG_WARN("this node cannot record that it is a copy: %s", why.text);
+        }
+    } else if (successor_is_absent(files, config->join_peers.items, config->join_peers.n)) {
+        verdict->state = DATA_DELETED;
+        verdict->is_provisional = false;
+        verdict->error = fail(
+            &verdict->finding, ERROR_CORRUPT,
+            "the node in %s was replaced by another node at the same address, probably because "
+            "it was started without this volume. That start left files under the mount point",
+            config->data_dir);
+    }
+}
+
+static bool may_start(const struct data_verdict *verdict)
+{
+    return verdict->state == DATA_MEMBER || verdict->is_provisional;
+}
+
+static enum error start_member(const struct config *config, struct data_verdict *verdict,
+                               struct cluster_files *files, struct reason *why)
+{
+    enum error error = cluster_check_name(config, verdict, why);
+
+    /* A deleted member may have a successor that it can take over from. */
+    if (error == OK &&
+        (may_start(verdict) || (verdict->state == DATA_DELETED && config->join_peers.n > 0))) {
+        error = cluster_files_open(config->data_dir, files, why);
+        if (error == OK) {
+            ask_network(config, files, verdict);
+        }
+    }
+    if (error != OK) {
+        return error;
+    }
+    if (may_start(verdict)) {
+        settle_addresses(config, files);
         return OK;
     }
-    return fail(why, ERROR_CORRUPT,
-                "the node in %s was replaced by another node at the same address, probably because "
-                "it was started without this volume. That start left files under the mount point",
-                config->data_dir);
+    cluster_files_release(files);
+    return cluster_start_again(config, files, verdict, why);
 }
 
 enum error cluster_start(const struct config *config, struct cluster_files *files,
                          struct reason *why)
 {
-    struct reason damage = {""};
-    enum cluster_files_state state;
-    enum error error;
+    struct data_verdict verdict;
 
     cluster_files_of(config, files);
-    error = cluster_files_state(config->data_dir, &state, why);
-    if (error != OK) {
-        return error;
+    data_verdict_read(config->data_dir, &verdict);
+    if (data_verdict_has_member(&verdict)) {
+        return start_member(config, &verdict, files, why);
     }
-    if (state == CLUSTER_FILES_MEMBER) {
-        error = start_member(config, files, &damage);
-        error = error == OK ? check_is_current(config, files, &damage) : error;
-        if (error == OK) {
-            settle_addresses(config, files);
-            return OK;
-        }
-        if (error != ERROR_CORRUPT) {
-            return fail(why, error, "%s", damage.text);
-        }
-        cluster_files_release(files);
-        return cluster_start_again(config, files, &damage, why);
+    if (data_verdict_is_vacant(&verdict) && config->join_peers.n > 0) {
+        return start_by_joining(config, &verdict, files, why);
     }
-    if (config->join_peers.n > 0) {
-        return start_by_joining(config, files, why);
-    }
-    if (config->may_init) {
+    if (data_verdict_is_vacant(&verdict) && config->may_init) {
         return start_by_init(files, why);
     }
-    return fail_empty(config, why);
-}
-
-static enum error check_ports(const struct config *config, struct node_identity *identity,
-                              struct reason *why)
-{
-    enum error error = stream_address_is_free(config->listen, why);
-
-    (void)addresses_settle(config, identity);
-    if (error == OK) {
-        error = stream_address_is_free(identity->raft_listen, why);
-    }
-    if (error == OK) {
-        error = stream_address_is_free(identity->data_listen, why);
-    }
-    if (error == OK && config->mirror_listen[0] != '\0') {
-        error = stream_address_is_free(config->mirror_listen, why);
-    }
-    if (error == OK && config->acme_listen[0] != '\0') {
-        error = stream_address_is_free(config->acme_listen, why);
-    }
-    return error;
-}
-
-static enum error check_secret(const struct config *config, struct reason *why)
-{
-    char secret[SHARED_SECRET_MAX + 1];
-    enum error error = shared_secret_read(config->join_secret_file, secret, why);
-
-    memory_wipe(secret, sizeof secret);
-    return error == OK ? OK : ERROR_INVALID; /* Not "there is no node". */
-}
-
-/* A used port would prevent any first start. */
-static enum error check_empty(const struct config *config, struct reason *why)
-{
-    struct node_identity identity = {.raft_listen = ""};
-    enum error error;
-
-    addresses_first(config, &identity);
-    error = check_ports(config, &identity, why);
-    if (error == OK && config->join_peers.n > 0 && config->join_token[0] == '\0') {
-        error = check_secret(config, why);
-    }
-    return error != OK || config->join_peers.n > 0 || config->may_init ? error
-                                                                       : fail_empty(config, why);
-}
-
-enum error cluster_check(const struct config *config, struct reason *why)
-{
-    bool can_join = config->join_peers.n > 0;
-    enum cluster_files_state state;
-    struct cluster_files files;
-    enum error error = cluster_files_state(config->data_dir, &state, why);
-
-    if (error == OK && state == CLUSTER_FILES_EMPTY) {
-        return check_empty(config, why);
-    }
-    error = error != OK ? error : level_file_check(config->data_dir, why);
-    if (error != OK) {
-        return error;
-    }
-    error = start_member(config, &files, why);
-    if (error == OK) {
-        error = check_ports(config, &files.identity, why);
-    } else if (error == ERROR_BUSY || (error == ERROR_CORRUPT && can_join)) {
-        error = OK; /* The node is running on these ports, or will join again. */
-    }
-    cluster_files_release(&files);
-    return error;
+    return data_verdict_fail(&verdict, config->file, why);
 }

@@ -3,35 +3,43 @@
 
 #include "base/error.h"
 
+#include <stdbool.h>
+
 struct cluster_files;
 struct config;
+struct data_verdict;
+struct node_identity;
 
-/* Determines the identity for `caisson serve`. If the directory belongs to a member, it is opened.
- * If it is empty, the node joins with the configuration's token and peers (a wiped node returns
- * this way, with a new member id), or starts a cluster of one if that is allowed. If it is damaged,
- * or was replaced by a start without it (node/cluster/successor.h), the node joins again, if it
- * can. Blocking: joining may take minutes.
+/* Determines the identity for `caisson serve`, by the verdict on its data directory
+ * (node/cluster/data_verdict.h). A usable member is opened. In an empty directory, the node joins
+ * with the configuration's token and peers, or starts a cluster of one if that is allowed. If the
+ * member is damaged or reverted, or was replaced by a start without its volume
+ * (node/cluster/successor.h), the node joins again, if it can. Blocking: joining may take minutes.
  *
- * files is open and locked afterwards; call cluster_files_release() in any case. ERROR_NOT_FOUND:
- * empty, and neither is allowed. ERROR_FOREIGN: the directory of another node, by its name, its
- * certificate or its content. */
+ * files is open and locked afterwards; call cluster_files_release() in any case. Errors are those
+ * of the verdict. ERROR_FOREIGN also means that the configuration is for another node. */
 enum error cluster_start(const struct config *config, struct cluster_files *files,
                          struct reason *why) MUST_USE;
 
-/* Would cluster_start() and the listeners after it succeed now? Changes nothing. Also OK while the
- * node runs. Errors as from cluster_start(); ERROR_BUSY: a port is in use. */
-enum error cluster_check(const struct config *config, struct reason *why) MUST_USE;
-
-/* Replace a member whose files are damaged: join again as a new member with the same configuration,
- * and give up the old one (node/cluster/damaged_member.h). damage: the reason. The caller has
- * released the old member's lock; files is as after cluster_start(). ERROR_CORRUPT: the node may
- * not join, or could not; why has this and the damage. */
+/* Gives up the member that the verdict is about, and joins again as a new one with the same
+ * configuration. The caller has released the old member's lock; files is as after cluster_start().
+ * If the node may not join, or could not, it returns data_verdict_fail(). */
 enum error cluster_start_again(const struct config *config, struct cluster_files *files,
-                               const struct reason *damage, struct reason *why) MUST_USE;
+                               const struct data_verdict *verdict, struct reason *why) MUST_USE;
 
+/* Returns ERROR_FOREIGN if the configuration names another node than the directory has. */
+enum error cluster_check_name(const struct config *config, const struct data_verdict *verdict,
+                              struct reason *why) MUST_USE;
+/* Returns true if cluster_start() would give the member up and join again. */
+bool cluster_joins_again(const struct config *config, const struct data_verdict *verdict);
+
+/* Sets the keys that a new member needs and that config lacks: name, address, raft_listen and
+ * data_listen. They are those of `old`, unless that is NULL. Otherwise they are the machine's name,
+ * its address towards join.peers, and the default ports. Call it after config_check(). Errors are
+ * those of own_address_towards(), and ERROR_INVALID. */
+enum error cluster_complete_config(struct config *config, const struct node_identity *old,
+                                   struct reason *why) MUST_USE;
 /* Initialize files for a new node, with the configuration's directory, name and addresses. */
 void cluster_files_of(const struct config *config, struct cluster_files *files);
-/* Could other nodes reach a new one with this configuration? ERROR_INVALID. */
-enum error cluster_check_joining(const struct config *config, struct reason *why) MUST_USE;
 
 #endif

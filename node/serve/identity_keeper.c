@@ -8,8 +8,11 @@
 #include "node/cluster/damaged_member.h"
 #include "node/cluster/data_path.h"
 #include "node/cluster/files.h"
+#include "node/core/control/troubles.h"
 #include "node/core/secret_file.h"
 #include "node/serve/private.h"
+#include "raft/consensus.h"
+#include "raft/exclusion.h"
 
 #include <errno.h>
 #include <sys/stat.h>
@@ -81,13 +84,50 @@ static enum error keep_lock(struct identity_keeper *keeper, struct reason *why)
     return error;
 }
 
+/* Commands must know it while the node is stopped. */
+static void keep_standing(struct identity_keeper *keeper)
+{
+    const char *directory = keeper->node->files->directory;
+    struct reason why;
+
+    if (keeper->standing == keeper->stored_standing || keeper->standing == STANDING_UNKNOWN) {
+        return;
+    }
+    if (keeper->standing == STANDING_IN_QUORUM) {
+        exclusion_lift(directory, EXCLUSION_SHUT_OUT);
+    } else if (exclusion_store(directory, EXCLUSION_SHUT_OUT, NULL, &why) != OK) {
+        LOG_WARN("this node cannot record that it is shut out: %s", why.text);
+    }
+    keeper->stored_standing = keeper->standing;
+}
+
+static enum keeper_standing find_standing(const struct node *node)
+{
+    struct consensus_status log;
+
+    if (node->self.is_stopping) {
+        return STANDING_UNKNOWN;
+    }
+    consensus_status(node->consensus, &log);
+    for (size_t i = 0; i < log.n_members && !log.has_quorum; i++) {
+        if (log.members[i].member.id == log.id &&
+            (log.members[i].troubles & TROUBLE_SHUT_OUT) != 0) {
+            return STANDING_SHUT_OUT;
+        }
+    }
+    return log.has_quorum ? STANDING_IN_QUORUM : STANDING_UNKNOWN;
+}
+
 static void look_work(uv_work_t *work)
 {
     struct identity_keeper *keeper = container_of(work, struct identity_keeper, work);
     const struct cluster_files *files = keeper->node->files;
     enum error error = keep_lock(keeper, &keeper->why);
 
-    error = error != OK ? error : keep_tls(files, &keeper->why);
+    if (error == OK) {
+        keep_standing(keeper);
+        error = keep_tls(files, &keeper->why);
+    }
     /* An operator who gives the member up renames node.json on purpose. */
     if (error == OK && keeper->identity.size > 0 && !damaged_member_is_marked(files->directory)) {
         error = keep_file(files->directory, IDENTITY_FILE, 0644, &keeper->identity, &keeper->why);
@@ -116,6 +156,7 @@ static void timer_cb(uv_timer_t *timer)
 
     if (!keeper->is_working && keeper->node->renewal.work == NULL) {
         keeper->is_working = true;
+        keeper->standing = find_standing(keeper->node);
         CHECK(uv_queue_work(timer->loop, &keeper->work, look_work, look_work_cb) == 0);
     }
 }

@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "base/tls/tls.h"
 #include "base/tls/tls_context.h"
+#include "node/cluster/data_verdict.h"
 #include "node/cluster/files.h"
 #include "node/cluster/tls_identity.h"
 #include "node/cluster/zone_file.h"
@@ -24,6 +25,7 @@
 #include "node/serve/private.h"
 #include "node/serve/renewal.h"
 #include "raft/consensus.h"
+#include "raft/exclusion.h"
 #include "store/blobs/blob_store.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/level.h"
@@ -170,14 +172,27 @@ static bool log_is_retired(void *data, uint64_t id)
     return is_retired;
 }
 
+static void log_advise(void *data, enum exclusion kind, struct reason *out)
+{
+    const struct config *config = ((const struct node *)data)->config;
+    struct data_verdict verdict = {.directory = config->data_dir};
+
+    data_verdict_exclude(&verdict, kind, "");
+    data_verdict_advise(&verdict, config->file, out);
+}
+
 /* The log is damaged: let the node join again as a new member. Since files are open and threads
  * running by now, the process restarts itself on the new member's directory. Returns only after a
  * failure. */
 static enum error begin_again(struct node *node, struct reason *why)
 {
-    const struct reason damage = *why;
+    struct data_verdict verdict = {.directory = node->config->data_dir};
     enum error error;
 
+    data_verdict_exclude(&verdict, EXCLUSION_DAMAGED, why->text);
+    if (exclusion_store(verdict.directory, EXCLUSION_DAMAGED, verdict.finding.text, why) != OK) {
+        LOG_WARN("this node cannot record its damage: %s", why->text);
+    }
     /* If a damaged log prevents a node from starting, the node still closes its catalog cleanly. If
      * the node cannot join, its catalog may be the last copy of the state, and `cluster recover`
      * only trusts one that was closed. */
@@ -185,7 +200,7 @@ static enum error begin_again(struct node *node, struct reason *why)
     catalog_close(node->catalog);
     node->catalog = NULL;
     cluster_files_release(node->files);
-    error = cluster_start_again(node->config, node->files, &damage, why);
+    error = cluster_start_again(node->config, node->files, &verdict, why);
     return error == OK ? process_reexec(why) : error;
 }
 
@@ -238,6 +253,7 @@ static enum error open_log(struct node *node, struct reason *why)
         .kept_free = node->config->free_space_mark,
         .disk_watch = node->disk_watch,
         .is_retired = log_is_retired,
+        .advise = log_advise,
         .data = node,
     };
     enum error error = consensus_open(&options, &node->consensus, why);
@@ -263,6 +279,7 @@ static enum error open_log(struct node *node, struct reason *why)
         struct zone_file file;
         struct reason unread;
 
+        exclusion_lift(node->config->data_dir, EXCLUSION_DAMAGED);
         if (zone_file_read(node->config->data_dir, &file, &unread) != OK) {
             LOG_WARN("this node's zone may be out of date: %s", unread.text);
         }

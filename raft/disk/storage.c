@@ -15,7 +15,6 @@
 #include "raft/disk/log_create.h"
 #include "raft/disk/log_load.h"
 #include "raft/disk/log_thread.h"
-#include "raft/disk/rejoin_advice.h"
 #include "raft/disk/segment.h"
 #include "raft/disk/segment_image.h"
 #include "raft/disk/snapshot_file.h"
@@ -177,16 +176,15 @@ static void storage_free(struct storage *storage)
     free(storage);
 }
 
-/* The readers of the files give no advice, because recovery uses them too, and needs the data. */
-static void advise_replacement(struct reason *why)
+/* The readers of the files do not say this, because a recovery uses them too. */
+static void add_consequence(struct reason *why)
 {
     if (why != NULL) {
         const struct reason damage = *why;
 
-        (void)fail(
-            why, ERROR_CORRUPT,
-            "%s; this node may have lost what it acknowledged and must not vote. " REJOIN_ADVICE,
-            damage.text);
+        (void)fail(why, ERROR_CORRUPT,
+                   "%s; this node may have lost what it acknowledged and must not vote",
+                   damage.text);
     }
 }
 
@@ -217,7 +215,7 @@ enum error storage_open(const struct storage_options *options, struct storage **
     error = open_files(
         storage, options->segment_size == 0 ? LOG_SEGMENT_DEFAULT : options->segment_size, why);
     if (error == ERROR_CORRUPT) {
-        advise_replacement(why);
+        add_consequence(why);
     }
     if (error != OK) {
         storage_free(storage);

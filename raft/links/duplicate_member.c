@@ -3,7 +3,8 @@
  * number when it starts (hello.incarnation), and a peer accepts only one process of a member at a
  * time: the one that answers at the member's address, or else the one that connected first, as long
  * as it is heard. A killed process is not heard, so its successor waits for at most two pings, and
- * usually not at all, because the kernel closes the old links.
+ * usually not at all, because the kernel closes the old links. A process that stays refused for
+ * longer than that can explain gives up.
  *
  * This is no guarantee: peers that reach different processes at one address (two machines with one
  * IP) may each accept a different one. */
@@ -25,6 +26,8 @@
 /* A restart causes fewer refusals in this time. */
 #define REFUSALS_N  4u
 #define REFUSALS_MS 10000u
+/* A refused process tries again each second. A longer pause ends a series of refusals. */
+#define SERIES_GAP_MS 3000u
 
 /* True if other is an open, recently heard link of another process of the same member. */
 static bool is_live_twin(const struct transport *transport, const struct link *link,
@@ -64,8 +67,7 @@ static void count_refusal(struct transport *transport, uint64_t id)
     }
     if (transport->n_refused == REFUSALS_N) {
         LOG_ERROR("two processes are running as %s: this node listens to one of them only. If one "
-                  "runs on a copy of the data directory, stop it now: both could vote. To add a "
-                  "node, start it with an empty directory",
+                  "runs on a copy of the data directory, stop it now: both could vote",
                   member_name(transport->options.names, id).text);
     }
 }
@@ -99,8 +101,19 @@ void duplicate_member_outgoing_up(struct transport *transport, const struct link
     }
 }
 
-enum error duplicate_member_refused(struct peer *peer, struct reason *why)
+enum error duplicate_member_refused(struct transport *transport, struct peer *peer,
+                                    struct reason *why)
 {
+    const struct transport_options *options = &transport->options;
+    uint64_t now = clock_monotonic_ms();
+
+    if (transport->ignored_ms == 0 || now - transport->ignored_ms > SERIES_GAP_MS) {
+        transport->ignored_since_ms = now;
+    }
+    transport->ignored_ms = now;
+    if (now - transport->ignored_since_ms >= REFUSALS_MS && options->events.superseded != NULL) {
+        options->events.superseded(options->data, peer->id);
+    }
     peer->backoff_ms = TRANSPORT_BACKOFF_MS_MAX;
     return fail(why, ERROR_FOREIGN,
                 "it is connected to another process that runs as this node: if this data directory "

@@ -18,7 +18,8 @@ bool duplicate_member_is_running(const struct transport *transport, uint64_t id)
 void duplicate_member_refuse(struct transport *transport, struct link *link);
 /* The link's process answers at the member's address: refuse all others. */
 void duplicate_member_outgoing_up(struct transport *transport, const struct link *link);
-/* FRAME_TWIN: the peer ignores this process. */
-enum error duplicate_member_refused(struct peer *peer, struct reason *why);
+/* FRAME_TWIN: the peer ignores this process. If that lasts, it calls the event `superseded`. */
+enum error duplicate_member_refused(struct transport *transport, struct peer *peer,
+                                    struct reason *why);
 
 #endif

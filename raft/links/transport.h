@@ -61,6 +61,10 @@ struct transport_events {
     void (*link)(void *data, uint64_t id, bool up);
     /* A peer has called transport_send_busy() as the leader of this term. May be NULL. */
     void (*leader_busy)(void *data, uint64_t id, uint64_t term);
+    /* A peer says that this member was removed from the cluster. May be NULL. */
+    void (*removed)(void *data, uint64_t id);
+    /* For ten seconds, peers have preferred another process of this member. May be NULL. */
+    void (*superseded)(void *data, uint64_t id);
 };
 
 struct transport_options {

@@ -11,7 +11,6 @@
 #include "raft/links/frame.h"
 #include "raft/links/frame_message.h"
 #include "raft/links/link.h"
-#include "raft/links/member_name.h"
 #include "raft/links/snapshot_receive.h"
 #include "raft/links/snapshot_send.h"
 #include "raft/links/transport_peers.h"
@@ -49,7 +48,7 @@ static enum error take_ack(struct peer *peer, const struct frame *frame, struct 
 }
 
 /* Frames that may arrive on a link that we opened. */
-static enum error outgoing_frame(const struct transport *transport, struct peer *peer,
+static enum error outgoing_frame(struct transport *transport, struct peer *peer,
                                  const struct frame *frame, struct reason *why)
 {
     switch (frame->kind) {
@@ -58,13 +57,12 @@ static enum error outgoing_frame(const struct transport *transport, struct peer 
     case FRAME_SNAPSHOT_ACK:
         return take_ack(peer, frame, why);
     case FRAME_TWIN:
-        return duplicate_member_refused(peer, why);
+        return duplicate_member_refused(transport, peer, why);
     case FRAME_REMOVED:
-        fail_stop("%s reports that this node was removed from the cluster, or replaced by another "
-                  "node with the same name. To add the node again, rename node.json in the data "
-                  "directory to given-up.json, and let it join again. It then keeps its blobs, "
-                  "which may be the last copies",
-                  member_name(transport->options.names, peer->id).text);
+        if (transport->options.events.removed != NULL) {
+            transport->options.events.removed(transport->options.data, peer->id);
+        }
+        return fail(why, ERROR_DENIED, "it reports that this node was removed from the cluster");
     default:
         return fail(why, ERROR_INVALID, "a frame of kind %s does not belong on this link",
                     frame_kind_name(frame->kind));

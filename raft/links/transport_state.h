@@ -82,7 +82,8 @@ struct transport {
     uint64_t refused_since_ms; /* Start of the count n_refused: raft/links/duplicate_member.c. */
     unsigned n_refused;
     uint64_t twin_id, twin_ms; /* The last member that was refused that often, and when. */
-    struct buffer out;         /* Scratch for encoding. */
+    uint64_t ignored_since_ms, ignored_ms; /* The first and the last FRAME_TWIN of a series. */
+    struct buffer out;                     /* Scratch for encoding. */
     void (*closed_cb)(void *data);
     void *closed_data;
 };

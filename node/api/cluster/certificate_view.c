@@ -6,6 +6,7 @@
 #include "base/tls/tls.h"
 #include "base/tls/tls_clock.h"
 #include "node/api/cluster/cluster_view.h"
+#include "node/core/control/troubles.h"
 #include "store/catalog/access/authorities.h"
 #include "store/catalog/members.h"
 
@@ -104,19 +105,29 @@ static void warn_of_clients(const struct member_view *member, uint64_t now_ms, j
                      member->name, has_ended ? "expired at" : "ends at", ends));
 }
 
-void certificates_warn(const struct cluster_view *view, json_t *cluster)
+static void warn_of_refusal(const struct cluster_view *view, const struct member_view *member,
+                            json_t *cluster)
 {
-    uint64_t now_ms = tls_clock_ms();
+    const struct member_status *told = view_status(view, member->id);
 
-    if (view->refuses_certificate) {
+    if (member->id == view->log.id ? view->refuses_certificate
+                                   : member->reachable && told != NULL &&
+                                         (told->troubles & TROUBLE_REFUSES_CERTIFICATE) != 0) {
         cluster_add_warning(
             cluster, WARNING_CODE,
             json_sprintf(
                 "%s cannot load its current tls.certificate and tls.key: it still presents the old "
                 "certificate to clients, and would fail to restart. Its log shows the cause",
-                view->node_name));
+                member->name));
     }
+}
+
+void certificates_warn(const struct cluster_view *view, json_t *cluster)
+{
+    uint64_t now_ms = tls_clock_ms();
+
     for (size_t i = 0; i < view->n_members; i++) {
+        warn_of_refusal(view, &view->members[i], cluster);
         warn_of_peers(&view->members[i], now_ms, cluster);
         warn_of_clients(&view->members[i], now_ms, cluster);
     }

@@ -191,6 +191,8 @@ static uint64_t own_troubles(struct worker *worker, const struct consensus_statu
     troubles |= log->has_lost_files || worker->self->lacks_identity_files ? TROUBLE_LOST_FILES : 0;
     troubles |= jobs_have_trouble(log) ? TROUBLE_JOB_FAILS : 0;
     troubles |= log->has_damaged_snapshot ? TROUBLE_BAD_SNAPSHOT : 0;
+    troubles |= worker->self->refuses_certificate ? TROUBLE_REFUSES_CERTIFICATE : 0;
+    troubles |= readiness_is_shut_out(worker->upkeep->readiness) ? TROUBLE_SHUT_OUT : 0;
     troubles |= log->states_differ > 0 ? TROUBLE_STATES_DIFFER : 0;
     troubles |= readiness_has_content(worker->upkeep->readiness) ? 0 : TROUBLE_REPAIR_BACKLOG;
     for (size_t i = 0; i < log->n_members; i++) {

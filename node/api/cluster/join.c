@@ -410,14 +410,13 @@ static void warn_of_last_copies(struct joining *joining)
     }
     catalog_read_end(&txn);
     if (n > 0) {
-        (void)fail(
-            &joining->warning, ERROR_NOT_FOUND,
-            "the replaced %s had the only copy of %llu blob%s. Unless the new node has its "
-            "files, `caisson status` will list the images as lost. If the old disk still "
-            "exists, do not empty it: rename its node.json to given-up.json, and let it join "
-            "under another name. Otherwise push the images again, or run `caisson backup "
-            "repair`",
-            joining->name, (unsigned long long)n, n == 1 ? "" : "s");
+        (void)fail(&joining->warning, ERROR_NOT_FOUND,
+                   "the replaced %s had the only copy of %llu blob%s. Unless the new node has its "
+                   "files, `caisson status` will list the images as lost. If the old disk still "
+                   "exists, do not empty it: run `caisson cluster join --keep-content` for it, "
+                   "with another --name. Otherwise push the images again, or run `caisson backup "
+                   "repair`",
+                   joining->name, (unsigned long long)n, n == 1 ? "" : "s");
     }
 }
 

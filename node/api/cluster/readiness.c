@@ -79,6 +79,7 @@ struct readiness {
     uint64_t search_ms;      /* When it next looks for another cluster. */
     bool is_searching;       /* The roll call is that search. */
     bool is_past_links;
+    bool is_shut_out;
     enum wait wait; /* The kind of `missing`. */
     struct complaints complaints;
     uv_mutex_t lock; /* For the fields below; the job reads them without it. */
@@ -271,23 +272,47 @@ static uint64_t look_at_content(struct readiness *readiness, const struct consen
 
 /* --- another cluster -------------------------------------------------------------------------- */
 
-static void take_search(struct readiness *readiness, bool has_quorum)
+static bool is_foreign(const struct roll_call *call, uint64_t member)
 {
+    for (size_t i = 0; i < call->n; i++) {
+        if (call->replies[i].member == member) {
+            return call->replies[i].is_foreign;
+        }
+    }
+    return false;
+}
+
+/* Returns true if the voters that this node can still trust are too few for a quorum. */
+static bool are_most_foreign(const struct roll_call *call, const struct consensus_status *log)
+{
+    size_t n_voters = 0, n_foreign = 0;
+
+    for (size_t i = 0; i < log->n_members; i++) {
+        bool is_voter = log->members[i].role == MEMBER_VOTER;
+
+        n_voters += is_voter;
+        n_foreign += is_voter && is_foreign(call, log->members[i].member.id);
+    }
+    return n_foreign > 0 && n_voters - n_foreign <= n_voters / 2;
+}
+
+static void take_search(struct readiness *readiness, const struct consensus_status *log)
+{
+    const char *name = readiness->worker->self->name;
     struct reason found = {""};
     struct member_record member;
     struct catalog_txn txn;
 
+    readiness->is_shut_out = !log->has_quorum && are_most_foreign(&readiness->call, log);
     catalog_read(readiness->worker->catalog, &txn);
-    for (size_t i = 0; !has_quorum && i < readiness->call.n && found.text[0] == '\0'; i++) {
-        const struct roll_reply *reply = &readiness->call.replies[i];
-
-        if (reply->is_foreign && catalog_member(&txn, reply->member, &member) == OK) {
+    MEMBER_FOR_EACH (member, &txn) {
+        if (!log->has_quorum && found.text[0] == '\0' && is_foreign(&readiness->call, member.id)) {
             snprintf(found.text, sizeof found.text,
-                     "another cluster runs at the address of " BYTES_FMT ": if the cluster was "
-                     "restored or recovered without %s, stop %s, move its data aside, and join it "
-                     "again",
-                     BYTES_ARG(member.name), readiness->worker->self->name,
-                     readiness->worker->self->name);
+                     "another cluster runs at the address of " BYTES_FMT ", or has shut this node "
+                     "out: if the cluster was restored or recovered without %s, or `caisson ca "
+                     "forget --force` was run, run `caisson cluster join --keep-content` on the "
+                     "machine of %s",
+                     BYTES_ARG(member.name), name, name);
         }
     }
     catalog_read_end(&txn);
@@ -309,11 +334,11 @@ static bool search_other_cluster(struct readiness *readiness, const struct conse
     if (readiness->is_searching && roll_call_take(&readiness->call)) {
         readiness->is_searching = false;
         readiness->search_ms = now + SEARCH_MS;
-        take_search(readiness, log->has_quorum);
+        take_search(readiness, log);
     } else if (log->has_quorum && readiness->is_searching) {
         roll_call_cancel(&readiness->call);
     } else if (log->has_quorum && readiness->left_behind.text[0] != '\0') {
-        take_search(readiness, true);
+        take_search(readiness, log);
     } else if (!log->has_quorum && readiness->reach_since_ms == 0 && now >= readiness->search_ms) {
         readiness->is_searching = true;
         roll_call_start(&readiness->call, "/internal/v1/ping");
@@ -327,6 +352,11 @@ bool readiness_is_left_behind(struct readiness *readiness, struct reason *out)
     *out = readiness->left_behind;
     uv_mutex_unlock(&readiness->lock);
     return out->text[0] != '\0';
+}
+
+bool readiness_is_shut_out(const struct readiness *readiness)
+{
+    return readiness->is_shut_out;
 }
 
 /* --- the job ---------------------------------------------------------------------------------- */

@@ -35,6 +35,10 @@ bool readiness_has_content(const struct readiness *readiness);
  * worker. */
 bool readiness_is_left_behind(struct readiness *readiness, struct reason *out);
 
+/* True if so many voters are of that kind that this node cannot get a quorum. On the first
+ * worker. */
+bool readiness_is_shut_out(const struct readiness *readiness);
+
 /* The answer of /readyz, on any worker: 200, or 503 with one line that says what is missing. */
 void readiness_answer(struct exchange *exchange);
 

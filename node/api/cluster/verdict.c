@@ -54,9 +54,8 @@ const struct problem_words problem_words[PROBLEM_KINDS_N] = {
                              false},
     [PROBLEM_CLONE] =
         {"clone",
-         "A copy of the node's disk was started, which can cause lost writes. Stop both processes "
-         "immediately. When the other nodes have a leader, move both data directories aside, and "
-         "let the node join again.",
+         "A copy of the node's disk was started, which can cause lost writes. Stop the copy "
+         "immediately. Then run caisson doctor on both machines, and follow its advice.",
          true},
     [PROBLEM_STATES_DIFFER] = {"states_differ",
                                "Keep the logs of all nodes, and report this as a bug.", true},

@@ -19,6 +19,8 @@ enum trouble {
     TROUBLE_BLOBS_UNCHECKED = 1 << 9, /* It has not looked for its blob files since its start. */
     TROUBLE_BLOBS_MISSING = 1 << 10,  /* It lacks files of blobs that the log lists for it. */
     TROUBLE_LOST_FILES = 1 << 12,     /* It lacks files of its log or its identity. */
+    TROUBLE_REFUSES_CERTIFICATE = 1 << 13, /* It cannot load its new certificate for clients. */
+    TROUBLE_SHUT_OUT = 1 << 14, /* See EXCLUSION_SHUT_OUT. Only the member itself hears this. */
 };
 
 /* The upper half of the bits names a member by the lower half of its id. */

@@ -58,7 +58,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Two processes are running as the same node, which can cause lost writes
-          action: Run "caisson doctor" to see which node is affected. Stop both processes immediately, and join the node again with an empty data directory.
+          action: Run "caisson doctor" to see which node is affected. Stop the copy immediately.
       - alert: CaissonLinkBroken
         expr: max(caisson_cluster_problems{kind=~"log_link|content_link"}) > 0
         for: 2m

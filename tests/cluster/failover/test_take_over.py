@@ -490,7 +490,7 @@ def test_a_second_take_over_still_fences_the_nodes_of_the_first_cluster(make):
     caisson.wait_until(lambda: sites.status(2)["unfenced"] == [], 30, "no node is left to fence")
     sites.kill(1)
     refused = sites.join_again(1, 2)
-    assert refused.returncode == 1 and "move the data directory aside" in refused.stderr, refused
+    assert refused.returncode == 1 and "add --force" in refused.stderr, refused
     assert f"after-fork-{first}.json" in refused.stdout
 
 

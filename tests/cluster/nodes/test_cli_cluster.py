@@ -96,7 +96,8 @@ def test_a_rotated_ca_counts_until_it_is_forgotten(single):
     ("--listen [::1]:6000", "[::1]:6000", None),
     ("--listen [::]:6000 --address 192.0.2.1", "[::]:6000", "192.0.2.1:6000"),
     ("--listen 127.0.0.1:6000 --advertise registry.example:443", "127.0.0.1:6000", "registry.example:443"),
-    ("--address 192.0.2.1 --advertise registry.example:443", "192.0.2.1:5000", "registry.example:443"),
+    ("--address 127.0.0.9 --advertise registry.example:443", "127.0.0.9:5000", "registry.example:443"),
+    ("--address 192.0.2.1 --advertise registry.example:443", "0.0.0.0:5000", "registry.example:443"),
     ("--advertise 192.0.2.9:443", "127.0.0.1:5000", "192.0.2.9:443"),
 ])
 def test_init_suggests_a_start_command_with_the_requested_addresses(run, tmp_path, options, listen, advertise):
@@ -106,6 +107,14 @@ def test_init_suggests_a_start_command_with_the_requested_addresses(run, tmp_pat
         "--data-dir", directory, "--listen", listen, *(["--advertise", advertise] if advertise else [])]
     join = shlex.split(re.search("caisson cluster join (.*)", made.stdout)[1])
     assert join[join.index("--data-dir") + 1] in (directory, directory + "-2")
+
+
+def test_init_corrects_the_address_of_a_node_that_never_ran(run, tmp_path):
+    init = ("cluster", "init", "--data-dir", tmp_path / "a", "--name", "a", "--address")
+    assert "behind NAT" in run(*init, "192.0.2.1").stderr
+    assert run(*init, "192.0.2.1").returncode == 4
+    assert run(*init, "127.0.0.9").returncode == 0
+    assert json.loads((tmp_path / "a" / "node.json").read_text())["raft_address"] == "127.0.0.9:5100"
 
 
 def test_a_dry_run_of_init_makes_no_directory(run, tmp_path):

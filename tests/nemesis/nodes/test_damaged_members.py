@@ -173,8 +173,12 @@ def test_copy__of_a_running_member_changes_nothing_and_is_told(cluster):
                             for other in cluster.all()), 30, f"it is told\n{cluster.logs()}")
             for writer in cluster.all():
                 assert cluster.work.push_image(writer), cluster.logs()
+            assert process.wait(60) == harness.EXIT_FAIL_STOP
         finally:
             process.kill()
+    again = subprocess.run([cluster.binary, "serve", "--config", cluster.dir / "twin.yaml"], capture_output=True,
+                           text=True, timeout=30, check=False)
+    assert again.returncode == 1 and "is a copy" in again.stderr and "--name NAME" in again.stderr, again
     caisson.release_base_port(base)
     assert cluster.elections() == elections, "it made elections"
     cluster.wait_voters()

@@ -2,6 +2,7 @@
 import contextlib
 import json
 import re
+import socket
 
 import pytest
 
@@ -237,6 +238,102 @@ def test_growth__refusals_change_nothing(made):
     refused = them.run(2, "caisson cluster init", check=False)
     assert "several addresses" in refused.stderr and "10.77.0.1 (eth0)" in refused.stderr, refused
     assert (them.pid(2), them.config(2).read_text()) == before
+
+
+@pytest.mark.long
+def test_growth__addresses_that_the_machines_do_not_have(made):
+    them = made(2)
+    digests = push_all(them, 1)
+    typo, public = (str(them.network.net[number]) for number in (111, 112))
+    them.run(1, "caisson cluster init --address " + typo)
+    before = them.config(2).read_text()
+    with them.network.entered(2), socket.create_server((them.host(2), 5100)):
+        line = join_line(them.run(1, "caisson cluster init --address " + them.host(1)).stdout)
+        refused = them.run(2, line, check=False)
+    assert refused.returncode == 1 and "nothing was changed" in refused.stderr and ":5100" in refused.stderr, refused
+    assert them.config(2).read_text() == before and len(them.status(1)["members"]) == 1
+
+    them.wait_ready([2])
+    failed = them.run(2, f"{line} --address {typo}", check=False)
+    assert failed.returncode == 5 and "repeat this command with the right --address" in failed.stderr, failed
+    them.run(1, f"iptables -t nat -A OUTPUT -d {public} -j DNAT --to {them.host(2)}")
+    assert "behind NAT" in them.run(2, f"{line} --address {public}").stderr
+    them.passwords[2] = them.passwords[1]
+    assert them.is_ready(2), "a join succeeds only when the node is ready"
+    caisson.wait_until(them.is_whole, 60, f"two voters\n{them.logs()}")
+    assert typo not in str(them.status(1)["members"])
+    check_all(them, 2, digests)
+
+
+@pytest.mark.long
+def test_growth__a_restore_onto_the_package(made):
+    them = made(3)
+    digests = push_all(them, 1)
+    them.run(2, join_line(them.run(1, "caisson cluster init").stdout))
+    backup = f"{them.dir}/backups"
+    them.run(1, f"umask 077 && caisson backup create {backup}")
+    before = them.pid(3), them.config(3).read_text()
+    assert "would become a new cluster" in them.run(3, f"caisson backup restore {backup} --dry-run").stdout
+    assert them.run(3, f"caisson backup restore {them.dir}", check=False).returncode == 1
+    assert (them.pid(3), them.config(3).read_text()) == before
+
+    line = join_line(them.run(3, f"caisson backup restore {backup}").stdout)
+    them.passwords = dict.fromkeys(them.all(), them.passwords[1])
+    them.step_outside()
+    check_all(them, 3, digests)
+    assert owners(them.data_dir(3)) == {machines.USER} and "name: host-3\n" in them.config(3).read_text()
+    assert not (them.config(3).parent / "admin-password").exists()
+    for node, command in ((3, f"caisson backup restore {backup}"), (2, line), (2, line + " --keep-content")):
+        refused = them.run(node, command, check=False)
+        assert refused.returncode != 0 and "add --force" in refused.stderr, refused
+
+    line = join_line(them.run(3, f"caisson backup restore {backup} --force").stdout)
+    for node in (1, 2):
+        them.run(node, line + " --force")
+    caisson.wait_until(them.is_whole, 60, f"three voters\n{them.logs()}")
+    for node in them.all():
+        check_all(them, node, digests)
+
+
+@pytest.mark.long
+def test_growth__a_lost_disk(made):
+    """The manual's line `join:` is enough for a node to return under its name, and `init` starts over."""
+    them = made(3)
+    digests = push_all(them, 1)
+    line = join_line(them.run(1, "caisson cluster init").stdout)
+    for node in (2, 3):
+        them.run(node, f"{line} --name node-{node}")
+        them.passwords[node] = them.passwords[1]
+    caisson.wait_until(them.is_whole, 60, f"three voters\n{them.logs()}")
+    plain = them.config(3).read_text()
+    joining = plain + f"join: {{token: {line.split()[-1]}, peers: [{them.host(1)}:5200]}}\n"
+    them.config(3).write_text(joining.replace("name: node-3\n", ""))
+    assert "`name: node-3`" in them.run(3, "caisson serve --check --config /etc/caisson/caisson.yaml").stderr
+    lose = f"systemctl stop && find {them.data_dir(3)} -mindepth 1 -delete"
+    them.config(3).write_text(joining)
+    them.run(3, f"{lose} && systemctl start")
+    caisson.wait_until(them.is_whole, 60, f"three voters\n{them.logs()}")
+    assert len(them.status(1)["members"]) == 3
+    check_all(them, 3, digests)
+
+    them.config(3).write_text(plain)
+    assert "new, empty registry" in them.run(3, f"{lose} && caisson cluster init").stdout
+    them.passwords[3] = (them.config(3).parent / "admin-password").read_text()
+    assert them.call(3, "/api/v1/users").status == 200 and owners(them.data_dir(3)) == {machines.USER}
+
+
+@pytest.mark.long
+def test_growth__root_checks_as_the_user_of_the_service(made):
+    them = made(1)
+    ldap_server.make_certificates(them.dir, "DNS:registry.example")
+    them.run(1, f"cd {them.dir} && caisson cluster init --tls-certificate server.pem --tls-key server.key")
+    check = "caisson serve --check --config /etc/caisson/caisson.yaml"
+    for before in ("true", "systemctl stop"):
+        them.run(1, f"{before} && {check} && chmod 600 /etc/caisson/tls.key")
+        for command in (check, "caisson doctor"):
+            done = them.run(1, command, check=False)
+            assert done.returncode != 0 and re.search(r"tls\.key.*Permission", done.stdout + done.stderr), done
+        them.run(1, "chmod 640 /etc/caisson/tls.key")
 
 
 @pytest.mark.long

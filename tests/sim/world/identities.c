@@ -11,6 +11,7 @@
 #include "base/tls/tls_clock.h"
 #include "base/tls/tls_context.h"
 #include "base/tls/tls_session.h"
+#include "node/cluster/data_verdict.h"
 #include "node/cluster/files.h"
 #include "node/cluster/tls_identity.h"
 #include "node/core/client_tls.h"
@@ -257,14 +258,13 @@ static enum error become_member(const struct host *host, struct cluster_files *f
 static enum error open_files(const struct host *host, struct cluster_files *files,
                              struct reason *why)
 {
-    enum cluster_files_state state;
+    struct data_verdict verdict;
     char directory[32];
-    enum error error;
 
     host_directory(host, directory);
-    error = cluster_files_state(directory, &state, why);
-    if (error != OK || state == CLUSTER_FILES_MEMBER) {
-        return error == OK ? cluster_files_open(directory, files, why) : error;
+    data_verdict_read(directory, &verdict);
+    if (!data_verdict_is_vacant(&verdict)) {
+        return cluster_files_open(directory, files, why);
     }
     cluster_files_init(files);
     snprintf(files->directory, sizeof files->directory, "%s", directory);

@@ -1,7 +1,7 @@
 #include "base/error.h"
-#include "cli/own_address.h"
 #include "cli/place.h"
 #include "node/cluster/files.h"
+#include "node/core/own_address.h"
 #include "tests/lib/test.h"
 
 #include <stdbool.h>
@@ -55,9 +55,10 @@ static void test_place__the_cluster_ports_cover_the_address(void **state)
     } cases[] = {
         {"192.0.2.1", "0.0.0.0:6000", "0.0.0.0:5100"},
         {"192.0.2.1", "[::]:6000", "[::]:5100"},
-        {"192.0.2.1", "127.0.0.1:6000", "192.0.2.1:5100"},
+        {"127.0.0.2", "127.0.0.1:6000", "127.0.0.2:5100"},
+        {"192.0.2.1", "127.0.0.1:6000", "0.0.0.0:5100"}, /* Behind NAT. */
         {"[2001:db8::1]", "[::]:6000", "[::]:5100"},
-        {"[2001:db8::1]", "0.0.0.0:6000", "[2001:db8::1]:5100"},
+        {"[2001:db8::1]", "0.0.0.0:6000", "[::]:5100"},
     };
 
     (void)state;

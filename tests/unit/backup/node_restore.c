@@ -3,6 +3,8 @@
 #include "base/bytes.h"
 #include "base/durable.h"
 #include "base/error.h"
+#include "node/cluster/data_path.h"
+#include "node/cluster/data_verdict.h"
 #include "node/cluster/files.h"
 #include "node/cluster/restore.h"
 #include "store/blobs/place.h"
@@ -199,7 +201,7 @@ static void test_restore__makes_a_node_that_opens(void **state)
     assert_int_equal(n, 1); /* The join token. */
     buffer_release(&text);
     cluster_files_release(&files);
-    assert_false(cluster_files_is_restoring(place->directory));
+    assert_false(data_path_exists(place->directory, RESTORING_FILE));
     check_catalog(place, &identity);
 
     assert_int_equal(begin(place, &restore, &backup), ERROR_EXISTS);
@@ -210,7 +212,7 @@ static void test_restore__makes_a_node_that_opens(void **state)
 static void test_restore__goes_on_after_it_was_cut_short(void **state)
 {
     struct place *place = *state;
-    enum cluster_files_state found;
+    struct data_verdict found;
     struct cluster_restore restore;
     struct backup backup;
     uint64_t n_missing;
@@ -220,8 +222,9 @@ static void test_restore__goes_on_after_it_was_cut_short(void **state)
     save(place, &restore, "image");
     cluster_restore_release(&restore);
     /* Nobody else takes the directory meanwhile. */
-    assert_int_equal(cluster_files_state(place->directory, &found, &place->why), ERROR_FOREIGN);
-    assert_non_null(strstr(place->why.text, "run the same command again"));
+    data_verdict_read(place->directory, &found);
+    assert_int_equal(data_verdict_check_vacant(&found, "", &place->why), ERROR_FOREIGN);
+    assert_non_null(strstr(place->why.text, "Run the same command again"));
 
     assert_int_equal(begin(place, &restore, &backup), OK);
     save(place, &restore, "config of image");

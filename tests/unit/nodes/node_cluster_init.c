@@ -1,6 +1,7 @@
 #include "base/bytes.h"
 #include "base/durable.h"
 #include "base/error.h"
+#include "node/cluster/data_verdict.h"
 #include "node/cluster/files.h"
 #include "node/cluster/init.h"
 #include "node/cluster/join_token.h"
@@ -128,7 +129,7 @@ static void test_init__leaves_what_is_there_alone(void **state)
 static void test_open__an_init_that_was_cut_short_counts_as_empty(void **state)
 {
     struct fixture *fixture = *state;
-    enum cluster_files_state found;
+    struct data_verdict found;
     struct cluster_init init;
     char path[80];
 
@@ -136,16 +137,17 @@ static void test_open__an_init_that_was_cut_short_counts_as_empty(void **state)
     cluster_files_release(&init.files);
     snprintf(path, sizeof path, "%s/node.json", fixture->directory);
     assert_int_equal(unlink(path), 0);
-    assert_int_equal(cluster_files_state(fixture->directory, &found, &fixture->why), OK);
-    assert_int_equal(found, CLUSTER_FILES_EMPTY);
+    data_verdict_read(fixture->directory, &found);
+    assert_int_equal(found.state, DATA_EMPTY);
     make(fixture, &init, fixture->directory);
     cluster_files_release(&init.files);
     /* But not when content is there. */
     assert_int_equal(unlink(path), 0);
     snprintf(path, sizeof path, "%s/blobs", fixture->directory);
     assert_int_equal(durable_write(path, "precious", 0600, BYTES_LITERAL("x"), NULL), OK);
-    assert_int_equal(cluster_files_state(fixture->directory, &found, &fixture->why), ERROR_FOREIGN);
-    assert_non_null(strstr(fixture->why.text, "blobs"));
+    data_verdict_read(fixture->directory, &found);
+    assert_int_equal(found.error, ERROR_FOREIGN);
+    assert_non_null(strstr(found.finding.text, "blobs"));
 }
 
 static void test_open__files_of_two_nodes_are_refused(void **state)
@@ -188,7 +190,7 @@ static void test_open__a_damaged_certificate_is_refused(void **state)
     assert_int_equal(durable_write(path, "node.crt", 0644, buffer_view(&text), NULL), OK);
     buffer_release(&text);
     assert_int_equal(cluster_files_open(fixture->directory, &files, &fixture->why), ERROR_CORRUPT);
-    assert_non_null(strstr(fixture->why.text, "move the directory aside"));
+    assert_non_null(strstr(fixture->why.text, "is damaged"));
     cluster_files_release(&files);
 }
 

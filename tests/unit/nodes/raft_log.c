@@ -250,7 +250,7 @@ static bool is_safe_with(struct fixture *f, uint64_t last)
     }
     assert_int_equal(rv, ERROR_CORRUPT);
     assert_non_null(strstr(f->why.text, f->directory));
-    assert_non_null(strstr(f->why.text, "move the directory aside"));
+    assert_non_null(strstr(f->why.text, "must not vote"));
     return false;
 }
 

@@ -228,7 +228,7 @@ static void test_storage__no_snapshot_for_a_trimmed_log(void **state)
     assert_non_null(strstr(f.why.text, "offset"));
     assert_int_equal(unlink(path), 0);
     assert_int_equal(storage_fixture_open(&f), ERROR_CORRUPT);
-    assert_non_null(strstr(f.why.text, "move the directory aside"));
+    assert_non_null(strstr(f.why.text, "must not vote"));
     storage_fixture_end(&f);
 }
 

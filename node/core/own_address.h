@@ -1,5 +1,5 @@
-#ifndef CLI_OWN_ADDRESS_H
-#define CLI_OWN_ADDRESS_H
+#ifndef NODE_CORE_OWN_ADDRESS_H
+#define NODE_CORE_OWN_ADDRESS_H
 
 #include "base/error.h"
 
@@ -19,12 +19,17 @@ enum error own_address_only(char host[HOST_MAX], struct reason *why) MUST_USE;
  * name. ERROR_UNAVAILABLE, ERROR_TIMEOUT. */
 enum error own_address_towards(const char *peer, char host[HOST_MAX], struct reason *why) MUST_USE;
 
+/* Returns true if this machine can listen on the host of "host:port". It is false for a name. */
+bool own_address_is_local(const char *address);
+/* Returns true if host is an IP address that this machine does not have. */
+bool own_address_is_forwarded(const char *host);
+
 /* The host of "host:port"; IPv6 addresses keep their brackets. */
 void address_host(const char *address, char host[HOST_MAX]);
 /* The given host with the port of address. */
 void address_at(const char *host, const char *address, char out[ADDRESS_MAX]);
-/* The host to listen on so that others reach the node at `host`: the same, or all addresses if it
- * is a name. */
+/* The host to listen on so that others reach the node at `host`: the same if this machine has
+ * that address, or else all addresses, as for a name or behind NAT. */
 const char *address_listen_host(const char *host);
 /* The same for "host:port". */
 void address_listener(const char *address, char out[ADDRESS_MAX]);

@@ -1,6 +1,6 @@
 #include "base/address.h"
 #include "base/error.h"
-#include "cli/own_address.h"
+#include "node/core/own_address.h"
 #include "tests/lib/test.h"
 
 static void test_own_address__takes_addresses_with_and_without_brackets(void **state)
@@ -21,7 +21,10 @@ static void test_own_address__takes_addresses_with_and_without_brackets(void **s
     assert_string_equal(address, "[2001:db8::1]:5000");
     address_host(address, host);
     assert_string_equal(host, "[2001:db8::1]");
-    assert_string_equal(address_listen_host(host), host);
+    /* No machine has an address that is reserved for documentation. */
+    assert_string_equal(address_listen_host(host), "[::]");
+    assert_string_equal(address_listen_host("192.0.2.1"), "0.0.0.0");
+    assert_string_equal(address_listen_host("127.0.0.2"), "127.0.0.2");
     assert_int_equal(own_address_parse("node-1.example", host, &why), OK);
     assert_string_equal(host, "node-1.example");
     assert_string_equal(address_listen_host(host), "0.0.0.0");

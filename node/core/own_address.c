@@ -1,4 +1,4 @@
-#include "cli/own_address.h"
+#include "node/core/own_address.h"
 
 #include "base/address.h"
 #include "base/assert.h"
@@ -7,6 +7,7 @@
 #include "base/resolver.h"
 #include "node/core/config_value.h"
 
+#include <errno.h>
 #include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
@@ -15,6 +16,11 @@
 #include <uv.h>
 
 #define LOOKUP_MS 20000
+
+static socklen_t size_of(const struct sockaddr_storage *address)
+{
+    return address->ss_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
+}
 
 void address_host(const char *address, char host[HOST_MAX])
 {
@@ -32,13 +38,41 @@ void address_at(const char *host, const char *address, char out[ADDRESS_MAX])
     CHECK(snprintf(out, ADDRESS_MAX, "%s%s", host, port) < ADDRESS_MAX);
 }
 
+bool own_address_is_local(const char *address)
+{
+    struct sockaddr_storage parsed;
+    char host[HOST_MAX], any_port[ADDRESS_MAX];
+    bool is_local;
+    int fd;
+
+    address_host(address, host);
+    address_at(host, ":0", any_port);
+    if (address_parse(any_port, &parsed, NULL) != OK) {
+        return false;
+    }
+    fd = socket(parsed.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    is_local = fd < 0 || bind(fd, (const struct sockaddr *)&parsed, size_of(&parsed)) == 0 ||
+               errno != EADDRNOTAVAIL;
+    if (fd >= 0) {
+        close(fd);
+    }
+    return is_local;
+}
+
 const char *address_listen_host(const char *host)
 {
-    struct sockaddr_storage literal;
     char address[ADDRESS_MAX];
 
     address_at(host, ":1", address);
-    return address_parse(address, &literal, NULL) == OK ? host : "0.0.0.0";
+    return own_address_is_local(address) ? host : host[0] == '[' ? "[::]" : "0.0.0.0";
+}
+
+bool own_address_is_forwarded(const char *host)
+{
+    char address[ADDRESS_MAX];
+
+    address_at(host, ":1", address);
+    return !address_is_name(address) && !own_address_is_local(address);
 }
 
 void address_listener(const char *address, char out[ADDRESS_MAX])
@@ -138,10 +172,7 @@ enum error own_address_towards(const char *peer, char host[HOST_MAX], struct rea
         return error;
     }
     fd = socket(there.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    if (fd < 0 ||
-        connect(fd, (const struct sockaddr *)&there,
-                there.ss_family == AF_INET ? sizeof(struct sockaddr_in)
-                                           : sizeof(struct sockaddr_in6)) != 0 ||
+    if (fd < 0 || connect(fd, (const struct sockaddr *)&there, size_of(&there)) != 0 ||
         getsockname(fd, (struct sockaddr *)&here, &size) != 0) {
         error = fail(why, ERROR_UNAVAILABLE, "this machine has no network route to %s", peer);
     } else {

@@ -1,0 +1,118 @@
+#include "cli/backup/restore_installed.h"
+
+#include "cli/backup/restore.h"
+#include "cli/installed_service.h"
+#include "cli/place.h"
+#include "node/cluster/data_verdict.h"
+
+#include <string.h>
+
+static enum error check_directory(struct installed_restore *restore,
+                                  const struct data_verdict *verdict, struct reason *why)
+{
+    struct reason use;
+    enum error error;
+
+    if (!data_verdict_has_member(verdict)) {
+        return data_verdict_is_vacant(verdict) || verdict->state == DATA_RESTORING
+                   ? OK
+                   : data_verdict_fail(verdict, restore->node.config.file, why);
+    }
+    error = installed_check_unused(&restore->node, verdict, &use);
+    restore->is_unused = error == OK;
+    if (error == OK || restore->is_forced) {
+        return OK;
+    }
+    return fail(why, error,
+                "%.350s. To replace it with the backup, add --force. To change only its address, "
+                "run `caisson node move`",
+                use.text);
+}
+
+static enum error find_host(struct installed_restore *restore, const struct node_identity *old,
+                            struct reason *why)
+{
+    struct installed_plan *plan = &restore->plan;
+
+    if (restore->address != NULL) {
+        return own_address_parse(restore->address, plan->host, why);
+    }
+    if (old != NULL && cli_place_keeps_host(old, NULL)) {
+        memcpy(plan->host, plan->old_host, sizeof plan->host);
+        return OK;
+    }
+    return own_address_only(plan->host, why);
+}
+
+enum error installed_restore_plan(struct installed_restore *restore, struct reason *why)
+{
+    struct cluster_files *files = &restore->restoring->cluster.files;
+    const struct node_identity *old = NULL;
+    struct data_verdict verdict;
+    struct config named;
+    enum error error;
+
+    cluster_files_init(files);
+    installed_verdict(&restore->node, &verdict);
+    error = check_directory(restore, &verdict, why);
+    if (verdict.has_identity) {
+        address_host(verdict.identity.raft_address, restore->plan.old_host);
+        old = restore->is_unused || verdict.state == DATA_CLONED ? NULL : &verdict.identity;
+    }
+    error = error != OK ? error : find_host(restore, old, why);
+    if (error == OK && restore->name != NULL) {
+        config_init(&named);
+        error = config_set(&named, "name", restore->name, why);
+        memcpy(restore->plan.name, named.name, sizeof restore->plan.name);
+    }
+    error = error != OK ? error
+                        : installed_plan_member(&restore->node, old, &restore->plan, files, why);
+    /* A restored cluster starts with one site and no zones, whatever this machine had. */
+    files->labels = (struct label_change){.votes = VOTES_KEEP};
+    files->gives_up = data_verdict_has_member(&verdict);
+    return error;
+}
+
+/* It runs as root, because the node's user may not be able to read the backup. */
+static enum error run(void *data, struct reason *why)
+{
+    struct installed_restore *restore = data;
+    const struct installed *node = &restore->node;
+    struct reason later;
+    enum error error = OK, of_owner;
+
+    if (restore->is_unused && !restore->is_forced) { /* Its service was running until now. */
+        struct data_verdict stopped;
+
+        installed_verdict(node, &stopped);
+        error = installed_check_unused(node, &stopped, why);
+    }
+    error = error != OK ? error
+                        : backup_restoring_run(restore->restoring, &restore->n_missing, why);
+    cluster_restore_release(&restore->restoring->cluster);
+    of_owner =
+        service_user_hand_over(node->user, node->config.data_dir, error == OK ? why : &later);
+    error = error != OK ? error : of_owner;
+    error = error != OK ? error : installed_configure(node, &restore->plan, why);
+    if (error == OK && restore->is_unused) {
+        installed_password_set_aside(node);
+        installed_password_forget(node);
+    }
+    return error;
+}
+
+enum error installed_restore_run(struct installed_restore *restore, struct reason *why)
+{
+    struct installed_change change = {.config = &restore->plan.config,
+                                      .identity = &restore->restoring->cluster.files.identity,
+                                      .run = run,
+                                      .data = restore,
+                                      .is_long = true,
+                                      .ready_ms = INSTALLED_READY_MS};
+    enum error error = backup_restoring_check(restore->restoring, why);
+
+    error = error != OK ? error : installed_change(&restore->node, &change, why);
+    restore->is_restored = change.is_made;
+    restore->is_started = change.is_started;
+    return error;
+}

@@ -1,0 +1,130 @@
+#include "cli/cluster/resident.h"
+
+#include "base/text/shell_word.h"
+
+#include <string.h>
+
+const struct node_identity *resident_defaults(const struct resident *resident)
+{
+    const struct data_verdict *verdict = &resident->verdict;
+    bool is_wanted = resident->keeps_content || resident->is_forced ||
+                     (resident->is_ours && verdict->state == DATA_MEMBER);
+
+    return is_wanted && verdict->has_identity && verdict->state != DATA_CLONED &&
+                   !resident->is_unused
+               ? &verdict->identity
+               : NULL;
+}
+
+static enum error refuse_changes(const struct resident *resident, bool is_renamed,
+                                 struct reason *why)
+{
+    const struct node_identity *old = &resident->verdict.identity;
+
+    if (is_renamed) {
+        return fail(
+            why, ERROR_EXISTS,
+            "this machine is already a node of the cluster, as %s. To give it another name, "
+            "run `caisson node delete %s`, and repeat this command with --keep-content",
+            old->name, SHELL_WORD(old->name));
+    }
+    return fail(why, ERROR_EXISTS,
+                "%s is already a node of the cluster, at %s. To change its address, run `caisson "
+                "node move`, or repeat this command with --force",
+                old->name, old->raft_address);
+}
+
+static enum error decide_member(const struct resident *resident, const struct node_identity *wanted,
+                                enum resident_fate *out, struct reason *why)
+{
+    const struct node_identity *old = &resident->verdict.identity;
+    bool is_renamed = strcmp(old->name, wanted->name) != 0;
+    bool is_moved = strcmp(old->raft_address, wanted->raft_address) != 0 ||
+                    strcmp(old->data_address, wanted->data_address) != 0;
+    bool is_same = !is_renamed && !is_moved;
+
+    if (!resident->is_working && resident->keeps_content) {
+        *out = is_same && resident->doubt == OK ? RESIDENT_REPLACED_UNLESS_REPEATED
+                                                : RESIDENT_REPLACED;
+        return OK;
+    }
+    /* A new member at a mistyped address never hears from the cluster, so it cannot move. */
+    if (!resident->is_working && !is_renamed && is_moved && resident->has_address) {
+        *out = RESIDENT_REPLACED;
+        return OK;
+    }
+    if (!is_same) {
+        return refuse_changes(resident, is_renamed, why);
+    }
+    *out = RESIDENT_STAYS;
+    *why = resident->doubt_why;
+    return resident->doubt;
+}
+
+static enum error refuse_stranger(const struct resident *resident, struct reason *why)
+{
+    if (resident->doubt != ERROR_EXISTS) {
+        *why = resident->doubt_why;
+        return resident->doubt;
+    }
+    return fail(why, ERROR_EXISTS,
+                "%.230s, and joining would abandon that data. If the cluster has taken over from "
+                "it, add --keep-content. To keep it instead, run `caisson cluster init` here and "
+                "join the other machines to this one. To discard it, add --force",
+                resident->doubt_why.text);
+}
+
+/* The resident is a member that cannot work, and the options ask for it to be replaced. */
+static enum error check_replacement(const struct resident *resident,
+                                    const struct node_identity *wanted, struct reason *why)
+{
+    const struct data_verdict *verdict = &resident->verdict;
+
+    if (verdict->state == DATA_CLONED && !resident->has_name &&
+        strcmp(verdict->identity.name, wanted->name) == 0) {
+        return fail(why, ERROR_EXISTS,
+                    "%.300s. Under the same name, this machine would replace the original: choose "
+                    "another one with --name",
+                    verdict->finding.text);
+    }
+    if (verdict->state == DATA_CONTRADICTED && !resident->is_forced) {
+        return fail(why, ERROR_EXISTS,
+                    "%.200s. This node may have the only copy: to keep it, run `caisson cluster "
+                    "recover --data-dir %s`. To discard those changes, add --force",
+                    verdict->finding.text, SHELL_WORD(verdict->directory));
+    }
+    return OK;
+}
+
+enum error resident_decide(const struct resident *resident, const struct node_identity *wanted,
+                           enum resident_fate *out, struct reason *why)
+{
+    const struct data_verdict *verdict = &resident->verdict;
+    bool is_stranger = verdict->has_identity && !resident->is_ours;
+
+    *out = data_verdict_is_vacant(verdict) ? RESIDENT_NONE : RESIDENT_REPLACED;
+    if (verdict->state == DATA_EMPTY && resident->keeps_content) {
+        return fail(
+            why, ERROR_NOT_FOUND,
+            "%.300s, so there is no content to keep. For an empty disk, omit --keep-content",
+            verdict->finding.text);
+    }
+    if (*out == RESIDENT_NONE || resident->is_unused ||
+        (verdict->state == DATA_RESTORING && resident->is_forced)) {
+        return OK;
+    }
+    if (is_stranger && resident->keeps_content) {
+        *out = RESIDENT_FORKED;
+        return OK;
+    }
+    if (is_stranger && !resident->is_forced) {
+        return refuse_stranger(resident, why);
+    }
+    if (verdict->state == DATA_MEMBER) {
+        return resident->is_forced ? OK : decide_member(resident, wanted, out, why);
+    }
+    if (!data_verdict_has_member(verdict) || !(resident->keeps_content || resident->is_forced)) {
+        return data_verdict_check_vacant(verdict, resident->config_file, why);
+    }
+    return check_replacement(resident, wanted, why);
+}

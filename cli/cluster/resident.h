@@ -1,0 +1,42 @@
+#ifndef CLI_CLUSTER_RESIDENT_H
+#define CLI_CLUSTER_RESIDENT_H
+
+#include "base/error.h"
+#include "node/cluster/data_verdict.h"
+
+#include <stdbool.h>
+
+/* What `caisson cluster join` does about the node that the data directory already has. Pure. */
+
+struct resident {
+    struct data_verdict verdict;
+    const char *config_file; /* For advice, as for data_verdict_advise(). */
+    bool is_ours;            /* It is, or was, a member of the cluster to join. */
+    bool is_working;         /* It runs, and follows a leader of that cluster. */
+    bool is_unused;          /* It is the unused registry of the package. */
+    /* For a usable member of ours: the cluster could not confirm it. For another node: why it does
+     * not count as unused. Otherwise it is OK. */
+    enum error doubt;
+    struct reason doubt_why;
+    /* The options. */
+    bool keeps_content, is_forced, has_name, has_address;
+};
+
+enum resident_fate {
+    RESIDENT_NONE,
+    RESIDENT_STAYS,
+    RESIDENT_REPLACED, /* A new member takes its place, and its blobs. */
+    /* The same, but it is a confirmed member. If the token is used up, the command is probably the
+     * one that made this member, which then stays. */
+    RESIDENT_REPLACED_UNLESS_REPEATED,
+    RESIDENT_FORKED, /* Its last changes are saved first (cli/cluster/keep_content.h). */
+};
+
+/* Returns the identity whose name and addresses are the defaults of the new member, or NULL. */
+const struct node_identity *resident_defaults(const struct resident *resident);
+/* wanted has the name and the addresses of the new member. An error is a refusal, and why then has
+ * the way out. */
+enum error resident_decide(const struct resident *resident, const struct node_identity *wanted,
+                           enum resident_fate *out, struct reason *why) MUST_USE;
+
+#endif

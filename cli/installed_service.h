@@ -1,0 +1,45 @@
+#ifndef CLI_INSTALLED_SERVICE_H
+#define CLI_INSTALLED_SERVICE_H
+
+#include "base/error.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Changes the installed node (cli/installed.h) while its service is stopped:
+ *
+ *   stop --> check that the node can listen --> run --> start --> wait until it is ready
+ *
+ * The service is also started again after a failure. Without systemd, the node must be stopped
+ * already, and stays so. */
+
+#define INSTALLED_READY_MS 60000u
+
+struct config;
+struct installed;
+struct node_identity;
+
+struct installed_change {
+    /* The node after the change. */
+    const struct config *config;
+    const struct node_identity *identity;
+    enum error (*run)(void *data, struct reason *why);
+    void *data;
+    /* Signals are ignored during run, because nobody else would start the service again. A long
+     * change can be interrupted. */
+    bool is_long;
+    uint64_t ready_ms; /* How long to wait. With 0, it is enough that the process runs. */
+    /* The results. */
+    bool is_made;    /* run has succeeded. */
+    bool is_started; /* systemd runs the node. */
+};
+
+/* Returns the error of run, ERROR_BUSY if the node runs without systemd or a port is in use, or
+ * ERROR_UNAVAILABLE if the service does not become ready. */
+enum error installed_change(const struct installed *node, struct installed_change *change,
+                            struct reason *why) MUST_USE;
+/* The last step alone, for a node that needs no change. */
+enum error installed_wait_ready(const struct config *config, uint64_t ready_ms,
+                                struct reason *why) MUST_USE;
+
+#endif

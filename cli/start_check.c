@@ -1,0 +1,157 @@
+#include "cli/start_check.h"
+
+#include "base/address.h"
+#include "base/memory.h"
+#include "cli/service_user.h"
+#include "node/cluster/shared_secret.h"
+#include "node/cluster/standing.h"
+#include "node/core/config.h"
+#include "node/core/control/level_file.h"
+#include "node/serve/addresses.h"
+#include "node/serve/identity.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+enum error start_check_ports(const struct config *config, const struct node_identity *identity,
+                             struct reason *why)
+{
+    struct node_identity settled = *identity;
+    const char *const listeners[] = {config->listen, settled.raft_listen, settled.data_listen,
+                                     config->mirror_listen, config->acme_listen};
+    enum error error = OK;
+
+    (void)addresses_settle(config, &settled);
+    for (size_t i = 0; error == OK && i < sizeof listeners / sizeof listeners[0]; i++) {
+        error = listeners[i][0] != '\0' ? stream_address_is_free(listeners[i], why) : OK;
+    }
+    return error;
+}
+
+static enum error check_secret(const struct config *config, struct reason *why)
+{
+    char secret[SHARED_SECRET_MAX + 1];
+    enum error error = shared_secret_read(config->join_secret_file, secret, why);
+
+    memory_wipe(secret, sizeof secret);
+    return error == OK ? OK : ERROR_INVALID; /* Not "there is no node". */
+}
+
+static enum error refuse(const struct config *config, struct start_check *check, struct reason *why)
+{
+    data_verdict_advise(&check->verdict, config->file, &check->advice);
+    *why = check->verdict.finding;
+    return check->verdict.error;
+}
+
+/* identity gets the addresses of the node that a start would create. */
+static enum error check_vacant(const struct config *config, struct start_check *check,
+                               struct node_identity *identity, struct reason *why)
+{
+    const struct data_verdict *verdict = &check->verdict;
+    struct config joining = *config;
+    enum error error = OK;
+
+    if (config->join_peers.n > 0) {
+        error = cluster_complete_config(&joining, verdict->has_identity ? &verdict->identity : NULL,
+                                        why);
+        error = error != OK || config->join_token[0] != '\0' ? error : check_secret(config, why);
+    } else if (!config->may_init) {
+        error = refuse(config, check, why);
+    }
+    addresses_first(&joining, identity);
+    return error;
+}
+
+/* The keys under `join` are needed on the day when the disk, and with it the identity, is lost. */
+static void warn_of_other_name(const struct config *config, struct start_check *check)
+{
+    const char *name = check->verdict.identity.name;
+    struct config joining = *config;
+    struct reason why;
+
+    /* Only the name matters here, and a check must not wait for a name server. */
+    if (config->join_peers.n > 0 && config_set(&joining, "address", "127.0.0.1", &why) == OK &&
+        (cluster_complete_config(&joining, NULL, &why) != OK || strcmp(joining.name, name) != 0)) {
+        (void)fail(&check->warning, ERROR_INVALID,
+                   "after the loss of its disk, this node would not join again as %s: add the line "
+                   "`name: %s` to its configuration",
+                   name, name);
+    }
+}
+
+static enum error check_member(const struct config *config, struct start_check *check,
+                               struct reason *why)
+{
+    struct data_verdict *verdict = &check->verdict;
+    enum error error = cluster_check_name(config, verdict, why);
+
+    error = error != OK ? error : level_file_check(config->data_dir, why);
+    if (error == OK && verdict->state == DATA_MEMBER) {
+        standing_ask_if_moved(verdict);
+    }
+    if (error != OK) {
+        return error;
+    }
+    if (verdict->state == DATA_MEMBER) {
+        warn_of_other_name(config, check);
+    } else if (cluster_joins_again(config, verdict)) {
+        (void)fail(&check->warning, verdict->error,
+                   "%.400s. When it starts, the node joins again, if the other nodes have a quorum",
+                   verdict->finding.text);
+    } else {
+        return refuse(config, check, why);
+    }
+    return OK;
+}
+
+static enum error check_files(const struct config *config, struct start_check *check,
+                              struct node_identity *identity, struct reason *why)
+{
+    data_verdict_read(config->data_dir, &check->verdict);
+    *identity = check->verdict.identity;
+    if (config->file[0] != '\0' && faccessat(AT_FDCWD, config->file, R_OK, AT_EACCESS) != 0 &&
+        errno == EACCES) {
+        return fail(why, ERROR_DENIED,
+                    "user %u, who runs the node, may not read %s: correct its owner or mode",
+                    geteuid(), config->file);
+    }
+    if (data_verdict_is_vacant(&check->verdict)) {
+        return check_vacant(config, check, identity, why);
+    }
+    return data_verdict_has_member(&check->verdict) ? check_member(config, check, why)
+                                                    : refuse(config, check, why);
+}
+
+enum error start_check_run(const struct config *config, struct start_check *out, struct reason *why)
+{
+    const struct data_verdict *verdict = &out->verdict;
+    struct node_identity identity;
+    struct reason port;
+    enum error error, of_ports;
+
+    out->advice = out->warning = (struct reason){""};
+    service_user_enter(service_user_of_start(config));
+    error = check_files(config, out, &identity, why);
+    service_user_leave();
+    /* A used port would prevent any first start, too. The service may use ports below 1024. */
+    if ((error != OK && error != ERROR_NOT_FOUND) || verdict->is_running ||
+        (data_verdict_has_member(verdict) && !verdict->has_identity)) {
+        return error;
+    }
+    of_ports = start_check_ports(config, &identity, &port);
+    if (of_ports == OK) {
+        return error;
+    }
+    *why = port;
+    out->advice = (struct reason){""};
+    if (of_ports != ERROR_BUSY && verdict->state == DATA_MEMBER) {
+        (void)fail(
+            &out->advice, of_ports,
+            "If the address of this machine has changed, run `caisson node move`, or correct "
+            "the configuration");
+    }
+    return of_ports == ERROR_NOT_FOUND ? ERROR_IO : of_ports;
+}

@@ -1,0 +1,347 @@
+#include "node/cluster/data_verdict.h"
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/durable.h"
+#include "base/text/shell_word.h"
+#include "node/cluster/damaged_member.h"
+#include "node/cluster/data_path.h"
+#include "node/cluster/fence_notice.h"
+#include "node/cluster/mount_table.h"
+#include "node/cluster/recovery_files.h"
+#include "node/core/config.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <limits.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define SHOWN_NAME_MAX 65
+
+__attribute__((format(printf, 4, 5))) static void
+find(struct data_verdict *verdict, enum data_state state, enum error error, const char *format, ...)
+{
+    va_list arguments;
+
+    verdict->state = state;
+    verdict->error = error;
+    va_start(arguments, format);
+    vsnprintf(verdict->finding.text, sizeof verdict->finding.text, format, arguments);
+    va_end(arguments);
+}
+
+/* --- a directory without node.json ------------------------------------------------------------ */
+
+static bool is_one_of(const char *name, const char *const *names, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (strcmp(name, names[i]) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool directory_is_empty(const char *parent, const char *name)
+{
+    char path[DATA_PATH_SIZE];
+    struct dirent *entry;
+    size_t n = 0;
+    DIR *dir;
+
+    data_path_join(parent, name, path);
+    dir = opendir(path);
+    if (dir == NULL) {
+        return errno == ENOENT;
+    }
+    while ((entry = readdir(dir)) != NULL) {
+        n += strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0;
+    }
+    closedir(dir);
+    return n == 0;
+}
+
+/* Could an interrupted init or join have left this entry? Temporary files of durable_write() start
+ * with a dot and one of our names. */
+static bool is_leftover(const char *directory, const char *name)
+{
+    static const char *const own[] = {
+        ".",           "..",           "lock",       "lost+found", RESTORING_FILE, "tls",
+        "caisson.log", BOOTSTRAP_FILE, JOINING_FILE, ".snapshot",  PREPARING_FILE};
+
+    if (is_one_of(name, own, sizeof own / sizeof own[0]) ||
+        strncmp(name, "." IDENTITY_FILE ".", sizeof IDENTITY_FILE + 1) == 0 ||
+        strncmp(name, "." BOOTSTRAP_FILE ".", sizeof BOOTSTRAP_FILE + 1) == 0 ||
+        strncmp(name, "." PREPARING_FILE ".", sizeof PREPARING_FILE + 1) == 0 ||
+        strncmp(name, "." RESTORING_FILE ".", sizeof RESTORING_FILE + 1) == 0 ||
+        strncmp(name, "." JOINING_FILE ".", sizeof JOINING_FILE + 1) == 0) {
+        return true;
+    }
+    return is_one_of(name, registry_directories, REGISTRY_DIRECTORIES_N) &&
+           directory_is_empty(directory, name);
+}
+
+/* Writes the name of an entry that is no leftover, or "" if there is none. Returns 0, or an
+ * errno. */
+static int find_entry(const char *directory, char name[SHOWN_NAME_MAX])
+{
+    DIR *dir = opendir(directory);
+    struct dirent *entry;
+
+    name[0] = '\0';
+    if (dir == NULL) {
+        return errno == ENOENT ? 0 : errno;
+    }
+    while (name[0] == '\0' && (entry = readdir(dir)) != NULL) {
+        if (!is_leftover(directory, entry->d_name)) {
+            snprintf(name, SHOWN_NAME_MAX, "%.64s", entry->d_name);
+        }
+    }
+    closedir(dir);
+    return 0;
+}
+
+static void judge_without_identity(struct data_verdict *verdict)
+{
+    const char *directory = verdict->directory;
+    char entry[SHOWN_NAME_MAX], mount_point[PATH_MAX];
+    int failure = find_entry(directory, entry);
+
+    if (failure != 0) {
+        verdict->state = DATA_UNKNOWN;
+        verdict->error = fail_errno(&verdict->finding, failure,
+                                    "cannot read %s (run this as the user that owns it)",
+                                    directory);
+    } else if (recovery_is_interrupted(directory)) {
+        find(verdict, DATA_RECOVERING, ERROR_FOREIGN, "a recovery of %s was interrupted",
+             directory);
+    } else if (damaged_member_is_marked(directory)) {
+        find(verdict, DATA_GIVEN_UP, ERROR_NOT_FOUND,
+             "%s contains no node, but the blobs of one that was given up", directory);
+        verdict->has_identity = cluster_files_given_up(directory, &verdict->identity);
+    } else if (entry[0] == '\0' && mount_table_lacks(MOUNT_TABLE_FILES, directory, mount_point)) {
+        find(verdict, DATA_UNMOUNTED, ERROR_FOREIGN,
+             "%s contains no node, and the disk that /etc/fstab names for %s is not mounted",
+             directory, mount_point);
+    } else if (entry[0] == '\0') {
+        find(verdict, DATA_EMPTY, ERROR_NOT_FOUND, "%s contains no node (is the disk mounted?)",
+             directory);
+    } else if (data_path_exists(directory, RESTORING_FILE)) {
+        find(verdict, DATA_RESTORING, ERROR_FOREIGN, "a restore into %s was interrupted",
+             directory);
+    } else if (data_path_exists(directory, "log/vote")) {
+        find(verdict, DATA_DAMAGED, ERROR_FOREIGN,
+             "%s contains the log of a node but no " IDENTITY_FILE
+             "; restore that file from a copy if you have one",
+             directory);
+    } else {
+        find(verdict, DATA_UNKNOWN, ERROR_FOREIGN,
+             "%s contains '%s' but no " IDENTITY_FILE
+             ": it is not a node's data directory; specify an empty directory",
+             directory, entry);
+    }
+}
+
+/* --- a directory with node.json --------------------------------------------------------------- */
+
+void data_verdict_exclude(struct data_verdict *verdict, enum exclusion kind, const char *finding)
+{
+    static const struct {
+        enum data_state state;
+        enum error error;
+    } of_kind[EXCLUSION_N] = {
+        [EXCLUSION_CONTRADICTED] = {DATA_CONTRADICTED, ERROR_FOREIGN},
+        [EXCLUSION_DELETED] = {DATA_DELETED, ERROR_FOREIGN},
+        [EXCLUSION_CLONED] = {DATA_CLONED, ERROR_FOREIGN},
+        [EXCLUSION_REVERTED] = {DATA_REVERTED, ERROR_CORRUPT},
+        [EXCLUSION_DAMAGED] = {DATA_DAMAGED, ERROR_CORRUPT},
+        [EXCLUSION_SHUT_OUT] = {DATA_SHUT_OUT, ERROR_FOREIGN},
+    };
+
+    PRE(kind > EXCLUSION_NONE && kind < EXCLUSION_N);
+    find(verdict, of_kind[kind].state, of_kind[kind].error, "%s", finding);
+    verdict->is_provisional = exclusion_is_provisional(kind);
+}
+
+static bool is_locked(const char *directory)
+{
+    int lock = -1;
+    enum error error = durable_lock(directory, &lock, NULL);
+
+    if (error == OK) {
+        close(lock);
+    }
+    return error == ERROR_BUSY;
+}
+
+static bool is_fenced(const struct data_verdict *verdict)
+{
+    struct buffer notice;
+    enum error error =
+        fence_notice_read(verdict->directory, verdict->identity.cluster, &notice, NULL);
+
+    buffer_release(&notice);
+    return error == OK || error == ERROR_CORRUPT;
+}
+
+/* A running node may be in the middle of renewing its certificate, and repairs lost files. */
+static enum error check_files(struct data_verdict *verdict, struct reason *why)
+{
+    enum error error = cluster_files_identity(verdict->directory, &verdict->identity, why);
+
+    verdict->has_identity = error == OK;
+    return error != OK || verdict->is_running
+               ? error
+               : cluster_files_check_tls(verdict->directory, &verdict->identity, why);
+}
+
+static void judge_member(struct data_verdict *verdict)
+{
+    struct reason stored, damage;
+    enum exclusion exclusion = exclusion_read(verdict->directory, &stored);
+    bool is_final = exclusion != EXCLUSION_NONE && !exclusion_is_provisional(exclusion);
+    enum error error;
+
+    /* Its service may start again and again, and must not take the lock from a recovery. */
+    verdict->is_running = !is_final && is_locked(verdict->directory);
+    error = check_files(verdict, &damage);
+    if (error != OK && !is_final) {
+        bool is_damage = error == ERROR_CORRUPT || error == ERROR_FOREIGN;
+
+        find(verdict, is_damage ? DATA_DAMAGED : DATA_UNKNOWN, error, "%s", damage.text);
+    } else if (!is_final && is_fenced(verdict)) {
+        find(verdict, DATA_SHUT_OUT, ERROR_FOREIGN,
+             "this node is fenced, because a new cluster has taken over from its own");
+    } else if (exclusion != EXCLUSION_NONE) {
+        data_verdict_exclude(verdict, exclusion, stored.text);
+    }
+}
+
+void data_verdict_read(const char *directory, struct data_verdict *out)
+{
+    *out = (struct data_verdict){.directory = directory, .state = DATA_MEMBER};
+    if (strlen(directory) >= sizeof((struct cluster_files *)NULL)->directory) {
+        find(out, DATA_UNKNOWN, ERROR_INVALID, "the path of the data directory is too long");
+    } else if (data_path_exists(directory, IDENTITY_FILE)) {
+        judge_member(out);
+    } else {
+        judge_without_identity(out);
+    }
+    POST((out->error == OK) == (out->state == DATA_MEMBER));
+}
+
+bool data_verdict_is_vacant(const struct data_verdict *verdict)
+{
+    return verdict->state <= DATA_GIVEN_UP;
+}
+
+bool data_verdict_has_member(const struct data_verdict *verdict)
+{
+    return verdict->state >= DATA_MEMBER;
+}
+
+/* --- advice ----------------------------------------------------------------------------------- */
+
+static void advise_join(const struct data_verdict *verdict, const char *config_file,
+                        struct reason *out)
+{
+    bool is_cloned = verdict->state == DATA_CLONED;
+    /* A node that the cluster has not judged cannot know whether the others are any better. */
+    bool may_be_last = !is_cloned && verdict->state != DATA_DELETED;
+    char place[sizeof out->text / 2] = "";
+
+    if (config_file[0] == '\0') {
+        snprintf(place, sizeof place, " --data-dir %s", SHELL_WORD(verdict->directory));
+    } else if (strcmp(config_file, INSTALLED_CONFIG) != 0) {
+        snprintf(place, sizeof place, " --config %s", SHELL_WORD(config_file));
+    }
+    (void)fail(out, verdict->error,
+               "%s, run `caisson join-token create` on %s, and `caisson cluster join "
+               "--keep-content%s%s --peer PEER --token TOKEN` here%s",
+               may_be_last ? "Keep its files. If the other nodes have a quorum"
+               : is_cloned ? "To add this machine as another node"
+                           : "To add this machine again",
+               may_be_last ? "one of them" : "a running node", place,
+               is_cloned ? " --name NAME" : "",
+               may_be_last ? ". Otherwise see `caisson cluster recover --help`" : "");
+}
+
+void data_verdict_advise(const struct data_verdict *verdict, const char *config_file,
+                         struct reason *out)
+{
+    const char *directory = SHELL_WORD(verdict->directory);
+    char mount_point[PATH_MAX];
+
+    *out = (struct reason){""};
+    switch (verdict->state) {
+    case DATA_MEMBER:
+    case DATA_UNKNOWN: /* Its finding has the advice. */
+        break;
+    case DATA_EMPTY:
+        (void)fail(out, verdict->error,
+                   "For a new node, run `caisson cluster init` or `caisson cluster join`, or start "
+                   "a single-node registry with `caisson serve --init`");
+        break;
+    case DATA_UNMOUNTED:
+        (void)mount_table_lacks(MOUNT_TABLE_FILES, verdict->directory, mount_point);
+        (void)fail(out, verdict->error,
+                   "Run `mount %s`. If that disk is no longer used, remove its line",
+                   SHELL_WORD(mount_point));
+        break;
+    case DATA_RESTORING:
+        (void)fail(out, verdict->error,
+                   "Run the same command again, or give the restore up with `caisson cluster join "
+                   "--force`");
+        break;
+    case DATA_RECOVERING:
+        (void)fail(out, verdict->error, "Run `caisson cluster recover --data-dir %s` to finish it",
+                   directory);
+        break;
+    case DATA_CONTRADICTED:
+        (void)fail(out, verdict->error,
+                   "Do not empty this node's data directory: it may have the only copy. Stop the "
+                   "others, and run `caisson cluster recover --data-dir %s` here. The recovery "
+                   "discards the changes that they have accepted since",
+                   directory);
+        break;
+    case DATA_GIVEN_UP:
+    case DATA_DELETED:
+    case DATA_REVERTED:
+    case DATA_CLONED:
+    case DATA_DAMAGED:
+    case DATA_SHUT_OUT:
+        advise_join(verdict, config_file, out);
+        break;
+    }
+}
+
+enum error data_verdict_fail(const struct data_verdict *verdict, const char *config_file,
+                             struct reason *why)
+{
+    struct reason advice;
+
+    PRE(verdict->error != OK);
+    data_verdict_advise(verdict, config_file, &advice);
+    /* If both do not fit, the command stays complete. */
+    return fail(why, verdict->error, "%.*s%s%s",
+                (int)(sizeof advice.text - sizeof ". " - strlen(advice.text)),
+                verdict->finding.text, advice.text[0] != '\0' ? ". " : "", advice.text);
+}
+
+enum error data_verdict_check_vacant(const struct data_verdict *verdict, const char *config_file,
+                                     struct reason *why)
+{
+    enum error error;
+
+    if (data_verdict_is_vacant(verdict)) {
+        return OK;
+    }
+    if (verdict->state == DATA_MEMBER) {
+        return fail(why, ERROR_EXISTS, "%s already contains a node", verdict->directory);
+    }
+    error = data_verdict_fail(verdict, config_file, why);
+    return data_path_exists(verdict->directory, IDENTITY_FILE) ? ERROR_EXISTS : error;
+}

@@ -1,0 +1,117 @@
+#include "node/cluster/standing.h"
+
+#include "base/address.h"
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/durable.h"
+#include "node/cluster/data_verdict.h"
+#include "node/cluster/member_calls.h"
+#include "node/cluster/survey.h"
+#include "node/core/own_address.h"
+
+#include <stdio.h>
+
+#define CAS_MAX (64u * 1024)
+
+/* Asks the member with this id, or any member for 0. The caller releases out. */
+static void ask(const struct data_verdict *verdict, uint64_t id, const char *address,
+                struct member_call *out)
+{
+    struct buffer cas;
+
+    *out = (struct member_call){.id = id};
+    snprintf(out->address, sizeof out->address, "%s", address);
+    if (durable_read(verdict->directory, "tls/ca.crt", CAS_MAX, &cas, &out->why) == OK) {
+        survey_ask(verdict->directory, verdict->identity.cluster, buffer_view(&cas), out, 1);
+    }
+    buffer_release(&cas);
+}
+
+static void ask_for_original(struct data_verdict *verdict)
+{
+    const struct node_identity *identity = &verdict->identity;
+    struct member_call original;
+    struct reason finding;
+
+    ask(verdict, identity->member, identity->data_address, &original);
+    if (original.answer != NULL) {
+        (void)fail(&finding, ERROR_FOREIGN, "this data directory is a copy: %s is running at %s",
+                   identity->name, identity->data_address);
+        data_verdict_exclude(verdict, EXCLUSION_CLONED, finding.text);
+    }
+    member_calls_release(&original, 1);
+}
+
+/* Earlier versions did not store the listener. */
+static const char *listener_of(const struct node_identity *identity)
+{
+    return identity->data_listen[0] != '\0' ? identity->data_listen : identity->data_address;
+}
+
+void standing_ask_if_moved(struct data_verdict *verdict)
+{
+    PRE(verdict->state == DATA_MEMBER);
+    if (!verdict->is_running && !own_address_is_local(listener_of(&verdict->identity))) {
+        ask_for_original(verdict);
+    }
+}
+
+/* It asks at the listener, because an address behind NAT may not lead back to this machine. */
+static bool follows_leader(const struct data_verdict *verdict)
+{
+    const char *listener = listener_of(&verdict->identity);
+    char loopback[ADDRESS_MAX];
+    struct member_call own;
+    bool follows;
+
+    address_at(listener[0] == '[' ? "[::1]" : "127.0.0.1", listener, loopback);
+    ask(verdict, verdict->identity.member, address_is_wildcard(listener) ? loopback : listener,
+        &own);
+    follows = survey_find_led(&own, 1) != NULL;
+    member_calls_release(&own, 1);
+    return follows;
+}
+
+/* Returns false if the peer cannot tell. One that hears no leader may have missed a deletion. */
+static bool ask_peer(struct data_verdict *verdict, const char *peer, struct reason *why)
+{
+    struct member_call call;
+    struct reason finding;
+    bool is_member;
+
+    ask(verdict, 0, peer, &call);
+    is_member = survey_find_led(&call, 1) != NULL;
+    if (call.status == 403) {
+        (void)fail(&finding, ERROR_FOREIGN,
+                   "the node at %s reports that this node was removed from the cluster", peer);
+        data_verdict_exclude(verdict, EXCLUSION_DELETED, finding.text);
+    } else if (call.is_foreign) {
+        (void)fail(&finding, ERROR_FOREIGN,
+                   "this node is shut out: it does not trust the certificate of the node at %s",
+                   peer);
+        data_verdict_exclude(verdict, EXCLUSION_SHUT_OUT, finding.text);
+    } else if (!is_member) {
+        (void)fail(
+            why, ERROR_UNAVAILABLE, "the node at %s cannot confirm that %s is still a member: %s",
+            peer, verdict->identity.name, call.answer != NULL ? "it has no leader" : call.why.text);
+    }
+    member_calls_release(&call, 1);
+    return is_member || verdict->state != DATA_MEMBER;
+}
+
+enum error standing_ask(struct data_verdict *verdict, const char (*peers)[80], size_t n_peers,
+                        bool *is_working, struct reason *why)
+{
+    bool is_known;
+
+    PRE(verdict->state == DATA_MEMBER && n_peers > 0);
+    *is_working = verdict->is_running && follows_leader(verdict);
+    if (!verdict->is_running) {
+        ask_for_original(verdict);
+    }
+    is_known = *is_working || verdict->state != DATA_MEMBER;
+    for (size_t i = 0; i < n_peers && !is_known; i++) {
+        is_known = ask_peer(verdict, peers[i], why);
+    }
+    return is_known ? OK : ERROR_UNAVAILABLE;
+}

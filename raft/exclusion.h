@@ -1,0 +1,49 @@
+#ifndef RAFT_EXCLUSION_H
+#define RAFT_EXCLUSION_H
+
+#include "base/error.h"
+
+#include <stdbool.h>
+
+/* Why a member must not take part in its cluster with the state that it has. The member stores the
+ * reason as a file in log/ when it learns it, because a service manager starts it again and again,
+ * and the member that told it may be gone by then. A join or a recovery replaces log/, and so ends
+ * the exclusion.
+ *
+ * The functions block. directory is that of struct consensus_options. */
+
+struct consensus;
+
+/* If several are stored, the first one counts. */
+enum exclusion {
+    EXCLUSION_NONE,
+    /* A leader's log contradicts an entry that this member knows as committed. A majority has then
+     * lost that entry, and this member may have the only copy. */
+    EXCLUSION_CONTRADICTED,
+    EXCLUSION_DELETED,  /* The cluster has removed it. */
+    EXCLUSION_CLONED,   /* Another process runs as this member. */
+    EXCLUSION_REVERTED, /* Its log lacks entries that it had acknowledged. */
+    /* The last two are provisional: each start examines their causes again, and a member cannot
+     * vote while a cause lasts. They are stored for the commands that do not start the member. */
+    EXCLUSION_DAMAGED, /* Its log or its snapshots cannot be read. */
+    /* The others have certificates that it does not trust. Such a certificate proves nothing, so
+     * it must not be able to stop a member for good. */
+    EXCLUSION_SHUT_OUT,
+    EXCLUSION_N,
+};
+
+bool exclusion_is_provisional(enum exclusion kind);
+/* Returns the stored exclusion. Unless that is EXCLUSION_NONE, finding says what has happened. */
+enum exclusion exclusion_read(const char *directory, struct reason *finding);
+/* finding is a sentence without advice, or NULL for the usual one of this kind. */
+enum error exclusion_store(const char *directory, enum exclusion kind, const char *finding,
+                           struct reason *why) MUST_USE;
+/* Removes a provisional exclusion, if there is one. */
+void exclusion_lift(const char *directory, enum exclusion kind);
+/* Stores the exclusion, and ends the process with the finding and the owner's advice. */
+_Noreturn void exclusion_stop(const struct consensus *consensus, enum exclusion kind,
+                              const char *format, ...) __attribute__((format(printf, 3, 4)));
+/* Calls exclusion_stop() for EXCLUSION_CONTRADICTED. */
+_Noreturn void exclusion_stop_contradicted(const struct consensus *consensus);
+
+#endif
