@@ -194,7 +194,7 @@ STATES = {
                   "chart": "has a node"}),
     empty: ("is the disk mounted?", {"init": "+ node host-3", "join": "+ node host-3", "chart": "joining cluster"}),
     unmounted: ("is not mounted", {}),
-    deleted: ("was removed from the cluster", {"recover": "old cluster still works"}),
+    deleted: ("was removed from the cluster", {}),
     reverted: ("was rolled back", {"recover": "old cluster still works", "chart": "has a node"}),
     cloned: ("is a copy", {"recover": "old cluster still works"}),
     damaged_log: ("log/vote", {"recover": "old cluster still works", "chart": "has a node"}),
