@@ -82,6 +82,7 @@ int cli_client_ready(struct cli_client *client)
     code = cli_server_find(client);
     if (code == CLI_OK) {
         cli_failover_setup(client, typed, is_pinned);
+        own_node_administer(client, NULL);
     }
     if (code == CLI_OK && client->user != NULL && client->password == NULL &&
         client->password_file == NULL && getenv("CAISSON_PASSWORD") == NULL) {
@@ -585,8 +586,9 @@ int cli_reply_check(const struct cli_reply *reply)
     } else if (reply->wants_login_at != NULL) {
         char host[OWN_NODE_HOST_MAX];
 
-        cli_note("you are not logged in to this server, or your login has expired; run: caisson "
+        cli_note("you are not logged in to this server, or your login has expired; %srun: caisson "
                  "login %s",
+                 own_node_needs_sudo(reply->wants_login_at) ? "use sudo, or " : "",
                  own_node_login_host(reply->wants_login_at, host)
                      ? host
                      : cli_failover_login_url(reply->wants_login_at));

@@ -12,12 +12,16 @@
 #include "node/core/config.h"
 #include "node/core/config_tls.h"
 #include "node/core/local_url.h"
+#include "node/core/peers/admin_route.h"
 #include "node/core/peers/blocking.h"
 #include "node/core/peers/node_name.h"
 #include "node/core/secret_file.h"
 
+#include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define PEM_MAX (1u << 20)
 
@@ -132,6 +136,41 @@ void own_node_trust_installed(struct cli_client *client)
     if (url != NULL && strcmp(client->server, url) == 0) {
         own_node_trust(client, &installed.config);
     }
+}
+
+/* Any other name or address may lead to another server, even if it has the same port. */
+static bool is_url_of(const char *server, const struct config *config)
+{
+    char url[LOCAL_URL_MAX], *host = own_key_host(server);
+    const char *own;
+    bool is_own;
+
+    local_url(config, url);
+    own = strstr(url, "://") + 3;
+    is_own = strcmp(host, own) == 0 ||
+             ((strncmp(own, "127.0.0.1:", 10) == 0 || strncmp(own, "[::1]:", 6) == 0) &&
+              strcmp(host, CLI_PATH("localhost%s", strrchr(own, ':'))) == 0);
+    free(host);
+    return is_own;
+}
+
+void own_node_administer(const struct cli_client *client, const struct config *config)
+{
+    if (config == NULL && own_node_url() != NULL) {
+        config = &installed.config;
+    }
+    if (config != NULL && is_url_of(client->server, config) && !has_credentials(client)) {
+        admin_route_set(client->server, config->data_dir);
+    }
+}
+
+bool own_node_needs_sudo(const char *server)
+{
+    if (own_node_url() == NULL) { /* The configuration, or a file that it names, may be private. */
+        return geteuid() != 0 && blocking_is_local(server) && access(INSTALLED_CONFIG, F_OK) == 0;
+    }
+    return is_url_of(server, &installed.config) && access(installed.config.data_dir, X_OK) != 0 &&
+           errno == EACCES;
 }
 
 bool own_node_login_host(const char *server, char out[OWN_NODE_HOST_MAX])

@@ -399,6 +399,8 @@ static void remember_peer(struct stream *stream)
 
     if (uv_tcp_getpeername(&stream->tcp, (struct sockaddr *)&address, &size) != 0) {
         snprintf(stream->address, sizeof stream->address, "(gone)");
+    } else if (address.ss_family == AF_UNIX) {
+        snprintf(stream->address, sizeof stream->address, "(local)");
     } else if (address.ss_family == AF_INET6) {
         const struct sockaddr_in6 *v6 = (const struct sockaddr_in6 *)&address;
 

@@ -8,7 +8,7 @@
 #include "cli/grants.h"
 #include "cli/options.h"
 #include "cli/report.h"
-#include "store/catalog/access/groups.h"
+#include "store/catalog/access/account_name.h"
 #include "store/catalog/name.h"
 
 #include <string.h>
@@ -36,7 +36,7 @@ static int add_caller(const struct cli_client *client, json_t *body)
     const char *person = cli_text(caller, "person");
 
     person = person[0] != '\0' ? person : cli_text(caller, "name");
-    if (code == CLI_OK && strcmp(person, SUBJECT_ANONYMOUS) == 0) {
+    if (code == CLI_OK && account_name_check(bytes_of_string(person), NULL) != OK) {
         code = cli_fail(CLI_USAGE,
                         "--person is required: specify the user who is responsible for the robot");
     }

@@ -18,6 +18,7 @@
 #include "node/cluster/file_modes.h"
 #include "node/cluster/recovery_files.h"
 #include "node/cluster/tls_identity.h"
+#include "node/core/admin_socket.h"
 #include "raft/disk/rejoin_advice.h"
 
 #include <dirent.h>
@@ -71,9 +72,10 @@ static bool directory_is_empty(const char *parent, const char *name)
  * with a dot and one of our names. */
 static bool is_leftover(const char *directory, const char *name)
 {
-    static const char *const own[] = {
-        ".",           "..",           "lock",       "lost+found", RESTORING_FILE, "tls",
-        "caisson.log", BOOTSTRAP_FILE, JOINING_FILE, ".snapshot",  PREPARING_FILE};
+    static const char *const own[] = {".",           "..",           "lock",
+                                      "lost+found",  RESTORING_FILE, "tls",
+                                      "caisson.log", BOOTSTRAP_FILE, JOINING_FILE,
+                                      ".snapshot",   PREPARING_FILE, ADMIN_SOCKET_FILE};
 
     if (is_one_of(name, own, sizeof own / sizeof own[0]) ||
         strncmp(name, "." IDENTITY_FILE ".", sizeof IDENTITY_FILE + 1) == 0 ||

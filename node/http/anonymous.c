@@ -8,6 +8,7 @@
 #include "node/access/access.h"
 #include "node/core/config.h"
 #include "node/core/host.h"
+#include "node/core/self.h"
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
 #include "node/http/private.h"
@@ -16,6 +17,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/table.h"
 
+#include <stdio.h>
 #include <unistd.h>
 
 #define HOSTS_MOST (256u * 1024)
@@ -74,12 +76,26 @@ const char *anonymous_refusal(enum open_access open, const struct anonymous_call
     return has_host && (host_is_address(&host) || is_own_name(&host)) ? NULL : wrong_host;
 }
 
+/* Members give every right to a forwarded actor whose name begins with "node/", whatever their
+ * version and their setting of open. No account can have such a name. */
+static void become_local_admin(struct exchange *exchange)
+{
+    struct identity *identity = &exchange->identity;
+
+    identity->kind = IDENTITY_TRUSTED;
+    identity->size = (size_t)snprintf(identity->name, sizeof identity->name,
+                                      "node/%.100s/local-admin", exchange->worker->self->name);
+}
+
 const char *anonymous_recognise(struct exchange *exchange)
 {
     enum open_access open = access_openness(exchange->worker->access);
     const char *refusal = NULL;
     char peer[64];
 
+    if (exchange->identity.kind == IDENTITY_ANONYMOUS && exchange->connection->is_admin) {
+        become_local_admin(exchange);
+    }
     if (exchange->identity.kind != IDENTITY_ANONYMOUS || open == OPEN_NOBODY) {
         return NULL;
     }

@@ -23,7 +23,8 @@ struct anonymous_caller {
 const char *anonymous_refusal(enum open_access open, const struct anonymous_caller *caller);
 
 /* If the exchange's caller is anonymous and may do everything, make it IDENTITY_TRUSTED. Otherwise
- * return the reason from anonymous_refusal(); NULL: there is none. */
+ * return the reason from anonymous_refusal(); NULL: there is none. The local administrator
+ * (node/core/admin_socket.h) also gets the name "node/NAME/local-admin". */
 const char *anonymous_recognise(struct exchange *exchange);
 
 /* Is the caller without a login, and not trusted either? Answers tell it no names of people. */

@@ -497,18 +497,21 @@ static const struct stream_events events = {
     .closed = closed_cb,
 };
 
-void connection_open(struct http_listener *listener)
+void connection_open(struct http_listener *listener, bool is_admin)
 {
     struct connection *c = memory_zero(sizeof *c);
+    uv_stream_t *server = is_admin ? (uv_stream_t *)&listener->admin
+                                   : (uv_stream_t *)&listener->tcp;
     enum error error;
 
     c->listener = listener;
+    c->is_admin = is_admin;
     c->stream.data = c;
     list_init(&c->link);
     list_init(&c->ready);
     buffer_init(&c->input, INPUT_MAX);
-    error = stream_accept(&c->stream, listener->loop, (uv_stream_t *)&listener->tcp,
-                          listener->options.tls, TLS_HANDSHAKE_MS, &events);
+    error = stream_accept(&c->stream, listener->loop, server,
+                          is_admin ? NULL : listener->options.tls, TLS_HANDSHAKE_MS, &events);
     if (error != OK) {
         LOG_WARN("http: a connection was not accepted: %s", error_text(error));
         buffer_release(&c->input);

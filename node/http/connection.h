@@ -4,13 +4,16 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
+#include <stdbool.h>
+
 /* One client connection of a listener: reads requests one after the other, and sends their
  * answers. */
 
 struct connection;
 struct http_listener;
 
-void connection_open(struct http_listener *listener);
+/* Accepts a connection at the listener's port, or with is_admin, at its Unix socket. */
+void connection_open(struct http_listener *listener, bool is_admin);
 /* Make all progress that is possible now. Handlers call connection_kick() instead. */
 void connection_advance(struct connection *connection);
 void connection_write(struct connection *connection, struct bytes bytes);

@@ -10,6 +10,7 @@
 #include "base/random.h"
 #include "base/stream/stream.h"
 #include "base/stream/stream_write.h"
+#include "node/core/admin_socket.h"
 #include "node/core/worker.h"
 #include "node/http/connection.h"
 #include "node/http/exchange.h"
@@ -77,7 +78,7 @@ static void connection_cb(uv_stream_t *server, int status)
         LOG_WARN("http: accept: %s", uv_strerror(status));
         return;
     }
-    connection_open(listener);
+    connection_open(listener, server == (uv_stream_t *)&listener->admin);
 }
 
 static void idle_cb(uv_idle_t *idle);
@@ -362,8 +363,9 @@ enum error http_listener_open(const struct http_listener_options *options,
         free(listener);
         return error;
     }
-    listener->tcp.data = listener;
-    listener->open_handles = 4;
+    listener->open_handles = 5;
+    CHECK(uv_pipe_init(listener->loop, &listener->admin, 0) == 0);
+    listener->tcp.data = listener->admin.data = listener;
     CHECK(uv_timer_init(listener->loop, &listener->close_timer) == 0);
     CHECK(uv_timer_init(listener->loop, &listener->sweep) == 0);
     CHECK(uv_idle_init(listener->loop, &listener->idle) == 0);
@@ -372,6 +374,12 @@ enum error http_listener_open(const struct http_listener_options *options,
     CHECK(uv_timer_start(&listener->sweep, sweep_cb, period, period) == 0);
     *out = listener;
     return OK;
+}
+
+enum error http_listener_add_admin_socket(struct http_listener *listener, const char *data_dir,
+                                          struct reason *why)
+{
+    return admin_socket_listen(&listener->admin, data_dir, connection_cb, why);
 }
 
 void http_listener_address(const struct http_listener *listener, char text[64])
@@ -420,6 +428,7 @@ void http_listener_close(struct http_listener *listener, uint64_t drain_ms,
     listener->drain_deadline_ms = uv_now(listener->loop) + drain_ms;
     listener->closed_cb = closed_cb;
     listener->closed_data = data;
+    uv_close((uv_handle_t *)&listener->admin, handle_closed_cb);
     stream_listener_refuse_new(&listener->tcp);
     CHECK(uv_timer_start(&listener->close_timer, close_port_cb,
                          connect_ms < drain_ms ? connect_ms : drain_ms, 1) == 0);

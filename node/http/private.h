@@ -59,6 +59,7 @@ struct http_listener {
     struct router *router;
     uv_loop_t *loop;
     uv_tcp_t tcp;
+    uv_pipe_t admin;        /* Listens only after http_listener_add_admin_socket(). */
     uv_timer_t close_timer; /* Closes tcp when no client is connecting any more. */
     uv_timer_t sweep;       /* One timer for all deadlines. */
     uv_idle_t idle;         /* Runs the connections in ready. */
@@ -98,6 +99,7 @@ struct connection {
     struct buffer input;       /* Received, but not used yet. */
     struct bytes view;         /* While advancing: the unused part of input. */
     bool advancing, is_paused, has_ended;
+    bool is_admin;      /* It came through the socket of the local administrator. */
     bool has_begun;     /* The first byte of a head was received. */
     bool has_long_head; /* It holds the memory of a head over HEAD_LONG. */
     bool is_used;       /* It has had a request. */

@@ -47,6 +47,7 @@
 #include "node/core/worker.h"
 #include "node/events/sender.h"
 #include "node/http/exchange.h"
+#include "node/http/listener.h"
 #include "node/promoter/promoter.h"
 #include "node/registry/settle.h"
 #include "node/remotes/images/attestations.h"
@@ -245,6 +246,21 @@ static enum error open_worker(struct node *node, struct worker *worker, struct r
     return error;
 }
 
+/* A node that lets everybody in needs no socket. A full disk, or a file system without sockets,
+ * must not keep a node from serving. */
+static void open_admin_socket(struct node *node)
+{
+    const struct config *config = node->config;
+    struct reason why;
+
+    if (config->open != OPEN_EVERYBODY &&
+        http_listener_add_admin_socket(node->workers[0].clients, config->data_dir, &why) != OK) {
+        LOG_WARN(
+            "%s; commands on this machine need a login until you fix this and restart the node",
+            why.text);
+    }
+}
+
 enum error node_workers_open(struct node *node, struct reason *why)
 {
     enum error error;
@@ -281,6 +297,7 @@ enum error node_workers_open(struct node *node, struct reason *why)
     if (error != OK) {
         return error;
     }
+    open_admin_socket(node);
     open_tasks(node);
     return OK;
 }

@@ -33,7 +33,7 @@ PLACEHOLDER = re.compile(r"\{(\w+)\}")
 
 def copy(source, target):
     """Links the blobs if it can. They never change, and each node has more than 100,000 of them."""
-    shutil.copytree(source, target, ignore=shutil.ignore_patterns("blobs", "history", "*.pid", "caisson.log"),
+    shutil.copytree(source, target, ignore=shutil.ignore_patterns("blobs", "history", "*.pid", "*.sock", "caisson.log"),
                     dirs_exist_ok=True)
     for blobs in source.glob("*/blobs"):
         how = "-al" if blobs.stat().st_dev == target.stat().st_dev else "-a"

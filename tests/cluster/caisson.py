@@ -10,6 +10,7 @@ import os
 import pathlib
 import random
 import re
+import shutil
 import socket
 import subprocess
 import tempfile
@@ -210,6 +211,11 @@ def remove(directory):
     """Removes the directory in the background: a cluster has 1,500 directories, which takes seconds on a busy
     disk. Ctrl-C does not stop the removal."""
     _removals.append(subprocess.Popen(["rm", "-rf", directory], stderr=subprocess.DEVNULL, start_new_session=True))
+
+
+def copy_data(source, target, **options):
+    """Copies the data directory of a node that may not have stopped cleanly. shutil cannot copy its socket."""
+    shutil.copytree(source, target, ignore=shutil.ignore_patterns("admin.sock"), **options)
 
 
 open_clusters = set()  # tests/conftest.py compares the states of their nodes after each test.

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/dead_address.h"
 #include "base/memory.h"
+#include "node/core/peers/admin_route.h"
 #include "node/core/peers/node_name.h"
 
 #include <string.h>
@@ -167,7 +168,9 @@ static uint64_t stretched(uint64_t limit_ms)
 
 void dial_init(struct dial *dial, CURL *easy, const struct dial_options *options)
 {
-    *dial = (struct dial){.node = node_name_find(options->url),
+    bool is_admin = admin_route_applies(options->url);
+
+    *dial = (struct dial){.node = is_admin ? NULL : node_name_find(options->url),
                           .easy = easy,
                           .attempts = {{.fd = -1}, {.fd = -1}},
                           .connect_ms = stretched(options->connect_ms),
@@ -176,7 +179,9 @@ void dial_init(struct dial *dial, CURL *easy, const struct dial_options *options
                           .has_alternative = options->has_alternative};
     list_init(&dial->link);
     curl_easy_setopt(easy, CURLOPT_URL, options->url);
-    if (dial->node != NULL && node_name_is_of_login(dial->node)) {
+    if (is_admin) {
+        admin_route_use(easy, options->url);
+    } else if (dial->node != NULL && node_name_is_of_login(dial->node)) {
         dial->uses_login_name = true;
         node_name_use(dial->node, easy, options->url, true);
     }

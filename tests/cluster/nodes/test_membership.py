@@ -122,7 +122,7 @@ def test_a_rolled_back_directory_does_not_vote(fresh_cluster, tmp_path):
     cluster.push_image(1, "back/app", "one", "one")
     node = cluster.leader() % 3 + 1
     cluster.kill(node)
-    shutil.copytree(cluster.data_dir(node), tmp_path / "old")
+    caisson.copy_data(cluster.data_dir(node), tmp_path / "old")
     cluster.restart(node)
     cluster.wait_ready()
     for i in range(5):
@@ -152,7 +152,7 @@ def test_a_foreign_directory_is_refused(fresh_cluster, binary):
     cluster.script("stop")
     first, second = cluster.data_dir(1), cluster.data_dir(2)
     second.rename(cluster.dir / "kept")
-    shutil.copytree(first, second)
+    caisson.copy_data(first, second)
     try:
         cluster.restart(2)
         raise RuntimeError("it started on the directory of another node")

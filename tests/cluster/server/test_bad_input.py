@@ -334,7 +334,7 @@ def test_the_directory_of_another_node_is_refused(cluster, run, tmp_path):
         assert "belongs to node 'node-3'" in done.stderr
         # The identity of one node with the key and the certificate of another.
         copy = tmp_path / "copy"
-        shutil.copytree(cluster.data_dir(3), copy)
+        caisson.copy_data(cluster.data_dir(3), copy)
         shutil.rmtree(copy / "tls")
         shutil.copytree(cluster.data_dir(2) / "tls", copy / "tls")
         path.write_text(text.replace(str(cluster.data_dir(3)), str(copy)))

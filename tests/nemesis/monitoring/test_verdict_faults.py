@@ -1,6 +1,5 @@
 """Faults that leave all nodes running: each node names them, and says that no node may go."""
 import contextlib
-import shutil
 import subprocess
 
 import pytest
@@ -103,7 +102,7 @@ def test_a_disk_without_inodes(cluster):
 def test_a_clone_that_only_one_node_sees(cluster):
     cluster.stop(2)
     twin = cluster.dir / "twin"
-    shutil.copytree(cluster.data_dir(2), twin)
+    caisson.copy_data(cluster.data_dir(2), twin)
     cluster.start()
     wait_well(cluster)
     before = alerts.metrics(cluster)

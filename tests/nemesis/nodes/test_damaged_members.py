@@ -6,7 +6,6 @@ import contextlib
 import json
 import os
 import random
-import shutil
 import subprocess
 
 import pytest
@@ -153,7 +152,7 @@ def test_copy__of_a_running_member_changes_nothing_and_is_told(cluster):
     node = cluster.leader() % 3 + 1
     cluster.kill(node)
     twin = cluster.dir / "twin"
-    shutil.copytree(cluster.data_dir(node), twin)
+    caisson.copy_data(cluster.data_dir(node), twin)
     cluster.launch(node)
     cluster.wait_answering(node)
     cluster.wait_voters()

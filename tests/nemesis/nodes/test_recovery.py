@@ -191,7 +191,7 @@ def test_recovery__that_dies_is_ended_by_the_next(nodes, tmp_path):
     wait_for_all_copies(cluster, 1)
     lose(cluster, 2, 3)
     saved, plan, data = tmp_path / "saved", tmp_path / "plan", cluster.data_dir(1)
-    shutil.copytree(data, saved)
+    caisson.copy_data(data, saved)
     old = identity(cluster, 1)["cluster"]
     for name in [name for name in harness.failpoints() if name.startswith("recovery.")]:
         shutil.rmtree(data)
