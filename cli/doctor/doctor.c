@@ -19,6 +19,7 @@
 #include "cli/doctor/leases.h"
 #include "cli/doctor/machine.h"
 #include "cli/doctor/member_tls.h"
+#include "cli/doctor/openness.h"
 #include "cli/doctor/patterns.h"
 #include "cli/doctor/scans.h"
 #include "cli/doctor/webhooks.h"
@@ -59,7 +60,8 @@ static const char *const usage =
     "If this machine has a node, or if you specify --server, it also checks the\n"
     "cluster's nodes, clocks, disks, content, quotas, backups and versions. For\n"
     "administrators, it also checks directories, issuers, remotes, scanners,\n"
-    "webhooks, keys and lease holders.\n"
+    "webhooks, keys and lease holders. On another machine, it also checks that the\n"
+    "registry does not take a client without a login for an administrator.\n"
     "\n"
     "Some checks need a login, or permission to read the node's files. If they are\n"
     "skipped and no problem is found, the summary begins with 'Incomplete' and says\n"
@@ -185,7 +187,8 @@ static void find_refusal(const struct cli_client *client, const struct cli_reply
     if (reply->status == 401) {
         findings_add(out, FINDING_BAD, "node", "the cluster at %s was not checked: %s",
                      client->server, message != NULL ? message : "the server requires a login");
-        findings_fix(out, "Log in with --user and --password-file, or run caisson login.");
+        findings_fix(out, "%s with --user and --password-file, or run caisson login.",
+                     own_node_needs_sudo(client->server) ? "Use sudo, log in" : "Log in");
         findings_mark_denied(out);
         return;
     }
@@ -203,6 +206,7 @@ static void robots_and_keys_find(const json_t *answer, struct findings *out)
 static void ask_with_quorum(const struct cli_client *client, const json_t *cluster,
                             struct findings *out)
 {
+    openness_ask(client, out);
     findings_ask(client, "/api/v1/lost", lost_images_report, out);
     findings_ask(client, "/api/v1/read-only", frozen_find, out);
     findings_ask(client, "/api/v1/holds", rollback_holds_find, out);
@@ -350,6 +354,7 @@ static int run_doctor(const struct cli_args *args)
         }
         if (is_own_node) {
             own_node_trust(&client, &config);
+            own_node_administer(&client, &config);
         }
         ask_cluster(&client, is_own_node, found);
     }

@@ -18,6 +18,21 @@ static uint64_t disk_size(const char *directory)
     return statvfs(directory, &disk) == 0 ? (uint64_t)disk.f_blocks * disk.f_frsize : UINT64_MAX;
 }
 
+/* A plain `caisson serve` is open on purpose, and only for a first test. */
+static const char *warning_of_open(const struct config *config)
+{
+    if (config->open == OPEN_LOOPBACK) {
+        return "open: every user of this machine is an administrator without a login, and a "
+               "proxy on it can extend that to all its clients; remove this setting and restart "
+               "the node (sudo caisson works without it)";
+    }
+    if (config->open == OPEN_EVERYBODY && !config->may_init) {
+        return "open: everyone who can connect is an administrator without a login; remove this "
+               "setting and restart the node";
+    }
+    return NULL;
+}
+
 void config_warnings(const struct config *config, void (*tell)(void *data, const char *sentence),
                      void *data)
 {
@@ -29,8 +44,12 @@ void config_warnings(const struct config *config, void (*tell)(void *data, const
                  {"scrub_rate", config->scrub_rate},
                  {"bucket_rate", config->bucket_rate}};
     uint64_t disk = disk_size(config->data_dir);
+    const char *open = warning_of_open(config);
     char text[300];
 
+    if (open != NULL) {
+        tell(data, open);
+    }
     if (config->free_space_mark >= disk) {
         snprintf(text, sizeof text,
                  "free_space_mark: the disk has only %llu bytes in total, so the node accepts no "

@@ -3,6 +3,7 @@ another address, through a proxy, and by a name that a stranger made resolve to 
 import contextlib
 import json
 import os
+import re
 import subprocess
 
 import pytest
@@ -37,6 +38,16 @@ class Node:
 
     def status(self, *arguments, **more):
         return self.ask(*arguments, **more)[0]
+
+    def command(self, *words):
+        return subprocess.run(["nsenter", f"--target={self.process.pid}", "--net", caisson.BINARY, *words],
+                              env={"PATH": os.environ["PATH"], "HOME": "/nonexistent"}, capture_output=True, text=True,
+                              timeout=120, check=False)
+
+    def findings(self, *options):
+        """Returns the problems that `doctor` finds, as (level, subject, text)."""
+        found = json.loads(self.command("doctor", "-o", "json", *options).stdout)["findings"]
+        return [(one["level"], one["about"], one["what"]) for one in found if one["level"] != "good"]
 
     def is_ready(self):
         if os.readlink(f"/proc/{self.process.pid}/ns/net") == os.readlink("/proc/self/ns/net"):
@@ -124,6 +135,22 @@ def test_true_on_loopback_answers_to_loopback_names(start):
     got = {host: node.status("--header", f"Host: {host}")
            for host in ("localhost:5000", "127.0.0.1", "evil.example", FAR)}
     assert got == {"localhost:5000": 200, "127.0.0.1": 200, "evil.example": 401, FAR: 401}
+
+
+@needs_namespace
+@pytest.mark.parametrize("value, is_warned, is_exposed", [("false", False, False), ("loopback", True, False),
+                                                          ("true", True, True)])
+def test_an_open_node_is_reported(start, tmp_path, value, is_warned, is_exposed):
+    node, config = start(value), tmp_path / "node.yaml"
+    (tmp_path / "password").write_text(re.search(r"shown once\): (\S+)", (tmp_path / "log").read_text())[1])
+    warning = "is an administrator without a login"
+    assert (warning in node.command("serve", "--check", "--config", config).stderr) == is_warned
+    assert any(level == "soon" and warning in text for level, _, text in node.findings("--config", config)) == is_warned
+
+    login = ("--user", "admin", "--password-file", tmp_path / "password")
+    for host, is_error in ((FAR, is_exposed), ("127.0.0.1", False)):
+        found = node.findings("--server", f"http://{host}:5000", *login)
+        assert any(one[:2] == ("bad", "access") for one in found) == is_error, found
 
 
 def test_nodes_trust_whom_another_node_let_in(fresh_cluster):
