@@ -216,7 +216,9 @@ static enum error check_not_own_key(const struct api_call *call)
     if (bytes_equal(call->actor, call->name) &&
         (exchange_login_key(call->exchange).size > 0 || exchange_job(call->exchange) != NULL)) {
         return fail(call->why, ERROR_DENIED,
-                    "log in with your password to change it, not with a key");
+                    "log in with your password to change it, not with a key: add --user " BYTES_FMT
+                    " to the command",
+                    BYTES_ARG(call->name));
     }
     return OK;
 }
