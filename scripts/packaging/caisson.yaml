@@ -7,9 +7,6 @@ data_dir: /var/lib/caisson
 # The address that clients connect to. If other machines can reach it, also configure a TLS certificate.
 listen: 127.0.0.1:5000
 
-# Clients on this machine do not have to log in.
-open: loopback
-
 # tls:
 #   certificate: /etc/caisson/tls.crt
 #   key: /etc/caisson/tls.key

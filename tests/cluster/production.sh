@@ -156,6 +156,29 @@ install_packages() { # NUMBER...: with the certificate, as the checklist says
     done
 }
 
+# Builds /given/released.deb with the program, configuration, unit and scripts of an earlier release.
+package_release() { # PROGRAM: from tests/released/build-old
+    local old script
+    old=$(mktemp -d)/files
+    dpkg-deb --raw-extract $given/packages/caisson_*.deb "$old"
+    install "$1" "$old/usr/bin/caisson"
+    released "$1" scripts/packaging/caisson.yaml >"$old/etc/caisson/caisson.yaml"
+    echo /etc/caisson/caisson.yaml >"$old/DEBIAN/conffiles"
+    released "$1" scripts/packaging/caisson.service.in | sed 's|@PROGRAM@|/usr/bin/caisson|' \
+        >"$old/usr/lib/systemd/system/caisson.service"
+    for script in postinst prerm postrm; do released "$1" scripts/packaging/debian/$script >"$old/DEBIAN/$script"; done
+    sed -i 's/^Version: .*/Version: 0/' "$old/DEBIAN/control"
+    dpkg-deb --root-owner-group -Znone --build "$old" $given/released.deb
+}
+
+released() { # PROGRAM PATH: prints that file of the program's sources
+    tar -xOf "${1%/*}/source.tar" "$2"
+}
+
+close_node() { # NUMBER: as the upgrade notes say
+    on "$1" "$(block reference/upgrade-notes.md 'sed -i')"
+}
+
 join() { # NUMBER PEER [OPTIONS]: as nodes.md says
     local token
     token=$(caisson join-token create --for 30m -o json | jq -er .token)
@@ -164,6 +187,29 @@ join() { # NUMBER PEER [OPTIONS]: as nodes.md says
 
 is_healthy() { # [NODES]
     caisson status && [[ $(caisson node list -q | wc -l) == "${1:-3}" ]]
+}
+
+anonymous_status() { # NUMBER: prints the status of a request without a login, from that machine to its own node
+    on "$1" 'for scheme in https http; do
+        ! curl -sk -o /dev/null -w "%{http_code}" $scheme://127.0.0.1:5000/api/v1/users >/tmp/status || break
+    done
+    cat /tmp/status'
+}
+
+# Root and the service's user administer the cluster without a login, and nobody else on the machine does.
+only_root_needs_no_login() { # NUMBER...
+    local number user robot
+    for number; do
+        [[ $(anonymous_status "$number") == 401 ]]
+        fails 1 on "$number" 'runuser -u nobody -- caisson user list 2>&1'
+        grep 'use sudo, or run: caisson login' /tmp/printed
+        for user in root caisson; do
+            robot=by-$user-$RANDOM
+            on "$number" "runuser -u $user -- caisson robot create $robot --person admin --grant 'pull:**'" >/dev/null
+            on "$number" "caisson audit list --object $robot" | grep "node/node-$number/local-admin"
+            on "$number" "caisson robot delete $robot --yes"
+        done
+    done
 }
 
 # The machines share this kernel's clock, which need not be synchronized.

@@ -20,6 +20,7 @@ pytestmark = [pytest.mark.long, rights.needs_namespaces]
 
 CHECKLIST, *GUIDES = manual.PRODUCTION
 BEFORE_THE_OUTAGE = GUIDES.index("docs/operate/backup.md")
+LAST_OPEN_PACKAGE = "27f0624ffa45c00db1964fdcf6b2985bc07f7e53"  # Its configuration has `open: loopback`.
 EXIT_SKIPPED = 77
 # Runs each script that arrives on the standard input, and removes the machines when that is closed.
 WORKSTATION = r"""
@@ -92,6 +93,15 @@ def workstation(tmp_path_factory):
         yield opened
 
 
+def test_only_root_needs_no_login(workstation):
+    workstation.type("""
+        only_root_needs_no_login 1 2 3
+        on 2 'install -d -o caisson /tmp/nightly; runuser -u caisson -- caisson backup create /tmp/nightly'
+        on 3 'caisson image export prod/shop/web:1.0 --to web.tar; caisson image import web.tar --dry-run --into copy'
+        fails 1 on 1 'caisson user list --server https://registry.example:5000 --ca-file /etc/caisson/tls.crt 2>&1'
+        grep 'not logged in' /tmp/printed""")
+
+
 @pytest.mark.parametrize("page", GUIDES[:BEFORE_THE_OUTAGE])
 def test_daily_work(workstation, page):
     workstation.follow(page)
@@ -118,3 +128,10 @@ def test_rare_work(workstation, page):
         program = output_or_skip(caisson.ROOT / "tests/released/build-old", "previous")
         workstation.type(f"ln -s {program} /tmp/released")
     workstation.follow(page)
+    workstation.type("only_root_needs_no_login $(running | head -n 1)")
+
+
+def test_upgrade_of_open_nodes(workstation):
+    program = output_or_skip(caisson.ROOT / "tests/released/build-old", LAST_OPEN_PACKAGE)
+    workstation.type(f"package_release {program}")
+    workstation.type((caisson.ROOT / "tests/cluster/production-open.sh").read_text())
