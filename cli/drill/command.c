@@ -27,6 +27,7 @@
 #include "cli/output.h"
 #include "cli/own_keys.h"
 #include "cli/report.h"
+#include "node/core/peers/admin_route.h"
 #include "node/core/peers/node_name.h"
 #include "store/catalog/name.h"
 
@@ -268,6 +269,11 @@ static int find_cluster(struct drill_command *drill, struct reason *why)
     if (code == CLI_OK &&
         drill_nodes_read(&drill->setup, reply.body, scheme, wants_standby_site(drill), why) != OK) {
         code = cli_fail(CLI_FAILED, "%s", why->text);
+    }
+    if (code == CLI_OK && !drill->is_dry_run && admin_route_applies(drill->client.server)) {
+        code = cli_fail(CLI_FAILED,
+                        "a drill sends requests to every node, so it needs a login, even with "
+                        "sudo: run caisson login, or specify --user and --password-file");
     }
     for (size_t i = 0; code == CLI_OK && i < drill_count_nodes(&drill->setup); i++) {
         node_name_accept(drill->setup.nodes[i].url, drill->client.server);

@@ -93,7 +93,8 @@ const char *anonymous_recognise(struct exchange *exchange)
     const char *refusal = NULL;
     char peer[64];
 
-    if (exchange->identity.kind == IDENTITY_ANONYMOUS && exchange->connection->is_admin) {
+    if (exchange->identity.kind == IDENTITY_ANONYMOUS && !exchange_is_gone(exchange) &&
+        exchange->connection->is_admin) {
         become_local_admin(exchange);
     }
     if (exchange->identity.kind != IDENTITY_ANONYMOUS || open == OPEN_NOBODY) {

@@ -43,7 +43,7 @@ within 60 on 1 'caisson status'
 close_node 2
 within 60 on 1 'caisson status'
 upgrade 1
-within 60 on 1 'caisson cluster transfer-leader node-2'
+within 60 fails 4 on 1 'caisson cluster transfer-leader node-2' # 4: it leads already.
 within 60 on 1 'caisson status'
 on 1 'caisson gc run --yes; caisson backup create backups; caisson cluster transfer-leader node-3'
 

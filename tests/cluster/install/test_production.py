@@ -99,7 +99,9 @@ def test_only_root_needs_no_login(workstation):
         on 2 'install -d -o caisson /tmp/nightly; runuser -u caisson -- caisson backup create /tmp/nightly'
         on 3 'caisson image export prod/shop/web:1.0 --to web.tar; caisson image import web.tar --dry-run --into copy'
         fails 1 on 1 'caisson user list --server https://registry.example:5000 --ca-file /etc/caisson/tls.crt 2>&1'
-        grep 'not logged in' /tmp/printed""")
+        grep 'not logged in' /tmp/printed
+        fails 1 on 1 'caisson drill run 2>&1'
+        grep 'needs a login, even with sudo' /tmp/printed""")
 
 
 @pytest.mark.parametrize("page", GUIDES[:BEFORE_THE_OUTAGE])
