@@ -190,6 +190,7 @@ is_healthy() { # [NODES]
 }
 
 anonymous_status() { # NUMBER: prints the status of a request without a login, from that machine to its own node
+    # shellcheck disable=SC2016
     on "$1" 'for scheme in https http; do
         ! curl -sk -o /dev/null -w "%{http_code}" $scheme://127.0.0.1:5000/api/v1/users >/tmp/status || break
     done
