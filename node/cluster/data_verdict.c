@@ -9,6 +9,7 @@
 #include "node/cluster/fence_notice.h"
 #include "node/cluster/mount_table.h"
 #include "node/cluster/recovery_files.h"
+#include "node/core/admin_socket.h"
 #include "node/core/config.h"
 
 #include <dirent.h>
@@ -68,9 +69,10 @@ static bool directory_is_empty(const char *parent, const char *name)
  * with a dot and one of our names. */
 static bool is_leftover(const char *directory, const char *name)
 {
-    static const char *const own[] = {
-        ".",           "..",           "lock",       "lost+found", RESTORING_FILE, "tls",
-        "caisson.log", BOOTSTRAP_FILE, JOINING_FILE, ".snapshot",  PREPARING_FILE};
+    static const char *const own[] = {".",           "..",           "lock",
+                                      "lost+found",  RESTORING_FILE, "tls",
+                                      "caisson.log", BOOTSTRAP_FILE, JOINING_FILE,
+                                      ".snapshot",   PREPARING_FILE, ADMIN_SOCKET_FILE};
 
     if (is_one_of(name, own, sizeof own / sizeof own[0]) ||
         strncmp(name, "." IDENTITY_FILE ".", sizeof IDENTITY_FILE + 1) == 0 ||
