@@ -169,8 +169,13 @@ static uint64_t look_at_others(const struct consensus *consensus, struct health_
 static uint64_t time_behind(struct consensus *consensus, uint64_t committed)
 {
     struct health *health = &consensus->health;
-    uint64_t now = core_now(consensus);
+    uint64_t now = core_now(consensus), own = consensus->raft.commit_index;
 
+    /* The member that reported the entry may have stopped for good, because all others were
+     * restored to an earlier state. Then the entry never comes. */
+    if (health->due_index > committed && health->due_index > own) {
+        health->due_index = committed > own ? committed : own;
+    }
     /* Without a leader nothing can be applied, and that is no fault of this member. */
     if (raft_last_applied(&consensus->raft) >= health->due_index || consensus->leader == 0) {
         health->due_index = committed;

@@ -174,6 +174,22 @@ static void test_status__an_old_one_proves_nothing(void **state)
     cluster_close(&cluster);
 }
 
+/* After a restore of all machines, the newest one reports its commit index, and then stops. */
+static void test_behind__an_entry_that_nobody_has_is_not_awaited(void **state)
+{
+    struct consensus *leader;
+    struct cluster cluster;
+
+    (void)state;
+    cluster_open(&cluster);
+    cluster_form(&cluster, 3);
+    leader = leader_of(&cluster)->consensus;
+    leader->health.due_index = leader->raft.commit_index + 100;
+    health_tick(leader);
+    assert_true(leader->health.due_index <= leader->raft.commit_index);
+    cluster_close(&cluster);
+}
+
 static bool is_vote_durable(void *data)
 {
     return storage_vote_is_durable(data);
@@ -210,6 +226,7 @@ int main(void)
         cmocka_unit_test(test_progress__an_earlier_version_is_judged_by_its_reports),
         cmocka_unit_test(test_report__reaches_the_others),
         cmocka_unit_test(test_status__an_old_one_proves_nothing),
+        cmocka_unit_test(test_behind__an_entry_that_nobody_has_is_not_awaited),
         cmocka_unit_test(test_vote__is_told_only_once_it_is_durable),
     };
 
