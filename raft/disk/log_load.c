@@ -10,6 +10,8 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -389,28 +391,19 @@ static enum error load_segment(struct replay *replay, size_t i, struct reason *w
     return error;
 }
 
-enum error log_load(const char *directory, const char *cluster, uint64_t member,
-                    struct log_loaded *out, struct reason *why)
+/* Load the segments that are listed in *out, and release it after an error. */
+static enum error load_listed(struct replay *replay, struct reason *why)
 {
-    struct replay replay = {
-        .directory = directory, .cluster = cluster, .member = member, .out = out};
-    size_t n_segments;
-    enum error error;
+    struct log_loaded *out = replay->out;
+    size_t n_segments = out->segments.n;
+    enum error error = check_numbers(replay, why);
 
-    *out = (struct log_loaded){.fd = -1};
-    error = list_segments(directory, &out->segments, why);
-    n_segments = out->segments.n;
-    if (error == OK) {
-        replay.batches = memory_zero(n_segments * sizeof *replay.batches);
-        error = check_numbers(&replay, why);
-    }
+    replay->batches = memory_zero(n_segments * sizeof *replay->batches);
     for (size_t i = 0; i < out->segments.n && error == OK; i++) {
-        error = load_segment(&replay, i, why);
+        error = load_segment(replay, i, why);
     }
-    if (replay.batches != NULL) {
-        free_batches(&replay, n_segments);
-    }
-    free(replay.batches);
+    free_batches(replay, n_segments);
+    free(replay->batches);
     if (out->n == 0) {
         raft_free(out->entries);
         out->entries = NULL;
@@ -419,6 +412,81 @@ enum error log_load(const char *directory, const char *cluster, uint64_t member,
         log_loaded_release(out);
     }
     return error;
+}
+
+enum error log_load(const char *directory, const char *cluster, uint64_t member,
+                    struct log_loaded *out, struct reason *why)
+{
+    struct replay replay = {
+        .directory = directory, .cluster = cluster, .member = member, .out = out};
+    enum error error;
+
+    *out = (struct log_loaded){.fd = -1};
+    error = list_segments(directory, &out->segments, why);
+    return error != OK ? error : load_listed(&replay, why);
+}
+
+/* --- a log with obsolete segments ------------------------------------------------------------- */
+
+/* The position of the newest segment that begins at or before the index; 0 if there is none. */
+static size_t find_beginning(const char *directory, const struct segment_list *segments,
+                             uint64_t index)
+{
+    for (size_t i = segments->n; i > 0; i--) {
+        char name[SEGMENT_NAME_MAX];
+        struct segment_image image;
+        struct reason ignored;
+
+        segment_name("segment", segments->items[i - 1].number, name);
+        if (segment_image_read(directory, name, &image, &ignored) == OK) {
+            uint64_t first = image.header.start.next_index;
+
+            segment_image_release(&image);
+            if (first <= index) {
+                return i - 1;
+            }
+        }
+    }
+    return 0;
+}
+
+/* A file that stays, or comes back after a crash, is skipped again at the next start. */
+static void remove_obsolete(const char *directory, uint64_t number)
+{
+    char name[SEGMENT_NAME_MAX], path[PATH_MAX];
+
+    segment_name("segment", number, name);
+    if (snprintf(path, sizeof path, "%s/%s", directory, name) < (int)sizeof path) {
+        (void)unlink(path);
+    }
+}
+
+bool log_load_from(const char *directory, const char *cluster, uint64_t member, uint64_t index,
+                   struct log_loaded *out)
+{
+    struct replay replay = {
+        .directory = directory, .cluster = cluster, .member = member, .out = out};
+    struct segment_list all = {.n = 0};
+    struct reason why;
+    size_t begin =
+        list_segments(directory, &all, &why) == OK ? find_beginning(directory, &all, index) : 0;
+    bool is_loaded;
+
+    *out = (struct log_loaded){.fd = -1};
+    for (size_t i = begin; begin > 0 && i < all.n; i++) {
+        segment_list_add(&out->segments, all.items[i]);
+    }
+    is_loaded = begin > 0 && load_listed(&replay, &why) == OK;
+    /* A segment that was never used says nothing about where the one before it ends. */
+    if (is_loaded && out->start_index + out->n <= index) {
+        log_loaded_release(out);
+        is_loaded = false;
+    }
+    for (size_t i = 0; is_loaded && i < begin; i++) {
+        remove_obsolete(directory, all.items[i].number);
+    }
+    segment_list_release(&all);
+    return is_loaded;
 }
 
 /* --- a log that will not be continued --------------------------------------------------------- */

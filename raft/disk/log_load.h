@@ -41,6 +41,12 @@ struct log_loaded {
 /* ERROR_NOT_FOUND: no segment there. ERROR_CORRUPT, ERROR_FOREIGN, ERROR_IO. */
 enum error log_load(const char *directory, const char *cluster, uint64_t member,
                     struct log_loaded *out, struct reason *why) MUST_USE;
+/* For a log that log_load() has refused. Load only the segments from the one with this index on,
+ * which must be that of an intact snapshot, and delete the earlier ones. Returns false, and deletes
+ * none of them, unless the later segments are intact. */
+bool log_load_from(const char *directory, const char *cluster, uint64_t member, uint64_t index,
+                   struct log_loaded *out) MUST_USE;
+
 /* The readable part of a log that will not be continued. */
 struct log_salvaged {
     struct log_loaded loaded; /* Only its entries are valid: no file, no segments. */

@@ -114,6 +114,30 @@ static enum error check_terms(const struct storage *storage, struct reason *why)
     return OK;
 }
 
+/* A repeated copy of a data directory, such as `rsync` without --delete, keeps segments that the
+ * node has deleted meanwhile. They end too early, but a snapshot has all their entries. */
+static bool load_without_obsolete(struct storage *storage)
+{
+    struct snapshot_about newest;
+    struct reason ignored;
+    size_t n_damaged;
+    bool is_found, is_loaded;
+
+    if (snapshot_list_newest(storage->snapshot_directory, storage->cluster, &newest, &is_found,
+                             &n_damaged, &ignored) != OK ||
+        !is_found) {
+        return false;
+    }
+    is_loaded = log_load_from(storage->log_directory, storage->cluster, storage->id, newest.index,
+                              &storage->loaded);
+    snapshot_about_release(&newest);
+    if (is_loaded) {
+        LOG_WARN("removed incomplete old segments from %s; a snapshot has all their entries",
+                 storage->log_directory);
+    }
+    return is_loaded;
+}
+
 static enum error open_files(struct storage *storage, uint64_t segment_size, struct reason *why)
 {
     enum error error = durable_make_directory(storage->log_directory, why);
@@ -147,6 +171,9 @@ static enum error open_files(struct storage *storage, uint64_t segment_size, str
     if (error == ERROR_NOT_FOUND) {
         return fail(why, ERROR_CORRUPT, "%s holds a vote file but no segment",
                     storage->log_directory);
+    }
+    if (error == ERROR_CORRUPT && load_without_obsolete(storage)) {
+        error = OK;
     }
     error = error != OK ? error : storage_reconcile(storage, why);
     return error != OK ? error : check_terms(storage, why);

@@ -232,6 +232,92 @@ static void test_storage__no_snapshot_for_a_trimmed_log(void **state)
     storage_fixture_end(&f);
 }
 
+/* Copy the directory after n_copied entries, and again, without deleting anything, after the node
+ * has trimmed the segments of the first copy. */
+static void copy_twice(struct fixture *f, uint64_t n_copied, unsigned *n_old)
+{
+    struct content content = {.size = 600, .seed = 1};
+    char first[256];
+
+    storage_fixture_init(f);
+    assert_int_equal(storage_fixture_open(f), OK);
+    storage_set_term(f->storage, 1);
+    for (uint64_t index = 1; index < 1000; index += 50) {
+        fixture_append(f, index, 50, 1);
+        if (index + 49 == n_copied) {
+            fixture_close(f);
+            fixture_keep(f, "first");
+            assert_int_equal(storage_fixture_open(f), OK);
+            for (*n_old = 1; segment_exists(f, *n_old + 1);) {
+                ++*n_old;
+            }
+        }
+    }
+    assert_int_equal(put(f, 900, 1, 5, &content), OK);
+    wait_gone(f, *n_old);
+    fixture_close(f);
+    for (unsigned number = 1; number <= *n_old; number++) {
+        char name[64], to[256];
+
+        snprintf(name, sizeof name, "log/segment-%016x", number);
+        snprintf(first, sizeof first, "%s/first/%s", f->root, name);
+        fixture_path(f, name, to);
+        assert_int_equal(rename(first, to), 0);
+    }
+}
+
+/* The old segments end with a gap, or directly before the others but too early. */
+static void test_storage__segments_of_an_earlier_copy_are_dropped(void **state)
+{
+    (void)state;
+    for (uint64_t n_copied = 50; n_copied <= 650; n_copied += 200) {
+        char snapshot[256];
+        struct fixture f;
+        unsigned n_old = 0;
+
+        copy_twice(&f, n_copied, &n_old);
+        fixture_keep(&f, "mixed");
+        assert_int_equal(storage_fixture_open(&f), OK);
+        assert_true(f.start <= 900);
+        fixture_check(&f, f.start, 1000, f.start, 1);
+        assert_false(segment_exists(&f, 1) || segment_exists(&f, n_old));
+        fixture_close(&f);
+
+        /* Without the snapshot, entries are really missing. */
+        fixture_restore(&f, "mixed");
+        fixture_path(&f, "snapshots/snapshot-0000000000000384-0000000000000001", snapshot);
+        assert_int_equal(truncate(snapshot, 100), 0);
+        assert_int_equal(storage_fixture_open(&f), ERROR_CORRUPT);
+        assert_true(segment_exists(&f, 1));
+        storage_fixture_end(&f);
+    }
+}
+
+/* A gap that the snapshot does not reach over is damage. */
+static void test_storage__a_gap_after_the_snapshot_is_refused(void **state)
+{
+    struct content content = {.size = 600, .seed = 1};
+    struct fixture f;
+    char path[256];
+
+    (void)state;
+    storage_fixture_init(&f);
+    assert_int_equal(storage_fixture_open(&f), OK);
+    storage_set_term(f.storage, 1);
+    for (uint64_t index = 1; index < 1000; index += 50) {
+        fixture_append(&f, index, 50, 1);
+    }
+    assert_int_equal(put(&f, 300, 1, 300, &content), OK);
+    fixture_close(&f);
+    assert_true(segment_exists(&f, 1) && segment_exists(&f, 4));
+    fixture_path(&f, "log/segment-0000000000000003", path);
+    assert_int_equal(unlink(path), 0);
+    assert_int_equal(storage_fixture_open(&f), ERROR_CORRUPT);
+    assert_non_null(strstr(f.why.text, "0000000000000003 of the log is missing"));
+    assert_true(segment_exists(&f, 1));
+    storage_fixture_end(&f);
+}
+
 /* --- from a peer ----------------------------------------------------------------------------- */
 
 /* Make a snapshot at one node and send its bytes to another. */
@@ -434,6 +520,8 @@ int main(void)
         cmocka_unit_test(test_storage__snapshot_that_fails_is_not_there),
         cmocka_unit_test(test_storage__damaged_snapshot),
         cmocka_unit_test(test_storage__no_snapshot_for_a_trimmed_log),
+        cmocka_unit_test(test_storage__segments_of_an_earlier_copy_are_dropped),
+        cmocka_unit_test(test_storage__a_gap_after_the_snapshot_is_refused),
         cmocka_unit_test(test_storage__install_from_a_peer),
         cmocka_unit_test(test_storage__an_install_waits_for_its_term),
         cmocka_unit_test(test_storage__install_crash_at_each_step),
