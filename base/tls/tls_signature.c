@@ -6,6 +6,7 @@
 
 #include <openssl/err.h>
 #include <openssl/evp.h>
+#include <openssl/x509v3.h>
 
 #define SIGNATURE_MAX 1024
 
@@ -47,12 +48,47 @@ static bool is_signed_by(X509 *ca, struct bytes text, struct bytes signature)
     return is_signed;
 }
 
-bool tls_text_is_signed(struct bytes cas, struct bytes text, struct bytes signature)
+/* The CAs also sign the certificates of members, which must not count as bridges. */
+static bool is_bridge_from(STACK_OF(X509) * cas, X509 *bridge)
+{
+    bool is_signed = false;
+
+    for (int i = 0; i < sk_X509_num(cas) && !is_signed; i++) {
+        is_signed = X509_verify(bridge, X509_get0_pubkey(sk_X509_value(cas, i))) == 1;
+    }
+    return is_signed && X509_check_ca(bridge) == 1;
+}
+
+/* Add the bridges that continue the CAs, from the oldest on. */
+static void follow_bridges(STACK_OF(X509) * cas, struct bytes pem)
+{
+    bool is_whole;
+    STACK_OF(X509) *bridges = tls_read_all(pem, &is_whole);
+
+    while (sk_X509_num(bridges) > 0) {
+        X509 *bridge = sk_X509_pop(bridges);
+
+        if (is_bridge_from(cas, bridge)) {
+            int n = sk_X509_push(cas, bridge);
+
+            CHECK(n > 0);
+        } else {
+            X509_free(bridge);
+        }
+    }
+    sk_X509_free(bridges);
+}
+
+bool tls_text_is_signed(struct bytes cas, struct bytes bridges, struct bytes text,
+                        struct bytes signature)
 {
     struct reason why;
     STACK_OF(X509) *list = tls_read_cas(cas, &why);
     bool is_signed = false;
 
+    if (list != NULL) {
+        follow_bridges(list, bridges);
+    }
     for (int i = 0; list != NULL && i < sk_X509_num(list) && !is_signed; i++) {
         is_signed = is_signed_by(sk_X509_value(list, i), text, signature);
     }

@@ -28,7 +28,7 @@
 
 static json_t *facts_of(struct catalog_txn *txn, const struct node_identity *founder,
                         const struct surviving_state *log, const struct fence_recovery *recovery,
-                        struct bytes cas)
+                        const struct cluster_cas *cas)
 {
     struct bytes site = BYTES_LITERAL(SITE_DEFAULT);
     json_t *members = json_array();
@@ -51,11 +51,12 @@ static json_t *facts_of(struct catalog_txn *txn, const struct node_identity *fou
                                                  json_of_text(member.data_address)));
     }
     return json_pack(
-        "{s:o, s:s, s:o, s:s, s:I, s:I, s:I, s:I, s:o, s:o, s:o*}", "from", json_of_text(old.id),
-        "cluster", founder->cluster, "site", json_of_text(site), "address", founder->client_address,
-        "term", (json_int_t)log->last_term, "index", (json_int_t)log->last_index, "committed",
-        (json_int_t)log->committed, "stamp", (json_int_t)catalog_last_stamp(txn), "ca",
-        json_of_text(cas), "members", members, "recovery",
+        "{s:o, s:s, s:o, s:s, s:I, s:I, s:I, s:I, s:o, s:o, s:o, s:o*}", "from",
+        json_of_text(old.id), "cluster", founder->cluster, "site", json_of_text(site), "address",
+        founder->client_address, "term", (json_int_t)log->last_term, "index",
+        (json_int_t)log->last_index, "committed", (json_int_t)log->committed, "stamp",
+        (json_int_t)catalog_last_stamp(txn), "ca", json_of_text(buffer_view(&cas->all)), "bridges",
+        json_of_text(buffer_view(&cas->bridges)), "members", members, "recovery",
         recovery != NULL ? json_pack("{s:I}", "before", (json_int_t)recovery->before) : NULL);
 }
 
@@ -95,7 +96,7 @@ enum error fence_notice_make(struct catalog_txn *txn, const struct node_identity
     enum error error = cluster_cas_read(txn, &cas);
 
     if (error == OK) {
-        json_t *facts = facts_of(txn, founder, log, recovery, buffer_view(&cas.all));
+        json_t *facts = facts_of(txn, founder, log, recovery, &cas);
 
         error = sign(facts, buffer_view(&cas.key), out, why);
         json_decref(facts);
@@ -130,7 +131,7 @@ json_t *fence_notice_facts(struct bytes notice)
     return NULL;
 }
 
-static bool is_signed(struct bytes notice, struct bytes cas)
+static bool is_signed(struct bytes notice, const json_t *facts, struct bytes cas)
 {
     json_t *envelope = parse(notice);
     struct buffer signature;
@@ -139,7 +140,8 @@ static bool is_signed(struct bytes notice, struct bytes cas)
     buffer_init(&signature, FENCE_NOTICE_MAX);
     is_good = base64_decode(json_member_bytes(envelope, "signature"), BASE64_STANDARD,
                             &signature) == OK &&
-              tls_text_is_signed(cas, json_member_bytes(envelope, "text"), buffer_view(&signature));
+              tls_text_is_signed(cas, json_member_bytes(facts, "bridges"),
+                                 json_member_bytes(envelope, "text"), buffer_view(&signature));
     buffer_release(&signature);
     json_decref(envelope);
     return is_good;
@@ -165,7 +167,7 @@ enum error fence_notice_verify(const char *directory, const char *from, struct b
         error = fail(why, ERROR_INVALID, "this is not the notice of a take-over");
     } else if (error == OK && !bytes_equal_string(json_member_bytes(found, "from"), from)) {
         error = fail(why, ERROR_DENIED, "the notice of the take-over is about another cluster");
-    } else if (error == OK && !is_signed(notice, buffer_view(&cas))) {
+    } else if (error == OK && !is_signed(notice, found, buffer_view(&cas))) {
         error = fail(why, ERROR_DENIED,
                      "the notice of the take-over is not signed by the CA of this node's cluster");
     }

@@ -15,6 +15,8 @@
  *    "term", "index", "committed"   the end of the old log at the founder
  *    "stamp"                        that of its last command; version 0.8 leaves it out
  *    "ca"                           the old CAs, by which a sender knows the old members
+ *    "bridges"                      lead to the signing CA, for a member that missed `ca rotate`;
+ *                                   version 0.9 leaves them out
  *    "members": [{"id", "name", "address"}]   all but the founder, with their data addresses
  *    "recovery": {"before"}         only after a recovery; "members" then has only those that it
  *                                   has reached, so that they pass the notice to no others}
@@ -53,7 +55,7 @@ json_t *fence_notice_facts(struct bytes notice);
 bool fence_notice_is_of_recovery(struct bytes notice);
 /* Checks a notice for the member of the cluster `from` in the directory. The caller owns *facts,
  * which is NULL after an error. Returns ERROR_INVALID if it is no notice, and ERROR_DENIED if it is
- * about another cluster, or if none of the member's CAs signed it. */
+ * about another cluster, or if neither the member's CAs nor their successors signed it. */
 enum error fence_notice_verify(const char *directory, const char *from, struct bytes notice,
                                json_t **facts, struct reason *why) MUST_USE;
 /* Reads the stored notice into out, which it initializes. Returns ERROR_NOT_FOUND if there is none

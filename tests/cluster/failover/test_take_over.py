@@ -188,6 +188,28 @@ def test_two_take_overs_at_once_make_one_cluster_which_fences_the_old_site_and_g
 
 
 @pytest.mark.slow
+def test_a_node_that_missed_a_new_ca_is_fenced_and_keeps_its_content(make):
+    sites = make(2)
+    _, layer = sites.push(1, "shop/web", "stable")
+    sites.wait_in_step()
+    sites.kill(3)
+    trusted = sites.data_dir(2) / "tls" / "ca.crt"
+    for count in (2, 3):
+        rotated = sites.cli(1, "ca", "rotate", "--yes")
+        assert rotated.returncode == 0, rotated
+        caisson.wait_until(lambda count=count: trusted.read_text().count("BEGIN") == count, 60, "node 2 has the new CA")
+    sites.kill(1)
+    sites.wait_cut_off(2)
+    done = sites.take_over(2, "--force")
+    assert done.returncode == 0, done
+    sites.restart(3)
+    sites.wait_fenced(3)
+    sites.kill(3)
+    joined = sites.join_again(3, 2)
+    assert joined.returncode == 0 and sites.blob_file(3, layer).exists(), joined
+
+
+@pytest.mark.slow
 def test_a_forced_take_over_names_broken_tags_and_fences_the_node_that_was_off(make):
     sites = make(2)
     whole, _ = sites.push(1, "shop/web", "stable")

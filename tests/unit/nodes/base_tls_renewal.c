@@ -10,6 +10,7 @@
 #include "base/tls/tls_names.h"
 #include "base/tls/tls_openssl.h"
 #include "base/tls/tls_session.h"
+#include "base/tls/tls_signature.h"
 #include "tests/lib/certificates.h"
 #include "tests/lib/test.h"
 #include "tests/lib/tls_pair.h"
@@ -264,6 +265,50 @@ static void test_check_identity__takes_any_of_the_cas(void **state)
     generations_release(&made);
 }
 
+static bool is_accepted(struct bytes key, const struct test_ca *trusted, struct bytes newer,
+                        struct bytes older)
+{
+    struct buffer signature, bridges;
+    bool is_signed;
+
+    buffer_init(&signature, 4096);
+    buffer_init(&bridges, 65536);
+    buffer_append(&bridges, newer);
+    buffer_append(&bridges, older);
+    assert_int_equal(tls_sign_text(key, BYTES_LITERAL("text"), &signature, NULL), OK);
+    is_signed = tls_text_is_signed(buffer_view(&trusted->certificate), buffer_view(&bridges),
+                                   BYTES_LITERAL("text"), buffer_view(&signature));
+    buffer_release(&signature);
+    buffer_release(&bridges);
+    return is_signed;
+}
+
+static void test_signature__counts_only_along_unbroken_bridges(void **state)
+{
+    struct test_identity member;
+    struct generations made;
+
+    (void)state;
+    generations_make(&made);
+    for (int trusted = 0; trusted < 3; trusted++) {
+        for (int signer = 0; signer < 3; signer++) {
+            for (int given = 0; given < 4; given++) { /* Bit i: the bridge from CA i to the next. */
+                int needed = (1 << signer) - (1 << trusted);
+
+                assert_int_equal(is_accepted(buffer_view(&made.cas[signer].key), &made.cas[trusted],
+                                             buffer_view(&made.bridges[given & 2]),
+                                             buffer_view(&made.bridges[given & 1])),
+                                 signer >= trusted && (given & needed) == needed);
+            }
+        }
+    }
+    test_identity_make(&member, &made.cas[0], CLUSTER, 1);
+    assert_false(is_accepted(buffer_view(&member.key), &made.cas[0],
+                             buffer_view(&member.certificate), BYTES_NONE));
+    test_identity_release(&member);
+    generations_release(&made);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -273,6 +318,7 @@ int main(void)
         cmocka_unit_test(test_renewal__an_open_session_goes_on),
         cmocka_unit_test(test_period__says_how_much_is_left),
         cmocka_unit_test(test_check_identity__takes_any_of_the_cas),
+        cmocka_unit_test(test_signature__counts_only_along_unbroken_bridges),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
