@@ -158,6 +158,33 @@ enum error backup_store_open(const char *location, struct backup_store **out, st
     return OK;
 }
 
+/* Give a new file, and the directories above it, to the owner of the backup store, who could
+ * otherwise not read what root has written. That user controls the paths, so no link is followed.
+ * Failures are ignored, because some file systems have no owners. */
+static void give_to_owner(const struct backup_store *store, const char *path)
+{
+    int fd = geteuid() == 0 ? open(store->root, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+    struct stat owner, found;
+    bool goes_on = fd >= 0 && fstat(fd, &owner) == 0 && owner.st_uid != 0;
+
+    while (goes_on && *path != '\0') {
+        char name[BACKUP_STORE_PATH_MAX];
+        size_t length = strcspn(path, "/");
+        int parent = fd;
+
+        snprintf(name, sizeof name, "%.*s", (int)length, path);
+        path += length + (path[length] == '/');
+        fd = openat(parent, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+        close(parent);
+        goes_on = fd >= 0 && fstat(fd, &found) == 0 &&
+                  (S_ISDIR(found.st_mode) || found.st_nlink == 1) &&
+                  (found.st_uid != 0 || fchown(fd, owner.st_uid, owner.st_gid) == 0);
+    }
+    if (fd >= 0) {
+        close(fd);
+    }
+}
+
 /* --- starting to write ------------------------------------------------------------------------ */
 
 /* Accept only an empty directory or an earlier backup store. */
@@ -199,6 +226,7 @@ static enum error lock_drafts(struct backup_store *store, struct reason *why)
         if (error == ERROR_BUSY) {
             error = fail(why, ERROR_BUSY, "another backup is writing to %s", store->root);
         }
+        give_to_owner(store, DRAFTS "/lock");
     }
     directory = error == OK ? opendir(path) : NULL;
     while (directory != NULL && (entry = readdir(directory)) != NULL) {
@@ -298,6 +326,19 @@ static enum error move(const char *from, const char *to, struct reason *why)
     return error != OK ? error : fail_errno(why, errno, "%s", to);
 }
 
+/* Move a file to its path in a local backup store. */
+static enum error move_in(const struct backup_store *store, const char *from, const char *path,
+                          struct reason *why)
+{
+    char to[PATH_MAX];
+    enum error error;
+
+    join_path(store, path, to);
+    error = move(from, to, why);
+    give_to_owner(store, path);
+    return error;
+}
+
 /* Send a batch that no thread writes to any more, and remove the local copy. */
 static enum error send_batch(struct backup_store *store, uint64_t number, struct reason *why)
 {
@@ -342,7 +383,6 @@ enum error backup_store_keep(struct backup_store *store, struct backup_store_dra
                              const char *path, struct reason *why)
 {
     struct stat status;
-    char to[PATH_MAX];
     enum error error = OK;
 
     PRE(strlen(path) < BACKUP_STORE_PATH_MAX);
@@ -353,8 +393,7 @@ enum error backup_store_keep(struct backup_store *store, struct backup_store_dra
     if (error == OK && store->remote != NULL) {
         error = keep_for_remote(store, draft->path, path, (uint64_t)status.st_size, why);
     } else if (error == OK) {
-        join_path(store, path, to);
-        error = move(draft->path, to, why);
+        error = move_in(store, draft->path, path, why);
     }
     if (error != OK) {
         unlink(draft->path);
@@ -530,7 +569,7 @@ void backup_store_read_end(struct backup_store_batch *batch)
 
 enum error backup_store_set_aside(struct backup_store *store, const char *path, struct reason *why)
 {
-    char from[PATH_MAX], to[PATH_MAX], name[BACKUP_STORE_PATH_MAX];
+    char from[PATH_MAX], name[BACKUP_STORE_PATH_MAX];
     const char *last = strrchr(path, '/');
 
     CHECK(snprintf(name, sizeof name, DAMAGED "/%s", last != NULL ? last + 1 : path) <
@@ -539,8 +578,7 @@ enum error backup_store_set_aside(struct backup_store *store, const char *path, 
         return rclone_move(store->remote, path, name, why);
     }
     join_path(store, path, from);
-    join_path(store, name, to);
-    return move(from, to, why);
+    return move_in(store, from, name, why);
 }
 
 enum error backup_store_remove(struct backup_store *store,

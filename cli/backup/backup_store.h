@@ -11,7 +11,7 @@
 /* The place of backups: a directory, or "rclone:REMOTE:PATH". Files have paths of up to
  * BACKUP_STORE_PATH_MAX - 1 bytes ("blobs/sha256/ab/..."), get their names when they are complete,
  * and never change. All threads may use a backup store, but only one may open, begin, settle and
- * close it.
+ * close it. What root writes into another user's directory belongs to that user.
  *
  * write: begin --> (draft --> keep or drop)* --> settle
  * read:  (read_begin --> files below the directory of the batch --> read_end)* */
