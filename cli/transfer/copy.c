@@ -152,7 +152,8 @@ static enum error judge_filled(const struct image_job *job, struct reason *why)
     }
     return fail(why, ERROR_DENIED,
                 "%s already has images: --as-release can fill it only once, and then it accepts "
-                "only promotions",
+                "only promotions. Import into the pipeline's first stage with --map, and promote "
+                "from there",
                 name);
 }
 

@@ -493,6 +493,15 @@ def test_a_stage_gets_the_tagged_images_of_a_backup(cluster, repository, at, tmp
     assert "only tagged images" in at(cluster, *restore, "--as-release")
     assert contents(cluster, f"{name}/prod/{repository}") == contents(cluster, repository)
 
+    # A stage is filled only once. A later release takes the way that the message and the manual describe.
+    cluster.push_image(1, repository, "3.0", repository + "later")
+    copy(at, cluster, tmp_path / "place")
+    assert "first stage with --map" in at(cluster, *restore, "--as-release", code=1)
+    at(cluster, "image", "import", "--from-backup", tmp_path / "place", "--repositories", f"{repository}:3.0", "--map",
+       f"**={name}/dev/**")
+    at(cluster, "promote", f"{name}/dev/{repository}:3.0", "--wait", "30s")
+    assert contents(cluster, f"{name}/prod/{repository}")["3.0"][0] == contents(cluster, repository)["3.0"][0]
+
 
 # --- refusals ---
 
