@@ -37,7 +37,7 @@ install(DIRECTORY ${PACKAGING}/monitoring DESTINATION ${CMAKE_INSTALL_DOCDIR}/ex
 
 # The units contain the program's path, which is known only at installation, because --prefix can be given then.
 # systemd looks in lib, even if the machine's library directory has another name.
-foreach(unit caisson.service caisson-scan-worker@.service)
+foreach(unit caisson.service caisson-scan-worker@.service caisson-backup.service caisson-backup.timer)
     install(CODE "set(PROGRAM_DIR \"${CMAKE_INSTALL_BINDIR}\")
 set(UNIT_INPUT \"${PACKAGING}/${unit}.in\")
 set(UNIT \"lib/systemd/system/${unit}\")")

@@ -41,6 +41,7 @@ def test_everything_is_in_its_place_and_works_there(installed, tmp_path):
         "share/man/man1/docker-credential-caisson.1",
         "bin/caisson-credential-provider", "share/man/man1/caisson-credential-provider.1",
         "lib/systemd/system/caisson.service", "lib/systemd/system/caisson-scan-worker@.service",
+        "lib/systemd/system/caisson-backup.service", "lib/systemd/system/caisson-backup.timer",
         "share/bash-completion/completions/caisson", "share/zsh/vendor-completions/_caisson",
         "share/fish/vendor_completions.d/caisson.fish",
         "share/doc/caisson/docs/caisson.schema.json",
