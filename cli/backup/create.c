@@ -55,7 +55,8 @@ static const char *const create_usage =
     "\n"
     "  --keep N          afterwards, delete all but the newest N backups of this kind\n"
     "                    (with or without the bucket), and any content that only the\n"
-    "                    deleted backups used\n"
+    "                    deleted backups used; counts only backups of this cluster,\n"
+    "                    and of clusters that it has replaced\n"
     "  --rate RATE       bandwidth limit in bytes per second, such as 50MB\n"
     "  --without-bucket  skip content that is in the cluster's bucket; such a backup\n"
     "                    depends on the bucket, and expires after the bucket's\n"
@@ -388,15 +389,15 @@ static void describe_bucket(const struct creation *creation, json_t *about)
 static enum error write_about(struct creation *creation, struct reason *why)
 {
     const struct inventory_head *head = &creation->inventory.head;
-    json_t *about = json_pack("{s:i, s:o, s:s, s:s, s:i, s:I, s:I, s:O, s:O*}", "version", 1,
-                              "taken", json_of_time(head->time_ms), "cluster", head->cluster,
-                              "program", CAISSON_VERSION, "level", (int)head->level, "blobs",
-                              (json_int_t)creation->inventory.contents.n, "bytes",
-                              (json_int_t)creation->inventory.contents.bytes, "missing",
+    json_t *about = json_pack("{s:i, s:o, s:s, s:i, s:I, s:I, s:O, s:O*}", "version", 1, "taken",
+                              json_of_time(head->time_ms), "program", CAISSON_VERSION, "level",
+                              (int)head->level, "blobs", (json_int_t)creation->inventory.contents.n,
+                              "bytes", (json_int_t)creation->inventory.contents.bytes, "missing",
                               creation->missing, ABOUT_FOLLOWS, creation->follows);
     struct buffer text;
     enum error error;
 
+    lineage_write(&head->lineage, about);
     describe_bucket(creation, about);
     buffer_init(&text, (size_t)16 << 20);
     json_write(&text, about);
@@ -410,9 +411,9 @@ static enum error write_about(struct creation *creation, struct reason *why)
 
 static enum error remove_old(struct creation *creation, struct reason *why)
 {
-    struct prune_order order = {.n_kept = creation->n_kept,
-                                .made = creation->name,
-                                .is_without_bucket = given.is_without_bucket};
+    struct prune_order order = {
+        .keep = {&creation->inventory.head.lineage, creation->n_kept, given.is_without_bucket},
+        .made = creation->name};
     enum error error;
 
     note_take_back(creation->store, &creation->note);

@@ -6,6 +6,7 @@
 #include "cli/backup/backup_source.h"
 #include "cli/backup/backup_store.h"
 #include "cli/backup/bucket_check.h"
+#include "cli/backup/choice.h"
 #include "cli/backup/disk_check.h"
 #include "cli/backup/restore_point.h"
 #include "cli/cli.h"
@@ -227,7 +228,7 @@ static int copy_from(const struct job *job, const char *backup, const char *tag)
     enum error error = backup_store_open(job->order->from.location, &store, &why);
     int code;
 
-    error = error != OK ? error : restore_point_find(store, backup, name, &why);
+    error = error != OK ? error : choice_find(store, backup, name, &why);
     error = error != OK ? error : restore_point_state_open_named(store, name, &state, &why);
     error = error != OK ? error : target_open(job->args->client, &options.target, &why);
     if (error == OK) {

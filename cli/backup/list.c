@@ -1,9 +1,11 @@
 /* `caisson backup list`, `show` and `delete`. */
 
 #include "base/error.h"
+#include "base/json.h"
 #include "cli/backup/backup.h"
 #include "cli/backup/backup_source.h"
 #include "cli/backup/backup_store.h"
+#include "cli/backup/choice.h"
 #include "cli/backup/prune.h"
 #include "cli/backup/restore_point.h"
 #include "cli/change.h"
@@ -29,7 +31,9 @@ static const char *const list_usage =
     "\n"
     "Lists the finished backups in PLACE, newest first. KIND is complete, partial\n"
     "(created with --without-bucket), or expired (a partial backup past its expiry\n"
-    "date). To create a cluster from a backup, use `backup restore --data-dir`.\n"
+    "date). CLUSTER is the beginning of the cluster's ID; a pipe gets that column\n"
+    "only if PLACE has backups of several clusters. To create a cluster from a\n"
+    "backup, use `backup restore --data-dir`.\n"
     "\n" BACKUP_PLACE_USAGE "\n"
     "Exit codes: 0 on success; 1 if a backup is damaged.\n"
     "\n"
@@ -50,9 +54,9 @@ static enum error gather(struct backup_store *store, json_t *list, int *code, st
     for (size_t i = 0; i < points.n && error == OK; i++) {
         json_t *about = NULL;
 
-        error = restore_point_about_in(&batch, points.names[i], &about, why);
+        error = restore_point_about_in(&batch, points.items[i].name, &about, why);
         if (error == OK) {
-            json_object_set_new(about, "backup", json_string(points.names[i]));
+            json_object_set_new(about, "backup", json_string(points.items[i].name));
             json_object_set_new(about, "kind", json_string(restore_point_kind_name(about)));
             json_array_append_new(list, about);
         } else if (error == ERROR_CORRUPT || error == ERROR_UNSUPPORTED) {
@@ -65,9 +69,15 @@ static enum error gather(struct backup_store *store, json_t *list, int *code, st
     return error;
 }
 
+static void cluster_cell(struct cli_table *table, const json_t *value)
+{
+    cli_table_cell(table, "%.12s", json_is_string(value) ? json_string_value(value) : "?");
+}
+
+/* Scripts get the released columns as long as all backups are complete, and of one cluster. */
 static void print_list(const json_t *list)
 {
-    struct cli_column columns[] = {
+    struct cli_column columns[CLI_COLUMNS_MAX] = {
         {"BACKUP", "backup"},
         {"TAKEN", "taken", cli_cell_time, .absent = "?", .is_minor = true,
          .at_terminal = "CREATED"},
@@ -75,19 +85,29 @@ static void print_list(const json_t *list)
         {"SIZE", "bytes", cli_cell_size},
         {"MISSING", "missing", cli_cell_count},
         {"AGE", "taken", cli_cell_age},
-        {"WITHOUT BUCKET, UNTIL", "good_until", cli_cell_time, ABOUT_WITHOUT_BUCKET, "-"},
-        {"KIND", "kind"},
-        {0},
     };
-    struct cli_column *until = &columns[sizeof columns / sizeof columns[0] - 3];
-    bool has_bucket = false;
+    struct bytes first = json_member_bytes(json_array_get(list, 0), "cluster");
+    bool has_bucket = false, is_shared = false;
+    struct cli_column *next = columns;
 
     for (size_t i = 0; i < json_array_size(list); i++) {
-        has_bucket |= json_object_get(json_array_get(list, i), ABOUT_WITHOUT_BUCKET) != NULL;
+        const json_t *about = json_array_get(list, i);
+
+        has_bucket |= json_object_get(about, ABOUT_WITHOUT_BUCKET) != NULL;
+        is_shared |= !bytes_equal(json_member_bytes(about, "cluster"), first);
     }
-    if (!has_bucket) { /* Scripts get the released columns as long as all backups are complete. */
-        until[0] = cli_prints_as_released() ? until[2] : until[1];
-        until[1] = until[2];
+    while (next->heading != NULL) {
+        next++;
+    }
+    if (has_bucket) {
+        *next++ = (struct cli_column){"WITHOUT BUCKET, UNTIL", "good_until", cli_cell_time,
+                                      ABOUT_WITHOUT_BUCKET, "-"};
+    }
+    if (has_bucket || !cli_prints_as_released()) {
+        *next++ = (struct cli_column){"KIND", "kind"};
+    }
+    if (is_shared || !cli_prints_as_released()) {
+        *next = (struct cli_column){"CLUSTER", "cluster", cluster_cell};
     }
     cli_table_list(columns, list);
 }
@@ -122,8 +142,8 @@ static int run_list(const struct cli_args *args)
 static const char *const show_usage =
     "Usage: caisson backup show PLACE [--backup NAME]\n"
     "\n"
-    "  --backup NAME  a name from `backup list`, or a prefix of it (default: the\n"
-    "                 newest)\n"
+    "  --backup NAME  a name or a cluster from `backup list`, or a prefix of it\n"
+    "                 (default: the newest, unless separate clusters share PLACE)\n"
     "\n"
     "Shows when a backup was taken, and its repositories. With -o json or yaml, it\n"
     "also lists their tags.\n"
@@ -158,7 +178,7 @@ static enum error describe(struct backup_store *store, json_t **about, struct re
 {
     struct restore_point_state state = {.catalog = NULL};
     char name[RESTORE_POINT_NAME_MAX];
-    enum error error = restore_point_find(store, given.backup, name, why);
+    enum error error = choice_find(store, given.backup, name, why);
 
     error = error != OK ? error : restore_point_about(store, name, about, why);
     error = error != OK ? error : restore_point_state_open_named(store, name, &state, why);
@@ -297,7 +317,7 @@ static int run_delete(const struct cli_args *args)
     }
     /* Only for reading, so that no backup has to wait for the answer to the question. */
     error = backup_store_open(args->items[0], &store, &why);
-    error = error != OK ? error : restore_point_find(store, given.backup, name, &why);
+    error = error != OK ? error : choice_find_named(store, given.backup, name, &why);
     if (error == OK && (args->is_dry_run || cli_asks(args))) {
         error = prune(store, &trial, &why);
     }

@@ -2,6 +2,7 @@
 
 #include "base/memory.h"
 #include "cli/backup/backup_store.h"
+#include "cli/backup/choice.h"
 #include "cli/backup/contents.h"
 #include "cli/backup/restore_point.h"
 #include "cli/backup/server.h"
@@ -68,11 +69,14 @@ static enum error compare(struct preview *preview, const struct cli_client *clie
     } else if (error == ERROR_NOT_FOUND) { /* The first backup creates the directory. */
         error = OK;
     }
-    if (error == OK) { /* The new backup is one of those that are kept. */
-        error = restore_points_keep(store, &preview->points, preview->is_without_bucket,
-                                    n_kept > 0 ? n_kept - 1 : UINT64_MAX, &preview->n_staying, why);
-    }
     error = error != OK ? error : read_cluster(client, preview, why);
+    preview->n_staying = preview->points.n;
+    if (error == OK && n_kept > 0) { /* The new backup is one of those that are kept. */
+        const struct keep_rule rule = {&preview->inventory.head.lineage, n_kept - 1,
+                                       preview->is_without_bucket};
+
+        error = choice_keep(store, &preview->points, &rule, &preview->n_staying, why);
+    }
     if (error == OK) {
         size_t *numbers = memory_alloc((preview->inventory.contents.n + 1) * sizeof *numbers);
 
@@ -90,7 +94,7 @@ static void print(const struct preview *preview)
     json_t *removed = json_array();
 
     for (size_t i = preview->n_staying; i < preview->points.n; i++) {
-        json_array_append_new(removed, json_string(preview->points.names[i]));
+        json_array_append_new(removed, json_string(preview->points.items[i].name));
     }
     if (cli_wants_data()) {
         json_t *body = json_pack("{s:b, s:I, s:I, s:I, s:I, s:O}", "dry_run", true, "blobs",

@@ -38,8 +38,8 @@ static bool is_kept(const struct pruning *pruning, const char *path)
     size_t length = strcspn(name, ".");
 
     for (size_t i = 0; i < pruning->n_kept; i++) {
-        if (strlen(pruning->points.names[i]) == length &&
-            strncmp(pruning->points.names[i], name, length) == 0) {
+        if (strlen(pruning->points.items[i].name) == length &&
+            strncmp(pruning->points.items[i].name, name, length) == 0) {
             return true;
         }
     }
@@ -105,7 +105,7 @@ static enum error take_lists(struct backup_store *store, struct pruning *pruning
         return error;
     }
     for (size_t i = from; i < to && error == OK; i++) {
-        const char *name = pruning->points.names[i];
+        const char *name = pruning->points.items[i].name;
 
         error = restore_point_with_file_in(&batch, name, RESTORE_POINT_BLOBS, take_list,
                                            &pruning->needed, why);
@@ -159,7 +159,7 @@ static enum error remove_all(struct backup_store *store, struct pruning *pruning
     enum error error;
 
     for (size_t i = pruning->n_kept; i < pruning->points.n; i++) {
-        restore_point_path(pruning->points.names[i], RESTORE_POINT_ABOUT, path);
+        restore_point_path(pruning->points.items[i].name, RESTORE_POINT_ABOUT, path);
         add_path(pruning, path);
     }
     error = remove_paths(store, pruning, why);
@@ -177,21 +177,22 @@ static enum error choose(struct backup_store *store, struct pruning *pruning, st
 {
     const struct prune_order *order = pruning->order;
     struct restore_points *points = &pruning->points;
+    size_t at = restore_points_position(points, order->name != NULL ? order->name : order->made);
 
     if (order->name == NULL) {
-        restore_points_put_first(points, order->made);
-        return restore_points_keep(store, points, order->is_without_bucket, order->n_kept,
-                                   &pruning->n_kept, why);
-    }
-    for (size_t i = 0; i < points->n; i++) {
-        if (strcmp(points->names[i], order->name) == 0) {
-            pruning->n_kept = points->n - 1;
-            memmove(points->names[i], points->names[pruning->n_kept], RESTORE_POINT_NAME_MAX);
-            snprintf(points->names[pruning->n_kept], RESTORE_POINT_NAME_MAX, "%s", order->name);
-            return OK;
+        if (at < points->n) {
+            restore_points_move_up(points, at, 0);
         }
+        return choice_keep(store, points, &order->keep, &pruning->n_kept, why);
     }
-    return fail(why, ERROR_NOT_FOUND, "there is no backup %s", order->name);
+    if (at == points->n) {
+        return fail(why, ERROR_NOT_FOUND, "there is no backup %s", order->name);
+    }
+    pruning->n_kept = points->n - 1;
+    for (size_t i = at; i < pruning->n_kept; i++) {
+        restore_points_move_up(points, i + 1, i);
+    }
+    return OK;
 }
 
 enum error prune(struct backup_store *store, struct prune_order *order, struct reason *why)

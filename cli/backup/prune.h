@@ -2,28 +2,26 @@
 #define CLI_BACKUP_PRUNE_H
 
 #include "base/error.h"
+#include "cli/backup/choice.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-struct backup_store;
-
 struct prune_order {
-    const char *name; /* The one backup to remove; NULL: all but the newest n_kept. */
-    uint64_t n_kept;
-    const char *made;       /* With n_kept: the backup that was just made, which always stays. */
-    bool is_without_bucket; /* The kind of backups that n_kept is for; the others all stay. */
-    bool is_dry_run;        /* Only count. The backup store need not be open for writing. */
+    const char *name; /* The one backup to remove; NULL: those that keep selects. */
+    struct keep_rule keep;
+    const char *made; /* With keep: the backup that was just made, which always stays. */
+    bool is_dry_run;  /* Only count. The backup store need not be open for writing. */
     /* Results. */
     size_t n_left, n_blobs; /* Backups that stay; blobs and manifests that go. */
     uint64_t bytes;         /* The size of all files that are removed. */
 };
 
-/* Remove backups from a backup store that is open for writing, and the content that no other uses.
- * Changes nothing if both the list and the state of a kept backup are unreadable, or if another run
- * works there (ERROR_BUSY). ERROR_NOT_FOUND: there is no backup of this name.
- * ERROR_UNSUPPORTED: a backup has a later format, so it is unknown what it needs. */
+/* Remove backups from a backup store that is open for writing, and the content that no other backup
+ * of any cluster uses. Changes nothing if both the list and the state of a kept backup are
+ * unreadable, or if another run works there (ERROR_BUSY). ERROR_NOT_FOUND: there is no backup of
+ * this name. ERROR_UNSUPPORTED: a backup has a later format, so it is unknown what it needs. */
 enum error prune(struct backup_store *store, struct prune_order *order,
                  struct reason *why) MUST_USE;
 

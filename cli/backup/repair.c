@@ -338,7 +338,7 @@ static int run_repair(const struct cli_args *args)
 {
     struct repair repair = {
         .args = args, .left = json_array(), .images = json_array(), .has_all_images = true};
-    char newest[RESTORE_POINT_NAME_MAX];
+    struct restore_points points = {.n = 0};
     struct backup_store *store = NULL;
     struct target *target = NULL;
     struct reason why = {""};
@@ -346,7 +346,9 @@ static int run_repair(const struct cli_args *args)
     int code;
 
     (void)signal(SIGPIPE, SIG_IGN);
-    error = error != OK ? error : restore_point_find(store, NULL, newest, &why);
+    /* Content is found by its digest, so it does not matter whose backups they are. */
+    error = error != OK ? error : restore_points_list_some(store, &points, &why);
+    restore_points_release(&points);
     error = error != OK ? error : target_open(args->client, &target, &why);
     code = error == OK ? repair_from(&repair, store, target) : cli_fail_with(error, &why);
     target_close(target);

@@ -11,6 +11,7 @@
 #include "base/memory.h"
 #include "cli/backup/backup.h"
 #include "cli/backup/backup_store.h"
+#include "cli/backup/choice.h"
 #include "cli/backup/contents.h"
 #include "cli/backup/images.h"
 #include "cli/backup/restore_point.h"
@@ -52,7 +53,8 @@ static struct {
 static const char *const restore_usage =
     "Usage: caisson backup restore PLACE --data-dir DIR --name NAME [OPTIONS]\n"
     "\n"
-    "  --backup NAME               a name from `backup list` (default: the newest)\n"
+    "  --backup NAME               a name or a cluster from `backup list` (default:\n"
+    "                              the newest, unless separate clusters share PLACE)\n"
     "  --data-dir DIR              an empty directory\n"
     "  --name NAME                 the name of the first node\n"
     "  --listen ADDRESS            host:port for clients (default 127.0.0.1:5000)\n"
@@ -211,7 +213,7 @@ enum error backup_restoring_open(struct backup_restoring *restoring, const char 
     enum error error = backup_store_open(place, &restoring->store, why);
 
     if (error == OK) {
-        error = restore_point_find(restoring->store, wanted, restoring->name, why);
+        error = choice_find(restoring->store, wanted, restoring->name, why);
     }
     if (error == OK) {
         warn_if_expired(restoring);

@@ -19,7 +19,7 @@ struct backup_restoring {
     atomic_size_t n_damaged; /* Blobs in the backup. */
 };
 
-/* Open the place, and find the backup. wanted and errors as for restore_point_find(). */
+/* Open the place, and find the backup. wanted and errors as for choice_find(). */
 enum error backup_restoring_open(struct backup_restoring *restoring, const char *place,
                                  const char *wanted, struct reason *why) MUST_USE;
 /* *n_missing and errors as in node/cluster/restore.h; ERROR_FULL. */

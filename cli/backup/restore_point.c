@@ -9,7 +9,6 @@
 #include "base/memory.h"
 #include "cli/backup/scratch.h"
 #include "cli/quantity.h"
-#include "cli/report.h"
 #include "node/core/control/command_tables.h"
 #include "store/catalog/machine/catalog.h"
 #include "store/catalog/machine/catalog_restore.h"
@@ -24,7 +23,6 @@
 
 #define ABOUT_MAX     ((size_t)16 << 20)
 #define ABOUT_VERSION 1
-#define AHEAD_MS      (UINT64_C(3600) * 1000)
 
 /* --- names ------------------------------------------------------------------------------------ */
 
@@ -60,46 +58,47 @@ static void list_visit(void *data, const char *path, uint64_t size)
         strcmp(name + length - ending, RESTORE_POINT_ABOUT) != 0) {
         return;
     }
-    points->names = memory_resize(points->names, (points->n + 1) * sizeof *points->names);
-    memcpy(points->names[points->n], name, length - ending);
-    points->names[points->n++][length - ending] = '\0';
+    points->items = memory_resize(points->items, (points->n + 1) * sizeof *points->items);
+    points->items[points->n] = (struct restore_point){.about = NULL};
+    memcpy(points->items[points->n++].name, name, length - ending);
 }
 
 static int compare_newest(const void *a, const void *b)
 {
-    return strcmp(b, a);
+    const struct restore_point *x = a, *y = b;
+
+    return strcmp(y->name, x->name);
 }
 
-/* Move a name to an earlier position. */
-static void move_up(struct restore_points *points, size_t from, size_t to)
+void restore_points_move_up(struct restore_points *points, size_t from, size_t to)
 {
-    char name[RESTORE_POINT_NAME_MAX];
+    struct restore_point point;
 
-    memcpy(name, points->names[from], sizeof name);
-    memmove(points->names + to + 1, points->names + to, (from - to) * sizeof name);
-    memcpy(points->names[to], name, sizeof name);
+    PRE(to <= from && from < points->n);
+    point = points->items[from];
+    memmove(points->items + to + 1, points->items + to, (from - to) * sizeof point);
+    points->items[to] = point;
 }
 
-/* Go through the backups from the highest name to the lowest, and put each before all that it
+/* Read the descriptions from the highest name to the lowest, and put each backup before all that it
  * follows. Those have higher names, so they are in their order already. */
 static void put_in_order(struct restore_points *points, const struct backup_store_batch *batch)
 {
     for (size_t i = 0; i < points->n; i++) {
+        struct restore_point *point = &points->items[i];
         struct reason ignored;
-        json_t *about = NULL;
         const json_t *follows;
         size_t to = 0;
 
-        if (restore_point_about_in(batch, points->names[i], &about, &ignored) ==
+        if (restore_point_about_in(batch, point->name, &point->about, &ignored) ==
             ERROR_UNSUPPORTED) {
-            memcpy(points->unknown, points->names[i], sizeof points->unknown);
+            memcpy(points->unknown, point->name, sizeof points->unknown);
         }
-        follows = json_object_get(about, ABOUT_FOLLOWS);
-        while (to < i && !json_list_has(follows, bytes_of_string(points->names[to]))) {
+        follows = json_object_get(point->about, ABOUT_FOLLOWS);
+        while (to < i && !json_list_has(follows, bytes_of_string(points->items[to].name))) {
             to++;
         }
-        move_up(points, i, to);
-        json_decref(about);
+        restore_points_move_up(points, i, to);
     }
 }
 
@@ -114,7 +113,7 @@ enum error restore_points_list(struct backup_store *store, struct restore_points
     if (error != OK || out->n == 0) {
         return error;
     }
-    qsort(out->names, out->n, sizeof *out->names, compare_newest);
+    qsort(out->items, out->n, sizeof *out->items, compare_newest);
     error = restore_points_read_begin(store, out, 0, out->n, RESTORE_POINT_ABOUT, &batch, why);
     if (error == OK) {
         put_in_order(out, &batch);
@@ -123,12 +122,20 @@ enum error restore_points_list(struct backup_store *store, struct restore_points
     return error;
 }
 
-/* The position of the name; points->n: it is not there. */
-static size_t position_of(const struct restore_points *points, const char *name)
+enum error restore_points_list_some(struct backup_store *store, struct restore_points *out,
+                                    struct reason *why)
+{
+    enum error error = restore_points_list(store, out, why);
+
+    return error == OK && out->n == 0 ? fail(why, ERROR_NOT_FOUND, "there is no complete backup")
+                                      : error;
+}
+
+size_t restore_points_position(const struct restore_points *points, const char *name)
 {
     size_t i = 0;
 
-    while (i < points->n && strcmp(points->names[i], name) != 0) {
+    while (i < points->n && strcmp(points->items[i].name, name) != 0) {
         i++;
     }
     return i;
@@ -141,71 +148,23 @@ json_t *restore_points_name_new(const struct restore_points *points, uint64_t ti
 
     do {
         restore_point_name(time_ms++, name);
-    } while (position_of(points, name) < points->n);
+    } while (restore_points_position(points, name) < points->n);
     for (size_t i = 0; i < points->n; i++) {
-        if (strcmp(points->names[i], name) > 0) {
+        if (strcmp(points->items[i].name, name) > 0) {
             follows = follows != NULL ? follows : json_array();
-            json_array_append_new(follows, json_string(points->names[i]));
+            json_array_append_new(follows, json_string(points->items[i].name));
         }
     }
     return follows;
 }
 
-void restore_points_put_first(struct restore_points *points, const char *name)
-{
-    size_t i = position_of(points, name);
-
-    if (i < points->n) {
-        move_up(points, i, 0);
-    }
-}
-
 void restore_points_release(struct restore_points *points)
 {
-    free(points->names);
+    for (size_t i = 0; i < points->n; i++) {
+        json_decref(points->items[i].about);
+    }
+    free(points->items);
     *points = (struct restore_points){0};
-}
-
-/* This machine's clock may be the wrong one, so it does not change the choice. */
-static void warn_if_ahead(const char *name)
-{
-    char limit[RESTORE_POINT_NAME_MAX];
-
-    restore_point_name(clock_wall_ms() + AHEAD_MS, limit);
-    if (strcmp(name, limit) > 0) {
-        cli_note("backup %s counts as the newest, but it is dated in the future by this machine's "
-                 "clock: check `caisson backup list`",
-                 name);
-    }
-}
-
-enum error restore_point_find(struct backup_store *store, const char *wanted,
-                              char name[RESTORE_POINT_NAME_MAX], struct reason *why)
-{
-    struct restore_points points;
-    enum error error = restore_points_list(store, &points, why);
-    size_t n = 0;
-
-    for (size_t i = 0; error == OK && i < points.n && (wanted != NULL || i == 0); i++) {
-        if (wanted == NULL ||
-            (wanted[0] != '\0' && strncmp(points.names[i], wanted, strlen(wanted)) == 0)) {
-            memcpy(name, points.names[i], RESTORE_POINT_NAME_MAX);
-            n++;
-        }
-    }
-    if (error == OK && points.n == 0) {
-        error = fail(why, ERROR_NOT_FOUND, "there is no complete backup");
-    } else if (error == OK && n == 0) {
-        error = fail(why, ERROR_NOT_FOUND, "there is no backup %.40s: see `caisson backup list`",
-                     wanted);
-    } else if (error == OK && n > 1) {
-        error = fail(why, ERROR_INVALID, "%.40s matches several backups: see `caisson backup list`",
-                     wanted);
-    } else if (error == OK && wanted == NULL) {
-        warn_if_ahead(name);
-    }
-    restore_points_release(&points);
-    return error;
 }
 
 /* --- kinds ------------------------------------------------------------------------------------ */
@@ -249,7 +208,7 @@ enum error restore_points_read_begin(struct backup_store *store,
     enum error error;
 
     for (size_t i = from; i < to; i++) {
-        restore_point_path(points->names[i], ending, paths[i - from]);
+        restore_point_path(points->items[i].name, ending, paths[i - from]);
     }
     error = backup_store_read_begin(store, (const char(*)[BACKUP_STORE_PATH_MAX])paths, to - from,
                                     out, why);
@@ -299,7 +258,7 @@ enum error restore_point_about_in(const struct backup_store_batch *batch, const 
                      name);
         json_decref(*out);
         *out = NULL;
-    } else if (error != OK) {
+    } else if (error != OK && error != ERROR_DENIED) {
         error = fail(why, ERROR_CORRUPT, "moments/%s" RESTORE_POINT_ABOUT " is damaged", name);
     }
     return error;
@@ -317,46 +276,6 @@ enum error restore_point_about(struct backup_store *store, const char *name, jso
         backup_store_read_end(&batch);
     }
     return error;
-}
-
-/* One whose description cannot be read counts as complete. */
-static bool lacks_bucket(const struct backup_store_batch *batch, const char *name)
-{
-    struct reason ignored;
-    json_t *about = NULL;
-    bool lacks = restore_point_about_in(batch, name, &about, &ignored) == OK &&
-                 json_object_get(about, ABOUT_WITHOUT_BUCKET) != NULL;
-
-    json_decref(about);
-    return lacks;
-}
-
-enum error restore_points_keep(struct backup_store *store, struct restore_points *points,
-                               bool is_without_bucket, uint64_t n_kept, size_t *n_staying,
-                               struct reason *why)
-{
-    struct backup_store_batch batch;
-    uint64_t n_of_kind = 0;
-    enum error error;
-    size_t n = 0;
-
-    *n_staying = points->n;
-    if (points->n <= n_kept) {
-        return OK;
-    }
-    error =
-        restore_points_read_begin(store, points, 0, points->n, RESTORE_POINT_ABOUT, &batch, why);
-    if (error != OK) {
-        return error;
-    }
-    for (size_t i = 0; i < points->n; i++) {
-        if (lacks_bucket(&batch, points->names[i]) != is_without_bucket || ++n_of_kind <= n_kept) {
-            move_up(points, i, n++);
-        }
-    }
-    backup_store_read_end(&batch);
-    *n_staying = n;
-    return OK;
 }
 
 enum error restore_point_with_file_in(const struct backup_store_batch *batch, const char *name,

@@ -17,8 +17,8 @@
  * moments/<name>.blobs      the digests of its content (cli/backup/blob_list.h)
  * moments/<name>.json       a description. It is written last, and makes the backup valid:
  * {"version": 1, "taken", "cluster", "program", "level", "blobs", "bytes",
- * "missing": [digest, ...]}, and if it leaves content to the cluster's bucket:
- * "without_bucket": {"blobs", "bytes", "good_until"}
+ * "missing": [digest, ...]}, "ancestors" (store/catalog/recovery/lineage.h), and if it leaves
+ * content to the cluster's bucket: "without_bucket": {"blobs", "bytes", "good_until"}
  *
  * Names are the cluster's times, so they sort by age: "20261224T180000123Z". After a wrong clock
  * they do not. A backup that finds others with later names records them as "follows": [name, ...],
@@ -36,32 +36,32 @@ struct command_row;
 #define ABOUT_WITHOUT_BUCKET    "without_bucket"
 #define ABOUT_FOLLOWS           "follows"
 
+struct restore_point {
+    char name[RESTORE_POINT_NAME_MAX];
+    json_t *about; /* Its description; NULL: it is unreadable. */
+};
+
 struct restore_points {
-    char (*names)[RESTORE_POINT_NAME_MAX]; /* Newest first. */
+    struct restore_point *items; /* Newest first. */
     size_t n;
     char unknown[RESTORE_POINT_NAME_MAX]; /* One of them that has a later format; "": none. */
 };
 
-/* List the complete backups. */
+/* List the complete backups. Call restore_points_release() in any case. */
 enum error restore_points_list(struct backup_store *store, struct restore_points *out,
                                struct reason *why) MUST_USE;
+/* The same, but ERROR_NOT_FOUND if there is none. */
+enum error restore_points_list_some(struct backup_store *store, struct restore_points *out,
+                                    struct reason *why) MUST_USE;
 void restore_points_release(struct restore_points *points);
 /* Name a new backup of this time, differently from all the points. Returns those that it follows,
  * which the caller owns; NULL: none. */
 json_t *restore_points_name_new(const struct restore_points *points, uint64_t time_ms,
                                 char name[RESTORE_POINT_NAME_MAX]);
-/* Count this backup as the newest, if it is one of the points. */
-void restore_points_put_first(struct restore_points *points, const char *name);
-/* Only the newest n_kept backups of one kind, made with --without-bucket or not, have to stay.
- * Put all that stay first, and tell their number. The kinds count apart, so that frequent quick
- * backups never displace the only copy outside the bucket. */
-enum error restore_points_keep(struct backup_store *store, struct restore_points *points,
-                               bool is_without_bucket, uint64_t n_kept, size_t *n_staying,
-                               struct reason *why) MUST_USE;
-/* The backup whose name begins like this, or the newest (NULL). ERROR_NOT_FOUND; ERROR_INVALID:
- * there are several. */
-enum error restore_point_find(struct backup_store *store, const char *wanted,
-                              char name[RESTORE_POINT_NAME_MAX], struct reason *why) MUST_USE;
+/* The position of the backup with this name; points->n: it is not there. */
+size_t restore_points_position(const struct restore_points *points, const char *name);
+/* Move a backup to an earlier position. The others keep their order. */
+void restore_points_move_up(struct restore_points *points, size_t from, size_t to);
 
 void restore_point_name(uint64_t wall_ms, char name[RESTORE_POINT_NAME_MAX]);
 void restore_point_path(const char *name, const char *ending, char path[BACKUP_STORE_PATH_MAX]);

@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "cli/backup/backup.h"
 #include "cli/backup/backup_store.h"
+#include "cli/backup/choice.h"
 #include "cli/backup/contents.h"
 #include "cli/backup/restore_point.h"
 #include "cli/backup/state_inventory.h"
@@ -26,7 +27,8 @@ static struct {
 static const char *const verify_usage =
     "Usage: caisson backup verify PLACE [--backup NAME]\n"
     "\n"
-    "  --backup NAME  a name from `backup list` (default: the newest)\n"
+    "  --backup NAME  a name or a cluster from `backup list` (default: the newest,\n"
+    "                 unless separate clusters share PLACE)\n"
     "\n"
     "Reads a whole backup, as `backup restore --data-dir` does, and verifies every\n"
     "digest. Moves damaged content to damaged/ in PLACE, so that the next `backup\n"
@@ -131,7 +133,7 @@ static enum error check_state(struct verification *verification, struct reason *
 
 static enum error verify(struct verification *verification, const char *at, struct reason *why)
 {
-    enum error error = restore_point_find(verification->store, at, verification->name, why);
+    enum error error = choice_find(verification->store, at, verification->name, why);
 
     if (error == OK) {
         error =

@@ -122,12 +122,32 @@ enum error prepare_compare(const struct config *config, struct reason *why)
     return error;
 }
 
+/* Nobody can add an option here, so --recover-of chooses among the clusters that share a place. */
+static enum error open_backup(const struct prepare_order *order, struct backup_restoring *restoring,
+                              struct reason *why)
+{
+    enum error error = backup_restoring_open(restoring, order->backup, NULL, why);
+
+    if (error != ERROR_INVALID || restoring->store == NULL) {
+        return error;
+    }
+    backup_store_close(restoring->store);
+    restoring->store = NULL;
+    error = backup_restoring_open(restoring, order->backup, order->recover_of, why);
+    return error != ERROR_NOT_FOUND
+               ? error
+               : fail(why, error,
+                      "%s has backups of several clusters, but none of %s. Set recovery.of to the "
+                      "ID of the cluster to restore; `caisson backup list -o json` shows the IDs",
+                      order->backup, order->recover_of);
+}
+
 /* Missing content does not stop it: the rest of the registry is better than none. */
 enum error prepare_restore(const struct prepare_order *order, struct reason *why)
 {
     struct backup_restoring restoring = {.cluster.token_ttl_ms = TOKEN_TTL_MS};
     char password[PASSWORD_SIZE_MAX + 1] = "";
-    enum error error = backup_restoring_open(&restoring, order->backup, NULL, why);
+    enum error error = open_backup(order, &restoring, why);
     uint64_t n_missing = 0;
 
     cluster_files_of(order->config, &restoring.cluster.files);

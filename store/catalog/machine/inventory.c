@@ -5,10 +5,8 @@
 #include "store/catalog/content/bucket_record.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/level.h"
-#include "store/catalog/members.h"
 #include "store/catalog/table.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #define INVENTORY_VERSION 1
@@ -49,15 +47,16 @@ static void flush(struct writer *writer)
 static void write_head(struct buffer *out, struct catalog_txn *txn, uint64_t time_ms,
                        const struct digest *state)
 {
-    struct cluster_record cluster;
     struct bucket_record bucket;
+    struct lineage lineage;
     json_t *head = json_pack(
-        "{s:i, s:o, s:i, s:o, s:o, s:o*}", "version", INVENTORY_VERSION, "cluster",
-        json_of_text(catalog_cluster(txn, &cluster) == OK ? cluster.id : BYTES_LITERAL("")),
-        "level", (int)catalog_level(txn), "time", json_of_time(time_ms), "state",
-        json_of_digest(state), "keep_deleted_ms",
+        "{s:i, s:i, s:o, s:o, s:o*}", "version", INVENTORY_VERSION, "level",
+        (int)catalog_level(txn), "time", json_of_time(time_ms), "state", json_of_digest(state),
+        "keep_deleted_ms",
         catalog_bucket(txn, &bucket) ? json_integer((json_int_t)bucket.keep_deleted_ms) : NULL);
 
+    catalog_lineage(txn, &lineage);
+    lineage_write(&lineage, head);
     json_write(out, head);
     buffer_append_byte(out, '\n');
     json_decref(head);
@@ -134,8 +133,7 @@ static bool read_head(struct bytes line, struct inventory_head *out)
                     digest_parse(json_member_bytes(head, "state"), &out->state) == OK;
 
     if (is_known) {
-        snprintf(out->cluster, sizeof out->cluster, BYTES_FMT,
-                 BYTES_ARG(json_member_bytes(head, "cluster")));
+        lineage_read(head, &out->lineage);
         out->level = (unsigned)json_member_int(head, "level", 0);
         out->has_bucket = json_object_get(head, "keep_deleted_ms") != NULL;
         out->keep_deleted_ms = (uint64_t)json_member_int(head, "keep_deleted_ms", 0);

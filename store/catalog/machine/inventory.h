@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "store/catalog/recovery/lineage.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -11,7 +12,8 @@
 /* The inventory of a state lists all content that a backup of it must have. A node sends it with
  * the state, so that a program can back up a cluster whose catalog it cannot open. It is text:
  *
- *   {"version": 1, "cluster", "level", "time", "state", "keep_deleted_ms" (only with a bucket)}
+ *   {"version": 1, "cluster", "level", "time", "state", "keep_deleted_ms" (only with a bucket),
+ *    "ancestors" (store/catalog/recovery/lineage.h; version 0.9 leaves them out)}
  *   DIGEST SIZE FLAGS     for each item; r: replaceable, b: in the bucket, -: neither
  *   DIGEST                of all lines before
  *
@@ -22,7 +24,7 @@
 struct catalog_txn;
 
 struct inventory_head {
-    char cluster[33]; /* Its id. */
+    struct lineage lineage;
     unsigned level;
     uint64_t time_ms;    /* The cluster's time of day when the state was taken. */
     struct digest state; /* The SHA-256 of the state's file. */

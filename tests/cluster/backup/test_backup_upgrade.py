@@ -166,6 +166,6 @@ def test_nothing_is_pruned_beside_a_backup_of_a_later_format(fresh_cluster, tmp_
     first, second = back_up(cluster, place), back_up(cluster, place)
     (place / "moments" / f"{second}.json").write_text('{"version": 2}')
     before = set(place.rglob("*"))
-    for words in (["create", place, "--keep", "2"], ["delete", place, "--backup", first, "-y"]):
+    for words in (["create", place, "--keep", "1"], ["delete", place, "--backup", first, "-y"]):
         assert "newer version" in call(caisson.BINARY, cluster, "backup", *words, code=1).stderr
     assert before <= set(place.rglob("*"))

@@ -441,6 +441,19 @@ def test_a_restore_survives_kills_and_replaces_the_password(pod):
     assert not (pod.data_dir(1) / "restoring").exists()
 
 
+def test_a_restore_from_a_shared_place_takes_the_lost_cluster(pod):
+    pod.install()
+    old, digest = pod.secret(), pod.push_image(1, "app", "1", 1)
+    subprocess.run([caisson.BINARY, "backup", "create", pod.dir / "backup"], timeout=120, check=True,
+                   env={**os.environ, "CAISSON_URL": pod.url(1), "CAISSON_USER": "admin",
+                        "CAISSON_PASSWORD": old["admin-password"]})
+    (pod.dir / "backup/moments/20990101T000000000Z.json").write_text(f'{{"version": 1, "cluster": "{OTHER_ID}"}}')
+    pod.wipe(1)
+    pod.options += [f"--recover-of={old['cluster-id']}", "--recover-node=node-1", f"--backup={pod.dir}/backup"]
+    pod.install()
+    assert pod.cluster(1) != old["cluster-id"] and pod.has(1, digest)
+
+
 def test_without_the_api_only_found_founds(pods):
     (pods.dir / "password").write_text("the admin's own\n")
     pods.options = ["--first=node-1", f"--admin-password-file={pods.dir}/password"]

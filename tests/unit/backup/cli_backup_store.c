@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "cli/backup/backup_store.h"
 #include "cli/backup/blob_list.h"
+#include "cli/backup/choice.h"
 #include "cli/backup/contents.h"
 #include "cli/backup/parallel.h"
 #include "cli/backup/restore_point.h"
@@ -175,17 +176,16 @@ static void test_restore_points__are_listed_newest_first_when_complete(void **st
     struct backup_store *store = begin(place);
     char name[RESTORE_POINT_NAME_MAX], path[BACKUP_STORE_PATH_MAX];
 
-    assert_int_equal(restore_point_find(store, NULL, name, &place->why), ERROR_NOT_FOUND);
+    assert_int_equal(choice_find(store, NULL, name, &place->why), ERROR_NOT_FOUND);
     for (uint64_t hour = 1; hour < 5; hour++) {
         restore_point_name(hour * 3600 * 1000 + 7, name);
         restore_point_path(name, hour == 4 ? ".state" : ".json", path);
         keep(place, store, path, "x");
     }
-    assert_int_equal(restore_point_find(store, NULL, name, &place->why), OK);
+    assert_int_equal(choice_find(store, NULL, name, &place->why), OK);
     assert_string_equal(name, "19700101T030000007Z");
-    assert_int_equal(restore_point_find(store, "19700101T010000007Z", name, &place->why), OK);
-    assert_int_equal(restore_point_find(store, "19700101T040000007Z", name, &place->why),
-                     ERROR_NOT_FOUND);
+    assert_int_equal(choice_find(store, "19700101T010000007Z", name, &place->why), OK);
+    assert_int_equal(choice_find(store, "19700101T040000007Z", name, &place->why), ERROR_NOT_FOUND);
     backup_store_close(store);
 }
 
@@ -204,9 +204,9 @@ static void test_restore_points__are_lent_together(void **state)
     assert_int_equal(
         restore_points_read_begin(store, &points, 0, 2, RESTORE_POINT_ABOUT, &batch, &place->why),
         OK);
-    assert_int_equal(restore_point_about_in(&batch, points.names[0], &about, &place->why),
+    assert_int_equal(restore_point_about_in(&batch, points.items[0].name, &about, &place->why),
                      ERROR_CORRUPT);
-    assert_int_equal(restore_point_about_in(&batch, points.names[1], &about, &place->why), OK);
+    assert_int_equal(restore_point_about_in(&batch, points.items[1].name, &about, &place->why), OK);
     assert_int_equal(json_integer_value(json_object_get(about, "blobs")), 7);
     json_decref(about);
     backup_store_read_end(&batch);
