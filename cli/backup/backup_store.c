@@ -158,6 +158,16 @@ enum error backup_store_open(const char *location, struct backup_store **out, st
     return OK;
 }
 
+/* True if another user owns the open directory. Below one such as /tmp, anybody could have created
+ * it in advance to get the cluster's keys, so its owner does not count. */
+static bool has_other_owner(int fd, struct stat *owner)
+{
+    struct stat parent;
+
+    return fstat(fd, owner) == 0 && owner->st_uid != 0 && fstatat(fd, "..", &parent, 0) == 0 &&
+           (parent.st_mode & S_IWOTH) == 0;
+}
+
 /* Give a new file, and the directories above it, to the owner of the backup store, who could
  * otherwise not read what root has written. That user controls the paths, so no link is followed.
  * Failures are ignored, because some file systems have no owners. */
@@ -165,7 +175,7 @@ static void give_to_owner(const struct backup_store *store, const char *path)
 {
     int fd = geteuid() == 0 ? open(store->root, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
     struct stat owner, found;
-    bool goes_on = fd >= 0 && fstat(fd, &owner) == 0 && owner.st_uid != 0;
+    bool goes_on = fd >= 0 && has_other_owner(fd, &owner);
 
     while (goes_on && *path != '\0') {
         char name[BACKUP_STORE_PATH_MAX];

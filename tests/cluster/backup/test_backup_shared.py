@@ -137,6 +137,12 @@ def test_a_backup_by_root_leaves_the_place_to_its_owner(single, run):
             assert done.returncode == 0, done
         assert len(place.names()) == 1
 
+        # Where everybody can create a directory, its owner must not get the cluster's keys.
+        os.chmod(top, 0o1777)
+        name = place.back_up(cluster, 9)
+        assert {path.stat().st_uid for path in place.path.glob(f"moments/{name}.*")} == {0}
+        os.chmod(top, 0o755)
+
         # The owner's link must not make root give away files elsewhere.
         (place.path / "moments").rename(outside)
         (place.path / "moments").symlink_to(outside)
