@@ -5,7 +5,7 @@
 #include "base/json.h"
 #include "base/memory.h"
 #include "cli/report.h"
-#include "store/catalog/recovery/lineage.h"
+#include "store/catalog/backup/lineage.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -17,7 +17,7 @@
  * moments/<name>.blobs      the digests of its content (cli/backup/blob_list.h)
  * moments/<name>.json       a description. It is written last, and makes the backup valid:
  * {"version": 1, "taken", "cluster", "program", "level", "blobs", "bytes",
- * "missing": [digest, ...], "ancestors" (store/catalog/recovery/lineage.h)}, and if it leaves
+ * "missing": [digest, ...], "ancestors" (store/catalog/backup/lineage.h)}, and if it leaves
  * content to the cluster's bucket: "without_bucket": {"blobs", "bytes", "good_until"}
  *
  * Names are the cluster's times, so they sort by age: "20261224T180000123Z". After a wrong clock

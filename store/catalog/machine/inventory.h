@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
-#include "store/catalog/recovery/lineage.h"
+#include "store/catalog/backup/lineage.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -13,7 +13,7 @@
  * the state, so that a program can back up a cluster whose catalog it cannot open. It is text:
  *
  *   {"version": 1, "cluster", "level", "time", "state", "keep_deleted_ms" (only with a bucket),
- *    "ancestors" (store/catalog/recovery/lineage.h; version 0.9 leaves them out)}
+ *    "ancestors" (store/catalog/backup/lineage.h; version 0.9 leaves them out)}
  *   DIGEST SIZE FLAGS     for each item; r: replaceable, b: in the bucket, -: neither
  *   DIGEST                of all lines before
  *

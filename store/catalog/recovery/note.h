@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 struct command_context;
 struct recovery;
@@ -14,7 +13,5 @@ void recovery_note(const struct command_context *context, const char *old_cluste
                    const struct recovery *recovery, json_t *left);
 /* The record of a cluster that was made from a backup of old_cluster. */
 void adoption_note(const struct command_context *context, struct bytes old_cluster);
-/* True for the kinds of these records. Their details have the old cluster's id as "from". */
-bool note_begins_cluster(struct bytes kind);
 
 #endif

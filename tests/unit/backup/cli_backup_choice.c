@@ -11,7 +11,7 @@
 #include "cli/backup/contents.h"
 #include "cli/backup/prune.h"
 #include "cli/backup/scratch.h"
-#include "store/catalog/recovery/lineage.h"
+#include "store/catalog/backup/lineage.h"
 #include "store/catalog/snapshot_stream.h"
 #include "tests/lib/test.h"
 

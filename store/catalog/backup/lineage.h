@@ -1,5 +1,5 @@
-#ifndef STORE_CATALOG_RECOVERY_LINEAGE_H
-#define STORE_CATALOG_RECOVERY_LINEAGE_H
+#ifndef STORE_CATALOG_BACKUP_LINEAGE_H
+#define STORE_CATALOG_BACKUP_LINEAGE_H
 
 #include <jansson.h>
 #include <stdbool.h>
@@ -11,8 +11,13 @@
 
 struct catalog_txn;
 
-#define LINEAGE_ID_SIZE       33 /* Of a cluster's id, with its NUL. */
+#define LINEAGE_ID_SIZE       33 /* A cluster's id and its NUL. */
 #define LINEAGE_ANCESTORS_MAX 32 /* Earlier ones are left out. */
+
+/* The audit records with which such a cluster begins. Their details name the ancestor as "from". */
+#define LINEAGE_RESTORED   "cluster.restored"
+#define LINEAGE_RECOVERED  "cluster.recovered"
+#define LINEAGE_TAKEN_OVER "site.taken-over"
 
 struct ancestor {
     char cluster[LINEAGE_ID_SIZE];

@@ -1,10 +1,9 @@
-#include "store/catalog/recovery/lineage.h"
+#include "store/catalog/backup/lineage.h"
 
 #include "base/bytes.h"
 #include "base/json.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/members.h"
-#include "store/catalog/recovery/note.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -24,6 +23,13 @@ static void add_ancestor(struct lineage *lineage, struct bytes cluster, uint64_t
     }
 }
 
+static bool begins_cluster(struct bytes kind)
+{
+    return bytes_equal_string(kind, LINEAGE_RESTORED) ||
+           bytes_equal_string(kind, LINEAGE_RECOVERED) ||
+           bytes_equal_string(kind, LINEAGE_TAKEN_OVER);
+}
+
 void catalog_lineage(struct catalog_txn *txn, struct lineage *out)
 {
     struct cluster_record cluster;
@@ -36,7 +42,7 @@ void catalog_lineage(struct catalog_txn *txn, struct lineage *out)
     AUDIT_FOR_EACH_BACK (record, txn, 0) {
         json_t *details = NULL;
 
-        if (note_begins_cluster(record.kind) &&
+        if (begins_cluster(record.kind) &&
             json_parse(record.details, AUDIT_DETAILS_MAX, &details, NULL) == OK) {
             /* The record is from the first entry after the inherited ones. */
             add_ancestor(out, json_member_bytes(details, "from"), record.index - 1);
