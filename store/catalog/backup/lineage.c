@@ -23,11 +23,12 @@ static void add_ancestor(struct lineage *lineage, struct bytes cluster, uint64_t
     }
 }
 
+/* The records of store/catalog/recovery/note.c. Their details name the ancestor as "from". */
 static bool begins_cluster(struct bytes kind)
 {
-    return bytes_equal_string(kind, LINEAGE_RESTORED) ||
-           bytes_equal_string(kind, LINEAGE_RECOVERED) ||
-           bytes_equal_string(kind, LINEAGE_TAKEN_OVER);
+    return bytes_equal_string(kind, "cluster.restored") ||
+           bytes_equal_string(kind, "cluster.recovered") ||
+           bytes_equal_string(kind, "site.taken-over");
 }
 
 void catalog_lineage(struct catalog_txn *txn, struct lineage *out)

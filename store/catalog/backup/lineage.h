@@ -14,11 +14,6 @@ struct catalog_txn;
 #define LINEAGE_ID_SIZE       33 /* A cluster's id and its NUL. */
 #define LINEAGE_ANCESTORS_MAX 32 /* Earlier ones are left out. */
 
-/* The audit records with which such a cluster begins. Their details name the ancestor as "from". */
-#define LINEAGE_RESTORED   "cluster.restored"
-#define LINEAGE_RECOVERED  "cluster.recovered"
-#define LINEAGE_TAKEN_OVER "site.taken-over"
-
 struct ancestor {
     char cluster[LINEAGE_ID_SIZE];
     uint64_t index; /* Its last log entry that was inherited. It may have written more. */

@@ -3,7 +3,6 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "store/catalog/audit/trail.h"
-#include "store/catalog/backup/lineage.h"
 #include "store/catalog/recovery/recovery.h"
 
 void recovery_note(const struct command_context *context, const char *old_cluster,
@@ -16,7 +15,7 @@ void recovery_note(const struct command_context *context, const char *old_cluste
                                 (json_int_t)recovery->committed);
 
     CHECK(details != NULL);
-    audit_append(context, recovery->is_take_over ? LINEAGE_TAKEN_OVER : LINEAGE_RECOVERED,
+    audit_append(context, recovery->is_take_over ? "site.taken-over" : "cluster.recovered",
                  BYTES_NONE, BYTES_NONE, details);
 }
 
@@ -24,5 +23,5 @@ void adoption_note(const struct command_context *context, struct bytes old_clust
 {
     json_t *details = json_pack("{s:s%}", "from", (const char *)old_cluster.data, old_cluster.size);
 
-    audit_append(context, LINEAGE_RESTORED, BYTES_NONE, BYTES_NONE, details);
+    audit_append(context, "cluster.restored", BYTES_NONE, BYTES_NONE, details);
 }
