@@ -12,6 +12,7 @@
 #include "base/text/shell_word.h"
 #include "cli/backup/backup.h"
 #include "cli/backup/backup_store.h"
+#include "cli/backup/choice.h"
 #include "cli/backup/contents.h"
 #include "cli/backup/images.h"
 #include "cli/backup/restore_installed.h"
@@ -61,7 +62,8 @@ static const char *const restore_usage =
     "Usage: caisson backup restore PLACE [OPTIONS]\n"
     "       caisson backup restore PLACE --data-dir DIR --name NAME [OPTIONS]\n"
     "\n"
-    "  --backup NAME               a name from `backup list` (default: the newest)\n"
+    "  --backup NAME               a name or a cluster from `backup list` (default:\n"
+    "                              the newest, unless separate clusters share PLACE)\n"
     "  --name NAME                 the name of the first node\n"
     "  --address HOST              the host name or IP address at which other\n"
     "                              machines reach this one\n"
@@ -283,7 +285,7 @@ enum error backup_restoring_open(struct backup_restoring *restoring, const char 
     enum error error = backup_store_open(place, &restoring->store, why);
 
     if (error == OK) {
-        error = restore_point_find(restoring->store, wanted, restoring->name, why);
+        error = choice_find(restoring->store, wanted, restoring->name, why);
     }
     if (error == OK) {
         warn_if_expired(restoring);
