@@ -1,18 +1,15 @@
 #include "node/cluster/join.h"
-#include "base/address.h"
-#include "base/assert.h"
 #include "base/bytes.h"
-#include "base/bytes_trim.h"
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/text/shell_word.h"
 #include "base/tls/tls_chain.h"
 #include "cli/cli.h"
 #include "cli/cluster/certificate_options.h"
+#include "cli/cluster/join_plan.h"
 #include "cli/cluster/keep_content.h"
 #include "cli/cluster/label_options.h"
 #include "cli/cluster/local_change.h"
-#include "cli/cluster/resident.h"
 #include "cli/input.h"
 #include "cli/installed.h"
 #include "cli/installed_config.h"
@@ -21,21 +18,14 @@
 #include "cli/preview.h"
 #include "cli/report.h"
 #include "cli/service_user.h"
-#include "node/cluster/data_path.h"
-#include "node/cluster/discovery.h"
 #include "node/cluster/files.h"
-#include "node/cluster/join_token.h"
-#include "node/cluster/standing.h"
 #include "node/core/config.h"
-#include "node/core/own_address.h"
 #include "store/catalog/member_labels.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/utsname.h>
-#include <unistd.h>
 
 /* `caisson cluster join`: creates a new member with a token or the shared secret and the help of an
  * existing member, in a data directory of its own or as the installed node. cli/cluster/resident.h
@@ -47,7 +37,7 @@ static struct {
     struct cli_certificate tls;
     struct cli_list peers;
     const char *token, *token_file, *secret_file, *timeout;
-    const char *address, *config_file; /* For the installed node. */
+    const char *config_file; /* For the installed node. */
     bool is_witness, keeps_content, is_forced;
 } given;
 
@@ -131,19 +121,6 @@ static enum error join_peers(const struct cli_list *list, struct config *config,
     return error;
 }
 
-struct join_request {
-    struct config config;   /* Its join_peers hold the checked addresses. */
-    struct installed *node; /* NULL for a directory of its own. */
-    struct service_user user;
-    struct resident resident;
-    enum resident_fate fate;
-    struct installed_plan plan;
-    struct cluster_files files; /* The new member, or the resident if it stays. */
-    struct join_options join;
-    char cluster[33]; /* The one to join; "": not known yet. */
-    bool is_dry_run;
-};
-
 static bool is_installed(void)
 {
     const struct cli_place *place = &given.place;
@@ -152,15 +129,8 @@ static bool is_installed(void)
            place->raft_listen == NULL && place->data_listen == NULL;
 }
 
-static bool has_address(void)
-{
-    const struct cli_place *place = &given.place;
-
-    return place->address != NULL || place->listen != NULL || place->advertise != NULL ||
-           place->raft_listen != NULL || place->data_listen != NULL;
-}
-
-static enum error check_request(struct join_request *request, struct reason *why)
+static enum error check_request(struct join_request *request, struct config *peers,
+                                struct reason *why)
 {
     struct label_change labels = {.votes = VOTES_KEEP};
     enum error error;
@@ -172,7 +142,7 @@ static enum error check_request(struct join_request *request, struct reason *why
     if (!is_installed() && given.place.data_dir == NULL) {
         return fail(why, ERROR_INVALID, "--data-dir is required with these options");
     }
-    error = join_peers(&given.peers, &request->config, why);
+    error = join_peers(&given.peers, peers, why);
     error = error != OK ? error : cli_labels_read(&given.labels, &labels, why);
     if (error == OK && given.is_witness && labels.votes == VOTES_NO) {
         error = fail(why, ERROR_INVALID, "a witness must vote: omit --witness or --votes");
@@ -182,159 +152,9 @@ static enum error check_request(struct join_request *request, struct reason *why
                                    &request->join.timeout_ms, why);
     }
     request->join.is_witness = given.is_witness;
-    request->join.peers = (const char(*)[80])request->config.join_peers.items;
-    request->join.n_peers = request->config.join_peers.n;
+    request->join.peers = (const char(*)[80])peers->join_peers.items;
+    request->join.n_peers = peers->join_peers.n;
     return error;
-}
-
-static enum error check_invitation(struct join_request *request, struct reason *why)
-{
-    struct join_token parsed;
-    enum error error;
-
-    if (request->join.token == NULL) {
-        return shared_secret_check(bytes_trim(bytes_of_string(request->join.secret)), why);
-    }
-    error = join_token_parse(request->join.token, &parsed, why);
-    memcpy(request->cluster, parsed.cluster, sizeof request->cluster);
-    memory_wipe(&parsed, sizeof parsed);
-    return error;
-}
-
-/* --- what is there already -------------------------------------------------------------------- */
-
-/* A shared secret does not name its cluster, as a token does. */
-static enum error discover_cluster(struct join_request *request, struct reason *why)
-{
-    for (size_t i = 0; request->cluster[0] == '\0' && i < request->join.n_peers; i++) {
-        struct discovered peer;
-
-        discovery_ask(request->join.peers[i], request->join.secret, &peer);
-        if (peer.is_proven) {
-            memcpy(request->cluster, peer.cluster, sizeof request->cluster);
-        } else {
-            (void)fail(why, ERROR_UNAVAILABLE, "node at %s: %.400s", request->join.peers[i],
-                       peer.why.text);
-        }
-        memory_wipe(&peer, sizeof peer);
-    }
-    return request->cluster[0] != '\0' ? OK : ERROR_UNAVAILABLE;
-}
-
-static void ask_about_member(struct join_request *request)
-{
-    struct resident *resident = &request->resident;
-
-    resident->is_working = resident->verdict.is_running;
-    if (!request->is_dry_run) {
-        resident->doubt = standing_ask(&resident->verdict, request->join.peers,
-                                       request->join.n_peers, &resident->is_working,
-                                       &resident->doubt_why);
-    }
-}
-
-static enum error examine(struct join_request *request, const char *directory, struct reason *why)
-{
-    struct resident *resident = &request->resident;
-    struct data_verdict *verdict = &resident->verdict;
-    enum error error;
-
-    *resident =
-        (struct resident){.config_file = request->node != NULL ? request->node->config.file : "",
-                          .keeps_content = given.keeps_content,
-                          .is_forced = given.is_forced,
-                          .has_name = given.place.name != NULL,
-                          .has_address = has_address()};
-    service_user_enter(request->user);
-    data_verdict_read(directory, verdict);
-    service_user_leave();
-    if (!data_verdict_has_member(verdict) || !verdict->has_identity) {
-        return OK;
-    }
-    error = discover_cluster(request, why);
-    resident->is_ours = strcmp(verdict->identity.cluster, request->cluster) == 0;
-    if (resident->is_ours && verdict->state == DATA_MEMBER) {
-        ask_about_member(request);
-    } else if (!resident->is_ours) {
-        resident->doubt = request->node != NULL
-                              ? installed_check_unused(request->node, verdict, &resident->doubt_why)
-                              : fail(&resident->doubt_why, ERROR_EXISTS,
-                                     "%s already contains a node of another cluster", directory);
-        resident->is_unused = resident->doubt == OK;
-    }
-    /* The join itself waits for a silent peer, but only an unused registry may go for any cluster.
-     */
-    return resident->is_unused ? OK : error;
-}
-
-/* --- the new member --------------------------------------------------------------------------- */
-
-/* By default, a node has the machine's name, and the address that reaches the first peer unless an
- * option names a listener. */
-static enum error place_in_directory(struct join_request *request, const struct node_identity *old,
-                                     struct reason *why)
-{
-    struct cli_place place = given.place;
-    const char *peer = request->join.peers[0];
-    bool keeps_addresses = old != NULL && !has_address() && cli_place_keeps_host(old, peer);
-    struct node_identity *identity = &request->files.identity;
-    struct utsname machine;
-    char host[HOST_MAX];
-    enum error error = keeps_addresses ? OK : cli_place_towards(&place, peer, host, why);
-
-    CHECK(uname(&machine) == 0);
-    place.name = place.name != NULL ? place.name : old != NULL ? old->name : machine.nodename;
-    error = error != OK ? error : cli_place_files(&place, &request->files, why);
-    if (error == OK && keeps_addresses) {
-        struct node_identity kept = *old;
-
-        memcpy(kept.name, identity->name, sizeof kept.name);
-        *identity = kept;
-        address_listener(kept.client_address, request->files.client_listen);
-    }
-    return error;
-}
-
-static enum error place_installed(struct join_request *request, const struct node_identity *old,
-                                  struct reason *why)
-{
-    const struct data_verdict *verdict = &request->resident.verdict;
-    struct installed_plan *plan = &request->plan;
-    const char *peer = request->join.peers[0], *name = given.place.name;
-    struct utsname machine;
-    struct config scratch;
-    enum error error = OK;
-
-    if (verdict->has_identity) {
-        address_host(verdict->identity.raft_address, plan->old_host);
-    }
-    if (given.address != NULL) {
-        error = own_address_parse(given.address, plan->host, why);
-    } else if (old != NULL && (request->resident.is_working || cli_place_keeps_host(old, peer))) {
-        memcpy(plan->host, plan->old_host, sizeof plan->host);
-    } else {
-        error = own_address_towards(peer, plan->host, why);
-    }
-    CHECK(uname(&machine) == 0);
-    /* A clone's configuration has the name of the original. */
-    if (error == OK && (name != NULL || verdict->state == DATA_CLONED)) {
-        config_init(&scratch);
-        error = config_set(&scratch, "name", name != NULL ? name : machine.nodename, why);
-        memcpy(plan->name, scratch.name, sizeof plan->name);
-    }
-    request->join.is_witness |= request->node->config.join_witness;
-    return error == OK ? installed_plan_member(request->node, old, plan, &request->files, why)
-                       : error;
-}
-
-/* Errors in the options are ERROR_INVALID. */
-static enum error make_plan(struct join_request *request, struct reason *why)
-{
-    const struct node_identity *old = resident_defaults(&request->resident);
-    enum error error = request->node != NULL ? place_installed(request, old, why)
-                                             : place_in_directory(request, old, why);
-
-    return error == OK ? cli_labels_read(&given.labels, &request->files.labels, why) : error;
 }
 
 /* --- joining ---------------------------------------------------------------------------------- */
@@ -518,43 +338,24 @@ static int show_dry_run(struct join_request *request, struct reason *why)
     return error == OK ? cli_show_new_node(&request->files) : cli_fail_with(error, why);
 }
 
-/* A new directory belongs to the caller, and one that has files to their owner. */
-static enum error open_directory(struct join_request *request, struct reason *why)
-{
-    const char *directory = given.place.data_dir;
-
-    request->user = (struct service_user){geteuid(), getegid()};
-    if (strlen(directory) >= sizeof request->files.directory) {
-        return fail(why, ERROR_INVALID, "--data-dir is too long");
-    }
-    return data_path_exists(directory, "blobs")
-               ? service_user_of_files(directory, &request->user, why)
-               : OK;
-}
-
 static int join(struct join_request *request, struct reason *why)
 {
     struct installed *node = request->node;
-    enum error error = node != NULL ? installed_open(node, given.config_file, why)
-                                    : open_directory(request, why);
+    enum error error = node != NULL ? installed_open(node, given.config_file, why) : OK;
 
-    if (error == ERROR_NOT_FOUND && node != NULL && given.config_file == NULL) {
+    if (error == ERROR_NOT_FOUND && given.config_file == NULL) {
         return cli_fail(CLI_USAGE,
                         "no node is installed here (%s): --data-dir and --name are required",
                         why->text);
     }
     if (error == OK && node != NULL) {
-        request->user = node->user;
         error = cli_certificate_use(&given.tls, node, request->is_dry_run, why);
     }
-    error = error != OK ? error : check_invitation(request, why);
-    error = error != OK ? error
-                        : examine(request,
-                                  node != NULL ? node->config.data_dir : given.place.data_dir, why);
+    error = error != OK ? error : join_plan_examine(request, why);
     if (error != OK) {
         return cli_fail_with(error, why);
     }
-    error = make_plan(request, why);
+    error = join_plan_member(request, why);
     if (error == ERROR_INVALID && node == NULL) {
         return cli_fail(CLI_USAGE, "%s", why->text);
     }
@@ -602,7 +403,7 @@ static const struct cli_option options[] = {
     CLI_OPTION("--secret-file", given.secret_file),
     CLI_OPTION("--peer", given.peers),
     CLI_DURATION_OPTION("--timeout", given.timeout),
-    CLI_OPTION("--address", given.address),
+    CLI_OPTION("--address", given.place.address),
     CLI_OPTION("--witness", given.is_witness),
     CLI_OPTION("--keep-content", given.keeps_content),
     CLI_OPTION("--force", given.is_forced),
@@ -613,7 +414,12 @@ static const struct cli_option options[] = {
 static int run_join(const struct cli_args *args)
 {
     struct installed node;
-    struct join_request request = {.node = is_installed() ? &node : NULL,
+    struct config peers; /* Its join_peers hold the checked addresses. */
+    struct join_request request = {.place = &given.place,
+                                   .labels = &given.labels,
+                                   .node = is_installed() ? &node : NULL,
+                                   .keeps_content = given.keeps_content,
+                                   .is_forced = given.is_forced,
                                    .is_dry_run = args->is_dry_run};
     struct reason why = {""};
     enum error error;
@@ -627,8 +433,7 @@ static int run_join(const struct cli_args *args)
     if (cli_certificate_check(&given.tls, is_installed()) != CLI_OK) {
         return CLI_USAGE;
     }
-    given.place.address = given.address;
-    error = check_request(&request, &why);
+    error = check_request(&request, &peers, &why);
     if (error != OK) {
         return cli_fail(CLI_USAGE, "%s", why.text);
     }
