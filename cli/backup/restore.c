@@ -455,7 +455,7 @@ static int run_in_directory(struct backup_restoring *restoring, bool is_dry_run)
     if (cli_place_files(&given.place, files, &why) != OK) {
         return cli_fail(CLI_USAGE, "%s", why.text);
     }
-    error = cluster_restore_check_directory(files, &why);
+    error = cluster_restore_check_directory(files->directory, &why);
     if (error != OK) {
         return cli_fail_with(error, &why);
     }

@@ -69,7 +69,31 @@ enum error installed_restore_plan(struct installed_restore *restore, struct reas
                         : installed_plan_member(&restore->node, old, &restore->plan, files, why);
     /* A restored cluster starts with one site and no zones, whatever this machine had. */
     files->labels = (struct label_change){.votes = VOTES_KEEP};
-    files->gives_up = data_verdict_has_member(&verdict);
+    return error;
+}
+
+/* Only the node's user can judge the member, so that user gives it up. */
+static enum error give_up_member(const struct installed_restore *restore, struct reason *why)
+{
+    const struct installed *node = &restore->node;
+    struct data_verdict verdict;
+    struct cluster_files files;
+    enum error error = OK;
+
+    installed_verdict(node, &verdict);
+    if (!data_verdict_has_member(&verdict)) {
+        return OK;
+    }
+    if (!restore->is_forced) { /* Its service was running until now. */
+        error = installed_check_unused(node, &verdict, why);
+    }
+    cluster_files_init(&files);
+    memcpy(files.directory, node->config.data_dir, sizeof files.directory);
+    files.gives_up = true;
+    service_user_enter(node->user);
+    error = error != OK ? error : cluster_files_claim(&files, why);
+    service_user_leave();
+    cluster_files_release(&files);
     return error;
 }
 
@@ -79,14 +103,8 @@ static enum error run(void *data, struct reason *why)
     struct installed_restore *restore = data;
     const struct installed *node = &restore->node;
     struct reason later;
-    enum error error = OK, of_owner;
+    enum error error = give_up_member(restore, why), of_owner;
 
-    if (restore->is_unused && !restore->is_forced) { /* Its service was running until now. */
-        struct data_verdict stopped;
-
-        installed_verdict(node, &stopped);
-        error = installed_check_unused(node, &stopped, why);
-    }
     error = error != OK ? error
                         : backup_restoring_run(restore->restoring, &restore->n_missing, why);
     cluster_restore_release(&restore->restoring->cluster);

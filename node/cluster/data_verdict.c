@@ -337,13 +337,18 @@ enum error data_verdict_check_vacant(const struct data_verdict *verdict, const c
                                      struct reason *why)
 {
     enum error error;
+    bool has_file;
 
     if (data_verdict_is_vacant(verdict)) {
         return OK;
     }
-    if (verdict->state == DATA_MEMBER) {
+    /* The caller may be another user than the node's, and may not be able to judge it. */
+    if (verdict->state == DATA_MEMBER ||
+        (verdict->state == DATA_UNKNOWN && verdict->has_identity)) {
         return fail(why, ERROR_EXISTS, "%s already contains a node", verdict->directory);
     }
+    has_file = data_verdict_has_member(verdict) &&
+               data_path_exists(verdict->directory, IDENTITY_FILE);
     error = data_verdict_fail(verdict, config_file, why);
-    return data_path_exists(verdict->directory, IDENTITY_FILE) ? ERROR_EXISTS : error;
+    return has_file ? ERROR_EXISTS : error;
 }

@@ -304,9 +304,6 @@ enum error cluster_files_claim(struct cluster_files *files, struct reason *why)
     if (error == OK && !is_vacant) {
         error = damaged_member_mark(files->directory, why);
     }
-    if (error == OK) {
-        file_modes_claim(files->directory);
-    }
     return error;
 }
 
@@ -343,6 +340,7 @@ enum error cluster_files_create(struct cluster_files *files, struct bytes bootst
     PRE(files->identity.member != 0 && strlen(files->identity.cluster) == 32);
     error = files->is_restored ? OK : cluster_files_claim(files, why);
     if (error == OK) {
+        file_modes_claim(files->directory);
         error = damaged_member_clear(files->directory, why);
     }
     if (error == OK) {

@@ -69,33 +69,26 @@ static enum error empty(const struct cluster_restore *restore, const char *name,
     return error;
 }
 
-enum error cluster_restore_check_directory(const struct cluster_files *files, struct reason *why)
+enum error cluster_restore_check_directory(const char *directory, struct reason *why)
 {
-    struct cluster_files place = *files;
     struct data_verdict verdict;
 
-    data_verdict_read(files->directory, &verdict);
-    place.gives_up |= verdict.state == DATA_RESTORING;
-    return cluster_files_check_place(&place, why);
+    data_verdict_read(directory, &verdict);
+    return verdict.state == DATA_RESTORING ? OK : data_verdict_check_vacant(&verdict, "", why);
 }
 
-/* Lock the directory and mark it. Only content of an earlier try, or of a member that is given up,
+/* Lock the directory and mark it. Only content of an earlier try, or of a member that was given up,
  * stays. */
 static enum error claim(struct cluster_restore *restore, struct reason *why)
 {
     static const char *const names[] = {"log", "snapshots", "meta"};
-    struct cluster_files *files = &restore->files;
-    const char *directory = files->directory;
-    enum error error = cluster_restore_check_directory(files, why);
-    struct data_verdict verdict;
+    const char *directory = restore->files.directory;
+    /* In a directory that does not belong to a node, not even the lock file is created. */
+    enum error error = cluster_restore_check_directory(directory, why);
 
-    error = error != OK ? error : cluster_files_lock(files, why);
-    data_verdict_read(directory, &verdict);
-    /* A second attempt must not replace the files that the first one has put aside. */
-    if (error == OK && verdict.state != DATA_RESTORING) {
-        error = cluster_files_claim(files, why);
-        error = error != OK ? error : damaged_member_clear(directory, why);
-    }
+    error = error != OK && error != ERROR_EXISTS ? error : cluster_files_lock(&restore->files, why);
+    error = error != OK ? error : cluster_restore_check_directory(directory, why);
+    error = error != OK ? error : damaged_member_clear(directory, why);
     if (error == OK) {
         error = durable_write(directory, RESTORING_FILE, 0600,
                               BYTES_LITERAL("caisson backup restore\n"), why);

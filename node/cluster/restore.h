@@ -23,8 +23,7 @@ struct blob_store;
 struct catalog;
 
 struct cluster_restore {
-    struct cluster_files
-        files; /* In: directory, gives_up, and the identity's name and addresses. */
+    struct cluster_files files; /* In: directory and the identity's name and addresses. */
     const char *admin_password; /* New password of the user 'admin'; NULL: unchanged. */
     uint64_t token_ttl_ms;      /* 0: it does not expire. */
     char token[JOIN_TOKEN_MAX]; /* Out: for more nodes. */
@@ -47,10 +46,9 @@ struct restore_state {
     void *data;
 };
 
-/* Is the directory empty, from an earlier try, or to be given up? Changes nothing; errors as
+/* Is the directory vacant, or from an earlier try? Changes nothing; errors as
  * below. */
-enum error cluster_restore_check_directory(const struct cluster_files *files,
-                                           struct reason *why) MUST_USE;
+enum error cluster_restore_check_directory(const char *directory, struct reason *why) MUST_USE;
 /* The rest of *restore must be zeros, and files initialized. ERROR_EXISTS: the directory has a
  * node; ERROR_FOREIGN: it has other files; ERROR_BUSY; ERROR_CORRUPT: the state is damaged;
  * ERROR_UNSUPPORTED: a newer program wrote it. */

@@ -256,7 +256,8 @@ def test_growth__addresses_that_the_machines_do_not_have(made):
     them.wait_ready([2])
     failed = them.run(2, f"{line} --address {typo}", check=False)
     assert failed.returncode == 5 and "repeat this command with the right --address" in failed.stderr, failed
-    them.run(1, f"iptables -t nat -A OUTPUT -d {public} -j DNAT --to {them.host(2)}")
+    harness.command(*them.network.inside(1), "iptables", "-w", "-t", "nat", "-A", "OUTPUT", "-d", public, "-j", "DNAT",
+                    "--to", them.host(2))
     assert "behind NAT" in them.run(2, f"{line} --address {public}").stderr
     them.passwords[2] = them.passwords[1]
     assert them.is_ready(2), "a join succeeds only when the node is ready"
