@@ -386,8 +386,8 @@ paths:
       summary: Remove a node permanently
       description: >-
         Rejected with 409 if the remaining nodes would have no quorum, if content would be lost, or if another node was
-        removed in the meantime. The response is sent after the other copies of the node's content have been read, which
-        can take minutes.
+        removed in the meantime. The response is sent after recent pushes have been copied and the other copies of the
+        node's content have been read, which can take minutes.
       operationId: removeMember
       tags: [Cluster]
       x-caisson-right: admin
@@ -893,9 +893,25 @@ paths:
       responses:
         '202': {$ref: '#/components/responses/Object'}
         default: {$ref: '#/components/responses/Errors'}
+  /api/v1/gc/release:
+    post:
+      summary: End the time in which deleted images can be restored
+      description: >-
+        The next garbage collection removes their content, except for what pushes have uploaded or requested since.
+        Removing an image leaves layers that wait in turn, so repeat the request until the preview shows neither
+        `deleted` nor `undo`. Requires feature level 10.
+      operationId: releaseGc
+      tags: [Retention]
+      x-caisson-right: admin
+      responses:
+        '204': {description: Released}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/gc/preview:
     get:
       summary: List the content that garbage collection would remove now, and its size
+      description: >-
+        `waiting.reasons` has `bytes` and `until` for each reason why unused content is not yet due: `deleted`, `undo`,
+        `push`, `pull`, `untagged`, `restored` and `backup`. `until` is null if the wait has no end.
       operationId: previewGc
       tags: [Retention]
       x-caisson-right: admin

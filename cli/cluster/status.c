@@ -10,6 +10,7 @@
 #include "cli/doctor/bucket.h"
 #include "cli/doctor/cluster.h"
 #include "cli/doctor/findings.h"
+#include "cli/doctor/gc_waiting.h"
 #include "cli/member_labels.h"
 #include "cli/output.h"
 #include "cli/quantity.h"
@@ -304,6 +305,7 @@ static void print_status(const struct cli_args *args, const json_t *cluster)
         print_space(json_object_get(cluster, "space"));
     }
     print_collection(json_object_get(cluster, "collection"));
+    gc_waiting_print_if_full(args->client, cluster);
     print_bucket(json_object_get(cluster, "bucket"));
     if (!is_single(cluster)) {
         bucket_print_members(cluster);

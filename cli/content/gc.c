@@ -1,6 +1,7 @@
 /* `caisson gc`: the collection of unreferenced content, and how long it waits. */
 
 #include "base/bytes.h"
+#include "base/clock.h"
 #include "base/digest.h"
 #include "base/json.h"
 #include "cli/answers.h"
@@ -9,9 +10,11 @@
 #include "cli/client.h"
 #include "cli/config/edit.h"
 #include "cli/config/setting.h"
+#include "cli/doctor/gc_waiting.h"
 #include "cli/image_argument.h"
 #include "cli/options.h"
 #include "cli/output.h"
+#include "cli/progress.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
 #include "cli/table.h"
@@ -20,14 +23,20 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <uv.h>
 
 #define PATH      "/api/v1/gc"
 #define NAMED_MAX 10u /* The most images that are named outside a table. */
+/* For --now. Removing an index, its images and their layers takes one release each. */
+#define RELEASES_MAX 6u
+#define POLL_MS      500u
+#define STALL_MS     3000u
+#define WAIT_MAX_MS  (5ull * 60 * 1000)
 
 static struct {
     const char *grace, *untagged, *glob;
     const char *audit, *tag_history, *promotions;
-    bool is_forced;
+    bool is_forced, is_now;
 } given;
 
 /* --- untagged images -------------------------------------------------------------------------- */
@@ -116,6 +125,7 @@ static void print_preview(const json_t *body)
     if (!cli_is_quiet()) {
         print_untagged(body, 0);
         print_due(stdout, "Would remove", body);
+        gc_waiting_print(body);
     }
 }
 
@@ -123,20 +133,20 @@ static void print_started(const json_t *body)
 {
     const char *starts_in = json_member_string(body, "starts_in");
 
-    if (cli_is_quiet()) {
+    if (cli_wants_data()) {
+        cli_print_data(body);
+    }
+    if (cli_wants_data() || cli_is_quiet()) {
         return;
     }
     if (starts_in != NULL) {
         cli_line("The leader has just started, or a clock was changed. Garbage collection starts "
-                 "when the leader can be sure that leases have expired, in %s.",
+                 "when the leader can be sure that leases have expired, in %s. `caisson gc run "
+                 "--now` removes deleted images at once.",
                  starts_in);
     }
     print_due(stdout, "To remove", json_object_get(body, "due"));
-}
-
-static int judge_started(const json_t *body)
-{
-    return json_member_string(body, "starts_in") != NULL ? CLI_WAITING : CLI_OK;
+    gc_waiting_print(json_object_get(body, "due"));
 }
 
 static int ask(const struct cli_args *args)
@@ -154,15 +164,140 @@ static int ask(const struct cli_args *args)
     return code;
 }
 
+/* Start a collection. The caller owns *out, the leader's state; errors as for cli_fetch(). The
+ * answer to the start examines only part of a large registry. */
+static int start(const struct cli_args *args, json_t **out)
+{
+    int code = cli_fetch(args->client, &(struct cli_call){.method = "POST", .path = PATH}, out);
+    const json_t *waiting = json_object_get(json_object_get(*out, "due"), "waiting");
+
+    if (!json_is_false(json_object_get(waiting, "is_complete"))) {
+        return code;
+    }
+    json_decref(*out);
+    return cli_fetch(args->client, &(struct cli_call){.method = "GET", .path = PATH}, out);
+}
+
+/* --- run --now -------------------------------------------------------------------------------- */
+
+static json_int_t count_items(const json_t *counts)
+{
+    return json_member_int(counts, "manifests", 0) + json_member_int(counts, "links", 0) +
+           json_member_int(counts, "blobs", 0);
+}
+
+static bool is_nothing_due(const json_t *due)
+{
+    return count_items(due) == 0 && json_is_true(json_object_get(due, "is_complete"));
+}
+
+/* Run the collection until nothing is due, or it makes no progress. The caller owns *last, the
+ * leader's last answer, also after a failure. */
+static int collect_due(const struct cli_args *args, uint64_t began_ms, json_t **last)
+{
+    uint64_t progress_ms = clock_monotonic_ms();
+    json_int_t n_collected = -1;
+
+    for (;;) {
+        const json_t *due;
+        int code;
+
+        json_decref(*last);
+        code = start(args, last);
+        due = json_object_get(*last, "due");
+        if (count_items(json_object_get(*last, "collected")) != n_collected) {
+            n_collected = count_items(json_object_get(*last, "collected"));
+            progress_ms = clock_monotonic_ms();
+        }
+        if (code != CLI_OK || clock_monotonic_ms() - progress_ms >= STALL_MS ||
+            clock_monotonic_ms() - began_ms >= WAIT_MAX_MS || is_nothing_due(due)) {
+            return code;
+        }
+        progress_wait(began_ms, "removing %s",
+                      CLI_SIZE((uint64_t)json_member_int(due, "bytes", 0)));
+        uv_sleep(POLL_MS);
+    }
+}
+
+/* What the removal of an image leaves behind begins a wait of its own, so release repeatedly. The
+ * caller owns *last, as above. */
+static int release_all(const struct cli_args *args, json_t **last)
+{
+    const struct cli_call release = {.method = "POST", .path = PATH "/release"};
+    uint64_t began_ms = clock_monotonic_ms();
+    int code = CLI_WAITING;
+
+    for (unsigned i = 0; i < RELEASES_MAX && code == CLI_WAITING; i++) {
+        const json_t *due;
+
+        code = cli_fetch(args->client, &release, NULL);
+        code = code != CLI_OK ? code : collect_due(args, began_ms, last);
+        due = json_object_get(*last, "due");
+        if (code == CLI_OK && (!is_nothing_due(due) || gc_waiting_releasable(due) > 0)) {
+            code = CLI_WAITING;
+        }
+    }
+    progress_wait_end();
+    return code;
+}
+
+/* Show what would be removed, and ask unless this is a dry run. */
+static int preview_now(const struct cli_args *args)
+{
+    FILE *to = args->is_dry_run ? stdout : stderr;
+    json_t *preview;
+    int code = cli_fetch(args->client, &(struct cli_call){.method = "GET", .path = PATH "/preview"},
+                         &preview);
+
+    if (code == CLI_OK && args->is_dry_run && cli_wants_data()) {
+        cli_print_data(preview);
+    } else if (code == CLI_OK) {
+        print_due(to, "Would remove", preview);
+        fprintf(to, "Would also remove %s of deleted images, which can still be restored.\n",
+                CLI_SIZE((uint64_t)gc_waiting_releasable(preview)));
+    }
+    json_decref(preview);
+    return code != CLI_OK ? code : cli_confirm(args, "Remove them permanently?");
+}
+
+static int run_now(const struct cli_args *args)
+{
+    int code = args->is_dry_run || cli_asks(args) ? preview_now(args) : CLI_OK;
+    json_t *last = NULL;
+
+    if (code != CLI_OK || args->is_dry_run) {
+        return code;
+    }
+    code = release_all(args, &last);
+    if (code == CLI_OK && !cli_wants_data() && !cli_is_quiet()) {
+        cli_line("Removed the content of deleted images. No setting was changed.");
+        gc_waiting_print(json_object_get(last, "due"));
+    } else if (last != NULL) {
+        print_started(last);
+    }
+    json_decref(last);
+    return code;
+}
+
 static int run_run(const struct cli_args *args)
 {
-    const struct cli_call call = {.method = "POST", .path = PATH};
-    int code = cli_asks(args) ? ask(args) : CLI_OK;
+    json_t *body = NULL;
+    int code;
 
+    if (given.is_now) {
+        return run_now(args);
+    }
     if (args->is_dry_run) {
         return cli_get(args->client, PATH "/preview", print_preview);
     }
-    return code != CLI_OK ? code : cli_show(args->client, &call, print_started, judge_started);
+    code = cli_asks(args) ? ask(args) : CLI_OK;
+    code = code != CLI_OK ? code : start(args, &body);
+    if (code == CLI_OK) {
+        print_started(body);
+        code = json_member_string(body, "starts_in") != NULL ? CLI_WAITING : CLI_OK;
+    }
+    json_decref(body);
+    return code;
 }
 
 /* --- why -------------------------------------------------------------------------------------- */
@@ -296,6 +431,7 @@ static void print_settings(const json_t *body)
     cli_line("%s: %s", cli_heading("closed promotions", "ended promotions"),
              cli_text_or(history, "promotions", "forever"));
     print_untagged(json_object_get(body, "due"), NAMED_MAX);
+    gc_waiting_print(json_object_get(body, "due"));
 }
 
 static int find(const struct cli_client *client, const char *name, json_t **out, uint64_t *seen)
@@ -496,7 +632,8 @@ static const char update_usage[] =
     "  caisson gc update --untagged 14d --repositories 'dev/**'\n"
     "  caisson gc update --audit 730d --tag-history 365d --promotions 365d\n";
 
-static const struct cli_action run = {run_run, CLI_NONE("gc"), .changes = true};
+static const struct cli_option run_options[] = {CLI_OPTION("--now", given.is_now), {0}};
+static const struct cli_action run = {run_run, CLI_NONE("gc"), run_options, .changes = true};
 
 const struct cli_command cli_gc_commands[] = {
     {"gc show", CLI_NEW, "show the settings, and how much is untagged",
@@ -505,11 +642,15 @@ const struct cli_command cli_gc_commands[] = {
     {"gc update", CLI_NEW, "change how long unused data and history are kept", update_usage,
      CLI_SETTING(update, gc, CLI_NONE("gc update"), update_options)},
     {"gc run", CLI_NEW, "run garbage collection now",
-     "Usage: caisson gc run\n"
+     "Usage: caisson gc run [--now]\n"
+     "\n"
+     "  --now   also remove deleted images that could still be restored, and wait\n"
+     "          until they are gone; a push that reuses their layers can fail\n"
      "\n"
      "Runs garbage collection now, instead of waiting for the leader's next automatic\n"
-     "run. Content that has a tag, a manifest or a lease is kept. A dry run lists what\n"
-     "would be removed.\n"
+     "run. Content that has a tag, a manifest or a lease is kept. The command shows\n"
+     "how much unused content still waits, until when, and how to remove it sooner.\n"
+     "A dry run lists what would be removed.\n"
      "\n"
      "Example:\n  caisson gc run --dry-run\n",
      &run},

@@ -379,6 +379,9 @@ void cluster_time_find(const json_t *cluster, uint64_t now_ms, struct findings *
     }
 }
 
+#define FULL_DISK_FIX                                                                              \
+    "Delete images and run `caisson gc run`, or use a larger disk (free_space_mark is the limit)."
+
 /* kept_free: space that uploads must leave free, if the member does not tell. A member that has not
  * reported yet has no sizes. */
 static void find_disk(const json_t *member, int64_t kept_free, struct findings *out)
@@ -408,12 +411,12 @@ static void find_disk(const json_t *member, int64_t kept_free, struct findings *
         findings_add(out, FINDING_SOON, "disk",
                      "the disk of the standby node %s is full: it stores no further copies",
                      name_of(member));
-        findings_fix(out, "Free some space, or use a larger disk (free_space_mark is the limit).");
+        findings_fix(out, FULL_DISK_FIX);
     } else if (is_full) {
         findings_add(out, FINDING_BAD, "disk",
                      "the disk of %s is full: it rejects uploads with %" PRId64 " MiB left",
                      name_of(member), free_bytes >> 20);
-        findings_fix(out, "Free some space, or use a larger disk (free_space_mark is the limit).");
+        findings_fix(out, FULL_DISK_FIX);
     } else if (part < DISK_SOON_PART) {
         findings_add(out, part < DISK_BAD_PART ? worst : FINDING_SOON, "disk",
                      "the disk of %s is nearly full: %" PRId64 "%% (%" PRId64 " MiB) free",
@@ -486,7 +489,7 @@ static void find_content(const json_t *cluster, struct findings *out)
     if (json_is_true(json_object_get(repair, "is_full"))) {
         findings_add(out, FINDING_BAD, "content", "%s has no space for its share of the copies",
                      name_of(json_object_get(cluster, "node")));
-        findings_fix(out, "Free some space on its disk, or add a node.");
+        findings_fix(out, "Delete images and run `caisson gc run`, or add a node.");
     }
     if (failure != NULL) {
         findings_add(out, FINDING_BAD, "content", "%s cannot store copies: %s",

@@ -12,6 +12,7 @@
 #include "cli/doctor/cluster_layout.h"
 #include "cli/doctor/exceptions.h"
 #include "cli/doctor/findings.h"
+#include "cli/doctor/gc_waiting.h"
 #include "cli/doctor/holds.h"
 #include "cli/doctor/issuers.h"
 #include "cli/doctor/jobs.h"
@@ -204,6 +205,7 @@ static void ask_with_quorum(const struct cli_client *client, const json_t *clust
                             struct findings *out)
 {
     findings_ask(client, "/api/v1/lost", lost_images_report, out);
+    gc_waiting_ask(client, cluster, out);
     findings_ask(client, "/api/v1/read-only", frozen_find, out);
     findings_ask(client, "/api/v1/holds", rollback_holds_find, out);
     findings_ask(client, "/api/v1/quotas?used=95", quotas_find, out);

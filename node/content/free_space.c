@@ -61,7 +61,8 @@ enum error upload_pick_member(struct worker *worker, struct bytes repository, ui
     if (error == OK) {
         error = fail(why, ERROR_FULL,
                      "the disks of %zu of the %zu nodes are full, and a push needs %u copies: free "
-                     "up space on them (`caisson cluster status` shows which)",
+                     "up space on them (`caisson cluster status` shows which, and `caisson gc run` "
+                     "how)",
                      n_full, members.n, quorum);
         uploads_add_note(worker->content->uploads, why);
     }

@@ -162,7 +162,9 @@ static enum error check_space(struct uploads *uploads, uint64_t kept, struct rea
     enum error error = blob_store_has_room(uploads->blobs, kept, 0, &found);
 
     if (error != OK) {
-        fail(why, error, "%s is not accepting uploads: %.300s; free up space on that node",
+        fail(why, error,
+             "%s is not accepting uploads: %.300s; free up space on that node "
+             "(`caisson gc run` shows how)",
              uploads->name, found.text);
         uploads_add_note(uploads, why);
     }

@@ -103,6 +103,7 @@ static const struct form forms[] = {
     {"site.changed", "{actor} {site_change}", NULL},
     {"site.removed", "{actor} deleted the standby site {object}", NULL},
     {"join-token.used", "a node used a join token", NULL},
+    {"blobs.released", "{actor} ended the time in which deleted images can be restored", NULL},
     {"blob.forgotten", "{actor} accepted the loss of the scan findings {object}", NULL},
     {"blob.repaired", "{actor} repaired the lost blob {object}", NULL},
     {"copy.damaged", "node {node} found its copy of {digest} damaged", NULL},

@@ -128,6 +128,16 @@ static struct keep_verdict by_limit(const struct question *question)
                : kept_until(question, KEEP_REASON_SETTING, stamp_time(txn, since_ms) + limit_ms);
 }
 
+static struct keep_verdict by_undo(const struct question *question, uint64_t until_ms)
+{
+    struct keep_verdict verdict = kept_until(question, KEEP_REASON_UNDO, until_ms);
+
+    return verdict.reason != KEEP_REASON_NONE &&
+                   undo_is_released(question->txn, question->repository, question->digest)
+               ? goes
+               : verdict;
+}
+
 /* The undo period replaces the time limit, whether it is shorter or longer. */
 static struct keep_verdict by_age(const struct question *question)
 {
@@ -135,9 +145,8 @@ static struct keep_verdict by_age(const struct question *question)
     uint64_t retired_ms = retired_until(txn, question->repository, question->digest);
     uint64_t since_ms = untagged_since(txn, question->repository, question->digest);
 
-    return retired_ms == 0
-               ? by_limit(question)
-               : kept_until(question, KEEP_REASON_UNDO, stamp_deadline(txn, since_ms, retired_ms));
+    return retired_ms == 0 ? by_limit(question)
+                           : by_undo(question, stamp_deadline(txn, since_ms, retired_ms));
 }
 
 static struct keep_verdict by_pull(const struct question *question)
@@ -184,9 +193,9 @@ static struct keep_verdict judge_untagged(const struct question *question)
         return judge_untagged_at_level_8(question);
     }
     verdict = later(by_age(question), by_grace(question));
-    verdict = later(verdict, kept_until(question, KEEP_REASON_UNDO,
-                                        undo_of_tags_until(question->txn, question->repository,
-                                                           question->digest)));
+    verdict =
+        later(verdict, by_undo(question, undo_of_tags_until(question->txn, question->repository,
+                                                            question->digest)));
     if (verdict.reason == KEEP_REASON_NONE || mode == DELETION_EXPLAINED) {
         verdict = later(verdict, by_pull(question));
     }

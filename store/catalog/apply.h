@@ -62,6 +62,7 @@ APPLY(quota_delete);
 APPLY(collect);
 APPLY(grace_renew);
 APPLY(drop_unknown);
+APPLY(collection_release);
 APPLY(collection_put);
 APPLY(untagged_lifetime_put);
 APPLY(untagged_lifetime_delete);

@@ -122,6 +122,7 @@ struct unpacker;
     X(COMMAND_COLLECT, 50, "gc.collect")                                                           \
     X(COMMAND_GRACE_RENEW, 51, "lease.renew")                                                      \
     X(COMMAND_DROP_UNKNOWN, 52, "gc.unknown")                                                      \
+    X(COMMAND_COLLECTION_RELEASE, 178, "gc.release")                                               \
     X(COMMAND_COLLECTION_PUT, 53, "gc.settings")                                                   \
     X(COMMAND_HISTORY_LIFETIMES_PUT, 172, "history.settings")                                      \
     X(COMMAND_MANIFEST_EXPIRE, 54, "manifest.expire")                                              \

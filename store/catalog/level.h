@@ -53,9 +53,11 @@ struct catalog_txn;
 #define LEVEL_VERIFIED 8u
 /* The level of version 0.9. */
 #define LEVEL_RELEASES 9u
-#define LEVEL_MAX      1000000u
-#define VERSION_MAX    63
-#define LEVEL_TEXT_MAX 160
+/* The level of version 0.10. */
+#define LEVEL_RESILIENCE 10u
+#define LEVEL_MAX        1000000u
+#define VERSION_MAX      63
+#define LEVEL_TEXT_MAX   160
 
 /* NULL: this program does not know the kind. */
 const struct command_row *catalog_command_row(const struct catalog *catalog,

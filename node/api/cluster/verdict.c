@@ -91,9 +91,10 @@ const struct problem_words problem_words[PROBLEM_KINDS_N] = {
          "again, rescan the images of the receipts, or run caisson backup repair PLACE.",
          true},
     [PROBLEM_FEW_COPIES] = {"few_copies", "", false},
-    [PROBLEM_NO_ROOM] = {"no_room", "Free some space, or use a larger disk.", true},
+    [PROBLEM_NO_ROOM] = {"no_room", "Delete images and run `caisson gc run`, or use a larger disk.",
+                         true},
     [PROBLEM_NO_ROOM_FOR_COPIES] = {"no_room_for_copies",
-                                    "Free some space on its disk, or add a node.", true},
+                                    "Delete images and run `caisson gc run`, or add a node.", true},
     [PROBLEM_STANDBY_NODE] =
         {"standby_node",
          "Check that node, and the link between the sites. Pushes do not wait for it.", false},

@@ -18,11 +18,11 @@ struct worker;
  *
  *   GET    /api/v1/gc               settings, the last collection, content that is due
  *   POST   /api/v1/gc               collect now
- *   GET    /api/v1/gc/preview       the content it would remove, and its size; with ?untagged= and
- *                                   &repositories=, as if that setting were made ("unset": removed)
- *   GET    /api/v1/gc/why/{digest}  why content is kept, and until when
- *   PUT    /api/v1/gc/settings      {"lease"}, {"untagged", "repositories"}; less than 10 minutes
- *                                   needs "force": true. Or any of {"audit", "tag_history",
+ *   POST   /api/v1/gc/release       end the waits of what has been deleted
+ *   GET    /api/v1/gc/preview       the content it would remove, and what waits; with ?untagged=
+ * and &repositories=, as if that setting were made ("unset": removed) GET /api/v1/gc/why/{digest}
+ * why content is kept, and until when PUT    /api/v1/gc/settings      {"lease"}, {"untagged",
+ * "repositories"}; less than 10 minutes needs "force": true. Or any of {"audit", "tag_history",
  *                                   "promotions"}
  *   DELETE /api/v1/gc/settings      ?repositories=
  *
@@ -40,12 +40,32 @@ struct gc_preview_options {
     size_t work_max;   /* The most untagged manifests and references that are examined. */
     const struct untagged_setting *draft; /* NULL: only the stored settings apply. */
 };
-/* The content that a collection would remove now. The caller owns it. */
+/* The content that a collection would remove now, and what waits. The caller owns it. */
 json_t *gc_preview_json(struct worker *worker, struct catalog_txn *txn,
                         const struct gc_preview_options *options);
-/* Its member "untagged", at the time of day now_ms. The caller owns it. */
+
+/* Why unused content is not collected yet. */
+enum gc_wait_reason {
+    GC_WAIT_DELETED,  /* The grace period after a deletion. gc.release ends it. */
+    GC_WAIT_UNDO,     /* The undo period of a rule or an expiry. gc.release ends it. */
+    GC_WAIT_PUSH,     /* A grace period on which a push may rely. */
+    GC_WAIT_PULL,     /* An untagged image was pulled recently. */
+    GC_WAIT_UNTAGGED, /* The time limit for untagged images. */
+    GC_WAIT_RESTORED, /* The wait after a restore. */
+    GC_WAIT_BACKUP,   /* It is due, but a backup is running. */
+    GC_WAIT_REASONS
+};
+struct gc_wait {
+    uint64_t bytes;
+    uint64_t until_ms; /* The time of day at which the last of it is due; UINT64_MAX: never. */
+};
+void gc_wait_add(struct gc_wait *wait, uint64_t bytes, uint64_t until_ms);
+
+/* The preview's member "untagged", at the time of day now_ms. The caller owns it. Adds the images
+ * that wait to waits. */
 json_t *gc_untagged_json(struct catalog_txn *txn, uint64_t now_ms,
-                         const struct gc_preview_options *options);
+                         const struct gc_preview_options *options,
+                         struct gc_wait waits[GC_WAIT_REASONS]);
 /* The step of GET /api/v1/gc/why/{digest}. */
 enum error gc_why_get(struct api_call *call) MUST_USE;
 

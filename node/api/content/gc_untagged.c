@@ -9,6 +9,7 @@
 #include "promotion/retention/verdict.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/content.h"
+#include "store/catalog/content/grace.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/pulls.h"
 #include "store/catalog/content/untagged.h"
@@ -29,6 +30,7 @@ struct survey {
     struct deletion deletion;
     struct bytes repository;
     struct tally all, due;
+    struct gc_wait *waits;
     size_t work;
     json_t *items;
 };
@@ -114,11 +116,38 @@ static void survey_due(struct survey *survey, const struct untagged *image, size
     }
 }
 
+/* NULL: the image is due, or in use. */
+static struct gc_wait *wait_of(const struct survey *survey, const struct untagged *image,
+                               enum keep_reason reason)
+{
+    static const struct {
+        enum keep_reason kept;
+        enum gc_wait_reason waits;
+    } reasons[] = {{KEEP_REASON_GRACE, GC_WAIT_PUSH},
+                   {KEEP_REASON_UNDO, GC_WAIT_UNDO},
+                   {KEEP_REASON_PULL, GC_WAIT_PULL},
+                   {KEEP_REASON_SETTING, GC_WAIT_UNTAGGED},
+                   {KEEP_REASON_RESTORED, GC_WAIT_RESTORED}};
+
+    if (reason == KEEP_REASON_GRACE &&
+        catalog_grace_is_of_deletion(survey->txn, image->repository, &image->digest)) {
+        return &survey->waits[GC_WAIT_DELETED];
+    }
+    for (size_t i = 0; i < sizeof reasons / sizeof reasons[0]; i++) {
+        if (reasons[i].kept == reason) {
+            return &survey->waits[reasons[i].waits];
+        }
+    }
+    return NULL;
+}
+
 static void survey_manifest(struct survey *survey, const struct untagged *image, size_t images_max)
 {
-    enum keep_reason reason =
-        deletion_verdict(&survey->deletion, image->repository, BYTES_NONE, &image->digest, NULL)
-            .reason;
+    struct keep_verdict verdict =
+        deletion_verdict(&survey->deletion, image->repository, BYTES_NONE, &image->digest, NULL);
+    enum keep_reason reason = verdict.reason;
+    struct gc_wait *wait = wait_of(survey, image, reason);
+    uint64_t bytes;
 
     survey->work++;
     if (reason == KEEP_REASON_TAG || reason == KEEP_REASON_INDEX || reason == KEEP_REASON_SUBJECT ||
@@ -130,14 +159,17 @@ static void survey_manifest(struct survey *survey, const struct untagged *image,
         json_object_clear(survey->all.seen);
         json_object_clear(survey->due.seen);
     }
-    (void)tally_image(survey, &survey->all, &image->digest);
+    bytes = tally_image(survey, &survey->all, &image->digest);
     if (reason == KEEP_REASON_NONE) {
         survey_due(survey, image, images_max);
+    } else if (wait != NULL) {
+        gc_wait_add(wait, bytes, verdict.until_ms != 0 ? verdict.until_ms : UINT64_MAX);
     }
 }
 
 json_t *gc_untagged_json(struct catalog_txn *txn, uint64_t now_ms,
-                         const struct gc_preview_options *options)
+                         const struct gc_preview_options *options,
+                         struct gc_wait waits[GC_WAIT_REASONS])
 {
     /* The preview of a setting shows its effect, even if that begins only after a wait. */
     struct survey survey = {
@@ -147,6 +179,7 @@ json_t *gc_untagged_json(struct catalog_txn *txn, uint64_t now_ms,
                      .mode = options->draft != NULL ? DELETION_REQUESTED : DELETION_AUTOMATIC,
                      .now_ms = now_ms,
                      .draft = options->draft},
+        .waits = waits,
         .all.seen = json_object(),
         .due.seen = json_object(),
         .items = json_array()};

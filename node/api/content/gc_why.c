@@ -17,6 +17,7 @@
 #include "promotion/retention/explain.h"
 #include "promotion/retention/verdict.h"
 #include "store/catalog/catalog_read.h"
+#include "store/catalog/content/collection.h"
 #include "store/catalog/content/grace.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/leases.h"
@@ -90,6 +91,14 @@ static void why_add(struct why *why, const char *as, const char *kept_by, uint64
     why->names = NULL;
 }
 
+/* The end of a grace period as a stamp; 0: there is none. */
+static uint64_t grace_stamp(const struct why *why, struct bytes repository)
+{
+    uint64_t until_ms = catalog_grace_until(why->txn, repository, &why->digest);
+
+    return until_ms == GRACE_RELEASED ? catalog_released(why->txn) : until_ms;
+}
+
 static void why_blob(struct why *why)
 {
     why->names = json_array();
@@ -97,7 +106,7 @@ static void why_blob(struct why *why)
         why_naming(why);
         why_add(why, "blob", "manifests", 0, NULL);
     } else {
-        uint64_t until_ms = catalog_grace_until(why->txn, why->repository, &why->digest);
+        uint64_t until_ms = grace_stamp(why, why->repository);
 
         why_add(why, "blob", until_ms == 0 || until_ms > why->now_ms ? "lease" : NULL,
                 stamp_time(why->txn, until_ms), NULL);
@@ -207,7 +216,7 @@ static json_t *why_scans(const struct why *why, bool *is_complete)
 
 static json_t *why_json(struct why *why)
 {
-    uint64_t until_ms = catalog_grace_until(why->txn, BYTES_NONE, &why->digest);
+    uint64_t until_ms = grace_stamp(why, BYTES_NONE);
     struct manifest_record manifest;
     struct bytes name;
     json_t *scans = NULL, *receipts = NULL;

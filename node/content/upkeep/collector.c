@@ -41,7 +41,8 @@
 
 /* Grace periods per entry: while it is applied, all other commands wait. */
 #define COLLECT_BATCH 32u
-#define CLOCK_MS      500u /* A new entry's time is noticed within this. */
+#define CLOCK_MS      500u                /* A new entry's time is noticed within this. */
+#define RELEASE_MS    (10ull * 60 * 1000) /* See expiry_time(). */
 
 struct collector {
     struct worker *worker;
@@ -63,6 +64,14 @@ struct collector {
 
 static void collector_poll(struct collector *collector);
 static bool collector_expire(struct collector *collector, uint64_t end_ms);
+
+/* Grace periods that ended by the result are certainly over. */
+static uint64_t confirmed_end(const struct collector *collector)
+{
+    uint64_t end_ms = grace_watch_end(&collector->graces, clock_monotonic_ms());
+
+    return end_ms > GRACE_RELEASED ? end_ms : GRACE_RELEASED;
+}
 
 static void run_over(struct collector *collector)
 {
@@ -115,8 +124,7 @@ static void proposed_cb(struct periodic_proposal *request, enum error error,
         collector_poll(collector);
     } else if (!periodic_leads(&collector->job) ||
                /* Do this now: on a busy registry, a grace period is due at every check. */
-               !collector_expire(collector,
-                                 grace_watch_end(&collector->graces, clock_monotonic_ms()))) {
+               !collector_expire(collector, confirmed_end(collector))) {
         run_over(collector);
     }
 }
@@ -131,15 +139,20 @@ static void collector_propose(struct collector *collector, uint64_t by_ms)
 
 /* --- untagged manifests ----------------------------------------------------------------------- */
 
-/* The time of day by which untagged manifests are judged. The grace period of one is certainly over
- * only if it ended by the stamp end_ms. */
+/* The time of day by which untagged manifests are judged; 0: none. The grace period of one is
+ * certainly over only if it ended by the stamp end_ms. A recent gc.release vouches for its own
+ * time, so that it also frees space just after a start. */
 static uint64_t expiry_time(const struct collector *collector, struct catalog_txn *txn,
                             uint64_t end_ms)
 {
     uint64_t time_ms = deletion_time_ms(collector->worker), stamp_ms = stamp_now(txn, time_ms);
-    uint64_t early_ms = stamp_ms > end_ms ? stamp_ms - end_ms : 0;
+    uint64_t released_ms = catalog_released(txn), early_ms;
 
-    return time_ms > early_ms ? time_ms - early_ms : 0;
+    if (released_ms > end_ms && stamp_ms < released_ms + RELEASE_MS) {
+        end_ms = released_ms;
+    }
+    early_ms = stamp_ms > end_ms ? stamp_ms - end_ms : 0;
+    return end_ms > GRACE_RELEASED && time_ms > early_ms ? time_ms - early_ms : 0;
 }
 
 static void expired_cb(struct periodic_proposal *request, enum error error,
@@ -193,21 +206,26 @@ static bool collector_expire(struct collector *collector, uint64_t end_ms)
 /* --- checking --------------------------------------------------------------------------------- */
 
 struct due {
-    uint64_t now_ms, first_ms, n;
+    uint64_t now_ms, n;
+    uint64_t first_ms; /* The end of the first grace period of all. */
+    uint64_t since_ms; /* The same, with the stamp of gc.release in place of GRACE_RELEASED. */
 };
 
-/* Count the grace periods that are over at due->now_ms, and note the end of the first of all. */
+/* Count the grace periods that are over at due->now_ms. */
 static void count_due(struct catalog_txn *txn, struct due *due)
 {
+    struct grace_due first;
     struct grace grace;
 
-    GRACE_FOR_EACH(grace, txn)
-    {
-        if (due->n == 0) {
-            due->first_ms = grace.until_ms;
-        }
-        if (grace.until_ms > due->now_ms || ++due->n == COLLECTOR_DUE_MAX) {
-            return;
+    (void)grace_first_due(txn, due->now_ms, &first);
+    due->first_ms = first.until_ms;
+    due->since_ms = first.until_ms == GRACE_RELEASED ? catalog_released(txn) : first.until_ms;
+    for (enum grace_cause cause = 0; cause < GRACE_CAUSES; cause++) {
+        GRACE_FOR_EACH (grace, txn, cause) {
+            if (grace.until_ms > due->now_ms || due->n == COLLECTOR_DUE_MAX) {
+                break;
+            }
+            due->n++;
         }
     }
 }
@@ -215,15 +233,16 @@ static void count_due(struct catalog_txn *txn, struct due *due)
 /* Publish this node's status. For the cluster, all nodes show the leader's. */
 static void publish_status(struct collector *collector, const struct due *due, uint64_t grace_ms)
 {
-    uint64_t waits_ms = due->n == 0 ? 0
-                                    : grace_watch_wait(&collector->graces, clock_monotonic_ms(),
-                                                       grace_ms, due->first_ms);
+    uint64_t waits_ms =
+        due->n == 0 || due->first_ms == GRACE_RELEASED
+            ? 0
+            : grace_watch_wait(&collector->graces, clock_monotonic_ms(), grace_ms, due->first_ms);
 
     /* The watch is always a check or two behind. */
     waits_ms = waits_ms > 2ull * CLOCK_MS ? waits_ms : 0;
     uv_mutex_lock(&collector->lock);
     collector->status.due = due->n;
-    collector->status.lag_ms = due->n == 0 ? 0 : due->now_ms - due->first_ms;
+    collector->status.lag_ms = due->n == 0 ? 0 : due->now_ms - due->since_ms;
     collector->status.waits_ms = waits_ms;
     uv_mutex_unlock(&collector->lock);
     control_note(collector->worker->control, waits_ms);
@@ -245,7 +264,7 @@ static bool take_asked(struct collector *collector)
 static uint64_t poll_due(struct collector *collector, bool *is_due)
 {
     struct collection_setting setting;
-    struct due due = {.first_ms = UINT64_MAX};
+    struct due due = {.n = 0};
     struct catalog_txn txn;
     uint64_t log_ms, end_ms;
     bool is_held_up;
@@ -259,7 +278,7 @@ static uint64_t poll_due(struct collector *collector, bool *is_due)
     catalog_read_end(&txn);
     grace_watch_poll(&collector->graces, clock_monotonic_ms(), log_ms, due.now_ms,
                      setting.grace_ms);
-    end_ms = grace_watch_end(&collector->graces, clock_monotonic_ms());
+    end_ms = confirmed_end(collector);
     publish_status(collector, &due, setting.grace_ms);
     if (take_asked(collector)) {
         collector->asked_ms = due.now_ms;

@@ -1,4 +1,5 @@
-/* gc.collect, lease.renew, gc.unknown, gc.settings. See store/catalog/content/collection.h. */
+/* gc.collect, lease.renew, gc.unknown, gc.release, gc.settings. See
+ * store/catalog/content/collection.h. */
 
 #include "store/catalog/content/collection.h"
 
@@ -8,6 +9,7 @@
 #include "base/error.h"
 #include "base/pack.h"
 #include "store/catalog/apply.h"
+#include "store/catalog/audit/trail.h"
 #include "store/catalog/backup/backups.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
@@ -15,12 +17,17 @@
 #include "store/catalog/content/grace.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/manifests.h"
+#include "store/catalog/level.h"
 #include "store/catalog/table.h"
 
 /* TABLE_COLLECTION: "cluster" -> [grace_ms]; "collected" -> struct collected, as an array. */
 #define CLUSTER_KEY   BYTES_LITERAL("cluster")
 #define COLLECTED_KEY BYTES_LITERAL("collected")
 #define GRACE_MAX_MS  (3650ull * 24 * 3600 * 1000)
+/* In TABLE_META, each with a stamp. */
+#define RELEASED_KEY  BYTES_LITERAL("gc-released")
+#define SHORTENED_KEY BYTES_LITERAL("gc-shortened")
+#define OVER_KEY      BYTES_LITERAL("gc-over")
 
 /* --- reading ---------------------------------------------------------------------------------- */
 
@@ -39,18 +46,41 @@ void catalog_collection_setting(struct catalog_txn *txn, struct collection_setti
     record_check(&in, TABLE_COLLECTION);
 }
 
+uint64_t catalog_released(struct catalog_txn *txn)
+{
+    return number_get(txn, TABLE_META, RELEASED_KEY);
+}
+
+struct grace_changes catalog_grace_changes(struct catalog_txn *txn)
+{
+    return (struct grace_changes){number_get(txn, TABLE_META, SHORTENED_KEY),
+                                  number_get(txn, TABLE_META, OVER_KEY)};
+}
+
+uint64_t grace_granted_ms(const struct collection_setting *setting)
+{
+    return setting->grace_ms + setting->grace_ms / 2;
+}
+
+/* Is a push sure of the grace period until then? gc.release can end that of a deletion any time. */
+static bool is_promised(struct catalog_txn *txn, struct bytes repository,
+                        const struct digest *digest, uint64_t until_ms)
+{
+    return catalog_grace_until(txn, repository, digest) >= until_ms &&
+           !catalog_grace_is_of_deletion(txn, repository, digest);
+}
+
 bool catalog_grace_is_short(struct catalog_txn *txn, struct bytes repository,
                             const struct digest *digest, uint64_t now_ms)
 {
     struct collection_setting setting;
-    uint64_t until_ms = catalog_grace_until(txn, repository, digest);
 
     catalog_collection_setting(txn, &setting);
-    if (until_ms == 0) {
+    if (catalog_grace_until(txn, repository, digest) == 0) {
         /* In this view, a manifest keeps it. */
         return now_ms > catalog_last_stamp(txn) + setting.grace_ms / 2;
     }
-    return until_ms < now_ms + setting.grace_ms;
+    return !is_promised(txn, repository, digest, now_ms + setting.grace_ms);
 }
 
 bool content_needs_grace(struct catalog_txn *txn, struct bytes repository,
@@ -67,7 +97,7 @@ bool content_needs_grace(struct catalog_txn *txn, struct bytes repository,
         return false;
     }
     catalog_collection_setting(txn, &setting);
-    return catalog_grace_until(txn, BYTES_NONE, digest) < now_ms + setting.grace_ms;
+    return !is_promised(txn, BYTES_NONE, digest, now_ms + setting.grace_ms);
 }
 
 /* --- the last collection ---------------------------------------------------------------------- */
@@ -277,7 +307,7 @@ void apply_grace_renew(const struct command_context *context, struct unpacker *b
             continue;
         }
         if (may_renew(context->txn, name.repository, &name.digest)) {
-            grace_grant(context->txn, name.repository, &name.digest, context->stamp_ms);
+            grace_grant(context->txn, name.repository, &name.digest, GRACE_PUSH, context->stamp_ms);
         }
         n_gone += !is_there(context->txn, name.repository, &name.digest);
     }
@@ -317,6 +347,24 @@ void apply_drop_unknown(const struct command_context *context, struct unpacker *
     (void)body_check(body, outcome);
 }
 
+/* --- gc.release: [] --------------------------------------------------------------------------- */
+
+void command_collection_release(struct buffer *out, const struct command_id *id, struct bytes actor)
+{
+    command_begin(out, COMMAND_COLLECTION_RELEASE, id, actor);
+    pack_array(out, 0);
+}
+
+void apply_collection_release(const struct command_context *context, struct unpacker *body,
+                              struct outcome *outcome)
+{
+    unpack_array_of(body, 0);
+    if (body_check(body, outcome)) {
+        number_put(context->txn, TABLE_META, RELEASED_KEY, context->stamp_ms);
+        audit_append_change(context, "blobs.released", BYTES_LITERAL("blobs"), NULL, NULL);
+    }
+}
+
 /* --- gc.settings: [grace_ms] ------------------------------------------------------------------ */
 
 void command_collection_put(struct buffer *out, const struct command_id *id, struct bytes actor,
@@ -325,6 +373,23 @@ void command_collection_put(struct buffer *out, const struct command_id *id, str
     command_begin(out, COMMAND_COLLECTION_PUT, id, actor);
     pack_array(out, 1);
     pack_uint(out, setting->grace_ms);
+}
+
+/* Call this before the setting changes to grace_ms. */
+static void grace_changes_note(const struct command_context *context, uint64_t grace_ms)
+{
+    struct grace_changes changes = catalog_grace_changes(context->txn);
+    struct collection_setting before;
+
+    catalog_collection_setting(context->txn, &before);
+    if (context->stamp_ms >= changes.shortened_ms + before.grace_ms &&
+        context->stamp_ms > changes.over_ms + grace_granted_ms(&before)) {
+        number_put(context->txn, TABLE_META, OVER_KEY,
+                   context->stamp_ms - grace_granted_ms(&before));
+    }
+    if (grace_ms < before.grace_ms) {
+        number_put(context->txn, TABLE_META, SHORTENED_KEY, context->stamp_ms);
+    }
 }
 
 void apply_collection_put(const struct command_context *context, struct unpacker *body,
@@ -342,6 +407,9 @@ void apply_collection_put(const struct command_context *context, struct unpacker
         (void)outcome_fail(outcome, ERROR_INVALID,
                            "a lease must last between one second and ten years");
         return;
+    }
+    if (catalog_level(context->txn) >= LEVEL_RESILIENCE) {
+        grace_changes_note(context, grace_ms);
     }
     buffer_init(&value, 32);
     pack_array(&value, 1);

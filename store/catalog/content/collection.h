@@ -16,7 +16,10 @@
  * with the entry's time. Each node removes its file if that has an earlier mark
  * (store/blobs/marks.h): a file that was written or claimed later belongs to the next generation.
  * Likewise, a command that names holders gives the time of their claim, and is refused if the
- * content was dropped since. */
+ * content was dropped since.
+ *
+ * From LEVEL_RESILIENCE on, a grace period records its beginning and its cause, and the present
+ * setting decides its end. gc.release ends the waits that only allow a deletion to be undone. */
 
 struct catalog_txn;
 struct command_context;
@@ -38,6 +41,19 @@ struct collection_setting {
 
 void catalog_collection_setting(struct catalog_txn *txn, struct collection_setting *out);
 
+/* The stamp of the last gc.release; 0: there was none. It has ended the undo periods and the grace
+ * periods of GRACE_DELETION that began by then. */
+uint64_t catalog_released(struct catalog_txn *txn);
+/* What earlier settings still mean for grace periods, from LEVEL_RESILIENCE on. Stamps, or 0. */
+struct grace_changes {
+    uint64_t shortened_ms; /* When the setting was last shortened. */
+    uint64_t over_ms;      /* Grace periods that began by then had ended before a change. */
+};
+struct grace_changes catalog_grace_changes(struct catalog_txn *txn);
+/* The time from the beginning of a grace period to its end. It is one and a half times the setting,
+ * so that among many HEADs only one per half grace period has to write. */
+uint64_t grace_granted_ms(const struct collection_setting *setting);
+
 /* Before a client is told that the repository has the blob: must its grace period be renewed first?
  * now_ms: the log's time, as far as the caller knows it. Always true if this view is older than
  * half a grace period: a member that was cut off or paused may have missed a deletion. */
@@ -54,6 +70,18 @@ struct drop {
     uint64_t time_ms;
     struct digest digest;
 };
+
+/* Why a grace period runs. The numbers are stored. */
+enum grace_cause {
+    GRACE_UNKNOWN = 0,  /* It began below LEVEL_RESILIENCE. A push may rely on it. */
+    GRACE_PUSH = 1,     /* A client has sent the content, or was told that it exists. */
+    GRACE_DELETION = 2, /* The content has lost its last use. */
+    GRACE_CAUSES
+};
+
+/* The end of every grace period that gc.release has ended. It is before all stamps, so no clock has
+ * to confirm it. */
+#define GRACE_RELEASED 1u
 
 /* A grace period; repository empty: the content's own. */
 struct grace {
@@ -107,6 +135,9 @@ bool grace_renew_missed(struct bytes body);
 /* List digests as dropped: a node has files of them, but the catalog does not know them. */
 void command_drop_unknown(struct buffer *out, const struct command_id *id, struct bytes actor,
                           const struct digest *digests, size_t n);
+/* End the waits of everything that has been deleted so far. Needs LEVEL_RESILIENCE. */
+void command_collection_release(struct buffer *out, const struct command_id *id,
+                                struct bytes actor);
 void command_collection_put(struct buffer *out, const struct command_id *id, struct bytes actor,
                             const struct collection_setting *setting);
 

@@ -159,8 +159,9 @@ void link_make(struct catalog_txn *txn, struct bytes repository, const struct di
     table_put(txn, TABLE_LINKS, table_key_view(&key), buffer_view(&value));
     buffer_release(&value);
     if (reference_count(txn, repository, digest) == 0) {
-        grace_grant(txn, repository, digest, time_ms);
+        grace_grant(txn, repository, digest, GRACE_PUSH, time_ms);
     }
+    grace_linked(txn, digest, time_ms);
 }
 
 bool link_remove(struct catalog_txn *txn, struct bytes repository, const struct digest *digest)
@@ -204,7 +205,7 @@ void reference_count_add(struct catalog_txn *txn, struct bytes repository,
         CHECK(error == OK);
         if (catalog_link(txn, repository, digest) == OK ||
             catalog_manifest(txn, repository, digest, &child) == OK) {
-            grace_grant(txn, repository, digest, command_stamp(txn));
+            grace_grant(txn, repository, digest, GRACE_DELETION, command_stamp(txn));
         }
         return;
     }

@@ -1,10 +1,13 @@
 /* Grace periods, uses and drops: the tables for the decisions of gc.collect. Every command that
  * links, unlinks, puts or deletes content keeps them up to date.
- *   TABLE_GRACE_PERIODS  repository (or nothing), digest -> until_ms
- *   TABLE_GRACE_ENDS     until_ms, repository, digest -> unnamed, or nothing: the same, as a queue
+ *   TABLE_GRACE_PERIODS  repository (or nothing), digest -> period
+ *   TABLE_GRACE_ENDS     period, repository, digest -> unnamed, or nothing: the same, as queues
  *   TABLE_USES           digest -> number of links, manifests and scans that keep it; absent for 0
  *   TABLE_DROPS          digest -> time of its last drop
  *   TABLE_DROP_ORDER     time, digest -> (nothing)
+ *
+ * period: the enum grace_cause in the highest byte, so that each cause has its own queue, and a
+ * stamp in the others. That is the end for GRACE_UNKNOWN, and otherwise the beginning.
  *
  * unnamed: the grace period's part of the repository's unnamed bytes
  * (store/catalog/content/quota.h). */
@@ -26,6 +29,7 @@
 #include "store/catalog/table.h"
 
 #define DROPS_FORGOTTEN_KEY BYTES_LITERAL("drops-forgotten")
+#define CAUSE_SHIFT         56u
 
 uint64_t command_stamp(const struct catalog_txn *txn)
 {
@@ -35,13 +39,64 @@ uint64_t command_stamp(const struct catalog_txn *txn)
 
 /* --- grace periods ---------------------------------------------------------------------------- */
 
-static struct table_key end_key(uint64_t until_ms, struct bytes repository,
+static enum grace_cause cause_of(uint64_t period)
+{
+    return (enum grace_cause)(period >> CAUSE_SHIFT);
+}
+
+/* The end of a grace period that began at this stamp, by the present setting. */
+static uint64_t end_by_setting(struct catalog_txn *txn, enum grace_cause cause, uint64_t began_ms)
+{
+    struct grace_changes changes = catalog_grace_changes(txn);
+    struct collection_setting setting;
+    uint64_t until_ms, promised_ms;
+
+    if (began_ms <= changes.over_ms) {
+        return changes.over_ms;
+    }
+    catalog_collection_setting(txn, &setting);
+    until_ms = began_ms + grace_granted_ms(&setting);
+    /* Until the setting was shortened, HEADs may have relied on this period without a write. */
+    promised_ms = cause == GRACE_DELETION ? 0 : changes.shortened_ms + setting.grace_ms;
+    return until_ms > promised_ms ? until_ms : promised_ms;
+}
+
+/* The end of a grace period, which decides when its content may be collected. Within a cause, a
+ * later period never ends earlier, so the queues stay in order whatever the setting is. */
+static uint64_t period_end(struct catalog_txn *txn, uint64_t period)
+{
+    uint64_t stamp_ms = period & ((1ull << CAUSE_SHIFT) - 1), latest_ms;
+    enum grace_cause cause = cause_of(period);
+
+    if (period == 0 || catalog_level(txn) < LEVEL_RESILIENCE) {
+        return period;
+    }
+    if (cause == GRACE_DELETION && stamp_ms <= catalog_released(txn)) {
+        return GRACE_RELEASED;
+    }
+    if (cause != GRACE_UNKNOWN) {
+        return end_by_setting(txn, cause, stamp_ms);
+    }
+    latest_ms = end_by_setting(txn, cause, catalog_level_since(txn, LEVEL_RESILIENCE));
+    return stamp_ms < latest_ms ? stamp_ms : latest_ms;
+}
+
+/* 0: there is none. */
+static uint64_t period_of(struct catalog_txn *txn, struct bytes repository,
+                          const struct digest *digest)
+{
+    struct table_key key = key_of_name_digest(repository, digest);
+
+    return number_get(txn, TABLE_GRACE_PERIODS, table_key_view(&key));
+}
+
+static struct table_key end_key(uint64_t period, struct bytes repository,
                                 const struct digest *digest)
 {
     struct table_key key;
 
     table_key_init(&key);
-    table_key_add_uint(&key, until_ms);
+    table_key_add_uint(&key, period);
     table_key_add(&key, repository);
     table_key_add_digest(&key, digest);
     return key;
@@ -50,19 +105,22 @@ static struct table_key end_key(uint64_t until_ms, struct bytes repository,
 uint64_t catalog_grace_until(struct catalog_txn *txn, struct bytes repository,
                              const struct digest *digest)
 {
-    struct table_key key = key_of_name_digest(repository, digest);
-
-    return number_get(txn, TABLE_GRACE_PERIODS, table_key_view(&key));
+    return period_end(txn, period_of(txn, repository, digest));
 }
 
-/* until_ms: of the grace period; 0: there is none. */
-static uint64_t unnamed_until(struct catalog_txn *txn, struct bytes repository,
-                              const struct digest *digest, uint64_t until_ms)
+bool catalog_grace_is_of_deletion(struct catalog_txn *txn, struct bytes repository,
+                                  const struct digest *digest)
 {
-    struct table_key key = end_key(until_ms, repository, digest);
+    return cause_of(period_of(txn, repository, digest)) == GRACE_DELETION;
+}
+
+static uint64_t unnamed_in(struct catalog_txn *txn, struct bytes repository,
+                           const struct digest *digest, uint64_t period)
+{
+    struct table_key key = end_key(period, repository, digest);
     struct bytes value;
 
-    return until_ms > 0 && table_get(txn, TABLE_GRACE_ENDS, table_key_view(&key), &value) == OK &&
+    return period > 0 && table_get(txn, TABLE_GRACE_ENDS, table_key_view(&key), &value) == OK &&
                    value.size > 0
                ? number_read(TABLE_GRACE_ENDS, value)
                : 0;
@@ -71,7 +129,7 @@ static uint64_t unnamed_until(struct catalog_txn *txn, struct bytes repository,
 uint64_t grace_unnamed(struct catalog_txn *txn, struct bytes repository,
                        const struct digest *digest)
 {
-    return unnamed_until(txn, repository, digest, catalog_grace_until(txn, repository, digest));
+    return unnamed_in(txn, repository, digest, period_of(txn, repository, digest));
 }
 
 /* The new value for grace_unnamed(). Manifests may have grace periods too, but never count as
@@ -91,40 +149,44 @@ static uint64_t unnamed_now(struct catalog_txn *txn, struct bytes repository,
 void grace_end(struct catalog_txn *txn, struct bytes repository, const struct digest *digest)
 {
     struct table_key key = key_of_name_digest(repository, digest);
-    uint64_t until_ms = catalog_grace_until(txn, repository, digest);
+    uint64_t period = period_of(txn, repository, digest);
     enum error error;
 
-    if (until_ms == 0) {
+    if (period == 0) {
         return;
     }
-    usage_add_unnamed(txn, repository, -(int64_t)unnamed_until(txn, repository, digest, until_ms));
+    usage_add_unnamed(txn, repository, -(int64_t)unnamed_in(txn, repository, digest, period));
     error = table_delete(txn, TABLE_GRACE_PERIODS, table_key_view(&key));
     CHECK(error == OK);
-    key = end_key(until_ms, repository, digest);
+    key = end_key(period, repository, digest);
     error = table_delete(txn, TABLE_GRACE_ENDS, table_key_view(&key));
     CHECK(error == OK);
 }
 
-/* Grants one and a half times the promised grace period, so that among many HEADs only one per half
- * grace period has to write. */
 void grace_grant(struct catalog_txn *txn, struct bytes repository, const struct digest *digest,
-                 uint64_t time_ms)
+                 enum grace_cause cause, uint64_t time_ms)
 {
-    uint64_t until_ms = catalog_grace_until(txn, repository, digest);
+    uint64_t period = period_of(txn, repository, digest), until_ms = period_end(txn, period);
     uint64_t unnamed = unnamed_now(txn, repository, digest);
+    bool was_deletion = cause_of(period) == GRACE_DELETION;
     struct collection_setting setting;
     struct table_key key;
 
+    PRE(cause == GRACE_PUSH || cause == GRACE_DELETION);
     catalog_collection_setting(txn, &setting);
-    if (until_ms >= time_ms + setting.grace_ms &&
-        unnamed_until(txn, repository, digest, until_ms) == unnamed) {
+    if (until_ms >= time_ms + setting.grace_ms && !(was_deletion && cause == GRACE_PUSH) &&
+        unnamed_in(txn, repository, digest, period) == unnamed) {
         return;
     }
+    if (until_ms > time_ms && !was_deletion) {
+        cause = GRACE_PUSH; /* A deletion does not take back what a push was promised. */
+    }
     grace_end(txn, repository, digest);
-    until_ms = time_ms + setting.grace_ms + setting.grace_ms / 2;
+    period = catalog_level(txn) >= LEVEL_RESILIENCE ? (uint64_t)cause << CAUSE_SHIFT | time_ms
+                                                    : time_ms + grace_granted_ms(&setting);
     key = key_of_name_digest(repository, digest);
-    number_put(txn, TABLE_GRACE_PERIODS, table_key_view(&key), until_ms);
-    key = end_key(until_ms, repository, digest);
+    number_put(txn, TABLE_GRACE_PERIODS, table_key_view(&key), period);
+    key = end_key(period, repository, digest);
     if (unnamed > 0) {
         number_put(txn, TABLE_GRACE_ENDS, table_key_view(&key), unnamed);
         usage_add_unnamed(txn, repository, (int64_t)unnamed);
@@ -133,12 +195,28 @@ void grace_grant(struct catalog_txn *txn, struct bytes repository, const struct 
     }
 }
 
+/* The period goes on, because it may also keep the content of a deleted repository. */
+void grace_linked(struct catalog_txn *txn, const struct digest *digest, uint64_t time_ms)
+{
+    if (cause_of(period_of(txn, BYTES_NONE, digest)) == GRACE_PUSH) {
+        grace_end(txn, BYTES_NONE, digest);
+        grace_grant(txn, BYTES_NONE, digest, GRACE_DELETION, time_ms);
+    }
+}
+
+struct table_cursor grace_cursor(struct catalog_txn *txn, enum grace_cause cause)
+{
+    const uint8_t prefix = (uint8_t)cause;
+
+    return table_cursor_under(txn, TABLE_GRACE_ENDS, bytes_of(&prefix, 1));
+}
+
 bool grace_next(struct table_cursor *cursor, struct grace *out)
 {
     if (!table_cursor_next(cursor)) {
         return false;
     }
-    out->until_ms = key_take_number(&cursor->key);
+    out->until_ms = period_end(cursor->txn, key_take_number(&cursor->key));
     out->repository = key_take_name(&cursor->key);
     key_take_digest(&cursor->key, &out->digest);
     return true;
@@ -146,17 +224,18 @@ bool grace_next(struct table_cursor *cursor, struct grace *out)
 
 bool grace_first_due(struct catalog_txn *txn, uint64_t now_ms, struct grace_due *out)
 {
-    struct grace grace;
-
     out->until_ms = UINT64_MAX;
-    GRACE_FOR_EACH(grace, txn)
-    {
-        CHECK(grace.repository.size <= sizeof out->name);
-        memcpy(out->name, grace.repository.data, grace.repository.size);
-        out->name_size = grace.repository.size;
-        out->digest = grace.digest;
-        out->until_ms = grace.until_ms;
-        break;
+    for (enum grace_cause cause = 0; cause < GRACE_CAUSES; cause++) {
+        SCOPED_CURSOR(cursor) = grace_cursor(txn, cause);
+        struct grace grace;
+
+        if (grace_next(&cursor, &grace) && grace.until_ms < out->until_ms) {
+            CHECK(grace.repository.size <= sizeof out->name);
+            memcpy(out->name, grace.repository.data, grace.repository.size);
+            out->name_size = grace.repository.size;
+            out->digest = grace.digest;
+            out->until_ms = grace.until_ms;
+        }
     }
     return out->until_ms <= now_ms;
 }

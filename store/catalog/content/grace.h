@@ -20,13 +20,16 @@ struct outcome;
 /* Begin or renew the grace period of a repository's content (repository empty: of the content
  * itself). Writes nothing while the grace period is long enough. */
 void grace_grant(struct catalog_txn *txn, struct bytes repository, const struct digest *digest,
-                 uint64_t time_ms);
+                 enum grace_cause cause, uint64_t time_ms);
+/* The content was linked, so no push relies on its own grace period any more. */
+void grace_linked(struct catalog_txn *txn, const struct digest *digest, uint64_t time_ms);
 /* End the grace period, because something else keeps the content, or it is gone. */
 void grace_end(struct catalog_txn *txn, struct bytes repository, const struct digest *digest);
 /* The bytes of a blob in its grace period that count as unnamed (store/catalog/content/quota.h). */
 uint64_t grace_unnamed(struct catalog_txn *txn, struct bytes repository,
                        const struct digest *digest);
-/* The grace period that ends first, if it does by now_ms. */
+/* The grace period that ends first. Returns true if it does by now_ms. Without any, out->until_ms
+ * is UINT64_MAX. */
 struct grace_due {
     uint8_t name[NAME_MAX_SIZE];
     size_t name_size;
@@ -55,15 +58,19 @@ bool claim_check(struct catalog_txn *txn, const struct digest *digest, uint64_t 
 bool claim_holds(struct catalog_txn *txn, const struct digest *digest, uint64_t as_of_ms);
 
 /* The end of the grace period of a repository's content (repository empty: of the content itself);
- * 0: none. */
+ * 0: none. It is a stamp, or GRACE_RELEASED. */
 uint64_t catalog_grace_until(struct catalog_txn *txn, struct bytes repository,
                              const struct digest *digest);
+/* Is there such a grace period, which gc.release would end? */
+bool catalog_grace_is_of_deletion(struct catalog_txn *txn, struct bytes repository,
+                                  const struct digest *digest);
 /* The number of repositories that link the content or have it as a manifest. */
 uint64_t catalog_uses(struct catalog_txn *txn, const struct digest *digest);
 
-/* All grace periods, by their end. */
-#define GRACE_FOR_EACH(grace, txn)                                                                 \
-    RECORD_FOR_EACH (grace, table_cursor_under(txn, TABLE_GRACE_ENDS, BYTES_NONE), grace_next)
+/* The grace periods with this cause, by their end. */
+#define GRACE_FOR_EACH(grace, txn, cause)                                                          \
+    RECORD_FOR_EACH (grace, grace_cursor(txn, cause), grace_next)
+struct table_cursor grace_cursor(struct catalog_txn *txn, enum grace_cause cause);
 bool grace_next(struct table_cursor *cursor, struct grace *out);
 
 /* Drops after a time and digest (algorithm 0: all of that time too), oldest first. */

@@ -98,7 +98,7 @@ bool evidence_has_scope(struct catalog_txn *txn, const struct digest *subject,
 static void release_use(struct catalog_txn *txn, const struct digest *digest)
 {
     if (content_unref(txn, digest)) {
-        grace_grant(txn, BYTES_NONE, digest, command_stamp(txn));
+        grace_grant(txn, BYTES_NONE, digest, GRACE_DELETION, command_stamp(txn));
     }
 }
 

@@ -330,7 +330,7 @@ static void manifest_take_out(struct catalog_txn *txn, struct bytes repository,
     copies_user_remove(txn, repository, digest);
     untagged_end(txn, repository, digest);
     if (content_unref(txn, digest)) {
-        grace_grant(txn, BYTES_NONE, digest, command_stamp(txn));
+        grace_grant(txn, BYTES_NONE, digest, GRACE_DELETION, command_stamp(txn));
     }
 }
 
@@ -343,7 +343,7 @@ void manifest_remove(struct catalog_txn *txn, struct bytes repository, const str
     grace_end(txn, repository, digest);
     if (catalog_link(txn, repository, digest) == OK &&
         reference_count(txn, repository, digest) == 0) {
-        grace_grant(txn, repository, digest,
+        grace_grant(txn, repository, digest, GRACE_DELETION,
                     command_stamp(txn)); /* It was also pushed as a blob. */
     }
     repository_end(txn, repository);

@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/pack.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/collection.h"
@@ -17,6 +18,7 @@
 #include "store/catalog/content/untagged.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"
+#include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 #include <string.h>
@@ -53,6 +55,13 @@ void undo_of_tags_end(struct catalog_txn *txn, struct bytes repository, const st
     struct table_key key = tags_key(repository, digest);
 
     (void)table_delete(txn, TABLE_RETIRED, table_key_view(&key)); /* Usually there is none. */
+}
+
+bool undo_is_released(struct catalog_txn *txn, struct bytes repository, const struct digest *digest)
+{
+    uint64_t since_ms = untagged_since(txn, repository, digest);
+
+    return since_ms != 0 && since_ms <= catalog_released(txn);
 }
 
 bool retired_exist(struct catalog_txn *txn)
@@ -104,6 +113,58 @@ enum error tag_retire(const struct command_context *context, struct bytes reposi
     retire(context->txn, repository, &digest,
            context->stamp_ms + (undo_ms > setting.grace_ms ? undo_ms : setting.grace_ms));
     return OK;
+}
+
+/* --- a shorter undo period -------------------------------------------------------------------- */
+
+/* The latest end that the row with this key may have. UINT64_MAX: any. */
+static uint64_t latest_end(struct catalog_txn *txn, struct bytes key, undo_of_cb undo_of,
+                           void *data)
+{
+    struct bytes repository = key_take_name(&key);
+    struct collection_setting setting;
+    struct deleted_manifest deleted;
+    struct digest digest;
+    uint64_t undo_ms;
+
+    key_take_digest(&key, &digest);
+    undo_ms = undo_of(data, repository, &digest);
+    if (undo_ms == UINT64_MAX ||
+        catalog_deleted_manifest(txn, repository, &digest, &deleted) != OK) {
+        return UINT64_MAX;
+    }
+    if (key.size > 0) { /* The row of undo_of_tags_until(). */
+        return stamp_time(txn, deleted.time_ms) + undo_ms;
+    }
+    catalog_collection_setting(txn, &setting);
+    return untagged_since(txn, repository, &digest) +
+           (undo_ms > setting.grace_ms ? undo_ms : setting.grace_ms);
+}
+
+void undo_shorten(struct catalog_txn *txn, undo_of_cb undo_of, void *data)
+{
+    struct buffer changes; /* Packed: key, end, ... */
+    struct unpacker in;
+    size_t n = 0;
+
+    buffer_init(&changes, (size_t)1 << 40);
+    ROW_FOR_EACH (row, table_cursor_under(txn, TABLE_RETIRED, BYTES_NONE)) {
+        uint64_t end_ms = latest_end(txn, row.key, undo_of, data);
+
+        if (end_ms < number_read(TABLE_RETIRED, row.value)) {
+            pack_bin(&changes, row.key);
+            pack_uint(&changes, end_ms);
+            n++;
+        }
+    }
+    CHECK(buffer_status(&changes) == OK);
+    unpack_start(&in, buffer_view(&changes));
+    for (; n > 0; n--) {
+        struct bytes key = unpack_bin(&in, changes.size);
+
+        number_put(txn, TABLE_RETIRED, key, unpack_uint(&in));
+    }
+    buffer_release(&changes);
 }
 
 /* --- parts and attachments of an image -------------------------------------------------------- */

@@ -23,6 +23,9 @@ uint64_t retired_until(struct catalog_txn *txn, struct bytes repository,
  * another. It stays at least that long, however it loses the last one. 0: there were none. */
 uint64_t undo_of_tags_until(struct catalog_txn *txn, struct bytes repository,
                             const struct digest *digest);
+/* Has gc.release ended both of these times for the manifest, which has no tag? */
+bool undo_is_released(struct catalog_txn *txn, struct bytes repository,
+                      const struct digest *digest);
 /* Are there any retired manifests? */
 bool retired_exist(struct catalog_txn *txn);
 
@@ -32,6 +35,10 @@ bool retired_exist(struct catalog_txn *txn);
  * for a grace period. ERROR_MANIFEST_UNKNOWN: there is no such tag. */
 enum error tag_retire(const struct command_context *context, struct bytes repository,
                       struct bytes tag, uint64_t undo_ms) MUST_USE;
+/* Limit the undo periods that are running to what undo_of() returns for their manifests, or
+ * UINT64_MAX for no limit. It is asked in the order of repositories, before anything changes. */
+typedef uint64_t (*undo_of_cb)(void *data, struct bytes repository, const struct digest *digest);
+void undo_shorten(struct catalog_txn *txn, undo_of_cb undo_of, void *data);
 /* The manifest is gone. */
 void undo_of_tags_end(struct catalog_txn *txn, struct bytes repository,
                       const struct digest *digest);

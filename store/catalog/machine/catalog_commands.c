@@ -62,6 +62,7 @@ const struct command_row catalog_commands[] = {
     {COMMAND_COLLECT, "gc.collect", apply_collect},
     {COMMAND_GRACE_RENEW, "lease.renew", apply_grace_renew},
     {COMMAND_DROP_UNKNOWN, "gc.unknown", apply_drop_unknown},
+    {COMMAND_COLLECTION_RELEASE, "gc.release", apply_collection_release, LEVEL_RESILIENCE},
     {COMMAND_COLLECTION_PUT, "gc.settings", apply_collection_put},
     {COMMAND_HISTORY_LIFETIMES_PUT, "history.settings", apply_history_lifetimes_put,
      LEVEL_GUARANTEES},

@@ -200,7 +200,7 @@ void apply_blob_unlink(const struct command_context *context, struct unpacker *b
         return;
     }
     if (link_remove(context->txn, repository, &digest)) {
-        grace_grant(context->txn, BYTES_NONE, &digest, context->stamp_ms);
+        grace_grant(context->txn, BYTES_NONE, &digest, GRACE_DELETION, context->stamp_ms);
     }
 }
 

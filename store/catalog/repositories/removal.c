@@ -114,7 +114,7 @@ static void remove_links(struct removal *removal)
         (void)key_take_name(&rest);
         key_take_digest(&rest, &digest);
         if (link_remove(txn, removal->repository, &digest)) {
-            grace_grant(txn, BYTES_NONE, &digest, removal->context->stamp_ms);
+            grace_grant(txn, BYTES_NONE, &digest, GRACE_DELETION, removal->context->stamp_ms);
         }
     }
 }

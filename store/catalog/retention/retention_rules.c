@@ -10,15 +10,20 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/memory.h"
 #include "base/pack.h"
 #include "store/catalog/apply.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/artifact_kind.h"
+#include "store/catalog/content/deleted.h"
+#include "store/catalog/content/retired.h"
 #include "store/catalog/content/rules.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
+
+#include <stdlib.h>
 
 #define TEXTS_SIZE (KEEP_PATTERNS_MAX * (NAME_MAX_SIZE + 8u) + 8u) /* With length headers. */
 #define RULE_SIZE  (4u * TEXTS_SIZE + 1024u)
@@ -252,6 +257,53 @@ const struct retention_rule *keep_scope_rule(const struct retention_scope *scope
     return best;
 }
 
+/* --- a shorter undo period -------------------------------------------------------------------- */
+
+struct shortening {
+    struct catalog_txn *txn;
+    struct bytes rule;
+    struct retention_scope scope; /* The rules of the last repository. */
+};
+
+/* No record names the rule that removed a tag, so the one that applies to it now stands in. A
+ * manifest keeps its time if it has lost no tag of the shortened rule, or one without a rule. */
+static uint64_t undo_by_rules(void *data, struct bytes repository, const struct digest *digest)
+{
+    struct shortening *shortening = data;
+    struct deleted_manifest deleted;
+    bool is_affected = false;
+    uint64_t undo_ms = 0;
+    struct bytes tag;
+
+    if (catalog_deleted_manifest(shortening->txn, repository, digest, &deleted) != OK) {
+        return UINT64_MAX;
+    }
+    if (!bytes_equal(shortening->scope.repository, repository)) {
+        keep_scope_read(shortening->txn, repository, NULL, &shortening->scope);
+    }
+    NAME_FOR_EACH (tag, deleted.tags) {
+        const struct retention_rule *rule = keep_scope_rule(&shortening->scope, tag, digest);
+
+        if (rule == NULL) {
+            return UINT64_MAX;
+        }
+        is_affected = is_affected || bytes_equal(rule->name, shortening->rule);
+        undo_ms = rule->undo_ms > undo_ms ? rule->undo_ms : undo_ms;
+    }
+    return is_affected ? undo_ms : UINT64_MAX;
+}
+
+/* Apply the stored rule's undo period to the images that are already waiting. */
+static void shorten_undo(struct catalog_txn *txn, struct bytes rule)
+{
+    struct shortening *shortening = memory_zero(sizeof *shortening);
+
+    shortening->txn = txn;
+    shortening->rule = rule;
+    undo_shorten(txn, undo_by_rules, shortening);
+    free(shortening);
+}
+
 /* --- keep-rule.put: [name, the nine fields, (the last two)]; keep-rule.delete: name ---------- */
 
 void command_retention_rule_put(struct buffer *out, const struct command_id *id, struct bytes actor,
@@ -373,8 +425,9 @@ bool retention_rule_put_read(struct unpacker *body, struct retention_rule *out,
 void apply_retention_rule_put(const struct command_context *context, struct unpacker *body,
                               struct outcome *outcome)
 {
-    struct retention_rule rule;
+    struct retention_rule rule, before;
     struct buffer value;
+    bool is_shorter;
     enum error error;
 
     if (!retention_rule_put_read(body, &rule, outcome)) {
@@ -386,6 +439,8 @@ void apply_retention_rule_put(const struct command_context *context, struct unpa
         outcome->error = error == ERROR_UNSUPPORTED ? ERROR_INVALID : error;
         return;
     }
+    is_shorter = catalog_retention_rule(context->txn, rule.name, &before) == OK &&
+                 rule.undo_ms < before.undo_ms;
     buffer_init(&value, RULE_SIZE);
     pack_array(&value, has_additions(&rule) ? 13 : 11);
     fields_pack(&value, &rule);
@@ -395,6 +450,9 @@ void apply_retention_rule_put(const struct command_context *context, struct unpa
     CHECK(buffer_status(&value) == OK);
     table_put(context->txn, TABLE_RETENTION_RULES, rule.name, buffer_view(&value));
     buffer_release(&value);
+    if (is_shorter && catalog_level(context->txn) >= LEVEL_RESILIENCE) {
+        shorten_undo(context->txn, rule.name);
+    }
 }
 
 void command_retention_rule_delete(struct buffer *out, const struct command_id *id,

@@ -207,7 +207,7 @@ void scan_blob_exchange(struct catalog_txn *txn, const struct digest *from, cons
         content_ref(txn, to);
     }
     if (from->algorithm != 0 && content_unref(txn, from)) {
-        grace_grant(txn, BYTES_NONE, from, command_stamp(txn));
+        grace_grant(txn, BYTES_NONE, from, GRACE_DELETION, command_stamp(txn));
     }
 }
 

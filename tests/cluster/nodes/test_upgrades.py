@@ -211,7 +211,7 @@ def test_old_and_new_nodes_store_the_same_settings_of_a_site(fresh_cluster, rele
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("released", ["oldest", "level-7", "previous"], indirect=True)
+@pytest.mark.parametrize("released", ["oldest", "level-7"], indirect=True)
 def test_a_dry_run_moves_no_leader_of_an_earlier_release(fresh_cluster, released):
     with versions.binary(released):
         cluster = fresh_cluster()

@@ -16,6 +16,7 @@ import sys
 
 import pytest
 
+import advice
 import caisson
 import command
 import disks as disks_module
@@ -81,6 +82,32 @@ def uploads_begin_at(cluster, node, wanted, seconds=20):
         assert cluster.call(node, answer.headers["Location"], "DELETE").status == 204
         return (owner(answer) == member_id(cluster, node)) == wanted
     caisson.wait_until(check, seconds, f"uploads at node {node}: {wanted}\n{cluster.logs()}")
+
+
+@pytest.mark.parametrize("nodes, left", [(3, MARK - 5 * MIB), (3, 0), (1, 0)])
+def test_full__the_messages_lead_to_free_space(on_disks, nodes, left):
+    cluster, disks = on_disks(nodes)
+    cluster.push_image(1, "room/a", "stays", "stays")
+    config, layer, manifest = cluster.image("large", MARK + 10 * MIB)
+    for part in (config, layer):
+        cluster.push_blob(1, "room/large", part)
+    caisson.expect(cluster.put_manifest(1, "room/large", "1", manifest), 201)
+    cluster.wait_copies()
+    for disk in disks.values():
+        disk.fill(left)
+    refusal = start_upload(cluster, 1)
+    caisson.expect(refusal, 507)
+    command.run(cluster, "repository", "delete", "room/large", "--yes", node=1)
+    said = advice.follow(cluster, refusal.error()[1], "gc")
+    assert "50.0 MiB of deleted images" in said, said
+    caisson.wait_until(lambda: "no_room" in str(cluster.status(1)["problems"]), 20, "the full disk is reported")
+    for report in ("status", "doctor"):
+        assert "50.0 MiB of deleted images" in command.run(cluster, report, node=1, code=1)
+    advice.follow(cluster, said, "gc")
+    for node in cluster.all():
+        uploads_begin_at(cluster, node, True)
+    cluster.push_image(1, "room/a", "after", "after")
+    caisson.expect(cluster.call(1, "/v2/room/a/manifests/stays"), 200)
 
 
 def test_full__uploads_and_leadership_go_to_a_node_with_room(on_disks):

@@ -211,6 +211,7 @@ static const struct expected {
     {GET, "/api/v1/read-only", ACCESS_LOGIN},
     {PUT | DELETE, "/api/v1/read-only", ACCESS_ADMIN},
     {GET | POST, "/api/v1/gc", ACCESS_ADMIN},
+    {POST, "/api/v1/gc/release", ACCESS_ADMIN},
     {GET, "/api/v1/gc/preview", ACCESS_ADMIN},
     {GET, "/api/v1/gc/why/{digest}", ACCESS_ADMIN},
     {PUT | DELETE, "/api/v1/gc/settings", ACCESS_ADMIN},

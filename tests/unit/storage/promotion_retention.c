@@ -9,6 +9,7 @@
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/pulls.h"
 #include "store/catalog/content/untagged.h"
+#include "store/catalog/level.h"
 #include "tests/lib/nested_fixture.h"
 #include "tests/lib/retention_fixture.h"
 
@@ -255,6 +256,38 @@ static void test_retired__tag_keeps_its_undo_period_when_another_goes(void **sta
     expire_manifest(fixture, &image, 1);
 }
 
+/* Only for the images of that rule, and from LEVEL_RESILIENCE on. */
+static void test_retired__follows_a_shorter_undo_period(void **state)
+{
+    (void)state;
+    for (unsigned level = LEVEL_RELEASES; level <= LEVEL_RESILIENCE; level++) {
+        const struct retention_rule month = {.newest = 1, .undo_ms = 30 * DAY_MS};
+        struct catalog_fixture fixture;
+        struct digest build, version, both;
+
+        shop_open_at(&fixture, level);
+        build = push(&fixture, "b1");
+        fixture_image(&fixture, WEB, "b1", "b2");
+        version = push(&fixture, "v1");
+        both = push(&fixture, "v2");
+        fixture_image(&fixture, WEB, "v2", "b3");
+        push(&fixture, "b4");
+        push(&fixture, "v3");
+        put_rule(&fixture, "builds", WEB, "b*", month);
+        put_rule(&fixture, "versions", WEB, "v*", month);
+        assert_int_equal(retention_run(&fixture), 5);
+        put_rule(&fixture, "builds", WEB, "b*",
+                 (struct retention_rule){.newest = 1, .undo_ms = 2 * DAY_MS});
+        fixture.time_ms += DAY_MS;
+        expire_manifest(&fixture, &build, 0);
+        fixture.time_ms += 2 * DAY_MS;
+        expire_manifest(&fixture, &build, level == LEVEL_RESILIENCE);
+        expire_manifest(&fixture, &version, 0);
+        expire_manifest(&fixture, &both, 0);
+        fixture_end(&fixture);
+    }
+}
+
 /* Also with one that gives it no tag. */
 static void test_retired__ends_with_another_push(void **state)
 {
@@ -334,6 +367,7 @@ int main(void)
         RETENTION_TEST(test_retired__can_come_back_for_a_while),
         RETENTION_TEST(test_retired__comes_back_with_its_tags),
         RETENTION_TEST(test_retired__tag_keeps_its_undo_period_when_another_goes),
+        cmocka_unit_test(test_retired__follows_a_shorter_undo_period),
         RETENTION_TEST(test_retired__ends_with_another_push),
         RETENTION_TEST(test_retired__stays_under_a_hold),
         RETENTION_TEST(test_why__names_the_rule_and_the_reason),

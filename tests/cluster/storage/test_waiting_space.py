@@ -1,0 +1,118 @@
+"""What `gc run` says about content that waits, and whether its advice frees the space safely."""
+import json
+import random
+
+import advice
+import caisson
+import command
+
+SIZE = 100_000
+
+
+def says(cluster, *words, code=0):
+    return command.run(cluster, *words, node=1, code=code)
+
+
+def waiting(cluster):
+    return cluster.call(1, "/api/v1/gc/preview").json()["waiting"]["reasons"]
+
+
+def is_stored(cluster, content):
+    name = caisson.digest_of(content).split(":")[1]
+    return (cluster.data_dir(1) / "blobs/sha256" / name[:2] / name).exists()
+
+
+def upload(cluster, repository, seed):
+    """Uploads the blobs of an image, and returns its layer and manifest."""
+    config, layer, manifest = cluster.image(seed, SIZE)
+    for part in (config, layer):
+        cluster.push_blob(1, repository, part)
+    return layer, manifest
+
+
+def push(cluster, repository, tag):
+    """Pushes an index with one image. Returns the layer and the index's digest."""
+    layer, manifest = upload(cluster, repository, f"{repository}:{tag}")
+    caisson.expect(cluster.put_manifest(1, repository, caisson.digest_of(manifest), manifest), 201)
+    index = json.dumps({"schemaVersion": 2, "mediaType": caisson.INDEX, "manifests": [
+        {"mediaType": caisson.MANIFEST, "digest": caisson.digest_of(manifest), "size": len(manifest)}]}).encode()
+    caisson.expect(cluster.put_manifest(1, repository, tag, index, caisson.INDEX), 201)
+    return layer, caisson.digest_of(index)
+
+
+def start(fresh_cluster):
+    cluster = fresh_cluster(nodes=1)
+    caisson.wait_until(lambda: cluster.status()["level"] >= 10, 20, "feature level 10")
+    return cluster
+
+
+def test_the_advice_frees_deleted_images_and_spares_what_is_needed(fresh_cluster):
+    cluster = start(fresh_cluster)
+    deleted, _ = push(cluster, "gone/app", "1")
+    (retired, _), (leased, running), (tagged, _) = (push(cluster, "dev/app", tag) for tag in "123")
+    says(cluster, "repository", "delete", "gone/app", "--yes")
+    says(cluster, "retention", "create", "builds", "--repositories", "dev/**", "--keep-newest", "1", "--yes")
+    caisson.wait_until(lambda: cluster.call(1, "/v2/dev/app/tags/list").json()["tags"] == ["3"], 30, "the rule acts")
+    says(cluster, "lease", "create", f"dev/app@{running}", "--holder", "cluster/prod", "--for", "1d")
+    # Two pushes lack only their manifest. One was told that the layers of a deleted image exist.
+    pushes = {"uploaded": upload(cluster, "ci/app", "uploaded"), "told": upload(cluster, "ci/app", "told")}
+    caisson.expect(cluster.put_manifest(1, "ci/app", "old", pushes["told"][1]), 201)
+    caisson.expect(cluster.call(1, f"/v2/ci/app/manifests/{caisson.digest_of(pushes['told'][1])}", "DELETE"), 202)
+    for part in cluster.image("told", SIZE)[:2]:
+        caisson.expect(cluster.call(1, f"/v2/ci/app/blobs/{caisson.digest_of(part)}", "HEAD"), 200)
+    assert {name: row["bytes"] // SIZE for name, row in waiting(cluster).items()} == {
+        "deleted": 1, "undo": 2, "push": 2}
+    assert all(row["until"] for row in waiting(cluster).values())
+
+    assert "Would also remove" in says(cluster, "gc", "run", "--now", "--dry-run")
+    assert "deleted" in waiting(cluster)
+    said = advice.follow(cluster, says(cluster, "gc", "run"), "gc", "run")
+
+    assert "running pushes" in said and "--now" not in said, said
+    caisson.wait_until(lambda: not is_stored(cluster, deleted) and not is_stored(cluster, retired), 10, "files go")
+    for tag, (layer, manifest) in pushes.items():
+        caisson.expect(cluster.put_manifest(1, "ci/app", tag, manifest), 201)
+        assert cluster.call(1, f"/v2/ci/app/blobs/{caisson.digest_of(layer)}").body == layer
+    for layer in (leased, tagged):
+        assert cluster.call(1, f"/v2/dev/app/blobs/{caisson.digest_of(layer)}").body == layer
+    assert cluster.call(1, "/api/v1/gc").json()["settings"]["lease"] == "1h"
+    assert cluster.call(1, "/api/v1/audit/entries?action=blobs.released").json()["entries"]
+
+
+def test_a_push_that_reuses_a_released_layer_is_refused(fresh_cluster):
+    """A HEAD writes nothing while an image keeps the layer, so the release cannot know of this push."""
+    cluster = start(fresh_cluster)
+    layer, manifest = upload(cluster, "ci/app", "reused")
+    caisson.expect(cluster.put_manifest(1, "ci/app", "old", manifest), 201)
+    caisson.expect(cluster.call(1, f"/v2/ci/app/blobs/{caisson.digest_of(layer)}", "HEAD"), 200)
+    caisson.expect(cluster.call(1, f"/v2/ci/app/manifests/{caisson.digest_of(manifest)}", "DELETE"), 202)
+    says(cluster, "gc", "run", "--now")
+    assert cluster.put_manifest(1, "ci/app", "new", manifest).error()[0] == "MANIFEST_BLOB_UNKNOWN"
+    upload(cluster, "ci/app", "reused")
+    caisson.expect(cluster.put_manifest(1, "ci/app", "new", manifest), 201)
+    assert cluster.call(1, f"/v2/ci/app/blobs/{caisson.digest_of(layer)}").body == layer
+
+
+def test_the_advice_for_abandoned_pushes_ends_with_a_safe_setting(fresh_cluster):
+    cluster, layer = start(fresh_cluster), random.randbytes(SIZE)
+    cluster.push_blob(1, "ci/app", layer)
+    before = waiting(cluster)["push"]["until"]
+    shorten, restore = advice.commands(says(cluster, "gc", "run"))
+    says(cluster, *shorten)
+    assert waiting(cluster)["push"]["until"] < before
+    assert "slow pushes fail" in says(cluster, "gc", "show")
+    says(cluster, *restore)
+    assert waiting(cluster)["push"]["until"] == before
+    assert "is only" not in says(cluster, "gc", "show")
+
+
+def test_a_backup_keeps_released_content(fresh_cluster):
+    cluster = start(fresh_cluster)
+    layer, _ = push(cluster, "gone/app", "1")
+    caisson.expect(cluster.call(1, "/api/v1/backups/nightly", "PUT", {"for": "10m"}), 204)
+    says(cluster, "repository", "delete", "gone/app", "--yes")
+    assert "a running backup may need" in says(cluster, "gc", "run", "--now", code=3)
+    assert is_stored(cluster, layer)
+    assert cluster.call(1, "/api/v1/backups/nightly", "DELETE").status < 300
+    says(cluster, "gc", "run")
+    caisson.wait_until(lambda: not is_stored(cluster, layer), 10, "the file goes")
