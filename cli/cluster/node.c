@@ -274,6 +274,7 @@ static const char *const delete_usage =
     "\n"
     "Permanently removes a failed or unneeded node from the cluster. The command\n"
     "fails if the remaining nodes would have no quorum, or if content would be lost.\n"
+    "Clients can keep pushing: the command waits until recent blobs are copied.\n"
     "\n"
     "The node's process exits automatically. Its data directory cannot be reused, but\n"
     "the machine can join again with an empty one (`caisson cluster join`). You do\n"

@@ -58,7 +58,7 @@ struct slot {
     struct copies *job;
     enum slot_state state;
     uint64_t member;
-    bool is_down;  /* Seems dead: ask it last. */
+    bool is_down;  /* Seems dead, or departs: ask it last. */
     unsigned sent; /* How often it was sent. */
     struct peer_request commit;
     struct copy_send send;
@@ -78,6 +78,7 @@ struct copies {
     struct reason save_why;
     struct placement placement; /* The active site's placement when the job started. */
     bool is_local_counted;      /* This node is not in the standby site. */
+    uint64_t departing; /* A member whose copy is the last resort (store/catalog/departure.h). */
     size_t needed, zones_needed, wanted, in_flight;
     size_t n_hedged;  /* Further members to ask if the first ones are slow. */
     uv_timer_t hedge; /* Runs until then. */
@@ -280,13 +281,23 @@ static bool copies_are_enough(const struct copies *job)
     return copies_count(job) >= job->needed && !copies_lack_zone(job, false);
 }
 
+/* Would there be too few copies once the departing member has left? */
+static bool copies_need_departing(const struct copies *job, bool is_coming)
+{
+    uint64_t members[PEERS_MAX + 1];
+    size_t n = job->departing != 0 ? copies_list(job, is_coming, members) : 0;
+
+    return members_contain(members, n, job->departing) &&
+           placement_count_members(&job->placement, members, n) <= job->needed;
+}
+
 /* Copies that the log knows need not be sent again, whether or not their bytes were compared yet.
  * If no comparison is in progress, one more member must make it. */
 static bool copies_are_missing(const struct copies *job)
 {
     size_t coming = job->in_flight + (job->is_local_pending && job->is_local_counted);
 
-    return copies_made(job) + coming < job->wanted ||
+    return copies_made(job) + coming < job->wanted || copies_need_departing(job, true) ||
            (job->in_flight == 0 && !job->is_local_pending && copies_count(job) == 0);
 }
 
@@ -423,7 +434,8 @@ static void copies_next(struct copies *job)
         copies_send_missing(job);
     }
     if (!job->is_reported && !job->is_local_pending &&
-        (is_wrong || copies_are_enough(job) || job->in_flight == 0)) {
+        (is_wrong || job->in_flight == 0 ||
+         (copies_are_enough(job) && !copies_need_departing(job, false)))) {
         copies_report(job);
         if (job->has_content && job->in_flight > 0) {
             copies_bound_late(job);
@@ -524,6 +536,24 @@ static void copies_plan(struct copies *job, const struct copies_options *options
     }
 }
 
+/* Do without a departing member if enough others are up. */
+static void copies_avoid_departing(struct copies *job)
+{
+    uint64_t departing = member_departing(job->worker);
+    size_t n_up = job->is_local_counted && departing != peers_self(job->worker->peers);
+
+    for (size_t i = 0; i < job->n_slots; i++) {
+        n_up += job->slots[i].member != departing && !job->slots[i].is_down;
+    }
+    if (n_up < job->needed || placement_count_members(&job->placement, &departing, 1) == 0) {
+        return;
+    }
+    job->departing = departing;
+    for (size_t i = 0; i < job->n_slots; i++) {
+        job->slots[i].is_down |= job->slots[i].member == departing;
+    }
+}
+
 static void copies_commit_staged(struct copies *job, const struct copies_options *options)
 {
     for (size_t i = 0; i < options->n_staged; i++) {
@@ -569,6 +599,7 @@ void copies_start(struct worker *worker, const struct copies_options *options, c
     job->is_upload = options->upload != NULL || (job->has_content && options->uuid != NULL);
     buffer_init(&job->content, REPLICATE_LARGE_MAX);
     copies_plan(job, options);
+    copies_avoid_departing(job);
     job->is_local_pending = job->spared == NULL;
     if (job->has_content) {
         buffer_append(&job->content, options->content);

@@ -52,7 +52,7 @@ enum error upload_pick_member(struct worker *worker, struct bytes repository, ui
     }
     n_full = count_full(&log, &members) + (error != OK);
     if (error != OK || self_is_stopping(worker->self) || health_has_bad_disk(log.health) ||
-        placement_is_witness(&members, log.id)) {
+        placement_is_witness(&members, log.id) || member_departing(worker) == log.id) {
         *member = member_with_most_space(&log, &members, false);
     }
     if (members.n >= n_full + quorum && (error == OK || *member != 0)) {

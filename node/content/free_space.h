@@ -5,8 +5,9 @@
 #include "base/error.h"
 
 /* Chooses the node for a new upload if this node is a witness, in the standby site, sick or about
- * to stop, or if disks are full, by free_space_mark or by their number of files. This node's disk
- * is checked now; for the others, their last report counts, which is some seconds old. */
+ * to stop or depart, or if disks are full, by free_space_mark or by their number of files. This
+ * node's disk is checked now; for the others, their last report counts, which is some seconds old.
+ */
 
 struct worker;
 

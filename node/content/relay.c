@@ -103,16 +103,17 @@ static size_t choose_next(struct worker *worker, const struct placement *placeme
     return found < n ? found : choose_one(worker, ids, n);
 }
 
-/* A new copy would prolong the stop of a member that is leaving. */
+/* A new copy would prolong the stop of a member, or its removal. */
 static void leave_out_leaving(struct worker *worker, uint64_t *ids, size_t n)
 {
+    uint64_t departing = member_departing(worker);
     struct consensus_status log;
 
     control_status(worker->control, &log);
     for (size_t i = 0; i < n; i++) {
         const struct member_status *member = consensus_find_member(&log, ids[i]);
 
-        if (member != NULL && member->is_leaving) {
+        if (ids[i] == departing || (member != NULL && member->is_leaving)) {
             ids[i] = 0;
         }
     }

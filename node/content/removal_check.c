@@ -72,7 +72,8 @@ static bool find_next(struct removal_check *check)
     catalog_read(check->options.worker->catalog, &txn);
     BLOB_FOR_EACH (digest, blob, &txn, &check->cursor) {
         check->cursor = digest;
-        is_found = members_contain(blob.holders, blob.n_holders, check->options.member);
+        is_found = blob.created_ms <= check->options.until_ms &&
+                   members_contain(blob.holders, blob.n_holders, check->options.member);
         if (is_found || ++n == SCAN_MAX) {
             check->is_at_end = false;
             break;

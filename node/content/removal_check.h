@@ -15,6 +15,8 @@ struct removal_check_options {
     struct worker *worker;
     uint64_t member;
     bool is_down; /* The member cannot be reached. */
+    /* A stamp. Content that was pushed later is left out, because its push has just verified it. */
+    uint64_t until_ms;
     /* Asked before each blob. False: the check ends with ERROR_CANCELED. */
     bool (*is_wanted)(void *data);
     /* Always comes, never before removal_check_start() returns. ERROR_BUSY: some content would be

@@ -6,6 +6,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/settings.h"
+#include "store/catalog/departure.h"
 #include "store/catalog/members.h"
 #include "store/catalog/placement.h"
 #include "store/catalog/table.h"
@@ -100,6 +101,17 @@ size_t members_beside(struct worker *worker, const struct placement *placement, 
         }
     }
     return n_out;
+}
+
+uint64_t member_departing(struct worker *worker)
+{
+    struct catalog_txn txn;
+    uint64_t member;
+
+    catalog_read(worker->catalog, &txn);
+    member = catalog_departing(&txn);
+    catalog_read_end(&txn);
+    return member;
 }
 
 bool is_held_here(struct worker *worker, const struct digest *digest)

@@ -34,6 +34,8 @@ size_t members_beside(struct worker *worker, const struct placement *placement, 
 /* The cluster's number of copies, as the functions of store/catalog/content/replication.h take it.
  */
 unsigned cluster_copies(struct worker *worker);
+/* The member that is about to be removed (store/catalog/departure.h); 0: none. */
+uint64_t member_departing(struct worker *worker);
 /* Does the log list this node as a holder of the content? */
 bool is_held_here(struct worker *worker, const struct digest *digest);
 

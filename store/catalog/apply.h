@@ -17,6 +17,7 @@ struct unpacker;
 APPLY(cluster_create);
 APPLY(clock_check);
 APPLY(member_put);
+APPLY(member_depart);
 APPLY(member_remove);
 APPLY(member_update);
 APPLY(site_put);

@@ -50,6 +50,7 @@ struct unpacker;
 #define COMMAND_LIST(X)                                                                            \
     X(COMMAND_CLUSTER_CREATE, 1, "cluster.create")                                                 \
     X(COMMAND_MEMBER_PUT, 2, "member.put")                                                         \
+    X(COMMAND_MEMBER_DEPART, 177, "member.depart")                                                 \
     X(COMMAND_MEMBER_REMOVE, 3, "member.remove")                                                   \
     X(COMMAND_MEMBER_UPDATE, 250, "member.update")                                                 \
     X(COMMAND_SITE_PUT, 251, "site.put")                                                           \

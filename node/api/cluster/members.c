@@ -1,6 +1,7 @@
 #include "node/api/cluster/cluster.h"
 
 #include "base/bytes.h"
+#include "base/clock.h"
 #include "base/error.h"
 #include "base/hex.h"
 #include "base/json.h"
@@ -12,8 +13,10 @@
 #include "node/core/route.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
+#include "node/http/dry_run.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/forward.h"
+#include "node/http/handler/long_poll.h"
 #include "node/http/response.h"
 #include "raft/consensus.h"
 #include "store/catalog/access/joining.h"
@@ -21,11 +24,19 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/copy_rule.h"
 #include "store/catalog/content/replication.h"
+#include "store/catalog/departure.h"
+#include "store/catalog/level.h"
 #include "store/catalog/members.h"
 #include "store/catalog/table.h"
 
 #include <inttypes.h>
 #include <stdio.h>
+
+/* While content depends on the member, a removal looks again every LOOK_MS, until there has been no
+ * progress for PATIENCE_MS. */
+#define LOOK_MS     200u
+#define PATIENCE_MS 10000u
+#define RECENT_MAX  1000u /* The most blobs whose age a dry run examines. */
 
 /* The state of a request. */
 struct removal {
@@ -34,7 +45,13 @@ struct removal {
     /* Members that had left when the check began. Apply refuses the removal if another one has left
      * since, because its copies may have been counted. */
     uint64_t n_left;
-    uint64_t checked; /* The member whose content was checked, with this result; 0: none yet. */
+    uint64_t began_ms;    /* The log's newest stamp when the request began. */
+    bool is_announced;    /* This request has proposed member.depart. */
+    uint64_t n_least;     /* The fewest blobs that have depended on the member in this wait. */
+    uint64_t progress_ms; /* When that number last fell, by the monotonic clock; 0: no wait. */
+    bool is_resting;
+    bool is_abandoned; /* The client has hung up, or this node stops. */
+    uint64_t checked;  /* The member whose content was checked, with this result; 0: none yet. */
     enum error check_error;
     struct reason check_why;
 };
@@ -125,14 +142,72 @@ enum error member_check_quorum(struct api_call *call, const struct member_record
                 will_vote ? "with" : "without", BYTES_ARG(member->name), n_voters, n_reachable);
 }
 
-/* What the records already speak against needs no reading of copies. This also sees copies that
- * were lost while others were being read. */
-static enum error check_records(struct api_call *call, const struct removal *removal)
+/* The blobs that have too few other copies in the records. A dry run does not keep pushes from
+ * relying on the member, so it leaves out what they have added since it began. */
+static uint64_t count_depending(struct api_call *call, const struct removal *removal,
+                                unsigned others)
 {
-    unsigned others = catalog_others_needed(call->txn, removal->member);
     uint64_t n = catalog_count_depending(call->txn, removal->member, others);
 
+    if (exchange_is_dry_run(call->exchange) && n <= RECENT_MAX) {
+        n -= catalog_count_depending_since(call->txn, removal->member, others, removal->began_ms);
+    }
+    return n;
+}
+
+/* Are enough other members up to hold the content? */
+static bool can_be_copied(struct api_call *call, const struct removal *removal, unsigned others)
+{
+    struct consensus_status log;
+    struct member_record member;
+    unsigned n_up = 0;
+
+    control_status(call->worker->control, &log);
+    MEMBER_FOR_EACH (member, call->txn) {
+        n_up += member.id != removal->member &&
+                (member.id == log.id || consensus_is_connected(&log, member.id));
+    }
+    return n_up >= others;
+}
+
+/* Returns LOOK_MS at the first call, and resumes the request at the second. */
+static unsigned rest_look(struct exchange *exchange, bool is_over)
+{
+    struct api_call *call = api_call_of(exchange);
+    struct removal *removal = call->state;
+
+    removal->is_abandoned = is_over;
+    removal->is_resting = !removal->is_resting;
+    if (removal->is_resting) {
+        return LOOK_MS;
+    }
+    api_resume(call);
+    return 0;
+}
+
+static void rest(struct api_call *call)
+{
+    long_poll(call->exchange, rest_look);
+}
+
+/* What the records already speak against needs no reading of copies. This also sees copies that
+ * were lost while others were being read. OK with call->wait: the repair is still making copies. */
+static enum error check_records(struct api_call *call, struct removal *removal)
+{
+    unsigned others = catalog_others_needed(call->txn, removal->member);
+    uint64_t n = count_depending(call, removal, others), now = clock_monotonic_ms();
+
     if (n == 0) {
+        removal->progress_ms = 0;
+        return OK;
+    }
+    if (removal->progress_ms == 0 || n < removal->n_least) {
+        removal->n_least = n;
+        removal->progress_ms = now;
+    }
+    if (now - removal->progress_ms < PATIENCE_MS && !removal->is_abandoned &&
+        can_be_copied(call, removal, others)) {
+        call->wait = rest;
         return OK;
     }
     return fail(
@@ -172,17 +247,25 @@ static void check_copies(struct api_call *call)
     removal_check_start(&(struct removal_check_options){.worker = call->worker,
                                                         .member = removal->member,
                                                         .is_down = is_down,
+                                                        .until_ms = removal->began_ms,
                                                         .is_wanted = is_check_wanted,
                                                         .cb = copies_checked_cb,
                                                         .data = call});
 }
 
-/* OK with call->wait: the other copies have yet to be read. */
+/* OK with call->starts_again or call->wait: it is not decided yet. */
 static enum error check_content(struct api_call *call, struct removal *removal)
 {
-    enum error error = check_records(call, removal);
+    enum error error;
 
-    if (error != OK) {
+    if (!removal->is_announced && !exchange_is_dry_run(call->exchange) &&
+        catalog_level(call->txn) >= LEVEL_RESILIENCE) {
+        command_member_depart(call->command, call->id, call->actor, removal->member);
+        removal->is_announced = call->starts_again = true;
+        return OK;
+    }
+    error = check_records(call, removal);
+    if (error != OK || call->wait != NULL) {
         return error;
     }
     if (removal->checked != removal->member) {
@@ -211,7 +294,9 @@ static enum error member_delete(struct api_call *call)
     if (error != OK) {
         return error;
     }
-    removal->member = member.id;
+    if (removal->member != member.id) {
+        *removal = (struct removal){.member = member.id, .began_ms = catalog_last_stamp(call->txn)};
+    }
     snprintf(removal->name, sizeof removal->name, BYTES_FMT, BYTES_ARG(member.name));
     error = member_check_quorum(call, &member, false);
     if (removal->checked != member.id) {
@@ -220,7 +305,7 @@ static enum error member_delete(struct api_call *call)
     if (error == OK && !bytes_equal_string(api_query(call, "lose_data"), "true")) {
         error = check_content(call, removal);
     }
-    if (error == OK && call->wait == NULL) {
+    if (error == OK && call->wait == NULL && !call->starts_again) {
         command_member_remove(call->command, call->id, call->actor, member.id, removal->n_left);
     }
     return error;

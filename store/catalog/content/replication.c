@@ -228,6 +228,14 @@ size_t copies_without(const struct placement *placement, const uint64_t *holders
                     placement_count_members(placement, &member, 1) == 1);
 }
 
+static bool depends_on(const struct placement *placement, const struct holder_group *group,
+                       uint64_t member, unsigned others_min)
+{
+    return needs_holders(group) && members_contain(group->holders, group->n_holders, member) &&
+           copies_without(placement, group->holders, group->n_holders, member) <
+               other_copies_wanted(group->copies, others_min);
+}
+
 uint64_t catalog_count_depending(struct catalog_txn *txn, uint64_t member, unsigned others_min)
 {
     struct placement placement;
@@ -236,9 +244,7 @@ uint64_t catalog_count_depending(struct catalog_txn *txn, uint64_t member, unsig
 
     catalog_placement_of(txn, member, &placement);
     HOLDER_GROUP_FOR_EACH (group, txn) {
-        if (needs_holders(&group) && members_contain(group.holders, group.n_holders, member) &&
-            copies_without(&placement, group.holders, group.n_holders, member) <
-                other_copies_wanted(group.copies, others_min)) {
+        if (depends_on(&placement, &group, member, others_min)) {
             count += group.blobs;
         }
     }
@@ -271,6 +277,11 @@ static bool is_owed(const struct group_walk *walk, const struct holder_group *gr
                       !members_contain(walk->away, walk->n_away, group->holders[i]);
     }
     return has_source && needs_holders(group) && is_due(walk, group);
+}
+
+static bool is_depending(const struct group_walk *walk, const struct holder_group *group)
+{
+    return depends_on(&walk->placement, group, walk->member, walk->copies);
 }
 
 static bool is_unwritten(const struct group_walk *walk, const struct holder_group *group)
@@ -343,6 +354,30 @@ struct group_walk group_walk_owed(struct catalog_txn *txn, uint64_t member, unsi
     walk.n_away = n_away;
     walk.selects = is_owed;
     return walk;
+}
+
+static struct group_walk group_walk_depending(struct catalog_txn *txn, uint64_t member,
+                                              unsigned others_min)
+{
+    struct group_walk walk = group_walk_lacking(txn, others_min);
+
+    catalog_placement_of(txn, member, &walk.placement);
+    walk.member = member;
+    walk.selects = is_depending;
+    return walk;
+}
+
+uint64_t catalog_count_depending_since(struct catalog_txn *txn, uint64_t member,
+                                       unsigned others_min, uint64_t after_ms)
+{
+    struct blob_record blob;
+    struct digest digest;
+    uint64_t count = 0;
+
+    WALK_FOR_EACH (digest, group_walk, group_walk_depending(txn, member, others_min)) {
+        count += catalog_blob(txn, &digest, &blob) == OK && blob.created_ms > after_ms;
+    }
+    return count;
 }
 
 struct group_walk group_walk_unwritten(struct catalog_txn *txn, uint64_t member,

@@ -121,6 +121,9 @@ unsigned other_copies_wanted(unsigned copies, unsigned others_min);
  * that only remotes use or that have an object. If a repository's setting wants fewer copies, one
  * less than that is enough, but at least one. */
 uint64_t catalog_count_depending(struct catalog_txn *txn, uint64_t member, unsigned others_min);
+/* How many of them were pushed after this stamp. It takes a step for each of those blobs. */
+uint64_t catalog_count_depending_since(struct catalog_txn *txn, uint64_t member,
+                                       unsigned others_min, uint64_t after_ms);
 /* The holders that would count without the member, which is in the site of placement. The active
  * site never relies on copies in the standby site, but the standby site may rely on the active one.
  */

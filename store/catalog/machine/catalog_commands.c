@@ -9,6 +9,7 @@ const struct command_row catalog_commands[] = {
     {COMMAND_CLUSTER_CREATE, "cluster.create", apply_cluster_create},
     /* LEVEL_OPERATIONS for host names in addresses. */
     {COMMAND_MEMBER_PUT, "member.put", apply_member_put, .body_level = level_of_operations},
+    {COMMAND_MEMBER_DEPART, "member.depart", apply_member_depart, LEVEL_RESILIENCE},
     {COMMAND_MEMBER_REMOVE, "member.remove", apply_member_remove},
     {COMMAND_MEMBER_UPDATE, "member.update", apply_member_update, LEVEL_VERIFIED},
     {COMMAND_SITE_PUT, "site.put", apply_site_put, LEVEL_VERIFIED, level_of_releases},
