@@ -274,6 +274,7 @@ static const char *const delete_usage =
     "\n"
     "Permanently removes a failed or unneeded node from the cluster. The command\n"
     "fails if the remaining nodes would have no quorum, or if content would be lost.\n"
+    "Clients can keep pushing: the command waits until recent blobs are copied.\n"
     "\n"
     "The node's process exits automatically. The machine can come back with `caisson\n"
     "cluster join --keep-content`. You do not need to delete a node that you replace\n"

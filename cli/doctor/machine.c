@@ -232,7 +232,8 @@ static void find_space(const struct config *config, const char *folder, struct f
         findings_add(out, FINDING_BAD, "disk",
                      "%s has %" PRIu64 " MiB left, so this node rejects uploads", folder,
                      left >> 20);
-        findings_fix(out, "Free some space, or use a larger disk (free_space_mark is the limit).");
+        findings_fix(out, "Delete images, and run caisson gc run. Or use a larger disk "
+                          "(free_space_mark is the limit).");
     } else if (status.f_files > 0 && status.f_favail < 100000) {
         findings_add(out, FINDING_SOON, "disk", "%s has room for only %" PRIu64 " more files",
                      folder, (uint64_t)status.f_favail);

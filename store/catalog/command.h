@@ -50,6 +50,7 @@ struct unpacker;
 #define COMMAND_LIST(X)                                                                            \
     X(COMMAND_CLUSTER_CREATE, 1, "cluster.create")                                                 \
     X(COMMAND_MEMBER_PUT, 2, "member.put")                                                         \
+    X(COMMAND_MEMBER_DEPART, 177, "member.depart")                                                 \
     X(COMMAND_MEMBER_REMOVE, 3, "member.remove")                                                   \
     X(COMMAND_MEMBER_UPDATE, 250, "member.update")                                                 \
     X(COMMAND_SITE_PUT, 251, "site.put")                                                           \
@@ -122,6 +123,7 @@ struct unpacker;
     X(COMMAND_COLLECT, 50, "gc.collect")                                                           \
     X(COMMAND_GRACE_RENEW, 51, "lease.renew")                                                      \
     X(COMMAND_DROP_UNKNOWN, 52, "gc.unknown")                                                      \
+    X(COMMAND_COLLECTION_RELEASE, 178, "gc.release")                                               \
     X(COMMAND_COLLECTION_PUT, 53, "gc.settings")                                                   \
     X(COMMAND_HISTORY_LIFETIMES_PUT, 172, "history.settings")                                      \
     X(COMMAND_MANIFEST_EXPIRE, 54, "manifest.expire")                                              \

@@ -9,6 +9,7 @@ const struct command_row catalog_commands[] = {
     {COMMAND_CLUSTER_CREATE, "cluster.create", apply_cluster_create},
     /* LEVEL_OPERATIONS for host names in addresses. */
     {COMMAND_MEMBER_PUT, "member.put", apply_member_put, .body_level = level_of_operations},
+    {COMMAND_MEMBER_DEPART, "member.depart", apply_member_depart, LEVEL_RESILIENCE},
     {COMMAND_MEMBER_REMOVE, "member.remove", apply_member_remove},
     {COMMAND_MEMBER_UPDATE, "member.update", apply_member_update, LEVEL_VERIFIED},
     {COMMAND_SITE_PUT, "site.put", apply_site_put, LEVEL_VERIFIED, level_of_releases},
@@ -62,6 +63,7 @@ const struct command_row catalog_commands[] = {
     {COMMAND_COLLECT, "gc.collect", apply_collect},
     {COMMAND_GRACE_RENEW, "lease.renew", apply_grace_renew},
     {COMMAND_DROP_UNKNOWN, "gc.unknown", apply_drop_unknown},
+    {COMMAND_COLLECTION_RELEASE, "gc.release", apply_collection_release, LEVEL_RESILIENCE},
     {COMMAND_COLLECTION_PUT, "gc.settings", apply_collection_put},
     {COMMAND_HISTORY_LIFETIMES_PUT, "history.settings", apply_history_lifetimes_put,
      LEVEL_GUARANTEES},
