@@ -34,7 +34,8 @@ enum error installed_open(struct installed *node, const char *path, struct reaso
     }
     config_init(&node->config);
     error = config_load(&node->config, file, why);
-    return error == OK ? service_user_of_files(node->config.data_dir, &node->user, why) : error;
+    error = error != OK ? error : service_user_of_files(node->config.data_dir, &node->user, why);
+    return error == ERROR_NOT_FOUND ? ERROR_INVALID : error; /* A file that it names is missing. */
 }
 
 /* --- its registry ----------------------------------------------------------------------------- */

@@ -1,6 +1,7 @@
 #include "cli/installed_config.h"
 
 #include "base/address.h"
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/durable.h"
 #include "base/tls/tls.h"
@@ -19,6 +20,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/utsname.h>
 #include <unistd.h>
 
 #define CONFIG_FILE_MAX  (64u * 1024)
@@ -229,6 +231,15 @@ static enum error set_certificate(struct draft *draft, struct reason *why)
 
 /* --- all changes ------------------------------------------------------------------------------ */
 
+/* The name must survive the loss of the disk, or the node would return as another one. */
+static bool implies_name(const struct config *config, const char *name)
+{
+    struct utsname machine;
+
+    CHECK(uname(&machine) == 0);
+    return strcmp(name, config->name[0] != '\0' ? config->name : machine.nodename) == 0;
+}
+
 /* Call draft_release() in any case. */
 static enum error draft_make(const struct installed *node, const struct installed_plan *plan,
                              struct draft *draft, struct reason *why)
@@ -241,8 +252,7 @@ static enum error draft_make(const struct installed *node, const struct installe
     buffer_init(&draft->text, CONFIG_FILE_MAX);
     buffer_append(&draft->text, buffer_view(&draft->old));
     error = error != OK ? error : set_addresses(draft, &places, why);
-    /* The name must survive the loss of the disk, or the node would return as another one. */
-    if (error == OK && plan->name[0] != '\0' && strcmp(plan->name, node->config.name) != 0) {
+    if (error == OK && plan->name[0] != '\0' && !implies_name(&node->config, plan->name)) {
         error = set(draft, "name", plan->name, why);
     }
     if (error == OK && node->certificate != NULL && !config_has_tls(&node->config)) {

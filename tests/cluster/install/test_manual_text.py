@@ -16,7 +16,7 @@ INSTALLED = re.compile(r"(README|CONTRIBUTING|SECURITY)\.md|docs(/[\w-]+)*(/[\w-
 # Their commands build, test or measure Caisson, so no test runs them.
 FOR_CONTRIBUTORS = ("CONTRIBUTING.md", "docs/ARCHITECTURE.md", "docs/dependencies.md", "docs/internals/",
                     "docs/decisions/", "docs/reference/benchmarks.md")
-ON_OLD_SPELLINGS = ("docs/operate/upgrades.md", "docs/reference/compatibility.md",
+ON_OLD_SPELLINGS = ("docs/reference/upgrade-notes.md", "docs/reference/compatibility.md",
                     "docs/reference/commands/old-spellings.md", "docs/decisions/")
 SPAN = re.compile(r"(?<!`)(`+)(?!`)((?:.|\n(?!\n))+?)(?<!`)\1(?!`)")
 CALL = re.compile(r"(?<![\w./:=@$-])(?:\S*(?:build|bin)/|\./)?caisson +(?=\S)")
