@@ -17,8 +17,8 @@ def file_of(cluster, node, digest):
     return cluster.data_dir(node) / "blobs/sha256" / name[:2] / name
 
 
-def start(fresh_cluster, nodes):
-    cluster = fresh_cluster(nodes=nodes)
+def start(fresh_cluster, nodes, extra=""):
+    cluster = fresh_cluster(nodes=nodes, extra=extra)
     caisson.wait_until(lambda: cluster.is_whole() and cluster.status()["level"] >= 10, 30, "the cluster is formed")
     return cluster
 
@@ -46,6 +46,42 @@ def test_a_node_is_deleted_while_clients_push(fresh_cluster):
     assert "node-4" not in membership.names(cluster, 2)
     for digest in digests:
         caisson.expect(cluster.call(1, f"/v2/app/blobs/{digest}"), 200)
+
+
+@pytest.mark.slow
+def test_the_leader_changes_while_a_deletion_waits_for_copies(fresh_cluster):
+    cluster, is_over = start(fresh_cluster, 3, "repair_rate: 1MiB"), threading.Event()
+    cluster.make_leader(1)
+    cluster.kill(2)  # It misses these blobs, and needs many seconds to fetch them.
+    missed = [cluster.push_blob(1, "app", os.urandom(1_000_000)) for _ in range(15)]
+    cluster.restart(2)
+    cluster.wait_ready()
+    digests = []
+
+    def push():
+        while not is_over.wait(0.05):
+            digests.append(cluster.push_blob(1, "app", os.urandom(SIZES[1])))
+
+    def count_fetched():
+        return sum(file_of(cluster, 2, digest).exists() for digest in missed)
+
+    cluster.expect_exit(3)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        pushes = pool.submit(push)
+        deletion = pool.submit(command.run, cluster, "node", "delete", "node-3", "--yes", node=1)
+        try:
+            before = count_fetched()
+            caisson.wait_until(lambda: count_fetched() >= before + 3, 30, "the deletion has waited for some copies")
+            cluster.make_leader(2)
+            assert count_fetched() < len(missed) and not deletion.done()
+            deletion.result()
+        finally:
+            is_over.set()
+        pushes.result()
+    assert "node-3" not in membership.names(cluster, 1)
+    assert count_fetched() == len(missed)
+    for digest in missed + digests:
+        caisson.expect(cluster.call(2, f"/v2/app/blobs/{digest}"), 200)
 
 
 @pytest.mark.slow
