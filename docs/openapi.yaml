@@ -897,14 +897,15 @@ paths:
     post:
       summary: End the time in which deleted images can be restored
       description: >-
-        The next garbage collection removes their content, except for what pushes have uploaded or requested since.
+        The next garbage collection removes their content, except for what running pushes have uploaded or found.
+        `unknown_nodes` is the number of nodes that could not name all such content.
         Removing an image leaves layers that wait in turn, so repeat the request until the preview shows neither
         `deleted` nor `undo`. Requires feature level 10.
       operationId: releaseGc
       tags: [Retention]
       x-caisson-right: admin
       responses:
-        '204': {description: Released}
+        '200': {$ref: '#/components/responses/Object'}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/gc/preview:
     get:

@@ -219,18 +219,32 @@ static int collect_due(const struct cli_args *args, uint64_t began_ms, json_t **
     }
 }
 
+/* Raises *n_unknown to the number of nodes that could not tell what running pushes need. Errors as
+ * for cli_fetch(). */
+static int release_once(const struct cli_args *args, int64_t *n_unknown)
+{
+    json_t *answer = NULL;
+    int code = cli_fetch(args->client,
+                         &(struct cli_call){.method = "POST", .path = PATH "/release"}, &answer);
+    int64_t n = json_member_int(answer, "unknown_nodes", 0);
+
+    *n_unknown = n > *n_unknown ? n : *n_unknown;
+    json_decref(answer);
+    return code;
+}
+
 /* What the removal of an image leaves behind begins a wait of its own, so release repeatedly. The
  * caller owns *last, as above. */
 static int release_all(const struct cli_args *args, json_t **last)
 {
-    const struct cli_call release = {.method = "POST", .path = PATH "/release"};
     uint64_t began_ms = clock_monotonic_ms();
+    int64_t n_unknown = 0;
     int code = CLI_WAITING;
 
     for (unsigned i = 0; i < RELEASES_MAX && code == CLI_WAITING; i++) {
         const json_t *due;
 
-        code = cli_fetch(args->client, &release, NULL);
+        code = release_once(args, &n_unknown);
         code = code != CLI_OK ? code : collect_due(args, began_ms, last);
         due = json_object_get(*last, "due");
         if (code == CLI_OK && (!is_nothing_due(due) || gc_waiting_releasable(due) > 0)) {
@@ -238,6 +252,13 @@ static int release_all(const struct cli_args *args, json_t **last)
         }
     }
     progress_wait_end();
+    if (n_unknown > 0) {
+        cli_note("%" PRId64
+                 " node%s could not name all layers that running pushes reuse, because of "
+                 "an outage, a recent start or too many requests. If a push fails with "
+                 "MANIFEST_BLOB_UNKNOWN, repeat it.",
+                 n_unknown, cli_plural(n_unknown));
+    }
     return code;
 }
 

@@ -10,8 +10,11 @@
 #include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
+#include "store/catalog/content/awaited.h"
 #include "store/catalog/content/collection.h"
 #include "store/catalog/content/content.h"
+#include "store/catalog/content/grace.h"
+#include "store/catalog/level.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
@@ -30,15 +33,25 @@ static uint64_t log_now(struct worker *worker, struct catalog_txn *txn)
     return now_ms > wall_ms ? now_ms : wall_ms;
 }
 
-bool grace_is_short(struct worker *worker, struct bytes repository, const struct digest *digest)
+void grace_note_head(struct worker *worker, struct catalog_txn *txn, struct bytes user,
+                     struct bytes repository, const struct digest *digest)
 {
-    struct catalog_txn txn;
-    bool is_short;
+    awaited_note(txn, user, &(struct content_name){repository, *digest}, log_now(worker, txn));
+}
 
-    catalog_read(worker->catalog, &txn);
-    is_short = catalog_grace_is_short(&txn, repository, digest, log_now(worker, &txn));
-    catalog_read_end(&txn);
-    return is_short;
+bool grace_is_short(struct worker *worker, struct catalog_txn *txn, struct bytes repository,
+                    const struct digest *digest)
+{
+    return catalog_grace_is_short(txn, repository, digest, log_now(worker, txn));
+}
+
+/* Does the manifest lack the grace period of a push, which alone outlasts a gc.release? */
+static bool may_be_released(struct catalog_txn *txn, struct bytes repository,
+                            const struct digest *digest, uint64_t by_ms)
+{
+    return catalog_level(txn) >= LEVEL_RESILIENCE &&
+           (catalog_grace_is_of_deletion(txn, repository, digest) ||
+            catalog_grace_until(txn, repository, digest) < stamp_now(txn, by_ms));
 }
 
 /* Can any leader delete the manifest by the time of day by_ms? Holds and stages do not count,
@@ -52,6 +65,9 @@ static bool may_be_deleted(struct catalog_txn *txn, struct bytes repository,
         deletion_verdict(&deletion, repository, BYTES_NONE, digest, NULL).reason;
 
     deletion_release(&deletion);
+    if (reason == KEEP_REASON_UNDO || reason == KEEP_REASON_GRACE) {
+        return may_be_released(txn, repository, digest, by_ms);
+    }
     return reason == KEEP_REASON_NONE || reason == KEEP_REASON_HOLD ||
            reason == KEEP_REASON_STAGE || reason == KEEP_REASON_REVISION;
 }

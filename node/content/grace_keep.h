@@ -27,7 +27,8 @@ struct grace_keep {
 };
 
 /* Does the grace period of a blob that the repository links need renewal? */
-bool grace_is_short(struct worker *worker, struct bytes repository, const struct digest *digest);
+bool grace_is_short(struct worker *worker, struct catalog_txn *txn, struct bytes repository,
+                    const struct digest *digest);
 /* The same for a manifest of the repository: could it be collected within a grace period, or have
  * been collected without this node's knowledge? */
 bool manifest_grace_is_short(struct worker *worker, struct catalog_txn *txn,
@@ -36,6 +37,10 @@ bool manifest_grace_is_short(struct worker *worker, struct catalog_txn *txn,
  * may have released. */
 bool content_grace_is_short(struct worker *worker, struct bytes repository,
                             const struct digest *digest);
+/* Remember that a HEAD request of this user has found the content, in case its image is deleted and
+ * released (store/catalog/content/awaited.h). This writes nothing to the log. */
+void grace_note_head(struct worker *worker, struct catalog_txn *txn, struct bytes user,
+                     struct bytes repository, const struct digest *digest);
 /* Renew the grace period (repository empty: the content's own). The callback is called from the
  * loop. */
 void grace_keep_start(struct worker *worker, struct grace_keep *keep, struct bytes repository,

@@ -96,6 +96,21 @@ static void promise_cb(struct grace_keep *keep)
     exchange_release(exchange);
 }
 
+/* Remember what a HEAD request has found. Returns true if its grace period must be renewed, too. */
+static bool note_head(struct exchange *exchange, const struct digest *digest)
+{
+    struct worker *worker = exchange_worker(exchange);
+    struct bytes name = exchange_parameter(exchange, "name");
+    struct catalog_txn txn;
+    bool is_short;
+
+    catalog_read(worker->catalog, &txn);
+    grace_note_head(worker, &txn, exchange_actor(exchange), name, digest);
+    is_short = grace_is_short(worker, &txn, name, digest);
+    catalog_read_end(&txn);
+    return is_short;
+}
+
 static void answer_blob(struct exchange *exchange, const struct digest *digest,
                         const struct blob_record *record)
 {
@@ -106,7 +121,7 @@ static void answer_blob(struct exchange *exchange, const struct digest *digest,
     if (redirect_start(exchange, digest, record)) {
         return;
     }
-    if (exchange_method(exchange) != HTTP_HEAD_ || !grace_is_short(worker, name, digest)) {
+    if (exchange_method(exchange) != HTTP_HEAD_ || !note_head(exchange, digest)) {
         blob_serve(exchange, digest, record, false);
         return;
     }

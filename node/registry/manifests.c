@@ -159,10 +159,12 @@ static enum error find(struct pull *pull, struct catalog_txn *txn)
                  BYTES_ARG(pull->found.manifest.media_type));
         /* Clients that push an index check its manifests with HEAD, and do not push existing
          * ones. */
-        pull->grace_is_short = !pull->reference.is_tag &&
-                               exchange_method(pull->exchange) == HTTP_HEAD_ &&
-                               manifest_grace_is_short(exchange_worker(pull->exchange), txn,
-                                                       repository, &pull->digest);
+        if (!pull->reference.is_tag && exchange_method(pull->exchange) == HTTP_HEAD_) {
+            struct worker *worker = exchange_worker(pull->exchange);
+
+            grace_note_head(worker, txn, exchange_actor(pull->exchange), repository, &pull->digest);
+            pull->grace_is_short = manifest_grace_is_short(worker, txn, repository, &pull->digest);
+        }
         pull->lacks_parts = pull->wants_stored && exchange_method(pull->exchange) == HTTP_HEAD_ &&
                             !stored_is_whole(txn, repository, &pull->digest);
     }

@@ -25,6 +25,7 @@
 #include "node/api/config/config.h"
 #include "node/api/content/content.h"
 #include "node/api/content/gc.h"
+#include "node/api/content/gc_release.h"
 #include "node/api/content/lost_tags.h"
 #include "node/api/content/settings.h"
 #include "node/api/events/event_log.h"
@@ -121,6 +122,7 @@
     routes_copies, \
     routes_quotas, \
     routes_gc, \
+    routes_gc_release, \
     routes_backups, \
     routes_repair, \
     routes_config, \
@@ -148,6 +150,7 @@ const struct route *const routes_of_peers[] = {routes_internal,
                                                routes_uploads_of_peers,
                                                routes_health_of_peers,
                                                routes_failures_of_peers,
+                                               routes_gc_release_of_peers,
                                                routes_jobs_of_peers,
                                                routes_refusals_of_peers,
                                                routes_reach_of_peers,

@@ -13,6 +13,7 @@
 
 /* The inside of a catalog, for the files of store/ that share it. */
 
+struct awaited;
 struct bundle_memory;
 struct command_row;
 struct table_file;
@@ -60,7 +61,8 @@ struct catalog {
     /* Readers take and drop references to current under the lock; the control thread changes it. */
     pthread_mutex_t lock;
     struct table_file *current;
-    uint64_t n_verified; /* Atomic; see table_walks_passed(). */
+    uint64_t n_verified;     /* Atomic; see table_walks_passed(). */
+    struct awaited *awaited; /* Has its own lock: store/catalog/content/awaited.h. */
     /* Below: the control thread only. */
     uint64_t n_files;       /* Created so far; numbers the files. */
     uint64_t applied_index; /* Atomic: any thread may ask. */

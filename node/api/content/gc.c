@@ -100,12 +100,6 @@ static void post_gc(struct exchange *exchange)
     }
 }
 
-static enum error release_post(struct api_call *call)
-{
-    command_collection_release(call->command, call->id, call->actor);
-    return OK;
-}
-
 static enum error read_draft(struct api_call *call, struct bytes text, struct untagged_setting *out)
 {
     *out = (struct untagged_setting){.glob = api_query(call, "repositories"),
@@ -141,8 +135,6 @@ const struct route routes_gc[] = {
     LEADER_ROUTE(HTTP_GET_, "/api/v1/gc", ACCESS_ADMIN, .view = gc_get, .is_local = true,
                  .is_long = true),
     ROUTE(HTTP_POST_, "/api/v1/gc", ACCESS_ADMIN, post_gc),
-    API_ROUTE(HTTP_POST_, "/api/v1/gc/release", ACCESS_ADMIN, .change = release_post,
-              .waits_for_all = true),
     API_ROUTE(HTTP_GET_, "/api/v1/gc/preview", ACCESS_ADMIN, .view = preview_get, .is_long = true),
     API_ROUTE(HTTP_GET_, "/api/v1/gc/why/{digest}", ACCESS_ADMIN, .view = gc_why_get,
               .is_long = true),

@@ -18,11 +18,12 @@ struct worker;
  *
  *   GET    /api/v1/gc               settings, the last collection, content that is due
  *   POST   /api/v1/gc               collect now
- *   POST   /api/v1/gc/release       end the waits of what has been deleted
  *   GET    /api/v1/gc/preview       the content it would remove, and what waits; with ?untagged=
- * and &repositories=, as if that setting were made ("unset": removed) GET /api/v1/gc/why/{digest}
- * why content is kept, and until when PUT    /api/v1/gc/settings      {"lease"}, {"untagged",
- * "repositories"}; less than 10 minutes needs "force": true. Or any of {"audit", "tag_history",
+ *                                   and &repositories=, as if that setting were made ("unset":
+ *                                   removed)
+ *   GET    /api/v1/gc/why/{digest}  why content is kept, and until when
+ *   PUT    /api/v1/gc/settings      {"lease"}, {"untagged", "repositories"}; less than 10 minutes
+ *                                   needs "force": true. Or any of {"audit", "tag_history",
  *                                   "promotions"}
  *   DELETE /api/v1/gc/settings      ?repositories=
  *

@@ -347,22 +347,31 @@ void apply_drop_unknown(const struct command_context *context, struct unpacker *
     (void)body_check(body, outcome);
 }
 
-/* --- gc.release: [] --------------------------------------------------------------------------- */
+/* --- gc.release: [as of] ---------------------------------------------------------------------- */
 
-void command_collection_release(struct buffer *out, const struct command_id *id, struct bytes actor)
+void command_collection_release(struct buffer *out, const struct command_id *id, struct bytes actor,
+                                uint64_t as_of_ms)
 {
     command_begin(out, COMMAND_COLLECTION_RELEASE, id, actor);
-    pack_array(out, 0);
+    pack_array(out, 1);
+    pack_uint(out, as_of_ms);
 }
 
 void apply_collection_release(const struct command_context *context, struct unpacker *body,
                               struct outcome *outcome)
 {
-    unpack_array_of(body, 0);
-    if (body_check(body, outcome)) {
-        number_put(context->txn, TABLE_META, RELEASED_KEY, context->stamp_ms);
-        audit_append_change(context, "blobs.released", BYTES_LITERAL("blobs"), NULL, NULL);
+    uint64_t as_of_ms;
+
+    unpack_array_of(body, 1);
+    as_of_ms = unpack_uint(body);
+    if (!body_check(body, outcome)) {
+        return;
     }
+    as_of_ms = as_of_ms < context->stamp_ms ? as_of_ms : context->stamp_ms;
+    if (as_of_ms > catalog_released(context->txn)) { /* Two releases may overtake each other. */
+        number_put(context->txn, TABLE_META, RELEASED_KEY, as_of_ms);
+    }
+    audit_append_change(context, "blobs.released", BYTES_LITERAL("blobs"), NULL, NULL);
 }
 
 /* --- gc.settings: [grace_ms] ------------------------------------------------------------------ */

@@ -41,7 +41,7 @@ struct collection_setting {
 
 void catalog_collection_setting(struct catalog_txn *txn, struct collection_setting *out);
 
-/* The stamp of the last gc.release; 0: there was none. It has ended the undo periods and the grace
+/* The latest stamp in a gc.release; 0: there was none. It has ended the undo periods and the grace
  * periods of GRACE_DELETION that began by then. */
 uint64_t catalog_released(struct catalog_txn *txn);
 /* What earlier settings still mean for grace periods, from LEVEL_RESILIENCE on. Stamps, or 0. */
@@ -135,9 +135,9 @@ bool grace_renew_missed(struct bytes body);
 /* List digests as dropped: a node has files of them, but the catalog does not know them. */
 void command_drop_unknown(struct buffer *out, const struct command_id *id, struct bytes actor,
                           const struct digest *digests, size_t n);
-/* End the waits of everything that has been deleted so far. Needs LEVEL_RESILIENCE. */
-void command_collection_release(struct buffer *out, const struct command_id *id,
-                                struct bytes actor);
+/* End the waits of everything that has been deleted by this stamp. Needs LEVEL_RESILIENCE. */
+void command_collection_release(struct buffer *out, const struct command_id *id, struct bytes actor,
+                                uint64_t as_of_ms);
 void command_collection_put(struct buffer *out, const struct command_id *id, struct bytes actor,
                             const struct collection_setting *setting);
 

@@ -37,6 +37,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/config/bundle.h"
 #include "store/catalog/config/overlaps.h"
+#include "store/catalog/content/awaited.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/read_only.h"
 #include "store/catalog/difference/difference.h"
@@ -195,6 +196,7 @@ static void catalog_free(struct catalog *catalog)
     pthread_mutex_destroy(&catalog->lock);
     undo_release(&catalog->undo);
     changes_release(&catalog->changes);
+    awaited_close(catalog->awaited);
     buffer_release(&catalog->scratch);
     quota_forget(catalog);
     free(catalog->directory);
@@ -217,6 +219,7 @@ enum error catalog_open(const char *directory, const struct command_row *const *
     pthread_mutex_init(&catalog->lock, NULL);
     undo_init(&catalog->undo);
     changes_init(&catalog->changes);
+    catalog->awaited = awaited_open();
     buffer_init(&catalog->scratch, (size_t)1 << 40);
     error = open_current(catalog, why);
     if (error != OK) {

@@ -10,6 +10,7 @@
 #include "store/catalog/apply.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
+#include "store/catalog/content/awaited.h"
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/copy_rule.h"
 #include "store/catalog/content/grace.h"
@@ -80,6 +81,14 @@ static bool size_check(struct catalog_txn *txn, const struct digest *digest, uin
     return true;
 }
 
+static void link_for_push(const struct command_context *context, struct bytes repository,
+                          const struct digest *digest)
+{
+    link_make(context->txn, repository, digest, context->stamp_ms);
+    awaited_note(context->txn, context->actor, &(struct content_name){repository, *digest},
+                 context->stamp_ms);
+}
+
 void apply_blob_commit(const struct command_context *context, struct unpacker *body,
                        struct outcome *outcome)
 {
@@ -117,7 +126,7 @@ void apply_blob_commit(const struct command_context *context, struct unpacker *b
         return;
     }
     blob_register(context->txn, &digest, size, (unsigned)slot, &claim, context->stamp_ms);
-    link_make(context->txn, repository, &digest, context->stamp_ms);
+    link_for_push(context, repository, &digest);
 }
 
 /* --- blob.mount: [repository, from, digest] -------------------------------------------------- */
@@ -158,7 +167,7 @@ void apply_blob_mount(const struct command_context *context, struct unpacker *bo
                             outcome)) {
         return;
     }
-    link_make(context->txn, repository, &digest, context->stamp_ms);
+    link_for_push(context, repository, &digest);
 }
 
 /* --- blob.unlink: [repository, digest] ------------------------------------------------------- */

@@ -10,6 +10,7 @@
 #include "store/catalog/apply.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
+#include "store/catalog/content/awaited.h"
 #include "store/catalog/content/caches.h"
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/copy_rule.h"
@@ -303,6 +304,19 @@ static bool is_index(const struct manifest_record *manifest)
     return false;
 }
 
+/* The push is complete, so from now on only its manifest keeps the content. */
+static void end_waits(const struct command_context *context, const struct put_body *put)
+{
+    struct content_name name = {put->repository, put->digest};
+    struct reference reference;
+
+    awaited_end(context->txn, context->actor, &name);
+    REFERENCE_FOR_EACH (reference, &put->facts) {
+        name.digest = reference.digest;
+        awaited_end(context->txn, context->actor, &name);
+    }
+}
+
 void apply_manifest_put(const struct command_context *context, struct unpacker *body,
                         struct outcome *outcome)
 {
@@ -326,6 +340,7 @@ void apply_manifest_put(const struct command_context *context, struct unpacker *
     if (!manifest_admit(context, put.repository, &put.digest, &put.facts, outcome)) {
         return;
     }
+    end_waits(context, &put);
     kept_evidence_note_push(context->txn, put.repository, &put.facts.subject, &put.digest);
     for (i = 0; i < put.n_tags; i++) {
         struct bytes tag = unpack_string(&put.tags, TAG_MAX_SIZE);

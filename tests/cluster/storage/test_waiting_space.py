@@ -30,19 +30,23 @@ def upload(cluster, repository, seed):
     return layer, manifest
 
 
+def index_of(manifest):
+    return json.dumps({"schemaVersion": 2, "mediaType": caisson.INDEX, "manifests": [
+        {"mediaType": caisson.MANIFEST, "digest": caisson.digest_of(manifest), "size": len(manifest)}]}).encode()
+
+
 def push(cluster, repository, tag):
     """Pushes an index with one image. Returns the layer and the index's digest."""
     layer, manifest = upload(cluster, repository, f"{repository}:{tag}")
     caisson.expect(cluster.put_manifest(1, repository, caisson.digest_of(manifest), manifest), 201)
-    index = json.dumps({"schemaVersion": 2, "mediaType": caisson.INDEX, "manifests": [
-        {"mediaType": caisson.MANIFEST, "digest": caisson.digest_of(manifest), "size": len(manifest)}]}).encode()
+    index = index_of(manifest)
     caisson.expect(cluster.put_manifest(1, repository, tag, index, caisson.INDEX), 201)
     return layer, caisson.digest_of(index)
 
 
-def start(fresh_cluster):
-    cluster = fresh_cluster(nodes=1)
-    caisson.wait_until(lambda: cluster.status()["level"] >= 10, 20, "feature level 10")
+def start(fresh_cluster, nodes=1):
+    cluster = fresh_cluster(nodes=nodes)
+    caisson.wait_until(lambda: cluster.is_whole() and cluster.status()["level"] >= 10, 30, "feature level 10")
     return cluster
 
 
@@ -79,18 +83,85 @@ def test_the_advice_frees_deleted_images_and_spares_what_is_needed(fresh_cluster
     assert cluster.call(1, "/api/v1/audit/entries?action=blobs.released").json()["entries"]
 
 
-def test_a_push_that_reuses_a_released_layer_is_refused(fresh_cluster):
-    """A HEAD writes nothing while an image keeps the layer, so the release cannot know of this push."""
-    cluster = start(fresh_cluster)
-    layer, manifest = upload(cluster, "ci/app", "reused")
-    caisson.expect(cluster.put_manifest(1, "ci/app", "old", manifest), 201)
-    caisson.expect(cluster.call(1, f"/v2/ci/app/blobs/{caisson.digest_of(layer)}", "HEAD"), 200)
-    caisson.expect(cluster.call(1, f"/v2/ci/app/manifests/{caisson.digest_of(manifest)}", "DELETE"), 202)
+def find(cluster, node, repository, *parts):
+    for part in parts:
+        caisson.expect(cluster.call(node, f"/v2/{repository}/blobs/{caisson.digest_of(part)}", "HEAD"), 200)
+
+
+def delete(cluster, repository, digest):
+    caisson.expect(cluster.call(1, f"/v2/{repository}/manifests/{digest}", "DELETE"), 202)
+
+
+def push_like_docker(cluster, repository, nodes):
+    """Sends HEAD after each upload, to each of the nodes, and the manifest to the last. Returns the image."""
+    image = cluster.image(repository, SIZE)
+    upload(cluster, repository, repository)
+    for node in nodes:
+        find(cluster, node, repository, *image[:2])
+    caisson.expect(cluster.put_manifest(nodes[-1], repository, "old", image[2]), 201)
+    return image
+
+
+def test_a_release_spares_the_layers_that_a_running_push_reuses(fresh_cluster):
+    """An image keeps the layers while the push finds, uploads or mounts them, so they get no grace period then."""
+    cluster = start(fresh_cluster, nodes=3)
+    images = {name: push_like_docker(cluster, name, (1, 2, 3)) for name in ("found", "sent", "mounted", "finished")}
+    cluster.wait_same_state()
+    index = cluster.call(2, "/v2/found/manifests/old").headers["X-Raft-Index"]
+    find(cluster, 2, "found", *images["found"][:2])
+    assert cluster.call(2, "/v2/found/manifests/old").headers["X-Raft-Index"] == index
+    upload(cluster, "sent", "sent")
+    upload(cluster, "source", "mounted")
+    for part in images["mounted"][:2]:
+        path = f"/v2/mounted/blobs/uploads/?from=source&mount={caisson.digest_of(part)}"
+        caisson.expect(cluster.call(3, path, "POST", b""), 201)
+    for name, (_, _, manifest) in images.items():
+        delete(cluster, name, caisson.digest_of(manifest))
+
     says(cluster, "gc", "run", "--now")
-    assert cluster.put_manifest(1, "ci/app", "new", manifest).error()[0] == "MANIFEST_BLOB_UNKNOWN"
-    upload(cluster, "ci/app", "reused")
-    caisson.expect(cluster.put_manifest(1, "ci/app", "new", manifest), 201)
+
+    finished = images.pop("finished")[1]
+    assert cluster.call(1, f"/v2/finished/blobs/{caisson.digest_of(finished)}").status == 404
+    for name, (_, layer, manifest) in images.items():
+        caisson.expect(cluster.put_manifest(3, name, "new", manifest), 201)
+        assert cluster.call(1, f"/v2/{name}/blobs/{caisson.digest_of(layer)}").body == layer
+
+
+def test_a_release_spares_the_image_that_the_push_of_an_index_has_found(fresh_cluster):
+    cluster = start(fresh_cluster, nodes=3)
+    layer, digest = push(cluster, "ci/app", "1")
+    manifest = cluster.image("ci/app:1", SIZE)[2]
+    push(cluster, "ci/app", "2")
+    # The HEAD of another client would count as a pull, which also keeps the image.
+    caisson.expect(cluster.call(2, f"/v2/ci/app/manifests/{caisson.digest_of(manifest)}", "HEAD",
+                                headers={"User-Agent": "caisson-command/1"}), 200)
+    says(cluster, "retention", "create", "builds", "--repositories", "ci/**", "--keep-newest", "1", "--yes")
+    caisson.wait_until(lambda: cluster.call(1, "/v2/ci/app/tags/list").json()["tags"] == ["2"], 30, "the rule acts")
+
+    says(cluster, "gc", "run", "--now")
+
+    assert cluster.call(1, f"/v2/ci/app/manifests/{digest}").status == 404
+    caisson.expect(cluster.put_manifest(3, "ci/app", "new", index_of(manifest), caisson.INDEX), 201)
     assert cluster.call(1, f"/v2/ci/app/blobs/{caisson.digest_of(layer)}").body == layer
+
+
+def test_a_release_works_without_a_node_and_says_so(fresh_cluster):
+    """The node that is down has received the manifest, which the others know only from the log."""
+    cluster = start(fresh_cluster, nodes=3)
+    cluster.make_leader(1)
+    _, layer, manifest = push_like_docker(cluster, "ci/app", (1, 2, 3))
+    cluster.kill(3)
+    delete(cluster, "ci/app", caisson.digest_of(manifest))
+    assert "could not name all layers" in says(cluster, "gc", "run", "--now")
+    caisson.wait_until(lambda: not is_stored(cluster, layer), 10, "the file goes")
+    assert waiting(cluster) == {}
+
+    def unknown():
+        return cluster.call(1, "/api/v1/gc/release", "POST").json()["unknown_nodes"]
+
+    assert unknown() == 3  # The two others have started within the grace period.
+    says(cluster, "gc", "update", "--lease", "1s", "--force", "--yes")
+    caisson.wait_until(lambda: unknown() == 1, 10, "only the node that is down is unknown")
 
 
 def test_the_advice_for_abandoned_pushes_ends_with_a_safe_setting(fresh_cluster):

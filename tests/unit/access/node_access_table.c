@@ -282,6 +282,7 @@ static const struct expected {
     {POST, "/internal/v1/logins/{news}", ACCESS_PEER},
     {POST, "/internal/v1/guesses/{guess}", ACCESS_PEER},
     {GET, "/internal/v1/failures", ACCESS_PEER},
+    {GET, "/internal/v1/awaited", ACCESS_PEER},
     {GET, "/internal/v1/jobs", ACCESS_PEER},
     {GET, "/internal/v1/remotes", ACCESS_PEER},
     {GET, "/internal/v1/remotes/{remote}/wanted", ACCESS_PEER},

@@ -17,12 +17,12 @@
 #define APP       "dev/app"
 #define LAYER     "layer of image"
 
-static enum error release(struct catalog_fixture *fixture)
+static enum error release_as_of(struct catalog_fixture *fixture, uint64_t as_of_ms)
 {
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
 
-    command_collection_release(&command, &id, text_of("admin"));
+    command_collection_release(&command, &id, text_of("admin"), as_of_ms);
     return fixture_apply(fixture, &command);
 }
 
@@ -90,7 +90,7 @@ static enum error take_step(struct catalog_fixture *fixture, char step)
     case 'l':
         return set_grace(fixture, 120);
     default:
-        return release(fixture);
+        return release_as_of(fixture, UINT64_MAX);
     }
 }
 
@@ -199,7 +199,35 @@ static void test_release__needs_its_level(void **state)
     (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_RELEASES);
-    assert_int_equal(release(&fixture), ERROR_UNSUPPORTED);
+    assert_int_equal(release_as_of(&fixture, 0), ERROR_UNSUPPORTED);
+    fixture_end(&fixture);
+}
+
+static uint64_t last_stamp(struct catalog_fixture *fixture)
+{
+    struct catalog_txn txn;
+    uint64_t stamp_ms;
+
+    catalog_read(fixture->catalog, &txn);
+    stamp_ms = catalog_last_stamp(&txn);
+    catalog_read_end(&txn);
+    return stamp_ms;
+}
+
+/* The members were asked before that deletion, so their answers say nothing about it. */
+static void test_release__spares_a_deletion_after_its_stamp(void **state)
+{
+    struct catalog_fixture fixture;
+    uint64_t asked_ms;
+
+    (void)state;
+    fixture_init(&fixture);
+    assert_int_equal(take_step(&fixture, '^'), OK);
+    assert_int_equal(take_step(&fixture, 'i'), OK);
+    asked_ms = last_stamp(&fixture);
+    assert_int_equal(take_step(&fixture, 'd'), OK);
+    assert_int_equal(release_as_of(&fixture, asked_ms), OK);
+    assert_true(minutes_kept(&fixture) >= 60);
     fixture_end(&fixture);
 }
 
@@ -208,6 +236,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_grace__ends_as_its_history_says),
         cmocka_unit_test(test_release__needs_its_level),
+        cmocka_unit_test(test_release__spares_a_deletion_after_its_stamp),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
