@@ -21,7 +21,7 @@ enum error installed_open(struct installed *node, const char *path, struct reaso
     const char *file = path != NULL ? path : INSTALLED_CONFIG, *slash;
     enum error error;
 
-    *node = (struct installed){.is_service = path == NULL && service_user_is_of_package(file)};
+    *node = (struct installed){.is_service = path == NULL && service_user_has_unit(file)};
     if (realpath(file, node->path) == NULL) {
         return fail_errno(why, errno, "%s", file);
     }
@@ -34,7 +34,10 @@ enum error installed_open(struct installed *node, const char *path, struct reaso
     }
     config_init(&node->config);
     error = config_load(&node->config, file, why);
-    error = error != OK ? error : service_user_of_files(node->config.data_dir, &node->user, why);
+    if (error == OK) {
+        error = (node->is_service ? service_user_of_package
+                                  : service_user_of_files)(node->config.data_dir, &node->user, why);
+    }
     return error == ERROR_NOT_FOUND ? ERROR_INVALID : error; /* A file that it names is missing. */
 }
 

@@ -6,6 +6,7 @@
 #include "base/durable.h"
 #include "cli/installed.h"
 #include "cli/start_check.h"
+#include "node/cluster/data_path.h"
 #include "node/cluster/data_verdict.h"
 #include "node/core/local_url.h"
 #include "node/core/peers/blocking.h"
@@ -48,15 +49,15 @@ static enum error run_systemctl(const char *verb, const char *option, struct rea
 
 /* --- waiting ---------------------------------------------------------------------------------- */
 
-/* Returns false with what the node waits for. The request has no secret, so any certificate will
- * do. */
-static bool is_ready(const char *server, struct reason *why)
+/* Returns ERROR_UNAVAILABLE with what the node waits for, or ERROR_TIMEOUT if it does not answer.
+ * The request has no secret, so any certificate will do. */
+static enum error ask_ready(const char *server, struct reason *why)
 {
     char url[LOCAL_URL_MAX + sizeof "/readyz"];
     struct blocking *http = blocking_new();
     struct buffer answer;
     const char *text;
-    bool is_good;
+    enum error error;
 
     snprintf(url, sizeof url, "%s/readyz", server);
     buffer_init(&answer, ANSWER_MAX);
@@ -66,11 +67,12 @@ static bool is_ready(const char *server, struct reason *why)
                                                     .connect_ms = REQUEST_MS,
                                                     .timeout_ms = REQUEST_MS});
     text = blocking_run(http, &answer) ? buffer_string(&answer) : blocking_error(http);
-    is_good = http->status == 200;
-    (void)fail(why, ERROR_UNAVAILABLE, "%.*s", (int)strcspn(text, "\r\n"), text);
+    error = http->status == 200 ? OK
+                                : fail(why, http->status != 0 ? ERROR_UNAVAILABLE : ERROR_TIMEOUT,
+                                       "%.*s", (int)strcspn(text, "\r\n"), text);
     buffer_release(&answer);
     blocking_free(http);
-    return is_good;
+    return error;
 }
 
 /* The verdict would try the lock, and could make a start fail. */
@@ -92,13 +94,13 @@ enum error installed_wait_ready(const struct config *config, uint64_t ready_ms, 
     uint64_t end_ms = clock_monotonic_ms() + ready_ms;
     char server[LOCAL_URL_MAX];
     struct reason missing;
-    enum error error = OK;
+    enum error error = OK, answer;
 
     local_url(config, server);
-    while (error == OK && !is_ready(server, &missing)) {
+    while (error == OK && (answer = ask_ready(server, &missing)) != OK) {
         error = check_not_excluded(config, why);
         if (error == OK && clock_monotonic_ms() >= end_ms) {
-            error = fail(why, ERROR_UNAVAILABLE,
+            error = fail(why, answer,
                          "the service is not ready after %u s (%.200s); run journalctl -u caisson "
                          "to see why",
                          (unsigned)(ready_ms / 1000), missing.text);
@@ -155,8 +157,13 @@ static enum error check_is_stopped(const struct installed *node, struct reason *
 static enum error change_stopped(const struct installed *node, struct installed_change *change,
                                  struct reason *why)
 {
-    enum error error = check_is_stopped(node, why);
+    const char *directory = node->config.data_dir;
+    /* A new disk and an interrupted restore have files of root. */
+    enum error error = data_path_exists(directory, IDENTITY_FILE)
+                           ? OK
+                           : service_user_hand_over(node->user, directory, why);
 
+    error = error != OK ? error : check_is_stopped(node, why);
     if (error != OK) {
         return error;
     }

@@ -34,8 +34,9 @@ struct installed_change {
     bool is_started; /* systemd runs the node. */
 };
 
-/* Returns the error of run, ERROR_BUSY if the node runs without systemd or a port is in use, or
- * ERROR_UNAVAILABLE if the service does not become ready. */
+/* Returns the error of run, ERROR_BUSY if the node runs without systemd or a port is in use,
+ * ERROR_TIMEOUT if the service does not answer, or ERROR_UNAVAILABLE if it does not become ready.
+ */
 enum error installed_change(const struct installed *node, struct installed_change *change,
                             struct reason *why) MUST_USE;
 /* The last step alone, for a node that needs no change. */

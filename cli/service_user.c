@@ -13,8 +13,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define GROUPS_MAX    256
-#define OPEN_DIRS_MAX 16
+#define PACKAGE_ACCOUNT "caisson"
+#define GROUPS_MAX      256
+#define OPEN_DIRS_MAX   16
 
 static struct {
     bool is_entered;
@@ -22,7 +23,7 @@ static struct {
     int n_groups;
 } root;
 
-bool service_user_is_of_package(const char *config_file)
+bool service_user_has_unit(const char *config_file)
 {
     return strcmp(config_file, INSTALLED_CONFIG) == 0 && access("/run/systemd/system", F_OK) == 0;
 }
@@ -39,14 +40,27 @@ enum error service_user_of_files(const char *directory, struct service_user *out
     return error;
 }
 
+enum error service_user_of_package(const char *directory, struct service_user *out,
+                                   struct reason *why)
+{
+    enum error error = service_user_of_files(directory, out, why);
+    const struct passwd *account = getpwnam(PACKAGE_ACCOUNT);
+
+    if (error == OK && out->uid == 0 && account != NULL &&
+        !data_path_exists(directory, "tls/node.key")) {
+        *out = (struct service_user){account->pw_uid, account->pw_gid};
+    }
+    return error;
+}
+
 struct service_user service_user_of_start(const struct config *config)
 {
     struct service_user user = {geteuid(), getegid()};
     char path[DATA_PATH_SIZE];
     struct stat key;
 
-    if (service_user_is_of_package(config->file) &&
-        service_user_of_files(config->data_dir, &user, NULL) == OK) {
+    if (service_user_has_unit(config->file) &&
+        service_user_of_package(config->data_dir, &user, NULL) == OK) {
         return user;
     }
     data_path_join(config->data_dir, "tls/node.key", path);

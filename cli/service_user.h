@@ -18,10 +18,14 @@ struct service_user {
 };
 
 /* Returns true if systemd runs the node that has this configuration file. */
-bool service_user_is_of_package(const char *config_file);
+bool service_user_has_unit(const char *config_file);
 /* The owner of the node's files (file_modes_owner()). */
 enum error service_user_of_files(const char *directory, struct service_user *out,
                                  struct reason *why) MUST_USE;
+/* The same for the package's service. A new disk belongs to root, and then it is the package's
+ * account. */
+enum error service_user_of_package(const char *directory, struct service_user *out,
+                                   struct reason *why) MUST_USE;
 /* The user that would start the node. Without the package, only an existing key tells that this is
  * not the caller. */
 struct service_user service_user_of_start(const struct config *config);

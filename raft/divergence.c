@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/pack.h"
 #include "raft/core.h"
+#include "raft/exclusion.h"
 #include "raft/gossip.h"
 #include "raft/links/member_name.h"
 #include "raft/machine.h"
@@ -157,12 +158,12 @@ static void differ(struct consensus *consensus, struct gossip_state *member,
     size_t against = voters_for(consensus, theirs);
 
     if (against > core_voters(consensus) / 2) {
-        fail_stop("the state of this node differs from the cluster's: at entry %" PRIu64
-                  " its hash is %.16s..., %zu of %zu voters have %.16s.... Its responses could be "
-                  "wrong. Its next start rebuilds the metadata from the snapshot and log; if it "
-                  "stops again, check the other nodes with `caisson status`, and replace this "
-                  "one with `caisson cluster join --force`",
-                  ours->index, ours->hash, against, core_voters(consensus), theirs->hash);
+        exclusion_stop(consensus, EXCLUSION_DAMAGED,
+                       "the state of this node differs from the cluster's: at entry %" PRIu64
+                       " its hash is %.16s..., %zu of %zu voters have %.16s.... Its next start "
+                       "rebuilds the metadata from the snapshot and log. If it stops again, its "
+                       "disk is damaged or was rolled back",
+                       ours->index, ours->hash, against, core_voters(consensus), theirs->hash);
     }
     if (theirs->index > member->told.differs_at && theirs->index > member->told.agrees_at) {
         LOG_ERROR(

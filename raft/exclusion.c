@@ -108,7 +108,6 @@ _Noreturn void exclusion_stop(const struct consensus *consensus, enum exclusion 
     struct reason finding, advice = {""}, why;
     va_list arguments;
 
-    PRE(!exclusion_is_provisional(kind));
     va_start(arguments, format);
     vsnprintf(finding.text, sizeof finding.text, format, arguments);
     va_end(arguments);

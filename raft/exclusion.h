@@ -23,9 +23,10 @@ enum exclusion {
     EXCLUSION_DELETED,  /* The cluster has removed it. */
     EXCLUSION_CLONED,   /* Another process runs as this member. */
     EXCLUSION_REVERTED, /* Its log lacks entries that it had acknowledged. */
-    /* The last two are provisional: each start examines their causes again, and a member cannot
-     * vote while a cause lasts. They are stored for the commands that do not start the member. */
-    EXCLUSION_DAMAGED, /* Its log or its snapshots cannot be read. */
+    /* The last two are provisional: each start examines their causes again, and stops or
+     * finds no quorum while a cause lasts. They are stored for the commands that do not start the
+     * member. */
+    EXCLUSION_DAMAGED, /* Its log cannot be read, or gives another state than the majority's. */
     /* The others have certificates that it does not trust. Such a certificate proves nothing, so
      * it must not be able to stop a member for good. */
     EXCLUSION_SHUT_OUT,

@@ -94,6 +94,9 @@ static enum error give_up_member(const struct installed_restore *restore, struct
     error = error != OK ? error : cluster_files_claim(&files, why);
     service_user_leave();
     cluster_files_release(&files);
+    if (error == OK && restore->is_unused) {
+        installed_password_set_aside(node);
+    }
     return error;
 }
 
@@ -112,8 +115,10 @@ static enum error run(void *data, struct reason *why)
         service_user_hand_over(node->user, node->config.data_dir, error == OK ? why : &later);
     error = error != OK ? error : of_owner;
     error = error != OK ? error : installed_configure(node, &restore->plan, why);
-    if (error == OK && restore->is_unused) {
+    if (error == OK && restore->restoring->cluster.admin_password != NULL) {
         installed_password_set_aside(node);
+    }
+    if (error == OK) {
         installed_password_forget(node);
     }
     return error;

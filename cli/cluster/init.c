@@ -2,9 +2,10 @@
 #include "base/address.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "base/resolver.h"
 #include "base/text/shell_word.h"
+#include "cli/certificate_options.h"
 #include "cli/cli.h"
-#include "cli/cluster/certificate_options.h"
 #include "cli/cluster/label_options.h"
 #include "cli/cluster/local_change.h"
 #include "cli/input.h"
@@ -29,7 +30,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define REPEAT "repeat this command with the right --address"
+#define LOOKUP_MS 10000
+#define REPEAT    "repeat this command with the right --address"
 
 /* `caisson cluster init`: creates the first node of a cluster in its own data directory, or makes
  * the installed node reachable for others. `caisson node move`: gives the installed node a new
@@ -354,9 +356,14 @@ static enum error create(void *data, struct reason *why)
 static void print_relocation(const struct relocation *relocation, bool is_started)
 {
     const struct node_identity *identity = &relocation->init.files.identity;
-    char password[PATH_MAX];
+    char password[PATH_MAX], resolved[RESOLVED_MAX];
+    struct reason why;
 
     cli_place_note_forwarding(identity, REPEAT);
+    if (address_is_name(identity->data_address) &&
+        resolver_wait(identity->data_address, LOOKUP_MS, resolved, &why) != OK) {
+        cli_note("warning: %s. If the name is mistyped, " REPEAT ".", why.text);
+    }
     if (cli_node_print_for_scripts(
             identity, json_pack("{s:b, s:s*}", "started", is_started, "token",
                                 relocation->is_move ? NULL : relocation->init.token))) {

@@ -4,8 +4,9 @@
 #include "base/memory.h"
 #include "base/text/shell_word.h"
 #include "base/tls/tls_chain.h"
+#include "cli/certificate_options.h"
 #include "cli/cli.h"
-#include "cli/cluster/certificate_options.h"
+#include "cli/cluster/certificate_warning.h"
 #include "cli/cluster/join_plan.h"
 #include "cli/cluster/keep_content.h"
 #include "cli/cluster/label_options.h"
@@ -20,16 +21,20 @@
 #include "cli/service_user.h"
 #include "node/cluster/files.h"
 #include "node/core/config.h"
+#include "raft/disk/numbers.h"
 #include "store/catalog/member_labels.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/statvfs.h>
 
 /* `caisson cluster join`: creates a new member with a token or the shared secret and the help of an
  * existing member, in a data directory of its own or as the installed node. cli/cluster/resident.h
  * decides what becomes of a node that is already there. */
+
+#define ROOM_LEAST (2 * LOG_SEGMENT_LEAST)
 
 static struct {
     struct cli_place place;
@@ -72,8 +77,8 @@ static const char *const join_usage =
     "                         cloned, damaged or shut out, and keep its blobs, name\n"
     "                         and address. After a take-over or recovery, first\n"
     "                         prints and saves the changes that the new cluster lacks\n"
-    "  --force                replace a working node, or discard a registry that the\n"
-    "                         cluster has not taken over from\n"
+    "  --force                also replace a working node, or discard the registry of\n"
+    "                         an unrelated cluster\n"
     "\n"
     "The first form joins the node that is installed on this machine to the cluster,\n"
     "restarts the service, and waits until it is ready. Its registry must be unused,\n"
@@ -98,8 +103,8 @@ static const char *const join_usage =
     "\n"
     "The node gets its vote once it has caught up. It replaces an existing node with\n"
     "the same name, and keeps that node's site, zone, weight and vote unless you\n"
-    "specify them. A dry run checks only this machine, not whether the cluster would\n"
-    "accept it.\n"
+    "specify them. A dry run checks neither the ports, nor whether the cluster would\n"
+    "accept the node.\n"
     "\n"
     "Examples:\n"
     "  caisson cluster join --peer 10.0.0.1:5200 --token-file token\n"
@@ -206,8 +211,16 @@ static enum error change_installed(void *data, struct reason *why)
     const struct installed *node = request->node;
     bool loses_password = request->fate == RESIDENT_REPLACED && resident->verdict.has_identity &&
                           !resident->is_ours;
+    struct statvfs disk;
     enum error error = OK;
 
+    if (request->fate != RESIDENT_STAYS && statvfs(node->config.data_dir, &disk) == 0 &&
+        (uint64_t)disk.f_bavail * disk.f_frsize < ROOM_LEAST) {
+        return fail(why, ERROR_FULL,
+                    "the disk of %s has no room for a new Raft log: free at least %u MiB, and "
+                    "repeat this command",
+                    node->config.data_dir, ROOM_LEAST >> 20);
+    }
     if (resident->is_unused) { /* It may have got content while its service was still running. */
         struct data_verdict stopped;
 
@@ -238,12 +251,18 @@ static void print_result(const struct join_request *request, json_t *more_taken)
     const struct node_identity *old = &request->resident.verdict.identity;
     struct label_change labels = {.votes = VOTES_KEEP};
     bool stays = request->fate == RESIDENT_STAYS;
+    bool has_labels = cli_labels_read(&given.labels, &labels, NULL) == OK &&
+                      (given.is_witness || !label_change_is_empty(&labels));
 
-    if (stays && cli_labels_read(&given.labels, &labels, NULL) == OK &&
-        (given.is_witness || !label_change_is_empty(&labels))) {
+    if (stays && has_labels) {
         cli_note("%s keeps the site, zone, weight, vote and kind that it has. To change them, use "
                  "`caisson node update`",
                  identity->name);
+    }
+    if (request->resident.verdict.state == DATA_DELETED && !has_labels) {
+        cli_note("a deleted node loses its zone, its weight and the role of a witness: check "
+                 "`caisson node show %s`",
+                 SHELL_WORD(identity->name));
     }
     if (!stays && request->resident.is_ours && request->resident.verdict.state != DATA_CLONED &&
         request->resident.verdict.state != DATA_DELETED && strcmp(old->name, identity->name) != 0) {
@@ -287,7 +306,8 @@ static int join_installed(struct join_request *request, struct reason *why)
     if (error == ERROR_UNAVAILABLE && change.is_made) {
         return cli_fail(CLI_NO_QUORUM,
                         "%s has joined, but %s. The other nodes must reach it at %s and %s: open "
-                        "these ports, or repeat this command with the right --address",
+                        "these ports, or repeat this command with the right --address, and with a "
+                        "new token if this one is used up",
                         change.identity->name, why->text, change.identity->raft_address,
                         change.identity->data_address);
     }

@@ -2,7 +2,9 @@
 
 #include "base/assert.h"
 #include "base/bytes_trim.h"
+#include "base/durable.h"
 #include "base/memory.h"
+#include "base/tls/tls_names.h"
 #include "cli/cluster/label_options.h"
 #include "cli/installed.h"
 #include "cli/place.h"
@@ -14,6 +16,8 @@
 #include <string.h>
 #include <sys/utsname.h>
 #include <unistd.h>
+
+#define CERTIFICATE_MAX (64u * 1024)
 
 static bool has_address(const struct cli_place *place)
 {
@@ -58,13 +62,31 @@ static enum error discover_cluster(struct join_request *request, struct reason *
 static void ask_about_member(struct join_request *request)
 {
     struct resident *resident = &request->resident;
+    const struct data_verdict usable = resident->verdict;
+    struct reason use;
 
-    resident->is_working = resident->verdict.is_running;
-    if (!request->is_dry_run) {
-        resident->doubt = standing_ask(&resident->verdict, request->join.peers,
-                                       request->join.n_peers, &resident->is_working,
-                                       &resident->doubt_why);
+    resident->doubt = standing_ask(&resident->verdict, request->join.peers, request->join.n_peers,
+                                   &resident->is_working, &resident->doubt_why);
+    if (request->is_dry_run) {
+        resident->doubt = OK;
     }
+    /* Machines from one image have copies of the package's registry. */
+    resident->is_unused = resident->verdict.state == DATA_CLONED && request->node != NULL &&
+                          installed_check_unused(request->node, &usable, &use) == OK;
+}
+
+/* Without node.json, the member's certificate may still name its cluster. */
+static bool is_of_other_cluster(const struct join_request *request)
+{
+    char cluster[33];
+    struct buffer text;
+    uint64_t member;
+    bool is_known = durable_read(request->resident.verdict.directory, "tls/node.crt",
+                                 CERTIFICATE_MAX, &text, NULL) == OK &&
+                    tls_certificate_node(buffer_view(&text), cluster, &member, NULL) == OK;
+
+    buffer_release(&text);
+    return is_known && strcmp(cluster, request->cluster) != 0;
 }
 
 /* A new directory belongs to the caller, and one that has files to their owner. */
@@ -104,10 +126,14 @@ enum error join_plan_examine(struct join_request *request, struct reason *why)
     service_user_enter(request->user);
     data_verdict_read(directory, verdict);
     service_user_leave();
-    if (!data_verdict_has_member(verdict) || !verdict->has_identity) {
+    if (!data_verdict_has_member(verdict)) {
         return OK;
     }
     error = discover_cluster(request, why);
+    if (!verdict->has_identity) {
+        resident->is_nameless_stranger = is_of_other_cluster(request);
+        return error;
+    }
     resident->is_ours = strcmp(verdict->identity.cluster, request->cluster) == 0;
     if (resident->is_ours && verdict->state == DATA_MEMBER) {
         ask_about_member(request);
@@ -118,8 +144,7 @@ enum error join_plan_examine(struct join_request *request, struct reason *why)
                                      "%s already contains a node of another cluster", directory);
         resident->is_unused = resident->doubt == OK;
     }
-    /* The join itself waits for a silent peer, but only an unused registry may go for any cluster.
-     */
+    /* The join waits for a silent peer, but only an unused registry may go for any cluster. */
     return resident->is_unused ? OK : error;
 }
 

@@ -34,7 +34,7 @@ struct join_request {
     enum resident_fate fate;
 };
 
-/* Checks the token or the secret, and looks at the data directory. Except in a dry run, it asks the
+/* Checks the token or the secret, and looks at the data directory. It asks the
  * cluster about a member that looks usable. */
 enum error join_plan_examine(struct join_request *request, struct reason *why) MUST_USE;
 /* Chooses the name, the addresses and the labels of the new member. ERROR_INVALID: an option is

@@ -53,7 +53,7 @@ static enum error decide_member(const struct resident *resident, const struct no
         *out = RESIDENT_REPLACED;
         return OK;
     }
-    if (!is_same) {
+    if (!is_same && resident->doubt == OK) {
         return refuse_changes(resident, is_renamed, why);
     }
     *out = RESIDENT_STAYS;
@@ -112,6 +112,12 @@ enum error resident_decide(const struct resident *resident, const struct node_id
     if (*out == RESIDENT_NONE || resident->is_unused ||
         (verdict->state == DATA_RESTORING && resident->is_forced)) {
         return OK;
+    }
+    if (resident->is_nameless_stranger && !resident->is_forced) {
+        return fail(why, ERROR_EXISTS,
+                    "%.250s. That node belongs to another cluster, so this one would delete the "
+                    "images that only it has. To join anyway, add --force",
+                    verdict->finding.text);
     }
     if (is_stranger && resident->keeps_content) {
         *out = RESIDENT_FORKED;

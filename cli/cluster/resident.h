@@ -10,10 +10,11 @@
 
 struct resident {
     struct data_verdict verdict;
-    const char *config_file; /* For advice, as for data_verdict_advise(). */
-    bool is_ours;            /* It is, or was, a member of the cluster to join. */
-    bool is_working;         /* It runs, and follows a leader of that cluster. */
-    bool is_unused;          /* It is the unused registry of the package. */
+    const char *config_file;   /* For advice, as for data_verdict_advise(). */
+    bool is_ours;              /* It is, or was, a member of the cluster to join. */
+    bool is_nameless_stranger; /* It has no identity, and a certificate of another cluster. */
+    bool is_working;           /* It runs, and follows a leader of that cluster. */
+    bool is_unused;            /* It is the unused registry of the package. */
     /* For a usable member of ours: the cluster could not confirm it. For another node: why it does
      * not count as unused. Otherwise it is OK. */
     enum error doubt;

@@ -43,7 +43,8 @@ struct prepare_facts {
     bool has_backup;
 
     enum volume_state volume;
-    enum data_state data; /* Of a volume with a node, with the finding of that verdict. */
+    /* The verdict on the volume. */
+    enum data_state data;
     const char *finding;
     const char *volume_cluster;
     const char *replaces; /* The cluster that a new node's cluster replaces; "": it was founded. */

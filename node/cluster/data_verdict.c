@@ -268,7 +268,9 @@ static void advise_join(const struct data_verdict *verdict, const char *config_f
                            : "To add this machine again",
                may_be_last ? "one of them" : "a running node", place,
                is_cloned ? " --name NAME" : "",
-               may_be_last ? ". Otherwise see `caisson cluster recover --help`" : "");
+               may_be_last ? ". Otherwise see `caisson cluster recover --help`"
+               : is_cloned ? ""
+                           : ". Add any --witness, --zone or --weight that it had");
 }
 
 void data_verdict_advise(const struct data_verdict *verdict, const char *config_file,

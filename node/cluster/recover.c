@@ -253,7 +253,7 @@ static enum error ask_others(struct recover *recover, struct reason *why)
     recover_survey_run(&recover->survey, &txn);
     catalog_read_end(&txn);
     if (is_alone(&recover->surviving) && !recover->survey.has_successor &&
-        (recover->verdict->state == DATA_MEMBER || recover->verdict->is_provisional)) {
+        recover->verdict->state == DATA_MEMBER) {
         return fail(
             why, ERROR_EXISTS,
             "%s is the only node of its cluster that votes, so it needs no recovery: start it",
@@ -574,6 +574,13 @@ static enum error check_has_member(const struct data_verdict *verdict, struct re
         return fail(why, ERROR_FOREIGN,
                     "%s has no node.json: it is not the data directory of a node",
                     verdict->directory);
+    }
+    if (verdict->state == DATA_DAMAGED && !verdict->has_identity) {
+        return fail(
+            why, verdict->error,
+            "%.300s. A recovery needs that file. Without it, bring this node back with `caisson "
+            "cluster join --keep-content`, recover another node, or restore a backup",
+            verdict->finding.text);
     }
     return verdict->has_identity || verdict->state == DATA_RECOVERING
                ? OK

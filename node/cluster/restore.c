@@ -72,9 +72,14 @@ static enum error empty(const struct cluster_restore *restore, const char *name,
 enum error cluster_restore_check_directory(const char *directory, struct reason *why)
 {
     struct data_verdict verdict;
+    enum error error;
 
     data_verdict_read(directory, &verdict);
-    return verdict.state == DATA_RESTORING ? OK : data_verdict_check_vacant(&verdict, "", why);
+    error = verdict.state == DATA_RESTORING ? OK : data_verdict_check_vacant(&verdict, "", why);
+    return error != ERROR_EXISTS
+               ? error
+               : fail(why, error, "%s already contains a node: restore into an empty directory",
+                      directory);
 }
 
 /* Lock the directory and mark it. Only content of an earlier try, or of a member that was given up,

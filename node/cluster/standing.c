@@ -4,11 +4,13 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/durable.h"
+#include "base/json.h"
 #include "node/cluster/data_verdict.h"
 #include "node/cluster/member_calls.h"
 #include "node/cluster/survey.h"
 #include "node/core/own_address.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 #define CAS_MAX (64u * 1024)
@@ -27,17 +29,23 @@ static void ask(const struct data_verdict *verdict, uint64_t id, const char *add
     buffer_release(&cas);
 }
 
-static void ask_for_original(struct data_verdict *verdict)
+static void find_copy(struct data_verdict *verdict, const char *address)
 {
-    const struct node_identity *identity = &verdict->identity;
-    struct member_call original;
     struct reason finding;
 
-    ask(verdict, identity->member, identity->data_address, &original);
+    (void)fail(&finding, ERROR_FOREIGN,
+               "this data directory is a copy: its cluster runs at %s without it", address);
+    data_verdict_exclude(verdict, EXCLUSION_CLONED, finding.text);
+}
+
+/* No process uses the directory, so whatever answers as its member has another one. */
+static void ask_for_original(struct data_verdict *verdict, const char *address)
+{
+    struct member_call original;
+
+    ask(verdict, verdict->identity.member, address, &original);
     if (original.answer != NULL) {
-        (void)fail(&finding, ERROR_FOREIGN, "this data directory is a copy: %s is running at %s",
-                   identity->name, identity->data_address);
-        data_verdict_exclude(verdict, EXCLUSION_CLONED, finding.text);
+        find_copy(verdict, address);
     }
     member_calls_release(&original, 1);
 }
@@ -52,28 +60,48 @@ void standing_ask_if_moved(struct data_verdict *verdict)
 {
     PRE(verdict->state == DATA_MEMBER);
     if (!verdict->is_running && !own_address_is_local(listener_of(&verdict->identity))) {
-        ask_for_original(verdict);
+        ask_for_original(verdict, verdict->identity.data_address);
     }
 }
 
 /* It asks at the listener, because an address behind NAT may not lead back to this machine. */
-static bool follows_leader(const struct data_verdict *verdict)
+static void ask_own_process(const struct data_verdict *verdict, struct member_call *out)
 {
     const char *listener = listener_of(&verdict->identity);
     char loopback[ADDRESS_MAX];
-    struct member_call own;
-    bool follows;
 
     address_at(listener[0] == '[' ? "[::1]" : "127.0.0.1", listener, loopback);
     ask(verdict, verdict->identity.member, address_is_wildcard(listener) ? loopback : listener,
-        &own);
-    follows = survey_find_led(&own, 1) != NULL;
-    member_calls_release(&own, 1);
-    return follows;
+        out);
+}
+
+/* A node that is alone leads itself, which proves nothing. Every machine from an image with the
+ * package has the same such node. */
+static bool is_alone(const struct member_call *own)
+{
+    return json_member_int(own->answer, "members", 0) == 1;
+}
+
+/* The peer knows a member with this id, which may be another machine's. */
+static void look_for_original(struct data_verdict *verdict, const struct member_call *own,
+                              const struct member_call *peer)
+{
+    const char *known;
+    char id[17];
+
+    snprintf(id, sizeof id, "%016" PRIx64, verdict->identity.member);
+    known = json_member_string(json_object_get(peer->answer, "addresses"), id);
+    if (!verdict->is_running) {
+        ask_for_original(verdict, known != NULL ? known : peer->address);
+    } else if (is_alone(own) && json_member_int(own->answer, "process", 0) !=
+                                    json_member_int(peer->answer, "process", 0)) {
+        find_copy(verdict, peer->address);
+    }
 }
 
 /* Returns false if the peer cannot tell. One that hears no leader may have missed a deletion. */
-static bool ask_peer(struct data_verdict *verdict, const char *peer, struct reason *why)
+static bool ask_peer(struct data_verdict *verdict, const struct member_call *own, const char *peer,
+                     struct reason *why)
 {
     struct member_call call;
     struct reason finding;
@@ -90,7 +118,9 @@ static bool ask_peer(struct data_verdict *verdict, const char *peer, struct reas
                    "this node is shut out: it does not trust the certificate of the node at %s",
                    peer);
         data_verdict_exclude(verdict, EXCLUSION_SHUT_OUT, finding.text);
-    } else if (!is_member) {
+    } else if (is_member) {
+        look_for_original(verdict, own, &call);
+    } else {
         (void)fail(
             why, ERROR_UNAVAILABLE, "the node at %s cannot confirm that %s is still a member: %s",
             peer, verdict->identity.name, call.answer != NULL ? "it has no leader" : call.why.text);
@@ -102,16 +132,21 @@ static bool ask_peer(struct data_verdict *verdict, const char *peer, struct reas
 enum error standing_ask(struct data_verdict *verdict, const char (*peers)[80], size_t n_peers,
                         bool *is_working, struct reason *why)
 {
-    bool is_known;
+    struct member_call own = {.answer = NULL};
+    bool is_led, is_known;
 
     PRE(verdict->state == DATA_MEMBER && n_peers > 0);
-    *is_working = verdict->is_running && follows_leader(verdict);
-    if (!verdict->is_running) {
-        ask_for_original(verdict);
+    if (verdict->is_running) {
+        ask_own_process(verdict, &own);
+    } else {
+        ask_for_original(verdict, verdict->identity.data_address);
     }
-    is_known = *is_working || verdict->state != DATA_MEMBER;
+    is_led = survey_find_led(&own, 1) != NULL;
+    is_known = (is_led && !is_alone(&own)) || verdict->state != DATA_MEMBER;
     for (size_t i = 0; i < n_peers && !is_known; i++) {
-        is_known = ask_peer(verdict, peers[i], why);
+        is_known = ask_peer(verdict, &own, peers[i], why);
     }
+    *is_working = is_led && verdict->state == DATA_MEMBER;
+    member_calls_release(&own, 1);
     return is_known ? OK : ERROR_UNAVAILABLE;
 }

@@ -16,9 +16,12 @@
  *        "free_bytes", "needed_bytes"   see node/cluster/survey_disk.h
  *        "lacks_blob_files"             it has found that some of its blob files are missing
  *        "has_damaged_log"              true if its disk lacks a part of the state in its memory
- *        "obstacle"}                    why it could not restart into a new cluster, if so
+ *        "obstacle"                     why it could not restart into a new cluster, if so
+ *        "members", "process"           their number, and one that tells its processes apart
+ *        "addresses"}                   the data address of each member, by its id
  *
- * Version 0.8 sends only the first four. All functions but survey_ask() are pure. */
+ * Version 0.8 sends only the first four, and 0.9 lacks the last three. All functions but
+ * survey_ask() are pure. */
 
 #define SURVEY_PATH "/internal/v1/take-over"
 

@@ -25,9 +25,12 @@
 #include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/level.h"
+#include "store/catalog/members.h"
 #include "store/catalog/recovery/fence.h"
 #include "store/catalog/table.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 /* For the responses that are on their way to leave before the restart. */
@@ -39,6 +42,7 @@ struct step {
     const char *directory, *cluster;
     unsigned cluster_level;
     bool lacks_blob_files;
+    json_t *addresses;  /* As in the answer to a survey. */
     struct buffer text; /* The body. */
     json_t *body;       /* NULL if it is not JSON. */
 };
@@ -140,6 +144,10 @@ static enum error survey(struct pool_answer *job)
                                 (json_int_t)log.last_term, "last_index",
                                 (json_int_t)log.progress.last_index, "plan", plan);
         add_readiness(step, &log, job->answer);
+        json_object_update_new(job->answer,
+                               json_pack("{s:I, s:I, s:O}", "members", (json_int_t)log.n_members,
+                                         "process", (json_int_t)step->node->self.started_ms,
+                                         "addresses", step->addresses));
     }
     return error;
 }
@@ -205,6 +213,7 @@ static void step_free(void *data)
     struct step *step = data;
 
     json_decref(step->body);
+    json_decref(step->addresses);
     buffer_release(&step->text);
     free(step);
 }
@@ -220,6 +229,19 @@ static void body_cb(struct exchange *exchange, struct bytes body)
     pool_answer_start(exchange, &step->job);
 }
 
+static json_t *member_addresses(struct catalog_txn *txn)
+{
+    json_t *addresses = json_object();
+    struct member_record member;
+    char id[17];
+
+    MEMBER_FOR_EACH (member, txn) {
+        snprintf(id, sizeof id, "%016" PRIx64, member.id);
+        json_object_set_new(addresses, id, json_of_text(member.data_address));
+    }
+    return addresses;
+}
+
 static void step_start(struct exchange *exchange, enum error (*run)(struct pool_answer *job))
 {
     struct step *step = memory_zero(sizeof *step);
@@ -233,6 +255,7 @@ static void step_start(struct exchange *exchange, enum error (*run)(struct pool_
     step->lacks_blob_files = status.files.n_missing > 0;
     catalog_read(exchange_worker(exchange)->catalog, &txn);
     step->cluster_level = catalog_level(&txn);
+    step->addresses = member_addresses(&txn);
     catalog_read_end(&txn);
     step->job.run = run;
     step->node = exchange_worker(exchange)->node;

@@ -46,9 +46,9 @@ KINDS = {
 }
 # Without one of these, a member may have lost what it promised, and then joins again as a new member.
 VITAL = {"segment", "vote", "newest snapshot", "identity", "key", "certificate", "CA"}
-# A member does not read these: the output that scripts/cluster collects, what the node has put aside, and the temporary
-# file of a write that a crash has interrupted.
-UNUSED = r"caisson\.log|quarantine/.*|trash/.*|(.*/)?\.[a-z.]+\.[0-9a-f]{16}"
+# A member does not read these: the output that scripts/cluster collects, its socket, what the node has put aside, and
+# the temporary file of a write that a crash has interrupted.
+UNUSED = r"caisson\.log|admin\.sock|quarantine/.*|trash/.*|(.*/)?\.[a-z.]+\.[0-9a-f]{16}"
 # These exist only on a standby node, or during or after a join, a restore, a recovery or a take-over.
 OF_OTHER_STATES = {"standby.json", "zone", "joining.json", "preparing.json", "bootstrap.msgpack", "restoring",
                    "given-up.json", "take-over.json", "fenced.json", "fork-summary.json"}
@@ -209,10 +209,12 @@ def bring_back(cluster, node):
     if cluster.supervise(node):
         return False
     advice = cluster.log(node).splitlines()[-1]
-    assert re.search("join", advice), f"node {node} keeps ending, and does not say what to do: {advice}"
-    aside = cluster.dir / f"aside-{random.getrandbits(32)}"
-    cluster.data_dir(node).rename(aside)
-    cluster.data_dir(node).mkdir()
+    option = re.search(r"`caisson cluster join (--keep-content|--force)", advice)
+    assert option, f"node {node} keeps ending, and does not say what to do: {advice}"
+    other = node % 3 + 1
+    command.run(cluster, "cluster", "join", option[1], "--config", cluster.dir / f"node-{node}.yaml", "--peer",
+                f"127.0.0.1:{cluster.base_port + 200 + other}", "--token",
+                cluster.call(other, "/api/v1/join-tokens", "POST", {}).json()["token"])
     assert cluster.supervise(node), cluster.logs()
     return True
 
@@ -283,6 +285,6 @@ def test_every_file_that_the_source_names_has_a_case():
     sources = [path for part in ("node/cluster", "node/core", "raft", "store")
                for path in (caisson.ROOT / part).rglob("*.[ch]")]
     names = {name for path in sources for name in re.findall(r'#define \w+_FILE +"(.+?)"', path.read_text())}
-    patterns = [pattern.split("/")[-1] for pattern, _ in KINDS.values()]
+    patterns = [pattern.split("/")[-1] for pattern, _ in KINDS.values()] + [UNUSED]
     assert {name for name in names
             if not any(re.fullmatch(pattern, os.path.basename(name)) for pattern in patterns)} == OF_OTHER_STATES

@@ -45,7 +45,7 @@ def test_five_nodes_lose_two_and_go_on_shrink_and_grow(fresh_cluster):
         cluster.restart(dead[0])
     cluster.wait_exit(dead[0])
     assert "removed from the cluster" in cluster.log(dead[0]), cluster.logs()
-    assert "rename node.json in the data directory" in cluster.log(dead[0]), cluster.logs()
+    assert "caisson cluster join --keep-content" in cluster.log(dead[0]), cluster.logs()
     assert f"node-{dead[0]}" not in names(cluster, alive[0])
     # The cluster grows again: empty directories join as new members.
     for node in dead:

@@ -113,6 +113,7 @@ def test_a_clone_that_only_one_node_sees(cluster):
     refuse(cluster, 3, 2, 5103, "--syn")
     with subprocess.Popen([*cluster.in_place(2), cluster.binary, "serve", "--config", cluster.dir / "twin.yaml"],
                           stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
+        process.node.may_exit = True  # It gives up after ten seconds.
         try:
             wait_all_say(cluster, "two processes are running as node-2", nodes=(3, 2, 1), seconds=30)
             alerts.wait_fires("CaissonCloneRuns", cluster, before)

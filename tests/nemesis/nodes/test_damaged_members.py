@@ -166,6 +166,7 @@ def test_copy__of_a_running_member_changes_nothing_and_is_told(cluster):
     elections = cluster.elections()
     with subprocess.Popen([cluster.binary, "serve", "--config", cluster.dir / "twin.yaml"],
                           stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
+        process.node.may_exit = True
         try:
             caisson.wait_until(
                 lambda: any(f"two processes are running as node-{node}:" in cluster.log(other)

@@ -90,6 +90,11 @@ class Ward(machines.Machines):
         """Returns how many CAs the two other members trust."""
         return {(self.data_dir(node) / "tls" / "ca.crt").read_text().count("BEGIN") for node in (1, 2)}
 
+    def delete(self, node):
+        caisson.wait_until(lambda: self.call(1, f"/api/v1/cluster/members/host-{node}", "DELETE").status == 202, 60,
+                           "it may go")
+        caisson.wait_until(lambda: node not in self.members(), 30, "it is gone")
+
     def wipe(self, node):
         self.run(node, f"find {self.data_dir(node)} -mindepth 1 -delete")
 
@@ -123,9 +128,7 @@ def unmounted(ward):
 
 
 def deleted_while_off(ward):
-    usable(ward)
-    caisson.wait_until(lambda: ward.call(1, "/api/v1/cluster/members/host-3", "DELETE").status == 202, 60, "it may go")
-    caisson.wait_until(lambda: PATIENT not in ward.members(), 30, "it is gone")
+    ward.delete(usable(ward))
     return PATIENT
 
 
@@ -250,7 +253,7 @@ def follow(ward, node, advice):
         ward.run(node, "systemctl start")
     if node == SPARE:
         ward.stop(SPARE)
-        caisson.wait_until(lambda: ward.call(1, "/api/v1/cluster/members/host-4", "DELETE").status == 202, 60, "it goes")
+        ward.delete(SPARE)
     ward.wait_healthy()
 
 

@@ -297,6 +297,38 @@ def test_growth__a_restore_onto_the_package(made):
 
 
 @pytest.mark.long
+def test_growth__machines_from_one_image_and_a_new_disk(made):
+    them = made(4)
+    for node in them.all():
+        them.run(node, "systemctl stop")
+        them.passwords[node] = them.passwords[1]
+    for node in (2, 3):
+        them.run(node, f"rm -r {them.data_dir(node)} && cp -a {them.data_dir(1)} {them.data_dir(node)}")
+    them.run(4, f"echo caisson:x:{machines.USER}:{machines.USER}::/:/bin/false >>/etc/passwd && "
+                f"rm -r {them.data_dir(4)} && mkdir {them.data_dir(4)}")
+    them.run(2, "systemctl start")  # Machine 3 stays stopped.
+    them.wait_ready([2])
+    line = join_line(them.run(1, "caisson cluster init").stdout)
+    assert "+ node host-2" in them.run(2, line + " --dry-run").stdout
+    for node in (2, 3, 4):
+        them.run(node, line)
+    assert sorted(member["name"] for member in them.status(1)["members"]) == [f"host-{node}" for node in them.all()]
+    assert owners(them.data_dir(4)) == {machines.USER}
+
+
+@pytest.mark.long
+def test_growth__a_single_node_with_a_damaged_vote_is_recovered(made):
+    them = made(1)
+    digests = push_all(them, 1)
+    them.run(1, f"systemctl stop && head -c 8192 /dev/urandom >{them.data_dir(1)}/log/vote && systemctl start")
+    them.wait_exit(1)
+    assert "caisson cluster recover" in them.log(1).splitlines()[-1]
+    them.run(1, f"caisson cluster recover --data-dir {them.data_dir(1)} && systemctl start")
+    them.wait_ready()
+    check_all(them, 1, digests)
+
+
+@pytest.mark.long
 def test_growth__a_lost_disk(made):
     """The manual's line `join:` is enough for a node to return under its name, and `init` starts over."""
     them = made(3)

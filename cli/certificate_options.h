@@ -1,11 +1,12 @@
-#ifndef CLI_CLUSTER_CERTIFICATE_OPTIONS_H
-#define CLI_CLUSTER_CERTIFICATE_OPTIONS_H
+#ifndef CLI_CERTIFICATE_OPTIONS_H
+#define CLI_CERTIFICATE_OPTIONS_H
 
 #include "base/error.h"
 
 #include <stdbool.h>
 
-/* The options with which `cluster init` and `cluster join` turn on TLS for the installed node. */
+/* The options with which `cluster init`, `cluster join` and `backup restore` turn on TLS for the
+ * installed node. */
 
 struct installed;
 
@@ -25,8 +26,5 @@ enum error cli_certificate_use(const struct cli_certificate *given, struct insta
                                bool is_dry_run, struct reason *why) MUST_USE;
 /* Prints the options, if they were given, as the continuation of a shell command. */
 void cli_certificate_print(const struct cli_certificate *given);
-/* After a join, warns if clients of the cluster could not use the new node. cluster_hosts is the
- * tls_hosts of struct join_options. config_file is NULL for a node that has no such file yet. */
-void cli_certificate_warn(const char *cluster_hosts, const char *name, const char *config_file);
 
 #endif
