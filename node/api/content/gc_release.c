@@ -7,7 +7,6 @@
 #include "base/memory.h"
 #include "base/pack.h"
 #include "node/api/operation.h"
-#include "node/core/control/control.h"
 #include "node/core/peers/peers.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
@@ -15,7 +14,6 @@
 #include "node/http/exchange.h"
 #include "node/http/handler/ask_members.h"
 #include "node/http/handler/fresh.h"
-#include "node/http/handler/propose.h"
 #include "node/http/response.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
@@ -92,8 +90,7 @@ static void get_for_peer(struct exchange *exchange)
 
 /* The state of a request. */
 struct release {
-    struct control_propose mark; /* The empty entry. */
-    enum error mark_error;
+    bool has_stamp;       /* The empty entry was written. */
     uint64_t as_of_ms;    /* A stamp that all answers cover; 0: the members were not asked yet. */
     struct buffer names;  /* From all answers. */
     struct unpacker left; /* The names that have not been renewed yet. */
@@ -136,38 +133,15 @@ static void all_answered(struct exchange *exchange)
     api_resume(call);
 }
 
-static void marked_cb(struct control_propose *request, enum error error,
-                      const struct command_result *result)
+static void ask_all(struct api_call *call)
 {
-    struct api_call *call = request->data;
     struct release *release = call->state;
-    struct catalog_txn txn;
 
-    release->mark_error = error != OK ? error : result->error;
-    if (release->mark_error != OK) {
-        api_resume(call);
-        return;
-    }
-    catalog_read(call->worker->catalog, &txn);
-    release->as_of_ms = catalog_last_stamp(&txn);
-    catalog_read_end(&txn);
     buffer_init(&release->names, (PEERS_MAX + 1) * ANSWER_MAX);
     ask_members(call->exchange, &(struct ask_members){.target = AWAITED_PATH,
                                                       .answer_max = ANSWER_MAX,
                                                       .answered = member_answered,
                                                       .done = all_answered});
-}
-
-/* The last stamp of an idle log may be hours old, and the collector trusts only a recent release
- * (node/content/upkeep/collector.c). The empty entry provides a new stamp. */
-static void mark_and_ask(struct api_call *call)
-{
-    struct release *release = call->state;
-
-    release->mark.data = call;
-    release->mark.bytes = api_command();
-    command_grace_renew(&release->mark.bytes, call->id, call->actor, NULL, 0);
-    exchange_propose(call->exchange, &release->mark, marked_cb);
 }
 
 /* --- the commands ----------------------------------------------------------------------------- */
@@ -193,11 +167,14 @@ static enum error release_post(struct api_call *call)
     if (exchange_is_dry_run(call->exchange) || catalog_level(call->txn) < LEVEL_RESILIENCE) {
         /* This ends no wait, but the caller learns whether a release would be accepted. */
         command_collection_release(call->command, call->id, call->actor, 0);
-    } else if (release->mark_error != OK) {
-        return fail(call->why, release->mark_error, "nothing was released: %s",
-                    error_text(release->mark_error));
+    } else if (!release->has_stamp) {
+        /* The last stamp of an idle log may be hours old, and the collector trusts only a recent
+         * release (node/content/upkeep/collector.c). An empty entry provides a new stamp. */
+        command_grace_renew(call->command, call->id, call->actor, NULL, 0);
+        release->has_stamp = call->has_more = true;
     } else if (release->as_of_ms == 0) {
-        call->wait = mark_and_ask;
+        release->as_of_ms = catalog_last_stamp(call->txn);
+        call->wait = ask_all;
     } else if (unpack_status(&release->left) != OK) {
         return fail(call->why, ERROR_UNAVAILABLE,
                     "nothing was released, because a node sent a malformed list of running pushes");
