@@ -916,7 +916,7 @@ paths:
       tags: [Retention]
       x-caisson-right: admin
       parameters:
-        - {name: untagged, in: query, schema: {type: string}, description: 'Preview this time limit for untagged images: a duration such as 30d, forever, or unset'}
+        - {name: untagged, in: query, schema: {type: string}, description: 'Preview this time limit for untagged images: a duration such as 30d, forever, or unset. With unused, the images that `caisson gc run --now --untagged` deletes are due'}
         - {name: repositories, in: query, schema: {type: string}, description: The pattern that untagged applies to}
       responses:
         '200': {$ref: '#/components/responses/Object'}
@@ -4689,6 +4689,7 @@ paths:
       tags: [Images]
       x-caisson-right: delete
       parameters:
+        - {name: only, in: query, schema: {type: string, enum: [unused]}, description: 'Delete the image only if `caisson gc run --now --untagged` would. Otherwise `manifests` is 0 in the response'}
         - {name: digest, in: query, required: true, schema: {type: string}}
       responses:
         '200':

@@ -18,6 +18,7 @@
 #include "cli/quantity.h"
 #include "cli/report.h"
 #include "cli/table.h"
+#include "promotion/retention/verdict.h"
 #include "store/catalog/name.h"
 
 #include <inttypes.h>
@@ -25,8 +26,9 @@
 #include <string.h>
 #include <uv.h>
 
-#define PATH      "/api/v1/gc"
-#define NAMED_MAX 10u /* The most images that are named outside a table. */
+#define PATH        "/api/v1/gc"
+#define UNUSED_PATH PATH "/preview?untagged=unused"
+#define NAMED_MAX   10u /* The most images that are named outside a table. */
 /* For --now. Removing an index, its images and their layers takes one release each. */
 #define RELEASES_MAX 6u
 #define POLL_MS      500u
@@ -36,7 +38,7 @@
 static struct {
     const char *grace, *untagged, *glob;
     const char *audit, *tag_history, *promotions;
-    bool is_forced, is_now;
+    bool is_forced, is_now, is_untagged;
 } given;
 
 /* --- untagged images -------------------------------------------------------------------------- */
@@ -241,41 +243,145 @@ static int release_all(const struct cli_args *args, json_t **last)
     return code;
 }
 
+/* The caller owns *out; errors as for cli_fetch(). */
+static int get(const struct cli_args *args, const char *path, json_t **out)
+{
+    return cli_fetch(args->client, &(struct cli_call){.method = "GET", .path = path}, out);
+}
+
+/* Delete the images that a preview lists as unused, and add their number to *n_deleted. The server
+ * checks each one again. */
+static int delete_listed(const struct cli_args *args, const json_t *preview, uint64_t began_ms,
+                         json_int_t *n_deleted)
+{
+    const json_t *due = json_object_get(json_object_get(preview, "untagged"), "due");
+    const json_t *items = json_object_get(due, "items");
+    int code = CLI_OK;
+
+    for (size_t i = 0; i < json_array_size(items) && code == CLI_OK; i++) {
+        const json_t *item = json_array_get(items, i);
+        json_t *answer;
+
+        progress_wait(began_ms, "deleting untagged images");
+        code =
+            cli_fetch(args->client,
+                      &(struct cli_call){
+                          .method = "DELETE",
+                          .path = CLI_PATH("/api/v1/repositories/%s/images?digest=%s&only=unused",
+                                           cli_text(item, "repository"), cli_text(item, "digest"))},
+                      &answer);
+        *n_deleted += json_member_int(answer, "manifests", 0);
+        json_decref(answer);
+    }
+    return code;
+}
+
+/* A list has a limited length, and deleting an index leaves its images, so repeat. */
+static int delete_unused(const struct cli_args *args, json_int_t *n_deleted)
+{
+    uint64_t began_ms = clock_monotonic_ms();
+    json_int_t n_before = -1;
+    int code = CLI_OK;
+
+    /* Meanwhile the nodes report their latest pulls, and pushes that have moved a tag finish. */
+    while (clock_monotonic_ms() - began_ms <= DELETION_SETTLE_MS) {
+        progress_wait(began_ms, "waiting for running pushes and pulls");
+        uv_sleep(POLL_MS);
+    }
+    while (code == CLI_OK && *n_deleted > n_before) {
+        json_t *preview;
+
+        n_before = *n_deleted;
+        code = get(args, UNUSED_PATH, &preview);
+        code = code != CLI_OK ? code : delete_listed(args, preview, began_ms, n_deleted);
+        json_decref(preview);
+    }
+    progress_wait_end();
+    return code;
+}
+
 /* Show what would be removed, and ask unless this is a dry run. */
 static int preview_now(const struct cli_args *args)
 {
     FILE *to = args->is_dry_run ? stdout : stderr;
-    json_t *preview;
-    int code = cli_fetch(args->client, &(struct cli_call){.method = "GET", .path = PATH "/preview"},
-                         &preview);
+    json_t *preview, *lines = json_array();
+    int code = get(args, given.is_untagged ? UNUSED_PATH : PATH "/preview", &preview);
 
     if (code == CLI_OK && args->is_dry_run && cli_wants_data()) {
         cli_print_data(preview);
     } else if (code == CLI_OK) {
+        describe_untagged(given.is_untagged ? preview : NULL, NAMED_MAX, lines);
+        for (size_t i = 0; i < json_array_size(lines); i++) {
+            fprintf(to, "%s\n", json_string_value(json_array_get(lines, i)));
+        }
         print_due(to, "Would remove", preview);
         fprintf(to, "Would also remove %s of deleted images, which can still be restored.\n",
                 CLI_SIZE((uint64_t)gc_waiting_releasable(preview)));
     }
+    json_decref(lines);
     json_decref(preview);
     return code != CLI_OK ? code : cli_confirm(args, "Remove them permanently?");
+}
+
+static json_int_t collected_bytes(const json_t *state)
+{
+    return json_member_int(json_object_get(state, "collected"), "bytes", 0);
+}
+
+/* before: the leader's state at the start. A new leader counts from zero again. */
+static int print_freed(const struct cli_args *args, const json_t *before, json_int_t n_deleted)
+{
+    json_t *after, *unused = NULL;
+    int code = get(args, PATH, &after);
+    json_int_t bytes = collected_bytes(after) - collected_bytes(before);
+
+    code = code != CLI_OK || !given.is_untagged ? code : get(args, UNUSED_PATH, &unused);
+    if (code == CLI_OK && given.is_untagged) {
+        cli_line("Deleted %lld untagged manifest%s.", (long long)n_deleted, cli_plural(n_deleted));
+    }
+    if (code == CLI_OK && bytes < 0) {
+        cli_line("The leader has changed, so the freed space is unknown. No setting was changed.");
+    } else if (code == CLI_OK && bytes == 0) {
+        cli_line("No space was freed. No setting was changed.");
+    } else if (code == CLI_OK) {
+        cli_line("Freed %s. No setting was changed.", CLI_SIZE((uint64_t)bytes));
+    }
+    if (unused != NULL) {
+        gc_waiting_print_spared(unused);
+    } else {
+        gc_waiting_print(json_object_get(after, "due"));
+    }
+    json_decref(unused);
+    json_decref(after);
+    return code;
 }
 
 static int run_now(const struct cli_args *args)
 {
     int code = args->is_dry_run || cli_asks(args) ? preview_now(args) : CLI_OK;
-    json_t *last = NULL;
+    json_t *before = NULL, *last = NULL;
+    json_int_t n_deleted = 0;
 
     if (code != CLI_OK || args->is_dry_run) {
         return code;
     }
-    code = release_all(args, &last);
+    code = get(args, PATH, &before);
+    if (code == CLI_OK && given.is_untagged) {
+        const json_t *waiting = json_object_get(json_object_get(before, "due"), "waiting");
+
+        /* An older node would ignore the condition of a deletion. */
+        code = json_is_true(json_object_get(waiting, "can_release"))
+                   ? delete_unused(args, &n_deleted)
+                   : cli_fail(CLI_FAILED, "--untagged works only after all nodes are upgraded");
+    }
+    code = code != CLI_OK ? code : release_all(args, &last);
     if (code == CLI_OK && !cli_wants_data() && !cli_is_quiet()) {
-        cli_line("Removed the content of deleted images. No setting was changed.");
-        gc_waiting_print(json_object_get(last, "due"));
+        code = print_freed(args, before, n_deleted);
     } else if (last != NULL) {
         print_started(last);
     }
     json_decref(last);
+    json_decref(before);
     return code;
 }
 
@@ -286,6 +392,9 @@ static int run_run(const struct cli_args *args)
 
     if (given.is_now) {
         return run_now(args);
+    }
+    if (given.is_untagged) {
+        return cli_fail(CLI_USAGE, "--untagged requires --now");
     }
     if (args->is_dry_run) {
         return cli_get(args->client, PATH "/preview", print_preview);
@@ -632,7 +741,8 @@ static const char update_usage[] =
     "  caisson gc update --untagged 14d --repositories 'dev/**'\n"
     "  caisson gc update --audit 730d --tag-history 365d --promotions 365d\n";
 
-static const struct cli_option run_options[] = {CLI_OPTION("--now", given.is_now), {0}};
+static const struct cli_option run_options[] = {
+    CLI_OPTION("--now", given.is_now), CLI_OPTION("--untagged", given.is_untagged), {0}};
 static const struct cli_action run = {run_run, CLI_NONE("gc"), run_options, .changes = true};
 
 const struct cli_command cli_gc_commands[] = {
@@ -642,10 +752,12 @@ const struct cli_command cli_gc_commands[] = {
     {"gc update", CLI_NEW, "change how long unused data and history are kept", update_usage,
      CLI_SETTING(update, gc, CLI_NONE("gc update"), update_options)},
     {"gc run", CLI_NEW, "run garbage collection now",
-     "Usage: caisson gc run [--now]\n"
+     "Usage: caisson gc run [--now [--untagged]]\n"
      "\n"
-     "  --now   also remove deleted images that could still be restored, and wait\n"
-     "          until they are gone; a push that reuses their layers can fail\n"
+     "  --now        also remove deleted images that could still be restored, and wait\n"
+     "               until they are gone; a push that reuses their layers can fail\n"
+     "  --untagged   with --now: first delete the untagged images that no lease,\n"
+     "               index, recent pull or running push needs\n"
      "\n"
      "Runs garbage collection now, instead of waiting for the leader's next automatic\n"
      "run. Content that has a tag, a manifest or a lease is kept. The command shows\n"

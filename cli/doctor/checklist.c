@@ -71,7 +71,8 @@ static void find_in_status(const struct cli_client *client, const json_t *cluste
     }
     if (json_is_null(json_object_get(cluster, "last_backup"))) {
         note(out, "backup", "no complete backup has been created",
-             "Run caisson backup create every night, on a machine that is not a node.");
+             "Enable caisson-backup.timer on one node, or run caisson backup create every night. "
+             "Store the backups on a machine that is not a node, or in a bucket.");
     }
 }
 

@@ -380,7 +380,8 @@ void cluster_time_find(const json_t *cluster, uint64_t now_ms, struct findings *
 }
 
 #define FULL_DISK_FIX                                                                              \
-    "Delete images and run `caisson gc run`, or use a larger disk (free_space_mark is the limit)."
+    "Delete images and run `caisson gc run --now`, or use a larger disk (free_space_mark is the "  \
+    "limit)."
 
 /* kept_free: space that uploads must leave free, if the member does not tell. A member that has not
  * reported yet has no sizes. */
@@ -489,7 +490,7 @@ static void find_content(const json_t *cluster, struct findings *out)
     if (json_is_true(json_object_get(repair, "is_full"))) {
         findings_add(out, FINDING_BAD, "content", "%s has no space for its share of the copies",
                      name_of(json_object_get(cluster, "node")));
-        findings_fix(out, "Delete images and run `caisson gc run`, or add a node.");
+        findings_fix(out, "Delete images and run `caisson gc run --now`, or add a node.");
     }
     if (failure != NULL) {
         findings_add(out, FINDING_BAD, "content", "%s cannot store copies: %s",

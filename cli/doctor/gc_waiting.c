@@ -14,6 +14,9 @@
 
 #define SHORT_LEASE "2m"  /* Frees the space within five minutes. */
 #define SAFE_LEASE  "10m" /* The server accepts less only with --force. */
+#define DELETE_BY_HAND                                                                             \
+    "To find them, run `caisson image list REPOSITORY --untagged`. Delete those that no longer "   \
+    "run with `caisson image delete REPOSITORY@DIGEST`, and then run `caisson gc run --now`."
 
 static void advise_release(const json_t *waiting, struct findings *out)
 {
@@ -38,6 +41,17 @@ static void advise_lease(const json_t *waiting, struct findings *out)
     }
 }
 
+static void advise_untagged(const json_t *waiting, struct findings *out)
+{
+    findings_fix(out,
+                 "To delete them permanently, run `caisson gc run --now --untagged`%s. It keeps "
+                 "images that have a lease, were pulled recently or are being pushed. Add "
+                 "--dry-run to list them first.",
+                 json_is_true(json_object_get(waiting, "can_release"))
+                     ? ""
+                     : " after all nodes are upgraded");
+}
+
 static const struct wait_reason {
     const char *name, *what;
     /* Sets advice that depends on the cluster. If it is NULL, advice applies. */
@@ -47,13 +61,10 @@ static const struct wait_reason {
     {"deleted", "of deleted images", advise_release},
     {"undo", "of images whose tags a rule or an expiry has removed", advise_release},
     {"push", "that running pushes may need", advise_lease},
-    {"pull", "of untagged images that were pulled recently",
-     .advice = "If they no longer run, delete them with `caisson image delete`."},
-    {"untagged", "of untagged images",
-     .advice = "To see what a shorter limit removes, run `caisson gc update --untagged 1h "
-               "--dry-run`."},
+    {"pull", "of untagged images that were pulled recently", .advice = DELETE_BY_HAND},
+    {"untagged", "of untagged images", advise_untagged},
     {"restored", "of untagged images, because the cluster was restored from a backup",
-     .advice = "If they no longer run, delete them with `caisson image delete`."},
+     .advice = DELETE_BY_HAND},
     {"backup", "that a running backup may need",
      .advice = "The backup extends this time while it runs. Let it finish, or stop it."},
 };
@@ -64,7 +75,8 @@ static const json_t *row_of(const json_t *waiting, const struct wait_reason *rea
     return json_object_get(json_object_get(waiting, "reasons"), reason->name);
 }
 
-static void waiting_find(const json_t *preview, struct findings *out)
+/* is_spared: the preview shows what --untagged leaves, so that option is no remedy. */
+static void find_reasons(const json_t *preview, bool is_spared, struct findings *out)
 {
     const json_t *waiting = json_object_get(preview, "waiting");
     const char *lease = json_member_string(waiting, "lease");
@@ -80,7 +92,12 @@ static void waiting_find(const json_t *preview, struct findings *out)
                      until_ms != 0 ? "until " : "forever", until_ms != 0 ? CLI_TIME(until_ms) : "",
                      json_is_true(json_object_get(waiting, "is_complete")) ? "" : "at least ",
                      CLI_SIZE((uint64_t)json_member_int(row, "bytes", 0)), reasons[i].what);
-        if (reasons[i].advise != NULL) {
+        if (is_spared && reasons[i].advise == advise_untagged) {
+            findings_fix(out, "Their repositories accept no pushes, or have their own limit of "
+                              "forever. To see the limits, run `caisson gc show`.");
+        } else if (is_spared && reasons[i].advise == advise_lease) {
+            findings_fix(out, "Repeat this command after that time.");
+        } else if (reasons[i].advise != NULL) {
             reasons[i].advise(waiting, out);
         } else {
             findings_fix(out, "%s", reasons[i].advice);
@@ -91,6 +108,11 @@ static void waiting_find(const json_t *preview, struct findings *out)
                      lease);
         findings_fix(out, "To restore the default, run `caisson gc update --lease 1h`.");
     }
+}
+
+static void waiting_find(const json_t *preview, struct findings *out)
+{
+    find_reasons(preview, false, out);
 }
 
 static void print_and_free(struct findings *found)
@@ -109,6 +131,14 @@ void gc_waiting_print(const json_t *preview)
     struct findings *found = memory_zero(sizeof *found);
 
     waiting_find(preview, found);
+    print_and_free(found);
+}
+
+void gc_waiting_print_spared(const json_t *preview)
+{
+    struct findings *found = memory_zero(sizeof *found);
+
+    find_reasons(preview, true, found);
     print_and_free(found);
 }
 

@@ -11,6 +11,8 @@ struct findings;
 
 /* Print for each reason how many bytes wait and until when, and how to free them sooner. */
 void gc_waiting_print(const json_t *preview);
+/* The same for a preview with untagged=unused, after those images were deleted. */
+void gc_waiting_print_spared(const json_t *preview);
 /* The bytes whose wait `gc run --now` ends. */
 json_int_t gc_waiting_releasable(const json_t *preview);
 

@@ -11,6 +11,7 @@
 #include "base/tls/tls_clock.h"
 #include "base/tls/tls_context.h"
 #include "cli/doctor/findings.h"
+#include "cli/quantity.h"
 #include "cli/report.h"
 #include "cli/service_user.h"
 #include "cli/start_check.h"
@@ -229,19 +230,23 @@ static void find_space(const struct config *config, const char *folder, struct f
     }
     left = (uint64_t)status.f_bavail * status.f_frsize;
     if (left < config->free_space_mark) {
-        findings_add(out, FINDING_BAD, "disk",
-                     "%s has %" PRIu64 " MiB left, so this node rejects uploads", folder,
-                     left >> 20);
-        findings_fix(out, "Delete images, and run caisson gc run. Or use a larger disk "
-                          "(free_space_mark is the limit).");
+        findings_add(out, FINDING_BAD, "disk", "%s has %s left, so this node rejects uploads",
+                     folder, CLI_SIZE(left));
+        findings_fix(
+            out, "Run `caisson gc run --now`, which frees the space of deleted images and shows "
+                 "what else you can remove. Or use a larger disk (free_space_mark is the limit).");
     } else if (status.f_files > 0 && status.f_favail < 100000) {
         findings_add(out, FINDING_SOON, "disk", "%s has room for only %" PRIu64 " more files",
                      folder, (uint64_t)status.f_favail);
         findings_fix(out,
                      "Each blob is one file. Create the file system with more inodes, or use XFS.");
     } else {
-        findings_add(out, left < SPACE_SOON ? FINDING_SOON : FINDING_GOOD, "disk",
-                     "%s has %" PRIu64 " GiB left", folder, left >> 30);
+        findings_add(out, left < SPACE_SOON ? FINDING_SOON : FINDING_GOOD, "disk", "%s has %s left",
+                     folder, CLI_SIZE(left));
+        if (left < SPACE_SOON) {
+            findings_fix(out, "Run `caisson gc run --now`, which frees the space of deleted images "
+                              "and shows what else you can remove. Or use a larger disk.");
+        }
     }
 }
 

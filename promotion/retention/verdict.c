@@ -6,6 +6,7 @@
 #include "promotion/retention/explain.h"
 #include "promotion/retention/protection.h"
 #include "store/catalog/cached/evictions.h"
+#include "store/catalog/content/collection.h"
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/grace.h"
 #include "store/catalog/content/leases.h"
@@ -13,6 +14,7 @@
 #include "store/catalog/content/pulls.h"
 #include "store/catalog/content/retired.h"
 #include "store/catalog/content/rules.h"
+#include "store/catalog/content/tags.h"
 #include "store/catalog/content/untagged.h"
 #include "store/catalog/level.h"
 #include "store/catalog/recovery/adoption.h"
@@ -20,7 +22,9 @@
 #include "store/catalog/stamps.h"
 #include "store/catalog/untagged_lifetime.h"
 
-#define RESTORED_MS (7ull * 24 * 3600 * 1000)
+#define RESTORED_MS          (7ull * 24 * 3600 * 1000)
+#define INTERVALS_MAX        100000u /* The most tag history that one question reads. */
+#define INTERVALS_PER_SEARCH 256u
 
 struct question {
     struct deletion *deletion;
@@ -181,6 +185,77 @@ static struct keep_verdict judge_untagged_at_level_8(const struct question *ques
     return verdict.reason == KEEP_REASON_NONE && is_retired ? by_protection(question) : verdict;
 }
 
+/* Did the image lose a tag at this stamp? False if the history is too long to tell. */
+static bool lost_tag_at(const struct question *question, uint64_t stamp_ms)
+{
+    struct tag_interval interval;
+    size_t n = 0;
+
+    INTERVAL_FOR_EACH_BACK (interval, question->txn, question->repository, BYTES_NONE,
+                            INTERVALS_MAX) {
+        if (interval.to_ms == stamp_ms && digest_equal(&interval.digest, question->digest)) {
+            return true;
+        }
+        if (++n == INTERVALS_MAX) {
+            break;
+        }
+        question->deletion->n_searches += n % INTERVALS_PER_SEARCH == 0 ? 1 : 0;
+    }
+    return false;
+}
+
+/* A manifest that was just pushed by its digest may be waiting for its index or its tag. */
+static struct keep_verdict by_running_push(const struct question *question, uint64_t grace_ms)
+{
+    struct catalog_txn *txn = question->txn;
+    uint64_t since_ms = untagged_since(txn, question->repository, question->digest);
+    struct keep_verdict verdict =
+        kept_until(question, KEEP_REASON_GRACE, stamp_time(txn, since_ms) + grace_ms);
+    struct manifest_record manifest;
+
+    if (verdict.reason == KEEP_REASON_NONE ||
+        catalog_manifest(txn, question->repository, question->digest, &manifest) != OK) {
+        return verdict;
+    }
+    if (since_ms == manifest.since_ms) { /* It was pushed once. A deleted index ended that push. */
+        return catalog_grace_is_of_deletion(txn, question->repository, question->digest) ? goes
+                                                                                         : verdict;
+    }
+    return lost_tag_at(question, since_ms)
+               ? kept_until(question, KEEP_REASON_GRACE,
+                            stamp_time(txn, since_ms) + DELETION_SETTLE_MS)
+               : verdict;
+}
+
+/* For ignores_limit. A pull counts for one grace period after the latest time that it may have. */
+static struct keep_verdict judge_unused(const struct question *question)
+{
+    const struct untagged_setting any_limit = {.kept_ms = 1};
+    struct catalog_txn *txn = question->txn;
+    uint64_t pulled_ms =
+        stamp_time(txn, image_last_pull(txn, question->repository, question->digest));
+    struct keep_verdict verdict = by_protection(question);
+    struct collection_setting setting;
+    struct write_rule write;
+
+    if (verdict.reason != KEEP_REASON_NONE) {
+        return verdict;
+    }
+    catalog_write_rule(txn, question->repository, &write);
+    if (write.mode != WRITE_OPEN || untagged_limit(txn, question->repository, &any_limit) == 0) {
+        return (struct keep_verdict){KEEP_REASON_SETTING, 0};
+    }
+    catalog_collection_setting(txn, &setting);
+    verdict = by_running_push(question, setting.grace_ms);
+    if (!catalog_grace_is_of_deletion(txn, question->repository, question->digest)) {
+        verdict = later(verdict, by_grace(question));
+    }
+    return pulled_ms == 0
+               ? verdict
+               : later(verdict, kept_until(question, KEEP_REASON_PULL,
+                                           pulled_ms + PULLS_APART_MS + setting.grace_ms));
+}
+
 static struct keep_verdict judge_untagged(const struct question *question)
 {
     enum deletion_mode mode = question->deletion->mode;
@@ -191,6 +266,10 @@ static struct keep_verdict judge_untagged(const struct question *question)
     }
     if (mode == DELETION_APPLIED && catalog_level(question->txn) < LEVEL_RELEASES) {
         return judge_untagged_at_level_8(question);
+    }
+    if (question->deletion->ignores_limit &&
+        retired_until(question->txn, question->repository, question->digest) == 0) {
+        return judge_unused(question);
     }
     verdict = later(by_age(question), by_grace(question));
     verdict =

@@ -52,6 +52,9 @@ struct deletion {
     enum deletion_mode mode;
     uint64_t now_ms; /* A time of day. On a node, take it from node/core/deletion_time.h. */
     const struct untagged_setting *draft; /* For previews; may be NULL. */
+    /* For DELETER_UNTAGGED: an administrator wants the space of unused images now, so only a
+     * pattern's limit of "forever" applies, and no other time limit. Never set in apply. */
+    bool ignores_limit;
     /* Read only: the number of searches for a protection. */
     size_t n_searches;
     /* Private. */
@@ -61,6 +64,10 @@ struct deletion {
 
 /* Such a search costs about as much as this many verdicts without one. */
 #define DELETION_SEARCH_WORK 8u
+
+/* Some clients push each platform under the tag, and the index last. So even with ignores_limit, an
+ * image is kept this long after it has lost its tag. */
+#define DELETION_SETTLE_MS 10000u
 
 struct keep_verdict {
     enum keep_reason reason;

@@ -125,7 +125,8 @@ static enum error preview_get(struct api_call *call)
     struct bytes untagged = api_query(call, "untagged");
     struct untagged_setting draft;
 
-    if (untagged.size > 0) {
+    options.ignores_limit = bytes_equal_string(untagged, "unused");
+    if (untagged.size > 0 && !options.ignores_limit) {
         enum error error = read_draft(call, untagged, &draft);
 
         if (error != OK) {

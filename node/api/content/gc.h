@@ -39,6 +39,7 @@ struct gc_preview_options {
     size_t images_max; /* The most untagged images that are named. */
     size_t work_max;   /* The most untagged manifests and references that are examined. */
     const struct untagged_setting *draft; /* NULL: only the stored settings apply. */
+    bool ignores_limit;                   /* As in struct deletion. */
 };
 /* The content that a collection would remove now, and what waits. The caller owns it. */
 json_t *gc_preview_json(struct worker *worker, struct catalog_txn *txn,

@@ -129,7 +129,7 @@ static struct gc_wait *wait_of(const struct survey *survey, const struct untagge
                    {KEEP_REASON_SETTING, GC_WAIT_UNTAGGED},
                    {KEEP_REASON_RESTORED, GC_WAIT_RESTORED}};
 
-    if (reason == KEEP_REASON_GRACE &&
+    if (reason == KEEP_REASON_GRACE && !survey->deletion.ignores_limit &&
         catalog_grace_is_of_deletion(survey->txn, image->repository, &image->digest)) {
         return &survey->waits[GC_WAIT_DELETED];
     }
@@ -178,7 +178,8 @@ json_t *gc_untagged_json(struct catalog_txn *txn, uint64_t now_ms,
                      .deleter = DELETER_UNTAGGED,
                      .mode = options->draft != NULL ? DELETION_REQUESTED : DELETION_AUTOMATIC,
                      .now_ms = now_ms,
-                     .draft = options->draft},
+                     .draft = options->draft,
+                     .ignores_limit = options->ignores_limit},
         .waits = waits,
         .all.seen = json_object(),
         .due.seen = json_object(),

@@ -6,14 +6,18 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/memory.h"
+#include "base/pack.h"
 #include "node/api/operation.h"
 #include "node/core/config.h"
+#include "node/core/deletion_time.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
+#include "promotion/retention/verdict.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
+#include "store/catalog/content/deleted.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/name.h"
@@ -139,15 +143,16 @@ static enum error tag_delete(struct api_call *call)
 
 /* --- images and repositories ------------------------------------------------------------------ */
 
-struct deletion {
+struct deletion_request {
     uint64_t since_ms; /* In the log's time: nothing was deleted before. */
     uint64_t until_ms; /* Monotonic. */
     struct removal_result sum;
+    size_t n_lost; /* For unused_delete(): the tags that the image had lost before. */
 };
 
 static json_t *deletion_json(const struct api_call *call)
 {
-    const struct deletion *deletion = call->state;
+    const struct deletion_request *deletion = call->state;
 
     return json_pack(
         "{s:o, s:I, s:I, s:o, s:b}", "repository", json_of_text(call->name), "tags",
@@ -155,14 +160,67 @@ static json_t *deletion_json(const struct api_call *call)
         stamp_json(call->txn, deletion->since_ms), "is_done", (int)deletion->sum.is_done);
 }
 
+/* The number of tags that a restore would give back to the manifest. */
+static size_t count_lost_tags(struct api_call *call, const struct digest *digest, uint64_t after_ms)
+{
+    struct deleted_manifest deleted;
+    struct unpacker in;
+
+    if (catalog_deleted_manifest(call->txn, call->name, digest, &deleted) != OK ||
+        deleted.time_ms <= after_ms) {
+        return 0;
+    }
+    unpack_start(&in, deleted.tags);
+    return unpack_array(&in);
+}
+
+/* Delete the image only if nothing uses it. Apply checks leases and indexes again, but not tags, so
+ * an image that got a tag between this check and its deletion is restored. */
+static void unused_delete(struct api_call *call, const struct digest *digest)
+{
+    struct deletion_request *request = call->state;
+    struct deletion question = {.txn = call->txn,
+                                .deleter = DELETER_UNTAGGED,
+                                .now_ms = deletion_time_preview_ms(call->worker),
+                                .ignores_limit = true};
+    struct manifest_record manifest;
+
+    if (call->result != NULL) {
+        if (count_lost_tags(call, digest, 0) > request->n_lost) {
+            request->sum.manifests = 0;
+            command_undelete(call->command, call->id, call->actor, call->name, BYTES_NONE, digest);
+        }
+        return;
+    }
+    request->since_ms = catalog_last_stamp(call->txn) + 1;
+    request->sum = (struct removal_result){.is_done = true};
+    if (catalog_manifest(call->txn, call->name, digest, &manifest) == OK &&
+        deletion_verdict(&question, call->name, BYTES_NONE, digest, NULL).reason ==
+            KEEP_REASON_NONE) {
+        request->sum.manifests = 1;
+        request->n_lost = count_lost_tags(call, digest, manifest.since_ms);
+        call->has_more = true;
+        command_manifest_delete(call->command, call->id, call->actor, call->name, digest);
+    }
+    deletion_release(&question);
+}
+
 static enum error image_delete(struct api_call *call)
 {
-    struct deletion *deletion = call->state;
+    struct deletion_request *deletion = call->state;
     struct digest digest;
     enum error error = read_digest(call, "digest", api_query(call, "digest"), &digest);
 
     if (error != OK) {
         return error;
+    }
+    if (api_query(call, "only").size > 0) {
+        if (!bytes_equal_string(api_query(call, "only"), "unused")) {
+            return fail(call->why, ERROR_INVALID, "only must be unused");
+        }
+        unused_delete(call, &digest);
+        call->answer = deletion_json(call);
+        return OK;
     }
     if (call->result == NULL) {
         deletion->since_ms = catalog_last_stamp(call->txn) + 1;
@@ -176,7 +234,7 @@ static enum error image_delete(struct api_call *call)
 
 static enum error repository_delete(struct api_call *call)
 {
-    struct deletion *deletion = call->state;
+    struct deletion_request *deletion = call->state;
     struct removal_result last = {.is_done = false};
     bool is_searching;
 
@@ -221,11 +279,12 @@ const struct route routes_repository_content[] = {
     API_ROUTE(HTTP_DELETE_, "/api/v1/repositories/{name}/tags", ACCESS_DELETE, .reads_first = true,
               .change = tag_delete, .refused = deletion_refused, .waits_for_all = true),
     API_ROUTE(HTTP_DELETE_, "/api/v1/repositories/{name}/images", ACCESS_DELETE,
-              .state_size = sizeof(struct deletion), .reads_first = true, .change = image_delete,
-              .refused = deletion_refused, .has_more = manifest_delete_has_more,
-              .waits_for_all = true, .as_conflict = ERROR_BUSY),
+              .state_size = sizeof(struct deletion_request), .reads_first = true,
+              .change = image_delete, .refused = deletion_refused,
+              .has_more = manifest_delete_has_more, .waits_for_all = true,
+              .as_conflict = ERROR_BUSY),
     API_ROUTE(HTTP_DELETE_, "/api/v1/repositories/{name}/content", ACCESS_DELETE,
-              .state_size = sizeof(struct deletion), .reads_first = true,
+              .state_size = sizeof(struct deletion_request), .reads_first = true,
               .change = repository_delete, .refused = deletion_refused, .waits_for_all = true),
     {0},
 };

@@ -1,6 +1,7 @@
 """What `gc run` says about content that waits, and whether its advice frees the space safely."""
 import json
 import random
+import re
 
 import advice
 import caisson
@@ -77,6 +78,51 @@ def test_the_advice_frees_deleted_images_and_spares_what_is_needed(fresh_cluster
         assert cluster.call(1, f"/v2/dev/app/blobs/{caisson.digest_of(layer)}").body == layer
     assert cluster.call(1, "/api/v1/gc").json()["settings"]["lease"] == "1h"
     assert cluster.call(1, "/api/v1/audit/entries?action=blobs.released").json()["entries"]
+
+
+def push_image(cluster, repository, seed, tag=None):
+    """Pushes an image without an index, by its digest if there is no tag. Returns its layer and manifest."""
+    layer, manifest = upload(cluster, repository, seed)
+    caisson.expect(cluster.put_manifest(1, repository, tag or caisson.digest_of(manifest), manifest), 201)
+    return layer, manifest
+
+
+def test_the_advice_frees_untagged_images_and_spares_those_in_use(fresh_cluster):
+    cluster = start(fresh_cluster)
+    says(cluster, "gc", "update", "--untagged", "forever", "--repositories", "prod/**", "--yes")
+    settings = cluster.call(1, "/api/v1/gc").json()["settings"]
+    kept = {name: push_image(cluster, "ci/app", name, "latest") for name in ("leased", "pulled", "pushed again")}
+    gone = [push_image(cluster, "ci/app", "replaced", "latest")[0], push(cluster, "ci/app", "index")[0]]
+    kept["tagged"] = push_image(cluster, "ci/app", "tagged", "latest")
+    indexed, _ = push(cluster, "ci/app", "kept")
+    forever, _ = push_image(cluster, "prod/app", "forever", "1")
+    for tag in ("ci/app:index", "prod/app:1"):
+        says(cluster, "tag", "delete", tag, "--yes")
+    digests = {name: caisson.digest_of(manifest) for name, (_, manifest) in kept.items()}
+    says(cluster, "lease", "create", f"ci/app@{digests['leased']}", "--holder", "cluster/prod", "--for", "1d")
+    caisson.expect(cluster.call(1, f"/v2/ci/app/manifests/{digests['pulled']}"), 200)
+    # Two platforms wait for their index.
+    kept["new platform"] = push_image(cluster, "ci/app", "new platform")
+    push_image(cluster, "ci/app", "pushed again")
+
+    said = says(cluster, "gc", "run", "--now")
+    assert "No space was freed" in said, said
+    assert "would be deleted" in says(cluster, "gc", "run", "--now", "--untagged", "--dry-run")
+    assert "requires --now" in says(cluster, "gc", "run", "--untagged", code=64)
+    assert all(is_stored(cluster, layer) for layer in gone)
+    said = advice.follow(cluster, said, "gc")
+
+    assert re.search(r"Deleted 3 untagged manifests.\nFreed 19\d\.\d KiB", said), said
+    assert "pulled recently" in said and "running pushes" in said and "--now --untagged" not in said, said
+    caisson.wait_until(lambda: not any(is_stored(cluster, layer) for layer in gone), 10, "files go")
+    for layer, manifest in kept.values():
+        digest = caisson.digest_of(manifest)
+        refused = cluster.call(1, f"/api/v1/repositories/ci/app/images?digest={digest}&only=unused", "DELETE")
+        assert refused.json()["manifests"] == 0
+        assert cluster.call(1, f"/v2/ci/app/manifests/{digest}").body == manifest
+        assert cluster.call(1, f"/v2/ci/app/blobs/{caisson.digest_of(layer)}").body == layer
+    assert is_stored(cluster, indexed) and is_stored(cluster, forever)
+    assert cluster.call(1, "/api/v1/gc").json()["settings"] == settings
 
 
 def test_a_push_that_reuses_a_released_layer_is_refused(fresh_cluster):

@@ -84,8 +84,9 @@ def uploads_begin_at(cluster, node, wanted, seconds=20):
     caisson.wait_until(check, seconds, f"uploads at node {node}: {wanted}\n{cluster.logs()}")
 
 
-@pytest.mark.parametrize("nodes, left", [(3, MARK - 5 * MIB), (3, 0), (1, 0)])
-def test_full__the_messages_lead_to_free_space(on_disks, nodes, left):
+@pytest.mark.parametrize("nodes, left, kind", [(3, MARK - 5 * MIB, "deleted"), (3, 0, "deleted"), (1, 0, "deleted"),
+                                               (3, 0, "untagged")])
+def test_full__the_messages_lead_to_free_space(on_disks, nodes, left, kind):
     cluster, disks = on_disks(nodes)
     cluster.push_image(1, "room/a", "stays", "stays")
     config, layer, manifest = cluster.image("large", MARK + 10 * MIB)
@@ -97,13 +98,14 @@ def test_full__the_messages_lead_to_free_space(on_disks, nodes, left):
         disk.fill(left)
     refusal = start_upload(cluster, 1)
     caisson.expect(refusal, 507)
-    command.run(cluster, "repository", "delete", "room/large", "--yes", node=1)
+    deletion = ("repository", "delete", "room/large") if kind == "deleted" else ("tag", "delete", "room/large:1")
+    command.run(cluster, *deletion, "--yes", node=1)
     said = advice.follow(cluster, refusal.error()[1], "gc")
-    assert "50.0 MiB of deleted images" in said, said
+    assert f"50.0 MiB of {kind} images" in said, said
     caisson.wait_until(lambda: "no_room" in str(cluster.status(1)["problems"]), 20, "the full disk is reported")
     for report in ("status", "doctor"):
-        assert "50.0 MiB of deleted images" in command.run(cluster, report, node=1, code=1)
-    advice.follow(cluster, said, "gc")
+        assert f"50.0 MiB of {kind} images" in command.run(cluster, report, node=1, code=1)
+    assert "Freed 50.0 MiB" in advice.follow(cluster, said, "gc")
     for node in cluster.all():
         uploads_begin_at(cluster, node, True)
     cluster.push_image(1, "room/a", "after", "after")
