@@ -6,7 +6,6 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/memory.h"
-#include "base/pack.h"
 #include "node/api/operation.h"
 #include "node/core/config.h"
 #include "node/core/deletion_time.h"
@@ -17,9 +16,10 @@
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
-#include "store/catalog/content/deleted.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/content/untagged.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/repositories/manifest_commands.h"
 #include "store/catalog/repositories/removal.h"
@@ -147,7 +147,6 @@ struct deletion_request {
     uint64_t since_ms; /* In the log's time: nothing was deleted before. */
     uint64_t until_ms; /* Monotonic. */
     struct removal_result sum;
-    size_t n_lost; /* For unused_delete(): the tags that the image had lost before. */
 };
 
 static json_t *deletion_json(const struct api_call *call)
@@ -160,49 +159,33 @@ static json_t *deletion_json(const struct api_call *call)
         stamp_json(call->txn, deletion->since_ms), "is_done", (int)deletion->sum.is_done);
 }
 
-/* The number of tags that a restore would give back to the manifest. */
-static size_t count_lost_tags(struct api_call *call, const struct digest *digest, uint64_t after_ms)
-{
-    struct deleted_manifest deleted;
-    struct unpacker in;
-
-    if (catalog_deleted_manifest(call->txn, call->name, digest, &deleted) != OK ||
-        deleted.time_ms <= after_ms) {
-        return 0;
-    }
-    unpack_start(&in, deleted.tags);
-    return unpack_array(&in);
-}
-
-/* Delete the image only if nothing uses it. Apply checks leases and indexes again, but not tags, so
- * an image that got a tag between this check and its deletion is restored. */
-static void unused_delete(struct api_call *call, const struct digest *digest)
+/* Delete the image only if nothing uses it. Apply checks its tags, leases and indexes again. */
+static enum error unused_delete(struct api_call *call, const struct digest *digest)
 {
     struct deletion_request *request = call->state;
     struct deletion question = {.txn = call->txn,
                                 .deleter = DELETER_UNTAGGED,
                                 .now_ms = deletion_time_preview_ms(call->worker),
                                 .ignores_limit = true};
-    struct manifest_record manifest;
+    uint64_t untagged_ms = untagged_since(call->txn, call->name, digest);
 
-    if (call->result != NULL) {
-        if (count_lost_tags(call, digest, 0) > request->n_lost) {
-            request->sum.manifests = 0;
-            command_undelete(call->command, call->id, call->actor, call->name, BYTES_NONE, digest);
-        }
-        return;
+    if (catalog_level(call->txn) < LEVEL_RESILIENCE) {
+        return fail(call->why, ERROR_UNSUPPORTED,
+                    "deleting only unused images needs feature level %u: upgrade all nodes first",
+                    LEVEL_RESILIENCE);
     }
     request->since_ms = catalog_last_stamp(call->txn) + 1;
     request->sum = (struct removal_result){.is_done = true};
-    if (catalog_manifest(call->txn, call->name, digest, &manifest) == OK &&
+    if (untagged_ms != 0 &&
         deletion_verdict(&question, call->name, BYTES_NONE, digest, NULL).reason ==
             KEEP_REASON_NONE) {
         request->sum.manifests = 1;
-        request->n_lost = count_lost_tags(call, digest, manifest.since_ms);
-        call->has_more = true;
-        command_manifest_delete(call->command, call->id, call->actor, call->name, digest);
+        command_manifest_delete_untagged(call->command, call->id, call->actor, call->name, digest,
+                                         untagged_ms);
     }
     deletion_release(&question);
+    call->answer = deletion_json(call);
+    return OK;
 }
 
 static enum error image_delete(struct api_call *call)
@@ -218,9 +201,7 @@ static enum error image_delete(struct api_call *call)
         if (!bytes_equal_string(api_query(call, "only"), "unused")) {
             return fail(call->why, ERROR_INVALID, "only must be unused");
         }
-        unused_delete(call, &digest);
-        call->answer = deletion_json(call);
-        return OK;
+        return unused_delete(call, &digest);
     }
     if (call->result == NULL) {
         deletion->since_ms = catalog_last_stamp(call->txn) + 1;
@@ -272,6 +253,17 @@ static enum error deletion_refused(struct api_call *call, const struct command_r
         BYTES_ARG(call->name));
 }
 
+static enum error image_refused(struct api_call *call, const struct command_result *result)
+{
+    /* An unused image has come into use, so it stays. */
+    if (api_query(call, "only").size > 0 &&
+        (result->error == ERROR_CONFLICT || result->error == ERROR_BUSY)) {
+        json_object_set_new(call->answer, "manifests", json_integer(0));
+        return OK;
+    }
+    return deletion_refused(call, result);
+}
+
 /* Deletions wait for all members, as on /v2: pulls by digest are answered without a quorum. */
 const struct route routes_repository_content[] = {
     API_ROUTE(HTTP_PUT_, "/api/v1/repositories/{name}/tags", ACCESS_PUSH, .body = API_BODY_JSON,
@@ -280,7 +272,7 @@ const struct route routes_repository_content[] = {
               .change = tag_delete, .refused = deletion_refused, .waits_for_all = true),
     API_ROUTE(HTTP_DELETE_, "/api/v1/repositories/{name}/images", ACCESS_DELETE,
               .state_size = sizeof(struct deletion_request), .reads_first = true,
-              .change = image_delete, .refused = deletion_refused,
+              .change = image_delete, .refused = image_refused,
               .has_more = manifest_delete_has_more, .waits_for_all = true,
               .as_conflict = ERROR_BUSY),
     API_ROUTE(HTTP_DELETE_, "/api/v1/repositories/{name}/content", ACCESS_DELETE,

@@ -26,6 +26,7 @@
 #include "store/catalog/content/pulls.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/unfiled.h"
+#include "store/catalog/content/untagged.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
@@ -360,7 +361,7 @@ void apply_manifest_put(const struct command_context *context, struct unpacker *
     }
 }
 
-/* --- manifest.delete: [repository, digest] -> has it more tags? ------------------------------- */
+/* --- manifest.delete: [repository, digest, untagged since (optional)] -> has it more tags? ---- */
 
 /* The cost of removing a tag, whose history changes too, in bytes of references. */
 #define TAG_WEIGHT 128u
@@ -376,18 +377,42 @@ void command_manifest_delete(struct buffer *out, const struct command_id *id, st
     pack_digest(out, digest);
 }
 
+void command_manifest_delete_untagged(struct buffer *out, const struct command_id *id,
+                                      struct bytes actor, struct bytes repository,
+                                      const struct digest *digest, uint64_t since_ms)
+{
+    PRE(since_ms != 0);
+    command_begin(out, COMMAND_MANIFEST_DELETE, id, actor);
+    pack_array(out, 3);
+    pack_string(out, repository);
+    pack_digest(out, digest);
+    pack_uint(out, since_ms);
+}
+
+/* Returns the stamp of command_manifest_delete_untagged(), or 0. */
+static uint64_t delete_body_unpack(struct unpacker *in, bool knows_stamp, struct bytes *repository,
+                                   struct digest *digest)
+{
+    struct unpacker ahead = *in;
+    bool has_stamp = knows_stamp && unpack_array(&ahead) == 3;
+
+    unpack_array_of(in, has_stamp ? 3 : 2);
+    *repository = unpack_string(in, NAME_MAX_SIZE);
+    unpack_digest(in, digest);
+    return has_stamp ? unpack_uint(in) : 0;
+}
+
 void apply_manifest_delete(const struct command_context *context, struct unpacker *body,
                            struct outcome *outcome)
 {
     struct manifest_record manifest;
     struct bytes repository;
     struct digest digest;
+    uint64_t untagged_ms = delete_body_unpack(body, catalog_level(context->txn) >= LEVEL_RESILIENCE,
+                                              &repository, &digest);
     enum error error;
     bool is_last;
 
-    unpack_array_of(body, 2);
-    repository = unpack_string(body, NAME_MAX_SIZE);
-    unpack_digest(body, &digest);
     if (!body_check(body, outcome) || !repository_check_open(context->txn, repository, outcome)) {
         return;
     }
@@ -399,6 +424,10 @@ void apply_manifest_delete(const struct command_context *context, struct unpacke
     if (error != OK) {
         (void)outcome_fail(outcome, error, "repository " BYTES_FMT " has no such manifest",
                            BYTES_ARG(repository));
+        return;
+    }
+    if (untagged_ms != 0 && untagged_since(context->txn, repository, &digest) != untagged_ms) {
+        (void)outcome_fail(outcome, ERROR_CONFLICT, "the image was pushed or tagged meanwhile");
         return;
     }
     if (!leases_check(context, repository, &digest, outcome)) {
@@ -463,9 +492,7 @@ size_t command_cost(struct catalog *catalog, struct bytes command)
         unpack_skip(&in);
     }
     unpack_start(&in, unpack_raw(&in));
-    unpack_array_of(&in, 2);
-    repository = unpack_string(&in, NAME_MAX_SIZE);
-    unpack_digest(&in, &digest);
+    (void)delete_body_unpack(&in, true, &repository, &digest);
     if (unpack_end(&in) != OK || digest.algorithm == 0) {
         return weight;
     }

@@ -54,6 +54,11 @@ void command_manifest_put(struct buffer *out, const struct command_id *id, struc
                           const struct manifest_put *put);
 void command_manifest_delete(struct buffer *out, const struct command_id *id, struct bytes actor,
                              struct bytes repository, const struct digest *digest);
+/* The same from LEVEL_RESILIENCE on, but it fails with ERROR_CONFLICT unless untagged_since() is
+ * still since_ms. */
+void command_manifest_delete_untagged(struct buffer *out, const struct command_id *id,
+                                      struct bytes actor, struct bytes repository,
+                                      const struct digest *digest, uint64_t since_ms);
 bool manifest_delete_has_more(const struct command_result *result);
 /* expected: the tag must point at this digest (If-Match); NULL: at any. */
 void command_tag_delete(struct buffer *out, const struct command_id *id, struct bytes actor,

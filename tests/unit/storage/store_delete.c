@@ -9,6 +9,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/content/untagged.h"
 #include "store/catalog/level.h"
 #include "store/catalog/repositories/blob_commands.h"
 #include "store/catalog/repositories/manifest_commands.h"
@@ -108,6 +109,48 @@ static void test_delete__very_many_tags_take_several_commands(void **state)
     assert_false(manifest_delete_has_more(&fixture.result));
     assert_int_equal(tags_there(&fixture), 0);
     assert_int_equal(fixture_manifest(&fixture, REPOSITORY, &put.digest), ERROR_MANIFEST_UNKNOWN);
+    fixture_end(&fixture);
+}
+
+static enum error delete_untagged(struct catalog_fixture *fixture, const struct digest *digest,
+                                  uint64_t since_ms)
+{
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(fixture);
+
+    command_manifest_delete_untagged(&command, &id, text_of("ci"), text_of(REPOSITORY), digest,
+                                     since_ms);
+    return fixture_run(fixture, &command);
+}
+
+static uint64_t untagged_ms(struct catalog_fixture *fixture, const struct digest *digest)
+{
+    struct catalog_txn txn;
+    uint64_t since_ms;
+
+    catalog_read(fixture->catalog, &txn);
+    since_ms = untagged_since(&txn, text_of(REPOSITORY), digest);
+    catalog_read_end(&txn);
+    return since_ms;
+}
+
+static void test_delete__of_an_untagged_image_fails_once_it_has_a_tag(void **state)
+{
+    struct catalog_fixture fixture;
+    struct digest one, two;
+    uint64_t since_ms;
+
+    (void)state;
+    fixture_init(&fixture);
+    fixture_set_level(&fixture, LEVEL_RELEASES);
+    one = fixture_image(&fixture, REPOSITORY, "one", NULL);
+    two = fixture_image(&fixture, REPOSITORY, "two", NULL);
+    since_ms = untagged_ms(&fixture, &one);
+    assert_int_equal(delete_untagged(&fixture, &one, since_ms), ERROR_INVALID);
+    fixture_set_level(&fixture, LEVEL_RESILIENCE);
+    (void)fixture_image(&fixture, REPOSITORY, "one", "v1");
+    assert_int_equal(delete_untagged(&fixture, &one, since_ms), ERROR_CONFLICT);
+    assert_int_equal(delete_untagged(&fixture, &two, untagged_ms(&fixture, &two)), OK);
     fixture_end(&fixture);
 }
 
@@ -213,6 +256,7 @@ int main(void)
         cmocka_unit_test(test_delete__of_a_tag_on_condition),
         cmocka_unit_test(test_delete__manifest_goes_with_all_its_tags),
         cmocka_unit_test(test_delete__very_many_tags_take_several_commands),
+        cmocka_unit_test(test_delete__of_an_untagged_image_fails_once_it_has_a_tag),
         cmocka_unit_test(test_delete__weighs_what_the_manifest_did),
         cmocka_unit_test(test_delete__blob_of_a_live_manifest_stays),
         cmocka_unit_test(test_delete__by_level),
