@@ -120,7 +120,7 @@ static enum error delete_untagged(struct catalog_fixture *fixture, const struct 
 
     command_manifest_delete_untagged(&command, &id, text_of("ci"), text_of(REPOSITORY), digest,
                                      since_ms);
-    return fixture_run(fixture, &command);
+    return fixture_apply(fixture, &command);
 }
 
 static uint64_t untagged_ms(struct catalog_fixture *fixture, const struct digest *digest)
