@@ -152,10 +152,11 @@ def test_a_release_spares_the_layers_that_a_running_push_reuses(fresh_cluster):
     """An image keeps the layers while the push finds, uploads or mounts them, so they get no grace period then."""
     cluster = start(fresh_cluster, nodes=3)
     images = {name: push_like_docker(cluster, name, (1, 2, 3)) for name in ("found", "sent", "mounted", "finished")}
+    cluster.wait_copies()  # Each further copy is an entry of the log.
     cluster.wait_same_state()
-    index = cluster.call(2, "/v2/found/manifests/old").headers["X-Raft-Index"]
+    index = cluster.status(2)["node"]["applied_index"]
     find(cluster, 2, "found", *images["found"][:2])
-    assert cluster.call(2, "/v2/found/manifests/old").headers["X-Raft-Index"] == index
+    assert cluster.status(2)["node"]["applied_index"] == index
     upload(cluster, "sent", "sent")
     upload(cluster, "source", "mounted")
     for part in images["mounted"][:2]:
