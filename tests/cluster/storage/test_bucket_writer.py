@@ -46,19 +46,26 @@ def pulls(cluster, digest, data, node=1):
     return cluster.call(node, f"/v2/app/blobs/{digest}").body == data
 
 
+def push_manifest(cluster, tag, blobs):
+    """Pushes a manifest whose layers are blobs, a dictionary of content by digest. Returns its digest."""
+    manifest = json.dumps({"schemaVersion": 2, "mediaType": caisson.MANIFEST,
+                           "config": {"mediaType": "application/vnd.oci.empty.v1+json", "size": 2,
+                                      "digest": cluster.push_blob(1, "app", b"{}")},
+                           "layers": [{"mediaType": caisson.LAYER, "digest": digest, "size": len(data)}
+                                      for digest, data in blobs.items()]}).encode()
+    caisson.expect(cluster.put_manifest(1, "app", tag, manifest), 201)
+    return caisson.digest_of(manifest)
+
+
 def collect(cluster, data):
-    """Has a blob collected. Its lease only gets shorter if a manifest names it, and is deleted."""
+    """Has a blob collected. The short lease also applies to every other blob that no manifest names."""
     def set_lease(lease):
         caisson.expect(cluster.call(1, "/api/v1/gc/settings", "PUT", {"lease": lease, "force": True}), 200)
 
     digest = caisson.digest_of(data)
-    manifest = json.dumps({"schemaVersion": 2, "mediaType": caisson.MANIFEST,
-                           "config": {"mediaType": "application/vnd.oci.empty.v1+json", "size": 2,
-                                      "digest": cluster.push_blob(1, "app", b"{}")},
-                           "layers": [{"mediaType": caisson.LAYER, "digest": digest, "size": len(data)}]}).encode()
-    caisson.expect(cluster.put_manifest(1, "app", "old", manifest), 201)
+    manifest = push_manifest(cluster, "old", {digest: data})
     set_lease("1s")
-    caisson.expect(cluster.call(1, f"/v2/app/manifests/{caisson.digest_of(manifest)}", "DELETE"), 202)
+    caisson.expect(cluster.call(1, f"/v2/app/manifests/{manifest}", "DELETE"), 202)
     wait_until(lambda: cluster.call(1, f"/api/v1/blobs/{digest}").status == 404, 10, f"{digest} is collected")
     set_lease("1h")
 
@@ -105,6 +112,7 @@ def test_sizes_at_the_limits_get_their_objects_and_pull_from_them(bucket, fresh_
         wait_until(lambda: not file_of(cluster, 1, digest).exists(), 15, "the copy is evicted")
     assert all(pulls(cluster, digest, data) for digest, data in blobs.items())
 
+    push_manifest(cluster, "kept", {digest: data for digest, data in blobs.items() if digest != parted})
     collect(cluster, blobs[parted])
     wait_until(lambda: bucket.keys(keys[parted]) == {}, 15, "object and sums are deleted")
     assert len(bucket.keys("blobs/")) == 3
