@@ -571,6 +571,7 @@ enum error consensus_start(struct consensus *consensus, struct reason *why)
     if (error != OK) {
         return error;
     }
+    consensus->was_damaged = exclusion == EXCLUSION_DAMAGED;
     consensus->life = LIFE_RUNNING;
     consensus->alone_ms = core_now(consensus);
     uv_update_time(consensus->loop);

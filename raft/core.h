@@ -48,6 +48,7 @@ struct consensus {
     void (*advise)(void *data, enum exclusion kind, struct reason *out);
     void *data;
     _Atomic bool has_seceded;
+    bool was_damaged; /* It started with EXCLUSION_DAMAGED. */
     unsigned election_timeout_ms, heartbeat_ms, snapshot_threshold, snapshot_trailing;
     enum consensus_life life;
 

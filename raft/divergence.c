@@ -158,12 +158,15 @@ static void differ(struct consensus *consensus, struct gossip_state *member,
     size_t against = voters_for(consensus, theirs);
 
     if (against > core_voters(consensus) / 2) {
-        exclusion_stop(consensus, EXCLUSION_DAMAGED,
+        /* A service manager would otherwise let it vote for a moment after every restart. */
+        bool is_final = consensus->was_damaged;
+
+        exclusion_stop(consensus, is_final ? EXCLUSION_REVERTED : EXCLUSION_DAMAGED,
                        "the state of this node differs from the cluster's: at entry %" PRIu64
-                       " its hash is %.16s..., %zu of %zu voters have %.16s.... Its next start "
-                       "rebuilds the metadata from the snapshot and log. If it stops again, its "
-                       "disk is damaged or was rolled back",
-                       ours->index, ours->hash, against, core_voters(consensus), theirs->hash);
+                       " its hash is %.16s..., %zu of %zu voters have %.16s.... %s",
+                       ours->index, ours->hash, against, core_voters(consensus), theirs->hash,
+                       is_final ? "It has happened again, so its disk is damaged or was rolled back"
+                                : "Its next start rebuilds the metadata from the snapshot and log");
     }
     if (theirs->index > member->told.differs_at && theirs->index > member->told.agrees_at) {
         LOG_ERROR(

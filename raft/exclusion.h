@@ -22,7 +22,8 @@ enum exclusion {
     EXCLUSION_CONTRADICTED,
     EXCLUSION_DELETED,  /* The cluster has removed it. */
     EXCLUSION_CLONED,   /* Another process runs as this member. */
-    EXCLUSION_REVERTED, /* Its log lacks entries that it had acknowledged. */
+    /* Its log lacks entries that it had acknowledged, or has again given another state. */
+    EXCLUSION_REVERTED,
     /* The last two are provisional: each start examines their causes again, and stops or
      * finds no quorum while a cause lasts. They are stored for the commands that do not start the
      * member. */

@@ -17,21 +17,31 @@ def test_divergence__the_node_with_another_state_stops(nodes):
     cluster = nodes(binary=harness.DEBUG)
     work = workload.Workload(cluster)
     assert all(work.round(1)), cluster.logs()
-    for is_leader in (True, False):
-        leader = cluster.leader()
-        node = leader if is_leader else leader % 3 + 1
+
+    def diverge(node):
         other = node % 3 + 1
         cluster.arm(node, WRONG)
         assert work.push_image(other), cluster.logs()
         assert cluster.wait_exit(node, 30) == harness.EXIT_FAIL_STOP, cluster.logs()
         assert "the state of this node differs from the cluster's" in cluster.log(node)
         cluster.arm(node)
-        caisson.wait_until(lambda n=other: work.push_image(n), 30, "the others go on")
+        caisson.wait_until(lambda: work.push_image(other), 30, "the others go on")
         cluster.launch(node)
+
+    def diverge_once(node):
+        diverge(node)
         cluster.wait_answering(node)
         cluster.wait_voters()
         assert len(cluster.state_hashes()) == 1
         work.check()
+
+    first = cluster.leader()
+    diverge_once(first)
+    diverge_once(min({1, 2, 3} - {first, cluster.leader()}))
+    diverge(first)  # The rebuild has not helped, so the node must not vote again.
+    assert cluster.wait_exit(first, 30) != 0
+    assert "It has happened again" in cluster.log(first).splitlines()[-1]
+    assert "cluster join --keep-content" in cluster.log(first).splitlines()[-1]
 
 
 @pytest.mark.expects_crash("has a different state|different state hashes")
