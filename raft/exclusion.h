@@ -20,8 +20,8 @@ enum exclusion {
     /* A leader's log contradicts an entry that this member knows as committed. A majority has then
      * lost that entry, and this member may have the only copy. */
     EXCLUSION_CONTRADICTED,
-    EXCLUSION_DELETED,  /* The cluster has removed it. */
-    EXCLUSION_CLONED,   /* Another process runs as this member. */
+    EXCLUSION_DELETED, /* The cluster has removed it. */
+    EXCLUSION_CLONED,  /* Another process runs as this member. */
     /* Its log lacks entries that it had acknowledged, or has again given another state. */
     EXCLUSION_REVERTED,
     /* The last two are provisional: each start examines their causes again, and stops or

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "promotion/evaluation/commit_order.h"
+#include "promotion/evaluation/history_check.h"
 #include "promotion/evaluation/merge.h"
 #include "promotion/evaluation/overtaken_check.h"
 #include "promotion/evaluation/release_check.h"
@@ -93,6 +94,25 @@ static void check_releases(struct catalog_txn *txn, const struct stage *stage,
         (release_check_fails(txn, promotion, out) ||
          overtaken_check_fails(txn, stage, promotion, now_ms, out))) {
         evaluation->n_gates++;
+        evaluation->verdict = VERDICT_MOVED;
+    }
+}
+
+/* If nobody can override a refusal, an old job leaves nothing behind that waits. */
+static void check_history(struct catalog_txn *txn, const struct stage *stage,
+                          const struct promotion *promotion, uint64_t now_ms,
+                          struct evaluation *evaluation)
+{
+    static const struct gate as_gate = {.id = HISTORY_CHECK};
+    struct gate_outcome *out = &evaluation->gates[evaluation->n_gates];
+
+    CHECK(evaluation->n_gates < EVALUATION_GATES_MAX);
+    if (evaluation->verdict == VERDICT_MOVED || !history_check(txn, stage, promotion, out)) {
+        return;
+    }
+    evaluation->n_gates++;
+    override_decide(txn, stage, &as_gate, promotion, now_ms, out);
+    if (out->result == GATE_FAIL && stage->override.min == 0) {
         evaluation->verdict = VERDICT_MOVED;
     }
 }
@@ -204,6 +224,7 @@ static void run_checks(struct catalog_txn *txn, const struct pipeline *pipeline,
     PRE(stage != NULL);
     check_tags(txn, promotion, evaluation);
     check_releases(txn, stage, promotion, now_ms, evaluation);
+    check_history(txn, stage, promotion, now_ms, evaluation);
     check_tag_rules(txn, stage, promotion, evaluation);
     check_attachments(txn, promotion, now_ms, evaluation);
     storage_check(txn, promotion, add_outcome(evaluation, "replicated"));

@@ -6,6 +6,7 @@
 #include "base/memory.h"
 #include "base/pack.h"
 #include "base/text/name.h"
+#include "promotion/evaluation/history_check.h"
 #include "promotion/gates/approvals.h"
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gates.h"
@@ -180,6 +181,9 @@ static enum error check_gates(const struct stage *stage, struct bytes gates, str
     while (next_gate(&gates, &id)) {
         const struct gate *gate = find_gate(stage, id);
 
+        if (gate == NULL && stage->is_forward_only && bytes_equal_string(id, HISTORY_CHECK)) {
+            continue;
+        }
         if (gate == NULL && stage->overrides_freezes && bytes_equal_string(id, "freeze")) {
             return fail(why, ERROR_NOT_ELIGIBLE,
                         "a freeze is not a gate: to exempt the promotion from it, use --freeze "

@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "base/pack.h"
 #include "promotion/evaluation/evaluate.h"
+#include "promotion/evaluation/history_check.h"
 #include "promotion/evaluation/link.h"
 #include "promotion/evaluation/storage.h"
 #include "promotion/gates/gate.h"
@@ -51,6 +52,7 @@
  *   another goes first   stays open (promotion/evaluation/commit_order.h)
  *   a tag moved          superseded
  *   it was overtaken     superseded (promotion/evaluation/overtaken_check.h)
+ *   it goes backward     superseded, unless it can be overridden (history_check.h)
  *   it has lapsed        cancelled, because its requester was deleted or lost the permission
  *
  * Repeating the command is harmless. For a closed promotion, it returns the final outcome. */
@@ -133,6 +135,11 @@ static void save_committed(const struct command_context *context, struct promoti
     free(gates);
     details = apply_plan_details(promotion);
     json_object_set_new(details, "revision", json_integer((json_int_t)promotion->stage_revision));
+    for (size_t i = 0; i < evaluation->n_gates; i++) {
+        if (strcmp(evaluation->gates[i].type, HISTORY_CHECK) == 0) {
+            history_check_add_warning(&evaluation->gates[i], details);
+        }
+    }
     audit_append(context, "promotion.committed", promotion->pipeline, promotion->id, details);
 }
 

@@ -7,6 +7,8 @@
 #include "base/memory.h"
 #include "base/pack.h"
 #include "base/text/name.h"
+#include "promotion/evaluation/history_check.h"
+#include "promotion/gates/gates.h"
 #include "promotion/lifecycle/automatic_open.h"
 #include "promotion/lifecycle/supersede.h"
 #include "promotion/pipelines/policy_load.h"
@@ -260,10 +262,13 @@ enum error apply_open(const struct command_context *context, const struct pipeli
                       struct reason *why)
 {
     enum error error = plan_make(context->txn, pipeline, request, promotion, why);
+    const struct stage *stage = pipeline_stage(pipeline, request->to);
+    struct gate_outcome history;
     struct candidate candidate;
+    json_t *details;
 
     if (error == OK) {
-        error = stage_supersede(context, pipeline_stage(pipeline, promotion->to), promotion, why);
+        error = stage_supersede(context, stage, promotion, why);
     }
     if (error != OK) {
         return error;
@@ -278,8 +283,11 @@ enum error apply_open(const struct command_context *context, const struct pipeli
     }
     FAILPOINT("promotion.before_create");
     promotion_save(context->txn, promotion);
-    audit_append(context, "promotion.requested", promotion->pipeline, promotion->id,
-                 apply_plan_details(promotion));
+    details = apply_plan_details(promotion);
+    if (history_check(context->txn, stage, promotion, &history)) {
+        history_check_add_warning(&history, details);
+    }
+    audit_append(context, "promotion.requested", promotion->pipeline, promotion->id, details);
     return OK;
 }
 

@@ -27,42 +27,75 @@ struct displaced {
 
 /* --- before the commit ------------------------------------------------------------------------ */
 
-static enum fate fate_by_tags(const struct promotion *commit, const struct promotion *waiting,
+static bool may_replace(struct catalog_txn *txn, const struct stage *stage,
+                        const struct promotion *commit, const struct promotion_item *entering,
+                        const struct promotion *waiting, const struct promotion_item *item)
+{
+    bool is_older = waiting->created_ms < commit->created_ms;
+
+    if (!stage->is_forward_only) {
+        return is_older || promotion_is(commit, KIND_PROMOTE);
+    }
+    /* What was requested before a rollback probably has the same defect. */
+    return (is_older && promotion_is(commit, KIND_ROLLBACK)) ||
+           !succession_follows(txn, stage, waiting, item, commit, entering);
+}
+
+static enum fate fate_by_tags(struct catalog_txn *txn, const struct stage *stage,
+                              const struct promotion *commit, const struct promotion *waiting,
                               const struct promotion_item *item)
 {
-    bool may_replace = promotion_is(commit, KIND_PROMOTE) ||
-                       waiting->created_ms < commit->created_ms;
-
     for (size_t i = 0; i < commit->n_items; i++) {
-        if (item_includes(&commit->items[i], item)) {
+        const struct promotion_item *entering = &commit->items[i];
+
+        if (item_includes(entering, item)) {
             return FATE_DELIVERED;
         }
-        if (may_replace && items_compete(&commit->items[i], item)) {
+        if (items_compete(entering, item) &&
+            may_replace(txn, stage, commit, entering, waiting, item)) {
             return FATE_REPLACED;
         }
     }
     return FATE_STAYS;
 }
 
-static void add_displaced(struct catalog_txn *txn, const struct promotion *commit, struct bytes id,
-                          struct displacement *out)
+/* A person's request keeps all its items, or ends like any promotion whose tag has moved. Returns
+ * false in that case. */
+static bool keeps_all_items(struct displaced *displaced)
 {
-    struct promotion waiting;
-    struct displaced *displaced;
+    bool has_rest = false, loses_item = false;
 
-    if (promotion_load(txn, id, &waiting) != OK) {
+    for (size_t i = 0; i < displaced->promotion.n_items; i++) {
+        has_rest |= displaced->fates[i] == FATE_STAYS;
+        loses_item |= displaced->fates[i] == FATE_REPLACED;
+        displaced->fates[i] = FATE_STAYS;
+    }
+    return has_rest && !loses_item;
+}
+
+static void add_displaced(struct catalog_txn *txn, const struct stage *stage,
+                          const struct promotion *commit, struct bytes id, struct displacement *out)
+{
+    struct displaced displaced;
+    struct promotion *waiting = &displaced.promotion;
+    bool is_manual, is_affected;
+
+    if (promotion_load(txn, id, waiting) != OK) {
         return;
     }
-    if (!supersede_is_automatic_neighbour(commit, &waiting)) {
-        promotion_release(&waiting);
+    is_manual = promotion_is(waiting, KIND_PROMOTE);
+    is_affected = is_manual ? stage->is_forward_only
+                            : !promotion_is(commit, KIND_ROLLBACK) &&
+                                  supersede_is_automatic_neighbour(commit, waiting);
+    for (size_t i = 0; i < waiting->n_items && is_affected; i++) {
+        displaced.fates[i] = fate_by_tags(txn, stage, commit, waiting, &waiting->items[i]);
+    }
+    if (!is_affected || (is_manual && !keeps_all_items(&displaced))) {
+        promotion_release(waiting);
         return;
     }
     out->list = memory_resize(out->list, (out->n + 1) * sizeof *out->list);
-    displaced = &out->list[out->n++];
-    displaced->promotion = waiting;
-    for (size_t i = 0; i < waiting.n_items; i++) {
-        displaced->fates[i] = fate_by_tags(commit, &waiting, &waiting.items[i]);
-    }
+    out->list[out->n++] = displaced;
 }
 
 static void find_succeeded(const struct command_context *context, const struct stage *stage,
@@ -79,7 +112,8 @@ static void find_succeeded(const struct command_context *context, const struct s
         for (size_t k = 0; k < waiting->n_items && waiting->created_ms < commit->created_ms; k++) {
             const struct promotion_item *item = &waiting->items[k];
 
-            if (displaced->fates[k] != FATE_STAYS || !bytes_equal(item->target, repository)) {
+            if (!promotion_is(waiting, KIND_AUTOMATIC) || displaced->fates[k] != FATE_STAYS ||
+                !bytes_equal(item->target, repository)) {
                 continue;
             }
             if (!is_open) {
@@ -104,14 +138,15 @@ void displacement_find(const struct command_context *context, const struct pipel
     struct bytes id;
 
     *out = (struct displacement){.n = 0};
-    if (catalog_level(context->txn) < LEVEL_RELEASES ||
-        !(is_automatic || (stage->is_automatic && promotion_is(promotion, KIND_PROMOTE)))) {
+    if (catalog_level(context->txn) < LEVEL_RELEASES || promotion_is(promotion, KIND_SYNC) ||
+        !(is_automatic || stage->is_forward_only ||
+          (stage->is_automatic && promotion_is(promotion, KIND_PROMOTE)))) {
         return;
     }
     OPEN_PROMOTION_FOR_EACH (id, context->txn) {
         if (!bytes_equal(id, promotion->id) &&
             promotion_leads_to(context->txn, id, promotion->pipeline, promotion->to)) {
-            add_displaced(context->txn, promotion, id, out);
+            add_displaced(context->txn, stage, promotion, id, out);
         }
     }
     for (size_t i = 0; i < promotion->n_items && is_automatic; i++) {
@@ -183,7 +218,8 @@ static void keep_rest(const struct command_context *context, const struct pipeli
 
     for (size_t i = 0; i < waiting->n_items; i++) {
         has_changed |= follow_tags(commit, &waiting->items[i]);
-        has_changed |= replan_repeat_version(context->txn, stage, &waiting->items[i], versions[i]);
+        has_changed |= promotion_is(waiting, KIND_AUTOMATIC) &&
+                       replan_repeat_version(context->txn, stage, &waiting->items[i], versions[i]);
     }
     if (has_changed) {
         /* Without a plan, it must not keep the hash that people approved. Its evaluation then says

@@ -3,12 +3,16 @@
 
 #include <stddef.h>
 
-/* What a commit does to the automatic promotions that wait to enter the same repositories.
+/* What a commit does to the promotions that wait to enter the same repositories.
  *
- * An automatic commit removes from older ones the items that it would succeed, or whose tag it
- * took. Newer ones keep their items, and then expect its images under their tags. A manual commit
- * removes the items whose tag it took. Each promotion that changes gets a new plan, and one without
- * items is superseded. Both functions run in apply, and do nothing below LEVEL_RELEASES. */
+ * An automatic commit removes from older automatic ones the items that it would succeed, or whose
+ * tag it took. Newer ones keep their items, and then expect its images under their tags. A manual
+ * commit removes the items whose tag it took. Each promotion that changes gets a new plan, and one
+ * without items is superseded.
+ *
+ * With forward_only, no commit takes a tag from an item that belongs after it, and manual
+ * promotions get a new plan too. The functions run in apply, and do nothing below LEVEL_RELEASES.
+ */
 
 struct command_context;
 struct pipeline;

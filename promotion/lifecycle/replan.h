@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "store/catalog/name.h"
 
-/* Changing the items of an open automatic promotion. It gets a new plan, which needs approvals of
+/* Changing the items of an open promotion. It gets a new plan, which needs approvals of
  * its own. These functions run in apply, from LEVEL_RELEASES on. */
 
 struct catalog_txn;

@@ -4,16 +4,19 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "promotion/evaluation/history_check.h"
 #include "promotion/gates/gate_kinds.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/item_tags.h"
 #include "promotion/record/promotion.h"
+#include "promotion/releases/succession.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
 #include "store/catalog/level.h"
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 /* An open promotion has rivals: others of its pipeline that lead to the same stage and set one of
  * its tags, or, for automatic ones, a tag in one of its repositories. They are found first and
@@ -143,6 +146,45 @@ static struct rivals find_candidates(struct catalog_txn *txn, const struct promo
         }
     }
     return candidates;
+}
+
+/* Does one of its items belong after an item of the promotion that wants the same tag? */
+static bool follows(struct catalog_txn *txn, const struct stage *stage,
+                    const struct promotion *other, const struct promotion *promotion)
+{
+    for (size_t i = 0; i < other->n_items; i++) {
+        for (size_t k = 0; k < promotion->n_items; k++) {
+            if (items_compete(&other->items[i], &promotion->items[k]) &&
+                succession_follows(txn, stage, other, &other->items[i], promotion,
+                                   &promotion->items[k])) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* With forward_only, an old job neither ends a later release nor keeps it from being requested. */
+static void drop_spared(struct catalog_txn *txn, const struct stage *stage,
+                        const struct promotion *promotion, struct rivals *candidates)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < candidates->n; i++) {
+        struct promotion other;
+        bool may_refuse;
+
+        CHECK(promotion_load(txn, bytes_of_string(candidates->ids[i]), &other) == OK);
+        may_refuse =
+            stage->supersede == SUPERSEDE_FAIL &&
+            !(promotion_is(promotion, KIND_AUTOMATIC) && promotion_is(&other, KIND_AUTOMATIC));
+        if (may_refuse ? !history_check_fails(txn, stage, &other)
+                       : !follows(txn, stage, &other, promotion)) {
+            memmove(candidates->ids[n++], candidates->ids[i], sizeof *candidates->ids);
+        }
+        promotion_release(&other);
+    }
+    candidates->n = n;
 }
 
 /* Skips the candidates that have ended meanwhile. The caller frees the ids of the result. */
@@ -305,10 +347,14 @@ enum error stage_supersede(const struct command_context *context, const struct s
     struct rivals candidates;
     enum error error;
 
-    if (stage->supersede == SUPERSEDE_NOTHING && !promotion_is(promotion, KIND_AUTOMATIC)) {
+    if ((stage->supersede == SUPERSEDE_NOTHING && !promotion_is(promotion, KIND_AUTOMATIC)) ||
+        history_check_fails(context->txn, stage, promotion)) {
         return OK;
     }
     candidates = find_candidates(context->txn, promotion);
+    if (stage->is_forward_only && !promotion_is(promotion, KIND_ROLLBACK)) {
+        drop_spared(context->txn, stage, promotion, &candidates);
+    }
     if (!promotion_is(promotion, KIND_AUTOMATIC)) {
         error = follow_manual_rule(context, stage, promotion, &candidates, why);
     } else if (catalog_level(context->txn) >= LEVEL_RELEASES) {

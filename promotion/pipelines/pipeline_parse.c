@@ -471,6 +471,22 @@ static enum error parse_stages(struct pipeline *out, struct reason *why)
     return error;
 }
 
+static enum error parse_forward_only(struct pipeline *out, struct reason *why)
+{
+    bool is_set = false;
+    enum error error = document_bool(out->document, "pipeline", "forwardOnly", &is_set, why);
+
+    if (error == OK && json_object_get(out->document, "forwardOnly") != NULL &&
+        out->level < LEVEL_RESILIENCE) {
+        return fail(why, ERROR_INVALID, "%s can be set only after all nodes are upgraded",
+                    field_name("forwardOnly"));
+    }
+    for (size_t i = 0; i < out->n_stages; i++) {
+        out->stages[i].is_forward_only = is_set;
+    }
+    return error;
+}
+
 static enum error parse_name(struct pipeline *out, struct bytes expected, struct reason *why)
 {
     json_t *name = json_object_get(out->document, "pipeline");
@@ -500,7 +516,8 @@ static enum error parse_name(struct pipeline *out, struct bytes expected, struct
 enum error pipeline_parse_at(unsigned level, struct bytes json, struct bytes expected_name,
                              struct pipeline **out, struct reason *why)
 {
-    static const char *const allowed[] = {"pipeline", "groups", "changes", "stages", NULL};
+    static const char *const allowed[] = {"pipeline",    "groups", "changes",
+                                          "forwardOnly", "stages", NULL};
     struct pipeline *pipeline;
     json_t *document;
     size_t n_stages;
@@ -519,6 +536,9 @@ enum error pipeline_parse_at(unsigned level, struct bytes json, struct bytes exp
     }
     if (error == OK) {
         error = parse_stages(pipeline, why);
+    }
+    if (error == OK) {
+        error = parse_forward_only(pipeline, why);
     }
     if (error != OK) {
         pipeline_release(pipeline);

@@ -67,6 +67,7 @@ struct stage {
     /* The repository for receipts (promotion/receipts/stage_receipts.h), or empty. */
     struct bytes receipts;
     bool is_promotion_only;
+    bool is_forward_only;     /* The pipeline's setting: promotion/evaluation/history_check.h. */
     bool is_remote;           /* Filled by a remote (store/catalog/remotes/remotes.h). */
     const struct stage *from; /* NULL if images enter the pipeline at this stage. */
     /* If "from" is a list: its further stages, which must have the images too. */

@@ -4,7 +4,8 @@
 #include "promotion/releases/releases.h"
 
 /* What it means for a repository that one image takes the place of another, and whose place an
- * image of a promotion takes. This is for views: apply does not depend on it. */
+ * image of a promotion takes. Of this, apply depends only on the names of images, which
+ * the check "history" stores. */
 
 /* One side of a comparison. */
 struct release_image {

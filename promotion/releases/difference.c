@@ -6,7 +6,7 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/stage_tags.h"
 #include "promotion/record/attachment.h"
-#include "promotion/record/rejections.h"
+#include "promotion/releases/precedent.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 
@@ -276,20 +276,6 @@ static void choose_tags(const struct comparison *comparison, struct release_offe
 
 /* --- what the target has ---------------------------------------------------------------------- */
 
-/* When the image entered the target or else arrived there; 0: the target does not have it. */
-static uint64_t arrival_in(const struct releases *target, const struct digest *digest)
-{
-    const struct release *release = release_list_find(&target->list, digest);
-    struct manifest_record manifest;
-
-    if (release != NULL) {
-        return release->entered_ms;
-    }
-    return catalog_manifest(target->txn, target->repository, digest, &manifest) == OK
-               ? manifest.since_ms
-               : 0;
-}
-
 /* For an image that the target has or had: is it a new release all the same? It is if it has a
  * higher version now. If the versions do not tell, it must have entered the source since the target
  * last changed, as after a reproducible revert. A current image needs a new version in any case. */
@@ -313,7 +299,8 @@ static bool is_renewed(const struct comparison *comparison, const struct release
 
 static bool is_lacking(const struct comparison *comparison, const struct release *release)
 {
-    return arrival_in(comparison->target, &release->digest) == 0 || is_renewed(comparison, release);
+    return precedent_arrival_ms(comparison->target, &release->digest) == 0 ||
+           is_renewed(comparison, release);
 }
 
 /* --- the reasons to pass over a release ------------------------------------------------------- */
@@ -330,17 +317,38 @@ static bool is_withdrawn(const struct comparison *comparison, struct release_off
                      withdrawal.state == WITHDRAWAL_BY_NAME ? "withdrawn" : "rolled back");
 }
 
-/* A rejection is outdated once the image has been promoted after all. */
+/* Has the source moved on from an image of the promotion in another repository? */
+static bool has_outdated_item(const struct comparison *comparison, const struct promotion *rejected)
+{
+    const struct releases *source = comparison->source;
+    bool is_outdated = false;
+
+    for (size_t i = 0; i < rejected->n_items && !is_outdated; i++) {
+        const struct promotion_item *item = &rejected->items[i];
+        struct releases other;
+
+        if (!bytes_equal(item->source, source->repository)) {
+            const struct release *release;
+
+            releases_open(source->txn, source->stage, item->source, &ENVIRONMENT_NOW, &other);
+            release = release_list_find(&other.list, &item->root);
+            is_outdated = release == NULL || release->has_successor;
+            releases_close(&other);
+        }
+    }
+    return is_outdated;
+}
+
+/* The rejection of a set does not say which image was at fault, so it blocks only the same set. */
 static bool is_rejected(const struct comparison *comparison, struct release_offer *offer)
 {
-    const struct releases *target = comparison->target;
     struct promotion rejected;
     bool counts;
 
-    if (rejection_load(target->txn, target->repository, &offer->image.digest, &rejected) != OK) {
+    if (!precedent_load_rejection(comparison->target, &offer->image.digest, &rejected)) {
         return false;
     }
-    counts = rejected.updated_ms > arrival_in(target, &offer->image.digest) &&
+    counts = !has_outdated_item(comparison, &rejected) &&
              pass_over(offer, OFFER_REJECTED, "its promotion " BYTES_FMT " was rejected",
                        BYTES_ARG(rejected.id));
     promotion_release(&rejected);
@@ -420,11 +428,12 @@ static bool add_offer(const struct comparison *comparison, const struct release 
     *offer = (struct release_offer){.image = release_image_of(comparison->source, &release->digest),
                                     .is_leader = release == comparison->leader};
     offer->is_other_version =
-        !offer->is_leader && arrival_in(comparison->target, &release->digest) == 0 &&
+        !offer->is_leader && precedent_arrival_ms(comparison->target, &release->digest) == 0 &&
         compare(release, comparison->leader, &order) &&
         (is_final(release) ? release->entered_ms >= comparison->leader->entered_ms : order > 0);
     /* An image that returns has the tags of several builds. */
-    if (release->version[0] == '\0' && arrival_in(comparison->target, &release->digest) != 0) {
+    if (release->version[0] == '\0' &&
+        precedent_arrival_ms(comparison->target, &release->digest) != 0) {
         tag_copy(offer->image.name, newest_name(comparison->source, &release->digest));
     }
     choose_tags(comparison, offer);

@@ -17,6 +17,21 @@ void succession_version(struct catalog_txn *txn, const struct stage *stage,
     memcpy(out, entry.version, sizeof entry.version);
 }
 
+bool succession_follows(struct catalog_txn *txn, const struct stage *stage,
+                        const struct promotion *waiting, const struct promotion_item *item,
+                        const struct promotion *other, const struct promotion_item *other_item)
+{
+    char version[TAG_MAX_SIZE + 1], other_version[TAG_MAX_SIZE + 1];
+    int order = 0;
+
+    succession_version(txn, stage, item, version);
+    succession_version(txn, stage, other_item, other_version);
+    (void)release_version_compare(bytes_of_string(version), bytes_of_string(other_version), &order);
+    return order != 0 ? order > 0
+                      : other->created_ms != 0 &&
+                            (waiting->created_ms == 0 || waiting->created_ms > other->created_ms);
+}
+
 /* The other items of its promotion stay out. */
 static void enter_item(struct releases *releases, const struct promotion *waiting,
                        const struct promotion_item *item, uint64_t time_ms)

@@ -10,6 +10,12 @@
 void succession_version(struct catalog_txn *txn, const struct stage *stage,
                         const struct promotion_item *item, char out[TAG_MAX_SIZE + 1]);
 
+/* Of two items for one repository, does the first belong after the second? The versions decide, or
+ * else the order of the requests. A promotion that is not stored yet is the latest request. */
+bool succession_follows(struct catalog_txn *txn, const struct stage *stage,
+                        const struct promotion *waiting, const struct promotion_item *item,
+                        const struct promotion *other, const struct promotion_item *other_item);
+
 /* Would the commit of `next` at time_ms succeed the item, if the item had entered just before?
  * releases: those of the item's target before that commit. They are the same afterwards. */
 bool succession_would_succeed(struct releases *releases, const struct promotion *next,

@@ -302,6 +302,8 @@ const struct form_field form_pipeline_fields[] = {
     {"name", FORM_TEXT, "Its name", .api = "pipeline"},
     {"groups", FORM_ANY, "Lists of users, by name", EXPLICIT, .read = read_groups},
     {"changes", FORM_OBJECT, "Who must approve changes of this document", changes},
+    {"forward_only", FORM_BOOL, "Refuse promotions that would undo a release or a rollback",
+     .api = "forwardOnly"},
     {"stages", FORM_OBJECTS, "Its stages", stage},
     {"keys", FORM_NAMED, "The keys that may sign", key},
     {"identities", FORM_NAMED, "The certificates that may sign", identity},

@@ -1,0 +1,196 @@
+#include "promotion/evaluation/history_check.h"
+
+#include "base/assert.h"
+#include "base/json.h"
+#include "base/text/letters.h"
+#include "promotion/gates/gate.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/record/rejections.h"
+#include "promotion/releases/precedent.h"
+#include "store/catalog/level.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#define NAMED_MAX   3u   /* Images in the text. */
+#define REASON_SIZE 200u /* Of a quoted reason. */
+
+static const char *const codes[] = {
+    [PRECEDENT_OLDER] = "OLDER_RELEASE",      [PRECEDENT_REJECTED] = "WAS_REJECTED",
+    [PRECEDENT_LOWERS_TAG] = "OLDER_RELEASE", [PRECEDENT_RETURNS_TAG] = "WAS_REPLACED",
+    [PRECEDENT_REPLACED] = "WAS_REPLACED",    [PRECEDENT_WITHDRAWN] = "WAS_WITHDRAWN"};
+
+struct finding {
+    struct bytes repository;
+    struct precedent precedent;
+};
+
+/* --- the text --------------------------------------------------------------------------------- */
+
+static void write_reason(struct buffer *out, struct bytes person, struct bytes reason)
+{
+    char quoted[REASON_SIZE];
+
+    buffer_print(out, " by " BYTES_FMT, BYTES_ARG(person));
+    if (reason.size > 0) {
+        snprintf(quoted, sizeof quoted, BYTES_FMT, BYTES_ARG(reason));
+        letters_mark_cut(quoted, sizeof quoted);
+        buffer_print(out, " (%s)", quoted);
+    }
+}
+
+/* The earlier promotion may have been cut from the history. */
+static void write_decision(struct catalog_txn *txn, const char *id, struct buffer *out)
+{
+    struct promotion earlier;
+
+    if (promotion_load(txn, bytes_of_string(id), &earlier) != OK) {
+        return;
+    }
+    if (earlier.state == PROMOTION_REJECTED) {
+        buffer_print(out, " in promotion %s", id);
+        write_reason(out, rejection_actor(&earlier), earlier.text);
+    } else {
+        buffer_print(out, " in revision %" PRIu64, earlier.stage_revision);
+        write_reason(out, earlier.requester, earlier.reason);
+    }
+    promotion_release(&earlier);
+}
+
+static void write_finding(struct catalog_txn *txn, const struct finding *finding,
+                          struct buffer *out)
+{
+    const struct precedent *precedent = &finding->precedent;
+    const char *other = precedent->other;
+
+    buffer_print(out, BYTES_FMT " %s ", BYTES_ARG(finding->repository), precedent->name);
+    if (precedent->is_renewed) {
+        buffer_append_string(out, "is an image that ");
+    }
+    switch (precedent->kind) {
+    case PRECEDENT_OLDER:
+        buffer_print(out, "is older than the leading release %s", other);
+        break;
+    case PRECEDENT_REJECTED:
+        buffer_append_string(out, "was rejected");
+        write_decision(txn, precedent->promotion, out);
+        break;
+    case PRECEDENT_LOWERS_TAG:
+        buffer_print(out, "is older than %s, which has the tag " BYTES_FMT, other,
+                     BYTES_ARG(precedent->tag));
+        break;
+    case PRECEDENT_RETURNS_TAG:
+        buffer_print(out, "has lost the tag " BYTES_FMT "%s%s", BYTES_ARG(precedent->tag),
+                     other[0] != '\0' ? " to " : "", other);
+        break;
+    case PRECEDENT_REPLACED:
+        buffer_print(out, "was replaced%s%s", other[0] != '\0' ? " by " : "", other);
+        break;
+    case PRECEDENT_WITHDRAWN:
+        buffer_append_string(out,
+                             precedent->is_withdrawn_by_name ? "was withdrawn" : "was rolled back");
+        write_decision(txn, precedent->promotion, out);
+        break;
+    case PRECEDENT_NONE:
+        IMPOSSIBLE("a finding has a precedent");
+    }
+}
+
+/* Only the text is kept when a promotion ends, so that of a refusal has the remedy too. */
+static void write_outcome(struct catalog_txn *txn, const struct stage *stage,
+                          const struct finding *findings, size_t n, struct gate_outcome *out)
+{
+    struct buffer text;
+
+    buffer_init(&text, 4 * GATE_TEXT_SIZE);
+    for (size_t i = 0; i < n && i < NAMED_MAX; i++) {
+        buffer_append_string(&text, i > 0 ? "; " : "");
+        write_finding(txn, &findings[i], &text);
+    }
+    if (n > NAMED_MAX) {
+        buffer_print(&text, "; so it is with %zu more", n - NAMED_MAX);
+    }
+    if (out->result == GATE_WARN) {
+        snprintf(out->next, sizeof out->next,
+                 "make sure that this is not an old job running again");
+    } else if (stage->override.min > 0) {
+        buffer_append_string(&text, ", and the pipeline is forward_only");
+        snprintf(out->next, sizeof out->next,
+                 "use caisson rollback, promote under a new, higher version, or override the "
+                 "check " HISTORY_CHECK);
+    } else {
+        buffer_append_string(&text, ", and the pipeline is forward_only: use caisson rollback, or "
+                                    "promote under a new, higher version");
+        snprintf(out->next, sizeof out->next, "this promotion is closed in a moment");
+    }
+    snprintf(out->text, sizeof out->text, "%s", buffer_string(&text));
+    letters_mark_cut(out->text, sizeof out->text);
+    buffer_release(&text);
+}
+
+/* --- the check -------------------------------------------------------------------------------- */
+
+static unsigned weight_of(const struct precedent *precedent)
+{
+    return precedent_goes_back(precedent) * (PRECEDENT_WITHDRAWN + 1u) + precedent->kind;
+}
+
+/* Inserts the finding among the NAMED_MAX weightiest of n earlier ones, after its equals. */
+static void keep_finding(struct finding findings[NAMED_MAX + 1], size_t n,
+                         const struct finding *finding)
+{
+    size_t at = n < NAMED_MAX ? n : NAMED_MAX;
+
+    for (; at > 0 && weight_of(&findings[at - 1].precedent) < weight_of(&finding->precedent);
+         at--) {
+        findings[at] = findings[at - 1];
+    }
+    findings[at] = *finding;
+}
+
+bool history_check(struct catalog_txn *txn, const struct stage *stage,
+                   const struct promotion *promotion, struct gate_outcome *out)
+{
+    struct finding findings[NAMED_MAX + 1];
+    size_t n = 0;
+
+    if (catalog_level(txn) < LEVEL_RESILIENCE ||
+        !(promotion_is(promotion, KIND_PROMOTE) || promotion_is(promotion, KIND_AUTOMATIC))) {
+        return false;
+    }
+    for (size_t i = 0; i < promotion->n_items; i++) {
+        struct finding finding = {.repository = promotion->items[i].target};
+
+        precedent_find(txn, stage, &promotion->items[i], &finding.precedent);
+        if (finding.precedent.kind != PRECEDENT_NONE) {
+            keep_finding(findings, n++, &finding);
+        }
+    }
+    if (n == 0) {
+        return false;
+    }
+    *out = (struct gate_outcome){
+        .id = HISTORY_CHECK,
+        .type = HISTORY_CHECK,
+        .result = stage->is_forward_only && precedent_goes_back(&findings[0].precedent) ? GATE_FAIL
+                                                                                        : GATE_WARN,
+        .code = codes[findings[0].precedent.kind]};
+    write_outcome(txn, stage, findings, n, out);
+    return true;
+}
+
+bool history_check_fails(struct catalog_txn *txn, const struct stage *stage,
+                         const struct promotion *promotion)
+{
+    struct gate_outcome outcome;
+
+    return stage->is_forward_only && history_check(txn, stage, promotion, &outcome) &&
+           outcome.result == GATE_FAIL;
+}
+
+void history_check_add_warning(const struct gate_outcome *outcome, json_t *details)
+{
+    json_object_set_new(details, "warning",
+                        json_pack("{s:s, s:o}", "code", outcome->code, "text",
+                                  json_of_text(bytes_of_string(outcome->text))));
+}

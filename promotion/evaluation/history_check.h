@@ -1,0 +1,31 @@
+#ifndef PROMOTION_EVALUATION_HISTORY_CHECK_H
+#define PROMOTION_EVALUATION_HISTORY_CHECK_H
+
+#include <jansson.h>
+#include <stdbool.h>
+
+/* The check "history" tells people what the stage's record says against the images of a plan
+ * (promotion/releases/precedent.h). It warns. In a pipeline with forward_only, it fails if the plan
+ * goes backward, and can then be overridden like a gate.
+ *
+ * It judges manual and automatic promotions from LEVEL_RESILIENCE on. Commits and the audit trail
+ * store its texts, so never reword them in place (promotion/gates/gate_kind.h). In all functions,
+ * the promotion is planned or loaded, and leads to the stage. */
+
+#define HISTORY_CHECK "history"
+
+struct catalog_txn;
+struct gate_outcome;
+struct promotion;
+struct stage;
+
+/* Returns false, and leaves out alone, if there is nothing to tell. Overrides do not count. */
+bool history_check(struct catalog_txn *txn, const struct stage *stage,
+                   const struct promotion *promotion, struct gate_outcome *out);
+/* Does the check fail? Such a promotion must not stand in the way of others. */
+bool history_check_fails(struct catalog_txn *txn, const struct stage *stage,
+                         const struct promotion *promotion);
+/* Adds the check's outcome to the details of an audit record, as "warning": {"code", "text"}. */
+void history_check_add_warning(const struct gate_outcome *outcome, json_t *details);
+
+#endif

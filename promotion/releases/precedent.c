@@ -1,0 +1,304 @@
+#include "promotion/releases/precedent.h"
+
+#include "promotion/policy/pipeline.h"
+#include "promotion/record/item_tags.h"
+#include "promotion/record/rejections.h"
+#include "promotion/releases/change.h"
+#include "promotion/releases/releases.h"
+#include "promotion/releases/succession.h"
+#include "store/catalog/content/manifests.h"
+#include "store/catalog/content/tags.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define MOVES_MAX 1000u /* The most moves of a tag that are searched for an image. */
+
+struct comparison {
+    struct releases target;
+    const struct stage *from;
+    const struct promotion_item *item;
+    char version[TAG_MAX_SIZE + 1]; /* The one that the image would have. */
+    bool is_known;                  /* The target has the image, or may have had it. */
+};
+
+/* --- rejections ------------------------------------------------------------------------------- */
+
+uint64_t precedent_arrival_ms(const struct releases *target, const struct digest *digest)
+{
+    const struct release *release = release_list_find(&target->list, digest);
+    struct manifest_record manifest;
+
+    if (release != NULL) {
+        return release->entered_ms;
+    }
+    return catalog_manifest(target->txn, target->repository, digest, &manifest) == OK
+               ? manifest.since_ms
+               : 0;
+}
+
+bool precedent_load_rejection(const struct releases *target, const struct digest *digest,
+                              struct promotion *out)
+{
+    if (rejection_load(target->txn, target->repository, digest, out) != OK) {
+        return false;
+    }
+    if (out->updated_ms > precedent_arrival_ms(target, digest)) {
+        return true;
+    }
+    promotion_release(out);
+    return false;
+}
+
+/* --- tags and versions ------------------------------------------------------------------------ */
+
+/* The image that has the tag now; algorithm 0: none. */
+static struct digest holder_of(const struct comparison *comparison, struct bytes tag)
+{
+    struct tag_record record;
+
+    return catalog_tag(comparison->target.txn, comparison->target.repository, tag, &record) == OK
+               ? record.digest
+               : (struct digest){0};
+}
+
+static bool has_ever_named(const struct comparison *comparison, struct bytes tag)
+{
+    const struct releases *target = &comparison->target;
+    struct tag_interval interval;
+
+    if (!comparison->is_known) {
+        return false;
+    }
+    INTERVAL_FOR_EACH_BACK (interval, target->txn, target->repository, tag, MOVES_MAX) {
+        if (digest_equal(&interval.digest, &comparison->item->root)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A stage that gets only channels has no versions, so those of the source stand in. */
+static struct bytes version_or_source(const struct comparison *comparison, struct bytes version,
+                                      const struct digest *digest)
+{
+    struct releases source;
+
+    if (version.size == 0) {
+        releases_open_empty(comparison->target.txn, comparison->from, comparison->item->source,
+                            &ENVIRONMENT_NOW, &source);
+        version = releases_version_of(&source, digest); /* It is borrowed from the transaction. */
+        releases_close(&source);
+    }
+    return version;
+}
+
+static struct bytes own_version(const struct comparison *comparison)
+{
+    return version_or_source(comparison, bytes_of_string(comparison->version),
+                             &comparison->item->root);
+}
+
+static struct bytes version_of(const struct comparison *comparison, const struct digest *digest)
+{
+    return version_or_source(comparison, releases_version_of(&comparison->target, digest), digest);
+}
+
+/* If the image's version was deleted with its tags, the new one has to exceed the leader's. */
+static bool is_renewed(const struct comparison *comparison)
+{
+    struct bytes version = bytes_of_string(comparison->version);
+    struct bytes former = releases_version_of(&comparison->target, &comparison->item->root);
+    const struct release *leader = release_list_leader(&comparison->target.list);
+
+    if (item_tag(comparison->item, version) == NULL || has_ever_named(comparison, version)) {
+        return false;
+    }
+    return former.size > 0
+               ? release_version_is_higher(version, former)
+               : leader == NULL || leader->version[0] == '\0' ||
+                     release_version_is_higher(version, bytes_of_string(leader->version));
+}
+
+/* --- the findings ----------------------------------------------------------------------------- */
+
+/* Returns true, so that searches can be chained. other may be NULL. */
+static bool found(const struct comparison *comparison, enum precedent_kind kind,
+                  const struct digest *other, struct precedent *out)
+{
+    out->kind = kind;
+    if (other != NULL && other->algorithm != 0 && !digest_equal(other, &comparison->item->root)) {
+        struct release_image image = release_image_of(&comparison->target, other);
+
+        if (image.name[0] == '\0') {
+            tag_copy(image.name, version_of(comparison, other));
+        }
+        release_image_name(&image, out->other);
+    }
+    return true;
+}
+
+static bool find_withdrawal(const struct comparison *comparison, struct precedent *out)
+{
+    const struct withdrawal withdrawal =
+        withdrawal_find(comparison->target.txn, comparison->item->target, &comparison->item->root);
+
+    if (!withdrawal_is_in_force(&withdrawal)) {
+        return false;
+    }
+    memcpy(out->promotion, withdrawal.promotion, sizeof out->promotion);
+    out->is_withdrawn_by_name = withdrawal.state == WITHDRAWAL_BY_NAME;
+    return found(comparison, PRECEDENT_WITHDRAWN, NULL, out);
+}
+
+/* A release that only a channel keeps current would take the place of its successor again. */
+static bool find_replacement(const struct comparison *comparison, struct precedent *out)
+{
+    const struct releases *target = &comparison->target;
+    const struct promotion_item *item = comparison->item;
+    const struct release *own = release_list_find(&target->list, &item->root);
+    const struct release *leader = release_list_leader(&target->list);
+    bool sets_tag = false, had_tag = false;
+
+    if (!target->stage->is_promotion_only || item->n_tags == 0) {
+        return false;
+    }
+    for (size_t i = 0; i < item->n_tags; i++) {
+        const struct digest holder = holder_of(comparison, item->tags[i].name);
+
+        sets_tag |= !digest_equal(&holder, &item->root);
+        had_tag = had_tag || has_ever_named(comparison, item->tags[i].name);
+    }
+    if (own != NULL ? !own->has_successor || sets_tag
+                    : !had_tag && (precedent_arrival_ms(target, &item->root) == 0 ||
+                                   !(image_has_tag(target->txn, item->target, &item->root) ||
+                                     stage_ever_had(target->txn, item)))) {
+        return false;
+    }
+    return found(comparison, PRECEDENT_REPLACED, leader != NULL ? &leader->digest : NULL, out);
+}
+
+static bool find_returning_tag(const struct comparison *comparison, struct precedent *out)
+{
+    for (size_t i = 0; i < comparison->item->n_tags; i++) {
+        struct bytes tag = comparison->item->tags[i].name;
+        const struct digest holder = holder_of(comparison, tag);
+
+        if (!digest_equal(&holder, &comparison->item->root) && has_ever_named(comparison, tag)) {
+            out->tag = tag;
+            return found(comparison, PRECEDENT_RETURNS_TAG, &holder, out);
+        }
+    }
+    return false;
+}
+
+/* A tag on a withdrawn release may move anywhere, or a mistyped version would keep it for good. */
+static bool find_lowered_tag(struct comparison *comparison, struct precedent *out)
+{
+    for (size_t i = 0; i < comparison->item->n_tags; i++) {
+        struct bytes tag = comparison->item->tags[i].name;
+        const struct digest holder = holder_of(comparison, tag);
+
+        if (holder.algorithm != 0 && !digest_equal(&holder, &comparison->item->root) &&
+            release_version_is_higher(version_of(comparison, &holder), own_version(comparison)) &&
+            releases_state_of(&comparison->target, &holder) != RELEASE_WITHDRAWN) {
+            out->tag = tag;
+            return found(comparison, PRECEDENT_LOWERS_TAG, &holder, out);
+        }
+    }
+    return false;
+}
+
+static bool find_rejection(const struct comparison *comparison, struct precedent *out)
+{
+    struct promotion rejected;
+
+    if (!precedent_load_rejection(&comparison->target, &comparison->item->root, &rejected)) {
+        return false;
+    }
+    snprintf(out->promotion, sizeof out->promotion, BYTES_FMT, BYTES_ARG(rejected.id));
+    promotion_release(&rejected);
+    return found(comparison, PRECEDENT_REJECTED, NULL, out);
+}
+
+/* Images without versions are in the order in which the source got them. */
+static bool find_later_leader(const struct comparison *comparison, struct precedent *out)
+{
+    const struct releases *target = &comparison->target;
+    const struct promotion_item *item = comparison->item;
+    const struct release *leader = release_list_leader(&target->list);
+    struct manifest_record own, leading;
+    struct bytes version, leading_version;
+    bool is_later;
+
+    if (leader == NULL || item->n_tags == 0 ||
+        release_list_find(&target->list, &item->root) != NULL) {
+        return false;
+    }
+    version = own_version(comparison);
+    leading_version = version_of(comparison, &leader->digest);
+    is_later = version.size > 0 || leading_version.size > 0
+                   ? release_version_is_higher(leading_version, version)
+                   : catalog_manifest(target->txn, item->source, &item->root, &own) == OK &&
+                         catalog_manifest(target->txn, item->source, &leader->digest, &leading) ==
+                             OK &&
+                         leading.since_ms > own.since_ms;
+    return is_later && found(comparison, PRECEDENT_OLDER, &leader->digest, out);
+}
+
+static void name_image(const struct comparison *comparison, char out[TAG_MAX_SIZE + 1])
+{
+    const struct promotion_item *item = comparison->item;
+    struct release_image image = {.digest = item->root};
+
+    tag_copy(image.name, own_version(comparison));
+    for (size_t i = 0; i < item->n_tags && image.name[0] == '\0'; i++) {
+        if (!tag_is_channel(comparison->target.stage->channels, item->tags[i].name, false)) {
+            tag_copy(image.name, item->tags[i].name);
+        }
+    }
+    release_image_name(&image, out);
+}
+
+static void compare(struct comparison *comparison, struct precedent *out)
+{
+    bool has_left = find_withdrawal(comparison, out) || find_replacement(comparison, out) ||
+                    find_returning_tag(comparison, out);
+    struct precedent lowered = {.kind = PRECEDENT_NONE};
+
+    out->is_renewed = has_left && is_renewed(comparison);
+    if (precedent_goes_back(out)) {
+        return;
+    }
+    if (find_lowered_tag(comparison, &lowered)) {
+        *out = lowered;
+    } else if (!has_left) {
+        (void)(find_rejection(comparison, out) || find_later_leader(comparison, out));
+    }
+}
+
+void precedent_find(struct catalog_txn *txn, const struct stage *stage,
+                    const struct promotion_item *item, struct precedent *out)
+{
+    struct comparison comparison; /* An initializer would clear the large list. */
+
+    *out = (struct precedent){.kind = PRECEDENT_NONE};
+    comparison.from = stage->from;
+    comparison.item = item;
+    (stage->is_promotion_only ? releases_open : releases_open_empty)(
+        txn, stage, item->target, &ENVIRONMENT_NOW, &comparison.target);
+    succession_version(txn, stage, item, comparison.version);
+    /* Only a guarantee is worth searching the history for an image that was deleted since. */
+    comparison.is_known = stage->is_forward_only ||
+                          precedent_arrival_ms(&comparison.target, &item->root) != 0;
+    compare(&comparison, out);
+    if (out->kind != PRECEDENT_NONE) {
+        name_image(&comparison, out->name);
+    }
+    releases_close(&comparison.target);
+}
+
+bool precedent_goes_back(const struct precedent *precedent)
+{
+    return precedent->kind >= PRECEDENT_LOWERS_TAG && !precedent->is_renewed;
+}
