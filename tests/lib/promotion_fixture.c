@@ -1,4 +1,5 @@
 #include "tests/lib/promotion_fixture.h"
+#include "promotion/policy/policy.h"
 
 void shop_account(struct catalog_fixture *fixture, const char *name, const char *glob,
                   unsigned actions, const char *person)
@@ -289,4 +290,18 @@ enum error shop_attach(struct catalog_fixture *fixture, const char *repository, 
     put.subject = *subject;
     *out = put.digest;
     return fixture_put(fixture, &put);
+}
+
+void shop_go_forward_only(struct catalog_fixture *fixture)
+{
+    struct policy_record policy;
+    struct catalog_txn txn;
+    char document[4096];
+
+    catalog_read(fixture->catalog, &txn);
+    assert_int_equal(policy_find(&txn, text_of("shop"), &policy), OK);
+    snprintf(document, sizeof document, "{\"forwardOnly\":true," BYTES_FMT,
+             BYTES_ARG(bytes_slice(policy.document, 1, policy.document.size)));
+    catalog_read_end(&txn);
+    assert_int_equal(shop_pipeline(fixture, "shop", document), OK);
 }

@@ -55,6 +55,9 @@ void shop_announce(struct catalog_fixture *fixture, uint64_t number, unsigned le
 /* Create or replace a pipeline. document: JSON. */
 enum error shop_pipeline(struct catalog_fixture *fixture, const char *name, const char *document);
 
+/* Add forward_only to the pipeline "shop". */
+void shop_go_forward_only(struct catalog_fixture *fixture);
+
 /* A pipeline from dev to prod with one gate; gate: the members of its JSON object. Each of them is
  * also tried with values of other types. */
 enum error shop_gate(struct catalog_fixture *fixture, const char *gate);

@@ -1,8 +1,10 @@
 /* Random pushes, retags, promotions, rollbacks, withdrawals and cleanups go through the real apply.
  * A model that knows only who entered when, and who was withdrawn, checks the invariants after each
- * step. A failure names its seed and step. */
+ * step. Earlier requests are repeated at random times, as CI systems do. A failure names its seed
+ * and step. */
 
 #include "promotion/lifecycle/release_migration.h"
+#include "promotion/record/revisions.h"
 #include "tests/lib/keep_fixture.h"
 #include "tests/lib/prune_fixture.h"
 #include "tests/lib/release_fixture.h"
@@ -46,22 +48,31 @@ struct open_promotion {
     unsigned step;
 };
 
+/* A request that has committed. */
+struct job {
+    size_t stage, image;
+    char tags[64];
+};
+
 struct world {
     struct catalog_fixture fixture;
     unsigned seed, step;
     uint64_t random;
     struct image images[IMAGES_MAX];
     size_t n_images;
-    struct snapshot revisions[STAGES][3 * STEPS + 1];
+    struct snapshot revisions[STAGES][4 * STEPS + 1];
     uint64_t revision[STAGES];
     unsigned withdrawn_step[IMAGES_MAX]; /* In prod. */
     struct open_promotion open;          /* To prod. */
     struct release_list before, after;
+    struct job jobs[3 * STEPS];
+    size_t n_jobs;
+    bool is_forward_only;
 };
 
 /* How often the cases that matter came up, so that the test cannot pass by avoiding them. */
 static struct {
-    uint64_t stopped, rolled_back, deleted_tags, removed, side_by_side, displaced;
+    uint64_t stopped, rolled_back, deleted_tags, removed, side_by_side, displaced, went_back;
 } seen;
 
 static unsigned pick(struct world *world, size_t n)
@@ -269,6 +280,12 @@ static bool promote(struct world *world, size_t stage, size_t image, const char 
 
     CHECK_THAT(world, !(is_committed && stage == PROD && now_of(world, TEST)->is_withdrawn[image]));
     seen.stopped += stage == PROD && now_of(world, TEST)->is_withdrawn[image];
+    if (is_committed && world->n_jobs < COUNT(world->jobs)) {
+        struct job *job = &world->jobs[world->n_jobs++];
+
+        *job = (struct job){stage, image};
+        snprintf(job->tags, sizeof job->tags, "%s", tags);
+    }
     return is_committed;
 }
 
@@ -360,6 +377,24 @@ static void check_deleted_versions(struct world *world, size_t stage,
     }
 }
 
+/* No leader commits the promotions that are ready, so cancel those that would go first. */
+static struct release_result commit_first(struct world *world, struct release_result open)
+{
+    struct release_result result = release_commit(&world->fixture, open);
+
+    while (strcmp(result.last.code, "NOT_FIRST") == 0) {
+        const char *first = strstr(result.last.text, " goes first") - PROMOTION_ID_SIZE;
+        struct command_id id = fixture_id(&world->fixture);
+        struct buffer command = fixture_command();
+
+        command_promotion_cancel(&command, &id, text_of("ci"), bytes_of(first, PROMOTION_ID_SIZE),
+                                 text_of(""));
+        CHECK_THAT(world, shop_result_of(&world->fixture, &command).error == OK);
+        result = release_commit(&world->fixture, open);
+    }
+    return result;
+}
+
 /* A rollback brings back the releases of its revision, as far as retention has left their tags. It
  * withdraws what has entered since or gives a tag back, and nothing else. Returns false if there
  * was nothing to do. */
@@ -368,8 +403,8 @@ static bool roll_back(struct world *world, size_t stage, uint64_t revision,
 {
     const struct snapshot *then = &world->revisions[stage][revision];
     size_t n_tags = count_tags(world, stage);
-    struct release_result result = release_commit(
-        &world->fixture, release_request_rollback(&world->fixture, stages[stage], revision, how));
+    struct release_result result = commit_first(
+        world, release_request_rollback(&world->fixture, stages[stage], revision, how));
     struct promotion rollback;
     struct snapshot *model;
     bool has_all = true, is_loser[IMAGES_MAX] = {false}, is_heir[IMAGES_MAX] = {false};
@@ -473,6 +508,77 @@ static void release_twice(struct world *world, size_t image)
     }
 }
 
+/* The tags, the current releases in their order, and what a lockfile would pin. */
+static struct digest served_by(struct world *world, size_t stage)
+{
+    const struct release_list *list = &world->after;
+    struct tag_record record;
+    struct catalog_txn txn;
+    struct buffer served;
+    struct digest hash;
+    struct bytes tag;
+
+    buffer_init(&served, SIZE_MAX / 8);
+    release_read_list(&world->fixture, stages[stage], 0, &world->after);
+    for (size_t i = 0; i < list->n; i++) {
+        pack_digest(&served, &list->releases[i].digest);
+        pack_text(&served, list->releases[i].version);
+        pack_bool(&served, &list->releases[i] == release_list_leader(list));
+        pack_bool(&served, &list->releases[i] == release_list_latest(list));
+    }
+    catalog_read(world->fixture.catalog, &txn);
+    TAG_RECORD_FOR_EACH (tag, record, &txn, release_repository(stages[stage])) {
+        pack_string(&served, tag);
+        pack_digest(&served, &record.digest);
+    }
+    catalog_read_end(&txn);
+    digest_of(DIGEST_SHA256, buffer_view(&served), &hash);
+    buffer_release(&served);
+    return hash;
+}
+
+static bool was_warned(struct world *world, size_t stage)
+{
+    struct promotion promotion;
+    struct catalog_txn txn;
+    struct bytes id;
+    bool has_warning;
+
+    catalog_read(world->fixture.catalog, &txn);
+    assert_int_equal(promotion_of_revision(&txn, text_of("shop"), text_of(stages[stage]),
+                                           world->revision[stage], &id),
+                     OK);
+    assert_int_equal(promotion_load(&txn, id, &promotion), OK);
+    catalog_read_end(&txn);
+    has_warning = memmem(promotion.gates.data, promotion.gates.size, "\"WAS_", 5) != NULL;
+    promotion_release(&promotion);
+    return has_warning;
+}
+
+/* With forward_only, that changes nothing. Without it, the job wins as in version 0.9, but the
+ * people are told. */
+static void run_job_again(struct world *world)
+{
+    const struct job job = world->jobs[pick(world, world->n_jobs)];
+    const struct digest *image = &world->images[job.image].digest;
+    const struct digest before = served_by(world, job.stage);
+    bool has_left = !now_of(world, job.stage)->is_current[job.image];
+    bool is_committed = promote(world, job.stage, job.image, job.tags);
+    const struct digest after = served_by(world, job.stage);
+
+    seen.went_back += has_left;
+    if (world->is_forward_only) {
+        CHECK_THAT(world, digest_equal(&before, &after));
+    } else if (is_committed && !digest_equal(&before, &after)) {
+        char first[TAG_MAX_SIZE + 1];
+        struct digest tagged;
+
+        tag_copy(first, bytes_of(job.tags, strcspn(job.tags, "+")));
+        tagged = image_under(world, job.stage, first);
+        CHECK_THAT(world, digest_equal(&tagged, image) && was_warned(world, job.stage));
+    }
+}
+
 static void take_step(struct world *world)
 {
     size_t stage = pick(world, STAGES),
@@ -539,12 +645,16 @@ static void end_world(struct world *world)
     free(world);
 }
 
-static void test_releases__keep_their_invariants(void **state)
+static void run_worlds(bool is_forward_only)
 {
-    (void)state;
+    memset(&seen, 0, sizeof seen);
     for (unsigned seed = 1; seed <= SEEDS; seed++) {
         struct world *world = open_world(seed, SHOP_LEVEL_OWN);
 
+        world->is_forward_only = is_forward_only;
+        if (is_forward_only) {
+            shop_go_forward_only(&world->fixture);
+        }
         assert_int_equal(keep_history(&world->fixture, 0, MONTH_MS, MONTH_MS), OK);
         assert_int_equal(put_rule_of(&world->fixture, "test", "test/**", "*", "test",
                                      &(struct retention_rule){.newest = 1}),
@@ -556,13 +666,29 @@ static void test_releases__keep_their_invariants(void **state)
                               promote(world, PROD, 0, world->images[0].tags));
         for (world->step = 1; world->step < STEPS; world->step++) {
             take_step(world);
+            if (pick(world, is_forward_only ? 1 : 4) == 0) {
+                run_job_again(world);
+            }
             check_stage(world, TEST);
             check_stage(world, PROD);
         }
         end_world(world);
     }
     assert_true(seen.stopped > SEEDS && seen.rolled_back > SEEDS && seen.deleted_tags > SEEDS &&
-                seen.removed > SEEDS && seen.side_by_side > SEEDS && seen.displaced > SEEDS);
+                seen.removed > SEEDS && seen.side_by_side > SEEDS && seen.displaced > SEEDS &&
+                seen.went_back > SEEDS);
+}
+
+static void test_releases__keep_their_invariants(void **state)
+{
+    (void)state;
+    run_worlds(false);
+}
+
+static void test_forward_only__a_repeated_job_changes_nothing(void **state)
+{
+    (void)state;
+    run_worlds(true);
 }
 
 /* --- the migration ---------------------------------------------------------------------------- */
@@ -639,6 +765,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_releases__keep_their_invariants),
+        cmocka_unit_test(test_forward_only__a_repeated_job_changes_nothing),
         cmocka_unit_test(test_migration__does_not_depend_on_the_size_of_its_batches),
     };
 

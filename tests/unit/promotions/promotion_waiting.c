@@ -15,10 +15,12 @@
  *   eve IMAGE...    the same, requested by another user
  *   remote IMAGE    request an automatic promotion to prod, as the leader does for a remote
  *   ask IMAGE...    promote them to test, and request prod
- *   ship IMAGE...   the same, and approve and commit that
+ *   again IMAGE...  only request prod
+ *   ship IMAGE...   like ask, and approve and commit that
  *   ok N, go N      approve a promotion; approve and commit it
  *   try N           commit it
  *   drop STAGE IMAGE   withdraw the image
+ *   forward         add forward_only to the pipeline
  *   days N          let time pass
  *   run             commit whatever is due, oldest first, as the leader does
  *
@@ -209,6 +211,11 @@ static void step_with_images(struct world *world, const char *verb, char *text)
         commit(world, id);
         return;
     }
+    if (strcmp(verb, "again") == 0) {
+        request(world, "ci", KIND_PROMOTE, "test", "prod", images, id);
+        note_new(world);
+        return;
+    }
     if (strcmp(verb, "remote") == 0) {
         request(world, "remote/hub", KIND_AUTOMATIC, "test", "prod", images, id);
         note_new(world);
@@ -236,6 +243,8 @@ static void step(struct world *world, char *text)
     world->fixture.time_ms += 10;
     if (strcmp(verb, "days") == 0) {
         world->fixture.time_ms += number * 24 * HOUR_MS;
+    } else if (strcmp(verb, "forward") == 0) {
+        shop_go_forward_only(&world->fixture);
     } else if (strcmp(verb, "run") == 0) {
         run(world);
     } else if (strcmp(verb, "try") == 0) {
@@ -470,6 +479,46 @@ static void test_waiting__ready_ones_commit_in_order(void **state)
     check_stories(SHOP_LEVEL_OWN, stories, sizeof stories / sizeof stories[0]);
 }
 
+#define PENDING "\"supersede\":\"supersede-pending\"," MANUAL
+#define FAIL    "\"supersede\":\"fail\",\"override\":{\"users\":[\"alice\",\"bob\"],\"min\":2}," MANUAL
+#define TWO_IDS "forward, ship web:9fc0a1b+stable, ship web:0a1b2c3+stable, "
+
+static void test_waiting__forward_only_keeps_what_comes_next(void **state)
+{
+    static const struct story stories[] = {
+        /* The new plan needs an approval of its own. */
+        {MANUAL, THREE "forward, run, ok 0, run", "committed, web:1.1.2+stable, web:1.1.1+stable"},
+        {MANUAL, THREE "forward, run, go 0, go 2, go 1", "committed, committed, committed"},
+        {MANUAL, THREE "forward, run, go 1, run", "TAG_MOVED, committed, TAG_MOVED"},
+        {MANUAL, "forward, ask web:9fc0a1b+stable, ask web:0a1b2c3+stable, go 0, go 1",
+         "committed, committed"},
+        {MANUAL, "forward, ask web:9fc0a1b+stable, ask web:0a1b2c3+stable, go 1, run",
+         "TAG_MOVED, committed"},
+        /* A set keeps all its images or none. */
+        {MANUAL,
+         "forward, ask api:1.0.0 web:1.0.0+stable, ask api:1.0.0 web:1.0.1+stable, go 0, go 1",
+         "committed, committed"},
+        {MANUAL, "forward, ask api:1.0.0 web:1.0.0+stable, ship web:1.0.1+stable, run",
+         "TAG_MOVED, committed"},
+        {AUTO,
+         "forward, test web:1.0.0, go 0, test web:1.0.2+latest, again web:1.0.0+latest, go 2, run",
+         "committed, web:1.0.2+latest, committed"},
+        /* An old job neither closes a later request nor keeps it out. */
+        {PENDING, "forward, test web:1.0.0, ask web:1.0.1+stable, again web:1.0.0+stable",
+         "web:1.0.1+stable, web:1.0.0+stable"},
+        {PENDING, "forward, ask web:1.0.0+stable, ask web:1.0.1+stable",
+         "SUPERSEDED, web:1.0.1+stable"},
+        {PENDING,
+         TWO_IDS "ask web:1b2c3d4+stable, remote web:9fc0a1b+stable, again web:9fc0a1b+stable, run",
+         "committed, committed, web:1b2c3d4+stable, WAS_REPLACED, WAS_REPLACED"},
+        {FAIL, TWO_IDS "again web:9fc0a1b+stable, ask web:1b2c3d4+stable",
+         "committed, committed, web:9fc0a1b+stable, web:1b2c3d4+stable"},
+    };
+
+    (void)state;
+    check_stories(SHOP_LEVEL_OWN, stories, sizeof stories / sizeof stories[0]);
+}
+
 static void test_waiting__auto_leaves_out_what_is_withdrawn(void **state)
 {
     static const struct story stories[] = {
@@ -656,6 +705,7 @@ int main(void)
         cmocka_unit_test(test_waiting__an_index_rests_and_brings_all_its_tags),
         cmocka_unit_test(test_waiting__a_commit_removes_only_what_it_replaces),
         cmocka_unit_test(test_waiting__ready_ones_commit_in_order),
+        cmocka_unit_test(test_waiting__forward_only_keeps_what_comes_next),
         cmocka_unit_test(test_waiting__auto_leaves_out_what_is_withdrawn),
         cmocka_unit_test(test_waiting__only_overtaken_promotions_end),
         cmocka_unit_test(test_waiting__level_8_keeps_its_results),
