@@ -114,7 +114,8 @@ def test_algorithms(place):
     algorithms = ("RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "EdDSA", "RS256")
     refused = log_in_with("HS512")
     for algorithm in algorithms:
-        log_in_with(algorithm)  # Keycloak makes a key at its first use, which the test below fetches at once.
+        # Keycloak makes a key at its first use, which may outlast a login. `issuer test` then fetches it at once.
+        caisson.wait_until(lambda: b"does not respond" not in log_in_with(algorithm).body, 120, "Keycloak has a key")
         assert admin(place, "issuer", "test", "sso").returncode == 0
         assert log_in(place, "carol").status == 302, algorithm
     assert "algorithm 'HS512'" in refused.error()[1], refused

@@ -27,21 +27,17 @@ def test_divergence__the_node_with_another_state_stops(nodes):
         cluster.arm(node)
         caisson.wait_until(lambda: work.push_image(other), 30, "the others go on")
         cluster.launch(node)
-
-    def diverge_once(node):
-        diverge(node)
         cluster.wait_answering(node)
         cluster.wait_voters()
         assert len(cluster.state_hashes()) == 1
         work.check()
 
     first = cluster.leader()
-    diverge_once(first)
-    diverge_once(min({1, 2, 3} - {first, cluster.leader()}))
-    diverge(first)  # The rebuild has not helped, so the node must not vote again.
-    assert cluster.wait_exit(first, 30) != 0
-    assert "It has happened again" in cluster.log(first).splitlines()[-1]
-    assert "cluster join --keep-content" in cluster.log(first).splitlines()[-1]
+    diverge(first)
+    diverge(min({1, 2, 3} - {first, cluster.leader()}))
+    assert "joined cluster" not in cluster.log(first).partition("differs from the cluster's")[2]
+    diverge(first)  # The rebuild has not helped, so only a new member may vote.
+    assert "joined cluster" in cluster.log(first).partition("It has happened again")[2]
 
 
 @pytest.mark.expects_crash("has a different state|different state hashes")
