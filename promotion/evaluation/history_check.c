@@ -13,7 +13,7 @@
 #include <stdio.h>
 
 #define NAMED_MAX   3u   /* Images in the text. */
-#define REASON_SIZE 200u /* Of a quoted reason. */
+#define REASON_SIZE 200u /* The room for a quoted reason. */
 
 static const char *const codes[] = {
     [PRECEDENT_OLDER] = "OLDER_RELEASE",      [PRECEDENT_REJECTED] = "WAS_REJECTED",

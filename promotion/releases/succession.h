@@ -10,7 +10,7 @@
 void succession_version(struct catalog_txn *txn, const struct stage *stage,
                         const struct promotion_item *item, char out[TAG_MAX_SIZE + 1]);
 
-/* Of two items for one repository, does the first belong after the second? The versions decide, or
+/* Does the first item belong after the second, in the same repository? The versions decide, or
  * else the order of the requests. A promotion that is not stored yet is the latest request. */
 bool succession_follows(struct catalog_txn *txn, const struct stage *stage,
                         const struct promotion *waiting, const struct promotion_item *item,
