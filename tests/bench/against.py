@@ -1,6 +1,7 @@
 """`scripts/bench --against COMMIT`: today's build by turns with an earlier one, three nodes each, so that a loss of
 speed shows before a release. Both get the same number of requests, and so grow alike."""
 import concurrent.futures
+import itertools
 import json
 import statistics
 import time
@@ -136,6 +137,29 @@ def rows_image(comparison):
     comparison.repeated(f"pull {work}", 1, pull_image, size)
 
 
+def row_promotions(comparison):
+    """New releases of one service, each with a version and a channel. The pushes are not timed."""
+    pipeline = json.dumps({"stages": [{"name": "dev", "repos": "bench/*", "write": "open"},
+                                      {"name": "prod", "repos": "prod/*", "write": "promotion-only", "from": "dev"}]})
+    as_json, numbers = {"Content-Type": "application/json"}, itertools.count()
+    for server in comparison.servers.values():
+        pattern = distribution.image(server.address[1])
+        distribution.Pusher(server.address[1]).call("PUT", "/api/v1/pipelines/bench", pipeline, as_json)
+
+    def promote(server, count):
+        client, versions = distribution.Pusher(server.address[1]), [f"1.{next(numbers)}.0" for _ in range(count)]
+        for version in versions:
+            client.manifest(version, pattern.replace(distribution.UNIQUE.encode(), version.encode()))
+        server.settle()
+        begun = time.perf_counter()
+        for version in versions:
+            item = {"repo": distribution.REPOSITORY, "tag": version, "tags": [version, "stable"]}
+            client.call("POST", "/api/v1/promotions", json.dumps({"pipeline": "bench", "to": "prod", "items": [item]}),
+                        as_json, wanted=(200,))
+        return time.perf_counter() - begun
+    comparison.repeated("promotions a second, 1 at once", 4, promote)
+
+
 def bench_against(options, say, program):
     """Whether today's build is nowhere worse than the program. A request that fails raises."""
     say(f"## Against {options.against.partition('=')[0]}")
@@ -147,7 +171,7 @@ def bench_against(options, say, program):
     say()
     with peers.nodes() as today, peers.nodes(program) as earlier:
         comparison = Comparison(options, say, {TODAY: today, EARLIER: earlier})
-        for rows in (row_memory, rows_manifests, rows_small_blobs, rows_image):
+        for rows in (row_memory, rows_manifests, rows_small_blobs, rows_image, row_promotions):
             rows(comparison)
     say()
     if options.turns < 5:
