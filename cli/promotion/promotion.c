@@ -400,6 +400,9 @@ static bool moves_anything(const json_t *promotion)
     const json_t *items = json_object_get(promotion, "items"), *item, *tag;
     size_t i, k, n = 0;
 
+    if (strcmp(cli_text(promotion, "repetition"), "achieved") == 0) {
+        return false; /* It moved the tags for an earlier request. */
+    }
     json_array_foreach((json_t *)(uintptr_t)items, i, item)
     {
         json_array_foreach(json_object_get(item, "tags"), k, tag)

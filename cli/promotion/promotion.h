@@ -11,6 +11,7 @@
 
 /* Functions that the commands about promotions share. */
 
+struct cli_call;
 struct cli_client;
 struct cli_reply;
 struct cli_table;
@@ -81,9 +82,14 @@ int cli_candidate_get(const struct cli_client *client, const char *pipeline, con
 /* Returns the document in a reply to a request for a promotion, which an error may have as its
  * detail. It is borrowed from the reply, and NULL for other errors. */
 json_t *cli_promotion_of_reply(const struct cli_reply *reply);
-/* Request a promotion, and return the exit code. Takes ownership of body. While the cluster has no
- * leader, the request is repeated for up to 15 s. key: the idempotency key; without one, a repeated
- * request follows the open promotion (cli/promotion/twins.h). wait_ms: how long to wait until the
+/* Like cli_request(), for a change that is safe to repeat. It is repeated for up to 15 s while the
+ * cluster has no leader or a proxy answers with 502 or 504, and while the registry fetches an
+ * image. The call's body is borrowed. *is_first: the first attempt was answered. */
+int cli_request_retrying(const struct cli_client *client, struct cli_call call,
+                         struct cli_reply *reply, bool *is_first) MUST_USE;
+/* Request a promotion, and return the exit code. Takes ownership of body. The request is retried
+ * as in cli_request_retrying(). key: the idempotency key, or NULL for a random one.
+ * wait_ms: how long to wait until the
  * promotion is closed. results: a list that gets the promotion; NULL: print it. */
 int cli_promotion_request(const struct cli_client *client, json_t *body, const char *key,
                           uint64_t wait_ms, json_t *results) MUST_USE;
