@@ -7054,7 +7054,18 @@ components:
             approval_finishes: {type: boolean, description: 'With the approval of the caller, every gate would pass'}
             why_not: {type: string, nullable: true, description: Why the caller may not approve it; null if the caller may}
             explanation: {type: string, description: 'The same as why_not, in the current wording'}
-        is_repeat: {type: boolean, description: This is the response to a request whose Idempotency-Key was used before}
+        is_repeat: {type: boolean, description: 'The request or decision repeats an earlier one, and has created or recorded nothing'}
+        repetition:
+          type: string
+          enum: [key, open, achieved]
+          description: >-
+            Why a request created no promotion in this stage: its Idempotency-Key was used before, the caller's
+            identical promotion was open, or it would change nothing. In the last case, also in a dry run, this is the
+            last committed promotion that brought one of its images
+        identical:
+          type: object
+          description: 'Only in the response to a request: another open promotion with the same stage, images and tags'
+          properties: {id: {type: string}, requester: {type: string}}
         brings_nothing: {type: boolean, description: "Only in the dry run of a sync: the stage has every attachment"}
     Gate:
       type: object
