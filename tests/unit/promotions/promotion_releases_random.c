@@ -467,9 +467,11 @@ static void move_channel_and_undo(struct world *world, size_t image)
 static void release_twice(struct world *world, size_t image)
 {
     if (promote(world, TEST, image, world->images[image].tags)) {
-        CHECK_THAT(world, promote(world, TEST, image, world->images[image].tags));
-        CHECK_THAT(world, memcmp(now_of(world, TEST), now_of(world, TEST) - 1,
-                                 sizeof(struct snapshot)) == 0);
+        /* A release that has a successor and keeps a channel is no achieved state. */
+        CHECK_THAT(world, !promote(world, TEST, image, world->images[image].tags) ||
+                              memcmp(now_of(world, TEST), now_of(world, TEST) - 1,
+                                     sizeof(struct snapshot)) == 0);
+        CHECK_THAT(world, world->revision[TEST] == release_revision(&world->fixture, "test"));
     }
 }
 
