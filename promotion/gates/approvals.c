@@ -610,6 +610,29 @@ enum error gates_check_approver(struct catalog_txn *txn, const struct stage *sta
     return OK;
 }
 
+static bool expire_within(const struct gate *gates, size_t n, uint64_t age_ms)
+{
+    for (size_t i = 0; i < n; i++) {
+        const struct approvals_settings *settings =
+            gates[i].kind == &gate_kind_approvals ? gates[i].settings : NULL;
+
+        if ((settings != NULL && settings->expire_ms > 0 && settings->expire_ms <= age_ms) ||
+            expire_within(gates[i].parts, gates[i].n_parts, age_ms)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool approvals_want_renewal(struct catalog_txn *txn, const struct stage *stage,
+                            const struct promotion *promotion, const struct approval *approval,
+                            uint64_t now_ms)
+{
+    return !gates_may_approve(txn, promotion, approval->actor, approval->time_ms) ||
+           expire_within(stage->gates, stage->n_gates,
+                         2 * stamp_age(txn, approval->time_ms, now_ms));
+}
+
 static const char *confused_group_of(struct catalog_txn *txn, const struct gate *gate,
                                      struct bytes actor)
 {

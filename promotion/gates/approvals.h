@@ -8,6 +8,7 @@
 
 /* The rights to approve or reject a promotion. */
 
+struct approval;
 struct catalog_txn;
 struct gate;
 struct gate_input;
@@ -24,6 +25,12 @@ bool gates_may_approve(struct catalog_txn *txn, const struct promotion *promotio
 enum error gates_check_approver(struct catalog_txn *txn, const struct stage *stage,
                                 const struct promotion *promotion, struct bytes actor,
                                 bool is_approval, struct reason *why) MUST_USE;
+
+/* Is this approval of the promotion worth giving again? It is if its account has changed, or if it
+ * has used up half of its life at one of the stage's gates. */
+bool approvals_want_renewal(struct catalog_txn *txn, const struct stage *stage,
+                            const struct promotion *promotion, const struct approval *approval,
+                            uint64_t now_ms);
 
 /* Does the gate, or every approvals gate among its parts, rule the actor out as the requester or a
  * builder of the promotion? False if there is no approvals gate in it. */

@@ -174,7 +174,7 @@ enum error promotion_result_read(struct bytes body, struct promotion_result *out
 
     unpack_start(&in, body);
     unpack_array_of(&in, 5);
-    out->id = unpack_string(&in, PROMOTION_ID_SIZE);
+    out->id = unpack_string(&in, (size_t)PROMOTION_ID_SIZE * LINKED_MAX);
     status = unpack_uint(&in);
     out->code = unpack_string(&in, PROMOTION_TEXT_MAX);
     out->text = unpack_string(&in, PROMOTION_REFUSAL_MAX);

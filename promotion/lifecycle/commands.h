@@ -31,8 +31,8 @@ void command_promotion_create(struct buffer *out, const struct command_id *id, s
                               struct bytes promotion, const struct promotion_request *request,
                               struct bytes key, const struct digest *request_hash);
 /* The same for several stages (promotion/plans/linked.h). promotions: one id for each stage,
- * without separators. request->to is the first stage. The result has the id of the first promotion.
- */
+ * without separators. request->to is the first stage. The result has the id of the first promotion,
+ * and from LEVEL_RESILIENCE on those of all stages. */
 void command_promotion_create_linked(struct buffer *out, const struct command_id *id,
                                      struct bytes actor, struct bytes promotions,
                                      const struct promotion_request *request,
@@ -59,11 +59,12 @@ void command_promotion_cancel(struct buffer *out, const struct command_id *id, s
                               struct bytes promotion, struct bytes reason);
 
 /* status: OK, or the reason for a refusal (ERROR_GATE, ERROR_CONFLICT, ERROR_NOT_ELIGIBLE) with its
- * code and sentence. */
+ * code and sentence. From LEVEL_RESILIENCE on, the code of a request has an enum repetition
+ * (promotion/lifecycle/repetition.h) for each stage, or is empty if its key was used before. */
 struct promotion_result {
     struct bytes id, code, text;
     enum error status;
-    bool is_repeat; /* Create: an earlier request with this key made the promotion. */
+    bool is_repeat; /* The command repeats an earlier one, and has changed no promotion. */
 };
 
 /* Borrowed from body. ERROR_INVALID. */

@@ -1,5 +1,6 @@
 #include "promotion/lifecycle/create.h"
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
@@ -10,6 +11,7 @@
 #include "promotion/evaluation/history_check.h"
 #include "promotion/gates/gates.h"
 #include "promotion/lifecycle/automatic_open.h"
+#include "promotion/lifecycle/repetition.h"
 #include "promotion/lifecycle/supersede.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/plans/candidate.h"
@@ -28,16 +30,18 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 /* promotion.create: [id, key, request hash, kind, pipeline, to, reason, answers,
  *   [[source, root or nil, tag, [tag, ...]], ...], [[target, tag, digest or nil], ...]].
  * promotion.create-linked has one id for each stage in its first field, and appends [stage, ...].
  * promotion.create-rollback appends its terms and [[item, keeps its release], ...].
  *
- *   check the request --> plan --> supersede others --> save it as open
+ *   check the request --> plan --> look for a repetition --> supersede others --> save it as open
  *
- * A request repeated with the same key gets the promotion of the first. A refusal fails the
- * command, which then stores nothing, so the promotions that it would have superseded stay open. */
+ * A request repeated with the same key gets the promotion of the first. With another key or none,
+ * see promotion/lifecycle/repetition.h. A refusal fails the command, which then stores nothing, so
+ * the promotions that it would have superseded stay open. */
 
 #define EXPECTS_MAX ((size_t)PROMOTION_ITEMS_MAX * PROMOTION_TAGS_MAX)
 
@@ -257,19 +261,16 @@ json_t *apply_plan_details(const struct promotion *promotion)
     return details;
 }
 
-enum error apply_open(const struct command_context *context, const struct pipeline *pipeline,
-                      const struct promotion_request *request, struct promotion *promotion,
-                      struct reason *why)
+static enum error open_planned(const struct command_context *context,
+                               const struct pipeline *pipeline, struct promotion *promotion,
+                               struct reason *why)
 {
-    enum error error = plan_make(context->txn, pipeline, request, promotion, why);
-    const struct stage *stage = pipeline_stage(pipeline, request->to);
+    const struct stage *stage = pipeline_stage(pipeline, promotion->to);
+    enum error error = stage_supersede(context, stage, promotion, why);
     struct gate_outcome history;
     struct candidate candidate;
     json_t *details;
 
-    if (error == OK) {
-        error = stage_supersede(context, stage, promotion, why);
-    }
     if (error != OK) {
         return error;
     }
@@ -291,6 +292,15 @@ enum error apply_open(const struct command_context *context, const struct pipeli
     return OK;
 }
 
+enum error apply_open(const struct command_context *context, const struct pipeline *pipeline,
+                      const struct promotion_request *request, struct promotion *promotion,
+                      struct reason *why)
+{
+    enum error error = plan_make(context->txn, pipeline, request, promotion, why);
+
+    return error != OK ? error : open_planned(context, pipeline, promotion, why);
+}
+
 /* A command that creates one promotion for each of its stages. */
 struct creation {
     struct bytes ids, key;
@@ -299,8 +309,29 @@ struct creation {
     struct linked_stages stages;
 };
 
+/* The promotion that each stage has got, and its enum repetition. Both are texts. */
+struct created {
+    char ids[LINKED_MAX * PROMOTION_ID_SIZE + 1], repetitions[LINKED_MAX + 1];
+};
+
+/* Writes the id of the promotion that answers the planned request. */
+static enum repetition find_repetition(const struct command_context *context,
+                                       const struct pipeline *pipeline, struct promotion request,
+                                       char id[PROMOTION_ID_SIZE + 1])
+{
+    snprintf(id, PROMOTION_ID_SIZE + 1, BYTES_FMT, BYTES_ARG(request.id));
+    request.created_ms = request.updated_ms = context->stamp_ms;
+    if (repetition_find_achieved(context->txn, pipeline, &request, context->now_ms, id)) {
+        return REPETITION_ACHIEVED;
+    }
+    return repetition_find_open(context->txn, pipeline, &request, context->now_ms, id)
+               ? REPETITION_OPEN
+               : REPETITION_NONE;
+}
+
 static enum error create_one(const struct command_context *context, const struct pipeline *pipeline,
-                             const struct creation *creation, size_t index, struct reason *why)
+                             const struct creation *creation, size_t index, struct created *out,
+                             struct reason *why)
 {
     struct promotion_request part;
     struct promotion promotion;
@@ -313,7 +344,14 @@ static enum error create_one(const struct command_context *context, const struct
     promotion.linked = creation->stages.n > 1 ? creation->ids : BYTES_NONE;
     promotion.requester = context->actor;
     promotion.needs_right = context->rights.size > 0;
-    error = apply_open(context, pipeline, &part, &promotion, why);
+    error = plan_make(context->txn, pipeline, &part, &promotion, why);
+    if (error == OK) {
+        out->repetitions[index] = (char)find_repetition(context, pipeline, promotion,
+                                                        out->ids + index * PROMOTION_ID_SIZE);
+    }
+    if (out->repetitions[index] == REPETITION_NONE) {
+        error = open_planned(context, pipeline, &promotion, why);
+    }
     if (creation->stages.n > 1 && error != OK) {
         linked_explain(part.to, why);
     } else if (creation->stages.n > 1) {
@@ -324,9 +362,31 @@ static enum error create_one(const struct command_context *context, const struct
     return error;
 }
 
-/* Write the id of the first promotion. For a remote, that may be an earlier one, or empty. */
+/* Some stages have got new promotions and others earlier ones. Link those that are open, so that
+ * one decision still covers the request. */
+static void link_open(struct catalog_txn *txn, const struct created *created)
+{
+    char ids[sizeof created->ids];
+    struct bytes open = bytes_of(ids, 0);
+    struct promotion promotion;
+
+    for (size_t i = 0; created->repetitions[i] != '\0'; i++) {
+        if (created->repetitions[i] != REPETITION_ACHIEVED) {
+            memcpy(ids + open.size, created->ids + i * PROMOTION_ID_SIZE, PROMOTION_ID_SIZE);
+            open.size += PROMOTION_ID_SIZE;
+        }
+    }
+    for (size_t i = 0; i < linked_count(open); i++) {
+        CHECK(promotion_load(txn, linked_id(open, i), &promotion) == OK);
+        promotion.linked = linked_count(open) > 1 ? open : BYTES_NONE;
+        promotion_save(txn, &promotion);
+        promotion_release(&promotion);
+    }
+}
+
+/* For a remote, the id may be that of an earlier promotion, or empty. */
 static enum error create_all(const struct command_context *context, const struct pipeline *pipeline,
-                             const struct creation *creation, char id[PROMOTION_ID_SIZE + 1],
+                             const struct creation *creation, struct created *out,
                              struct reason *why)
 {
     struct automatic_opening opening = {linked_id(creation->ids, 0), creation->key, context->actor};
@@ -335,12 +395,18 @@ static enum error create_all(const struct command_context *context, const struct
     if (creation->request.kind == KIND_AUTOMATIC && creation->stages.n == 1 &&
         catalog_level(context->txn) >= LEVEL_RELEASES) {
         error = automatic_open(context, pipeline, &creation->request, &opening, why);
-        memcpy(id, opening.result, sizeof opening.result);
+        memcpy(out->ids, opening.result, sizeof opening.result);
         return error;
     }
-    snprintf(id, PROMOTION_ID_SIZE + 1, BYTES_FMT, BYTES_ARG(opening.id));
     for (size_t i = 0; i < creation->stages.n && error == OK; i++) {
-        error = create_one(context, pipeline, creation, i, why);
+        error = create_one(context, pipeline, creation, i, out, why);
+    }
+    if (error == OK && strchr(out->repetitions, REPETITION_NONE) != NULL &&
+        !bytes_equal_string(creation->ids, out->ids)) {
+        link_open(context->txn, out);
+    }
+    if (catalog_level(context->txn) < LEVEL_RESILIENCE) {
+        out->ids[PROMOTION_ID_SIZE] = out->repetitions[0] = '\0';
     }
     return error;
 }
@@ -348,23 +414,25 @@ static enum error create_all(const struct command_context *context, const struct
 static void create(const struct command_context *context, const struct creation *creation,
                    struct outcome *outcome)
 {
-    char first[PROMOTION_ID_SIZE + 1] = "";
+    struct created created = {"", ""};
     struct pipeline *pipeline = NULL;
     struct reason why = {""};
     enum error error = policy_load(context->txn, creation->request.pipeline, &pipeline, &why);
 
-    error = error != OK ? error : create_all(context, pipeline, creation, first, &why);
+    error = error != OK ? error : create_all(context, pipeline, creation, &created, &why);
     pipeline_release(pipeline);
     if (error != OK) {
         (void)outcome_fail(outcome, error, "%s", why.text);
         return;
     }
-    if (creation->key.size > 0 && first[0] != '\0') {
+    if (creation->key.size > 0 && created.ids[0] != '\0') {
         idempotency_save(context->txn, context->actor, creation->key, context->index,
-                         bytes_of_string(first), &creation->request_hash);
+                         bytes_of_string(created.ids), &creation->request_hash);
     }
     FAILPOINT("promotion.after_create");
-    apply_answer(outcome, bytes_of_string(first), OK, "", "", false);
+    apply_answer(outcome, bytes_of_string(created.ids), OK, created.repetitions, "",
+                 created.repetitions[0] != '\0' &&
+                     strchr(created.repetitions, REPETITION_NONE) == NULL);
 }
 
 /* Users cannot request automatic promotions. The leader requests them for remotes, which exist only
@@ -392,15 +460,21 @@ static bool is_stored(struct catalog_txn *txn, struct bytes id)
     return true;
 }
 
-/* Fails the outcome if the promotion, or one that is linked to it, was removed from the history. A
- * response with only the remaining ones could report a success that never happened. */
-static bool is_in_history(struct catalog_txn *txn, struct bytes id, struct outcome *outcome)
+/* Fails the outcome if a promotion of the request was removed from the history. A response with
+ * only the remaining ones could report a success that never happened. A key from before
+ * LEVEL_RESILIENCE has only the first id, whose record lists the others. */
+static bool is_in_history(struct catalog_txn *txn, struct bytes ids, size_t n_stages,
+                          struct outcome *outcome)
 {
     struct promotion promotion = {0};
+    struct bytes id = linked_id(ids, 0);
     bool is_kept = promotion_load(txn, id, &promotion) == OK;
 
-    for (size_t i = 0; is_kept && i < linked_count(promotion.linked); i++) {
-        id = linked_id(promotion.linked, i);
+    if (linked_count(ids) < n_stages) {
+        ids = promotion.linked;
+    }
+    for (size_t i = 0; is_kept && i < linked_count(ids); i++) {
+        id = linked_id(ids, i);
         is_kept = is_stored(txn, id);
     }
     if (!is_kept) {
@@ -413,25 +487,25 @@ static bool is_in_history(struct catalog_txn *txn, struct bytes id, struct outco
     return is_kept;
 }
 
-static bool answer_repeat(const struct command_context *context, struct bytes key,
-                          const struct digest *request_hash, struct outcome *outcome)
+static bool answer_repeat(const struct command_context *context, const struct creation *creation,
+                          struct outcome *outcome)
 {
+    struct bytes key = creation->key, ids;
     struct digest first;
-    struct bytes id;
 
-    if (key.size == 0 || idempotency_find(context->txn, context->actor, key, &id, &first) != OK) {
+    if (key.size == 0 || idempotency_find(context->txn, context->actor, key, &ids, &first) != OK) {
         return false;
     }
-    if (!is_in_history(context->txn, id, outcome)) {
+    if (!is_in_history(context->txn, ids, creation->stages.n, outcome)) {
         return true;
     }
-    if (digest_equal(&first, request_hash)) {
-        apply_answer(outcome, id, OK, "", "", true);
+    if (digest_equal(&first, &creation->request_hash)) {
+        apply_answer(outcome, ids, OK, "", "", true);
     } else {
         (void)outcome_fail(outcome, ERROR_IDEMPOTENCY,
                            "this Idempotency-Key was used for another request, which became "
                            "promotion %.*s: use a new key",
-                           BYTES_ARG(id));
+                           BYTES_ARG(linked_id(ids, 0)));
     }
     return true;
 }
@@ -482,7 +556,7 @@ static void apply_creation(const struct command_context *context, struct unpacke
 
     if (!read_creation(body, kind, &creation)) {
         (void)outcome_fail(outcome, ERROR_INVALID, "promotion.create: malformed command");
-    } else if (answer_repeat(context, creation.key, &creation.request_hash, outcome)) {
+    } else if (answer_repeat(context, &creation, outcome)) {
         /* A repeated request or an error: the outcome is set. */
     } else if (check_request(context, &creation.request, &why) != OK ||
                linked_stages_check(&creation.stages, &creation.request, &why) != OK) {

@@ -8,6 +8,7 @@
 #include "promotion/record/apply.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/command.h"
+#include "store/catalog/level.h"
 
 /* promotion.decide-linked: [verb, comment, [[id, plan hash or nil], ...]]. Its result is a list of
  * strings, each of which is an encoded promotion_result. */
@@ -56,7 +57,10 @@ static bool are_linked(const struct command_context *context,
     struct promotion first;
     bool is_valid = true;
 
-    if (!apply_load_open(context, decision->ids[0], &first, outcome)) {
+    /* The first promotion of a repeated decision may have ended. Its own command judges that. */
+    if ((catalog_level(context->txn) < LEVEL_RESILIENCE ||
+         promotion_load(context->txn, decision->ids[0], &first) != OK) &&
+        !apply_load_open(context, decision->ids[0], &first, outcome)) {
         return false;
     }
     for (size_t i = 1; i < decision->n && is_valid; i++) {

@@ -592,7 +592,6 @@ bool plan_brings_nothing(struct catalog_txn *txn, const struct promotion *promot
 {
     size_t i;
 
-    PRE(promotion_is(promotion, KIND_SYNC));
     for (i = 0; i < promotion->n_items && has_all(txn, &promotion->items[i]); i++) {
     }
     return i == promotion->n_items;

@@ -55,7 +55,7 @@ enum error plan_make(struct catalog_txn *txn, const struct pipeline *pipeline,
 enum error plan_again(struct catalog_txn *txn, const struct pipeline *pipeline,
                       struct promotion *promotion, struct reason *why) MUST_USE;
 
-/* True if the target already has everything that this planned sync would bring. */
+/* True if the target already has all content and attachments of this planned promotion. */
 bool plan_brings_nothing(struct catalog_txn *txn, const struct promotion *promotion);
 
 #endif

@@ -294,6 +294,25 @@ void stage_receipts_enter(const struct command_context *context, const struct pr
     }
 }
 
+bool stage_receipts_cover(struct catalog_txn *txn, const struct promotion *promotion, size_t item,
+                          bool counts_pending)
+{
+    struct receipted_image image, known;
+    struct receipted_stage stage;
+    bool is_covered;
+
+    if (!receipted_stage_find(txn, promotion->pipeline, promotion->to, &stage)) {
+        return true;
+    }
+    image = image_of(promotion, item, &stage);
+    if (!receipted_image_load(txn, &image.id, &known)) {
+        return false;
+    }
+    is_covered = known.is_active && (counts_pending || !receipted_is_waiting(txn, &known));
+    receipted_image_release(&known);
+    return is_covered;
+}
+
 /* An image that is promoted again still waits under its first promotion. */
 bool stage_receipts_are_pending(struct catalog_txn *txn, struct bytes id)
 {

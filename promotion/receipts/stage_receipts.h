@@ -33,6 +33,10 @@ struct receipted_image;
 /* True while the leader has yet to store a receipt for an image of this committed promotion. One
  * lookup while no image waits; false for an empty or unknown id. */
 bool stage_receipts_are_pending(struct catalog_txn *txn, struct bytes id);
+/* Does this item's image have its receipts in the promotion's stage, or need none? With
+ * counts_pending, it is enough that the leader is about to store them. */
+bool stage_receipts_cover(struct catalog_txn *txn, const struct promotion *promotion, size_t item,
+                          bool counts_pending);
 /* Counts the receipts that were signed before the last rotation of the key. This takes time,
  * because it reads all receipts. */
 uint64_t stage_receipts_count_outdated(struct catalog_txn *txn);

@@ -31,7 +31,7 @@ enum error idempotency_find(struct catalog_txn *txn, struct bytes actor, struct 
     }
     unpack_start(&in, value);
     unpack_array_of(&in, 2);
-    *id = unpack_string(&in, PROMOTION_ID_SIZE);
+    *id = unpack_string(&in, value.size);
     unpack_digest(&in, request_hash);
     CHECK(unpack_end(&in) == OK);
     return OK;

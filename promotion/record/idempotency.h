@@ -13,8 +13,8 @@ struct digest;
 
 #define IDEMPOTENCY_KEPT 10000u
 
-/* request_hash: the hash of the request that used it. id is borrowed. May return
- * ERROR_NOT_FOUND. */
+/* request_hash: the hash of the request that used it. id is borrowed. From LEVEL_RESILIENCE
+ * on, it has one id for each stage of the request. May return ERROR_NOT_FOUND. */
 enum error idempotency_find(struct catalog_txn *txn, struct bytes actor, struct bytes key,
                             struct bytes *id, struct digest *request_hash) MUST_USE;
 /* In apply, for a key that idempotency_find() does not find: store it with the entry's index, and

@@ -93,6 +93,7 @@ json_t *linked_view(json_t *promotions)
     buffer_release(&summary);
     copy_flag(view, promotions, "dry_run", n);
     copy_flag(view, promotions, "is_repeat", n);
+    json_object_del(view, "repetition"); /* It may differ from stage to stage. */
     copy_flag(view, promotions, "brings_nothing", n);
     copy_flag(view, promotions, "receipts_pending", 1);
     return view;

@@ -167,29 +167,52 @@ struct shop_result shop_result_of(struct catalog_fixture *fixture, struct buffer
     assert_int_equal(promotion_result_read(fixture->result.body, &result), OK);
     out.status = result.status;
     out.is_repeat = result.is_repeat;
+    snprintf(out.ids, sizeof out.ids, BYTES_FMT, BYTES_ARG(result.id));
     snprintf(out.code, sizeof out.code, "%.*s", BYTES_ARG(result.code));
     snprintf(out.text, sizeof out.text, "%.*s", BYTES_ARG(result.text));
     return out;
 }
 
-struct shop_result shop_create_as(struct catalog_fixture *fixture, const char *actor,
-                                  const char *name, const char *to, const char *repository,
-                                  const char *tag, const char *key)
+static struct shop_result create(struct catalog_fixture *fixture, const char *actor,
+                                 const char *name, const char *to,
+                                 struct promotion_request_item item, const char *key)
 {
     char memory[PROMOTION_ID_SIZE + 1];
-    struct promotion_request_item item = {.source = text_of(repository), .tag = text_of(tag)};
     struct promotion_request request = {.pipeline = text_of("shop"),
                                         .to = text_of(to),
                                         .reason = text_of("CHG-1"),
                                         .items = &item,
                                         .n_items = 1};
-    struct digest hash = digest_of_text(tag);
+    struct digest hash = digest_of_text((const char *)item.tag.data);
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
 
     command_promotion_create(&command, &id, text_of(actor), shop_id(name, memory), &request,
                              text_of(key), &hash);
     return shop_result_of(fixture, &command);
+}
+
+struct shop_result shop_create_as(struct catalog_fixture *fixture, const char *actor,
+                                  const char *name, const char *to, const char *repository,
+                                  const char *tag, const char *key)
+{
+    const struct promotion_request_item item = {.source = text_of(repository), .tag = text_of(tag)};
+
+    return create(fixture, actor, name, to, item, key);
+}
+
+struct shop_result shop_create_anew(struct catalog_fixture *fixture, const char *name,
+                                    const char *to, const char *repository, const char *tag)
+{
+    struct shop_result result = shop_create(fixture, name, to, repository, tag);
+    struct promotion_request_item item = {
+        .source = text_of(repository), .tag = text_of(tag), .n_tags = 2};
+    char further[TAG_MAX_SIZE + 1];
+
+    snprintf(further, sizeof further, "again-%s", name);
+    item.tags[0] = item.tag;
+    item.tags[1] = text_of(further);
+    return result.is_repeat ? create(fixture, "ci", name, to, item, "") : result;
 }
 
 struct shop_result shop_create(struct catalog_fixture *fixture, const char *name, const char *to,

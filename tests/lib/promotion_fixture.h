@@ -79,6 +79,7 @@ struct shop_result {
     enum error error; /* The result of the command itself. */
     enum error status;
     char code[64], text[512];
+    char ids[2 * PROMOTION_ID_SIZE + 1]; /* The promotions of the first two stages. */
     bool is_repeat;
 };
 
@@ -93,6 +94,11 @@ struct shop_result shop_create_as(struct catalog_fixture *fixture, const char *a
 /* As shop_create_as(), by the user "ci". */
 struct shop_result shop_create(struct catalog_fixture *fixture, const char *name, const char *to,
                                const char *repository, const char *tag);
+
+/* As shop_create(), for tests that ask the gates about one image several times. If the request is a
+ * repetition, a further tag makes it a new promotion. */
+struct shop_result shop_create_anew(struct catalog_fixture *fixture, const char *name,
+                                    const char *to, const char *repository, const char *tag);
 
 /* Commit a promotion, as the user "ci". */
 struct shop_result shop_commit(struct catalog_fixture *fixture, const char *name);

@@ -85,6 +85,11 @@ static struct release_result send_request(struct catalog_fixture *fixture, const
     struct release_result result = write_request(fixture, stage, request, &command);
 
     result.last = shop_result_of(fixture, &command);
+    if (result.last.is_repeat) { /* The name is the end of the earlier promotion's id. */
+        size_t size = strlen(result.name);
+
+        memcpy(result.name, result.last.ids + PROMOTION_ID_SIZE - size, size);
+    }
     return result;
 }
 
@@ -102,7 +107,7 @@ struct release_result release_commit(struct catalog_fixture *fixture, struct rel
 {
     if (open.name[0] != '\0' && open.last.error == OK) {
         open.last = shop_commit(fixture, open.name);
-        open.is_committed = open.last.error == OK && open.last.status == OK;
+        open.is_committed = open.last.error == OK && open.last.status == OK && !open.last.is_repeat;
     }
     return open;
 }

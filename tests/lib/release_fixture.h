@@ -11,8 +11,8 @@
 struct release_result {
     /* The result of the creation if that failed, and otherwise of the commit. */
     struct shop_result last;
-    char name[16]; /* For shop_commit() and shop_load(). */
-    bool is_committed;
+    char name[16];     /* For shop_commit() and shop_load(). */
+    bool is_committed; /* By this call, and not by an earlier one that it repeats. */
 };
 
 /* test, prod: more members for these stages, each with a comma before it, or "". */

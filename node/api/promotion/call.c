@@ -6,6 +6,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/failpoint.h"
+#include "base/json.h"
 #include "base/memory.h"
 #include "node/api/promotion/body.h"
 #include "node/api/promotion/layers.h"
@@ -25,6 +26,7 @@
 #include "promotion/evaluation/evaluate.h"
 #include "promotion/evaluation/evidence_wanted.h"
 #include "promotion/lifecycle/commands.h"
+#include "promotion/lifecycle/repetition.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
@@ -211,6 +213,37 @@ static void send_answer(struct promotion_call *call, const struct promotion_answ
     promotion_call_end(call);
 }
 
+/* Linked promotions may repeat in some stages and be new in others. */
+static void add_repetition(const struct promotion_call *call, json_t *document)
+{
+    char repetition = call->repetitions[linked_call_index(call)];
+    const char *name = repetition == REPETITION_KEY        ? "key"
+                       : repetition == REPETITION_OPEN     ? "open"
+                       : repetition == REPETITION_ACHIEVED ? "achieved"
+                                                           : NULL;
+
+    if (name != NULL) {
+        json_object_set_new(document, "repetition", json_string(name));
+    }
+    if (name != NULL || call->is_repeat) {
+        json_object_set_new(document, "is_repeat", json_true());
+    }
+}
+
+/* The other promotion has the same items, so the caller may see it. */
+static void add_identical(struct catalog_txn *txn, const struct promotion *promotion,
+                          json_t *document)
+{
+    struct promotion other;
+
+    if (repetition_load_identical(txn, promotion, &other)) {
+        json_object_set_new(document, "identical",
+                            json_pack("{s:o, s:o}", "id", json_of_text(other.id), "requester",
+                                      json_of_text(other.requester)));
+        promotion_release(&other);
+    }
+}
+
 void promotion_call_answer(struct promotion_call *call, const struct promotion *promotion,
                            const struct evaluation *evaluation, bool is_dry_run)
 {
@@ -222,10 +255,11 @@ void promotion_call_answer(struct promotion_call *call, const struct promotion *
 
     catalog_read(exchange_worker(call->exchange)->catalog, &txn);
     document = promotion_visible_view(call->exchange, &txn, promotion, evaluation);
-    catalog_read_end(&txn);
-    if (call->is_repeat) {
-        json_object_set_new(document, "is_repeat", json_true());
+    if (call->kind == CALL_CREATE && !is_dry_run && promotion->state == PROMOTION_OPEN) {
+        add_identical(&txn, promotion, document);
     }
+    catalog_read_end(&txn);
+    add_repetition(call, document);
     if (is_dry_run) {
         json_object_set_new(document, "dry_run", json_true());
         json_object_del(document, "id");

@@ -6,6 +6,7 @@
 #include "node/api/promotion/body.h"
 #include "node/core/control/control.h"
 #include "node/promoter/verify.h"
+#include "promotion/plans/linked.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
 
@@ -69,11 +70,12 @@ struct promotion_call {
     char id[PROMOTION_ID_SIZE + 1]; /* The promotion's id. */
     uint64_t deadline_ms;           /* Monotonic; how long to wait for an open promotion. */
     struct linked_call *linked;     /* NULL unless the call is about a list of promotions. */
+    bool is_repeat;                 /* The call repeats an earlier one, and changes nothing. */
     /* Create. */
     struct promotion_body body;
-    struct fetching *fetching; /* While FETCHING. */
-    bool is_repeat;            /* The idempotency key already belongs to this promotion. */
-    bool brings_nothing;       /* Dry run of a sync: the stage already has everything. */
+    struct fetching *fetching;        /* While FETCHING. */
+    char repetitions[LINKED_MAX + 1]; /* An enum repetition for each stage, once it is known. */
+    bool brings_nothing;              /* Dry run of a sync: the stage already has everything. */
     /* Decide, override and cancel. */
     json_t *decision; /* The body. */
     bool is_approval;

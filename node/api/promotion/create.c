@@ -1,5 +1,6 @@
 #include "node/api/promotion/promotion.h"
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/error.h"
@@ -20,6 +21,7 @@
 #include "node/http/view.h"
 #include "promotion/evaluation/evaluate.h"
 #include "promotion/lifecycle/commands.h"
+#include "promotion/lifecycle/repetition.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/plans/linked.h"
 #include "promotion/plans/plan.h"
@@ -32,6 +34,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 /* Requests for a promotion, and GETs that wait. */
 
@@ -55,7 +58,13 @@ static void created(struct promotion_call *call, enum error error,
         return;
     }
     snprintf(call->id, sizeof call->id, "%.*s", BYTES_ARG(outcome.id));
-    call->is_repeat = outcome.is_repeat;
+    snprintf(call->repetitions, sizeof call->repetitions, BYTES_FMT, BYTES_ARG(outcome.code));
+    if (outcome.is_repeat && outcome.code.size == 0) {
+        memset(call->repetitions, REPETITION_KEY, LINKED_MAX);
+    }
+    if (call->linked != NULL) {
+        snprintf(call->linked->ids, sizeof call->linked->ids, BYTES_FMT, BYTES_ARG(outcome.id));
+    }
     exchange_forget_repositories(call->exchange); /* The promotion has its sources now. */
     exchange_set_header(call->exchange, "Location", "/api/v1/promotions/%s", call->id);
     promotion_call_evaluate_after(call, result);
@@ -97,6 +106,22 @@ static enum error plan_stage(const struct promotion_call *call, struct catalog_t
     return error != OK ? error : linked_size_check(out, stages->n, why);
 }
 
+/* If the request would change nothing, replace its plan by the promotion that would answer it. */
+static bool load_achieved(struct promotion_call *call, struct catalog_txn *txn,
+                          const struct pipeline *pipeline, struct promotion *promotion)
+{
+    char id[PROMOTION_ID_SIZE + 1];
+
+    if (!repetition_find_achieved(txn, pipeline, promotion,
+                                  agreed_time_ms(exchange_worker(call->exchange)), id)) {
+        return false;
+    }
+    promotion_release(promotion);
+    CHECK(promotion_load(txn, bytes_of_string(id), promotion) == OK);
+    call->repetitions[linked_call_index(call)] = REPETITION_ACHIEVED;
+    return true;
+}
+
 /* Plan and decide here without storing anything except findings about evidence. */
 static void dry_run(struct promotion_call *call)
 {
@@ -116,14 +141,17 @@ static void dry_run(struct promotion_call *call)
     if (error == OK) {
         error = plan_stage(call, &txn, pipeline, &promotion, &why);
     }
-    if (error == OK) {
+    if (error == OK && load_achieved(call, &txn, pipeline, &promotion)) {
+        evaluation = (struct evaluation){.verdict = VERDICT_CLOSED, .code = ""};
+    } else if (error == OK) {
         evaluate_planned(&txn, pipeline, &promotion,
                          agreed_time_ms(exchange_worker(call->exchange)), &evaluation);
         call->brings_nothing = request->kind == KIND_SYNC && plan_brings_nothing(&txn, &promotion);
     }
     if (error != OK) {
         promotion_call_fail(call, error, &why);
-    } else if (!promotion_call_verify(call, &txn, &promotion, &evaluation, dry_run)) {
+    } else if (promotion.state != PROMOTION_OPEN ||
+               !promotion_call_verify(call, &txn, &promotion, &evaluation, dry_run)) {
         promotion_call_answer(call, &promotion, &evaluation, true);
     }
     pipeline_release(pipeline);

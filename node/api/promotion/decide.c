@@ -84,6 +84,7 @@ static void decision_applied(struct promotion_call *call, enum error error,
         dry_run_answer(call->exchange, call->propose.difference, false, NULL);
         promotion_call_end(call);
     } else {
+        call->is_repeat = decided.is_repeat;
         promotion_call_evaluate_after(call, result);
     }
 }

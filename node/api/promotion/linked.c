@@ -210,6 +210,7 @@ enum error linked_call_read_results(struct promotion_call *call, struct bytes bo
         if (exchange_is_dry_run(call->exchange) && out->status == OK) {
             *out = results[i];
         }
+        out->is_repeat = out->is_repeat && results[i].is_repeat;
     }
     return OK;
 }
@@ -221,8 +222,9 @@ size_t linked_call_index(const struct promotion_call *call)
     return call->linked != NULL ? json_array_size(call->linked->promotions) : 0;
 }
 
-/* A repeated request has the ids of its first attempt, so they are read from the record. If that
- * was just removed, the id is empty, and the call answers that it is unknown. */
+/* Below LEVEL_RESILIENCE, and for keys of that time, the result has only the first id, so the
+ * others are read from the record. If that was just removed, the id is empty, and the call answers
+ * that it is unknown. */
 static void find_next_created(struct promotion_call *call, size_t index)
 {
     struct promotion promotion = {0};
@@ -230,8 +232,10 @@ static void find_next_created(struct promotion_call *call, size_t index)
     struct catalog_txn txn;
 
     catalog_read(exchange_worker(call->exchange)->catalog, &txn);
-    if (promotion_load(&txn, bytes_of_string(call->id), &promotion) == OK &&
-        index < linked_count(promotion.linked)) {
+    if (index < linked_count(bytes_of_string(call->linked->ids))) {
+        id = linked_id(bytes_of_string(call->linked->ids), index);
+    } else if (promotion_load(&txn, bytes_of_string(call->id), &promotion) == OK &&
+               index < linked_count(promotion.linked)) {
         id = linked_id(promotion.linked, index);
     }
     catalog_read_end(&txn);

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "promotion/lifecycle/linked_decide.h"
+#include "promotion/record/promotion.h"
 
 #include <jansson.h>
 
@@ -30,6 +31,7 @@ struct promotion_answer {
 
 struct linked_call {
     struct reason commit_error; /* Why the commit of the current promotion failed, or "". */
+    char ids[LINKED_MAX * PROMOTION_ID_SIZE + 1]; /* From the result of a request. */
     /* Private. */
     size_t n;                        /* The number of promotions. */
     json_t *promotions;              /* The documents so far. */

@@ -199,7 +199,7 @@ static const char *attempt(struct catalog_fixture *fixture, const char *id)
 {
     static struct shop_result result;
 
-    result = shop_create(fixture, id, "prod", "dev/shop/web", "1.0");
+    result = shop_create_anew(fixture, id, "prod", "dev/shop/web", "1.0");
     assert_int_equal(result.status, OK);
     result = shop_commit(fixture, id);
     return result.code;

@@ -39,7 +39,7 @@ static const char *attempt(struct catalog_fixture *fixture, const char *id, cons
 {
     static struct shop_result result;
 
-    result = shop_create(fixture, id, "prod", "dev/shop/web", tag);
+    result = shop_create_anew(fixture, id, "prod", "dev/shop/web", tag);
     assert_int_equal(result.status, OK);
     result = shop_commit(fixture, id);
     return result.code;

@@ -50,17 +50,15 @@ static const char *attempt(struct catalog_fixture *fixture, const struct digest 
 {
     char memory[PROMOTION_ID_SIZE + 1], name[16];
     struct promotion_request_item item = {.source = text_of("dev/shop/web"), .root = *digest};
-    struct promotion_request request = {.pipeline = text_of("shop"),
-                                        .to = text_of("prod"),
-                                        .reason = text_of(""),
-                                        .items = &item,
-                                        .n_items = 1};
+    struct promotion_request request = {
+        .pipeline = text_of("shop"), .to = text_of("prod"), .items = &item, .n_items = 1};
     struct digest hash = digest_of_text("x");
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
     static struct shop_result result;
 
     snprintf(name, sizeof name, "%u", (unsigned)fixture->index);
+    request.reason = text_of(name); /* So that it repeats no blocked request. */
     command_promotion_create(&command, &id, text_of("ci"), shop_id(name, memory), &request,
                              text_of(""), &hash);
     assert_int_equal(shop_result_of(fixture, &command).status, OK);

@@ -33,7 +33,7 @@ static const char *judge(struct catalog_fixture *fixture, const char *type, cons
 
     snprintf(name, sizeof name, "%u", (unsigned)fixture->index);
     assert_int_equal(guard(fixture, type, members), OK);
-    result = shop_create(fixture, name, "prod", "dev/shop/web", tag);
+    result = shop_create_anew(fixture, name, "prod", "dev/shop/web", tag);
     assert_int_equal(result.status, OK);
     result = shop_commit(fixture, name);
     return result.code;

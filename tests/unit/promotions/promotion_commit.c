@@ -94,6 +94,8 @@ static void test_idempotency__the_last_keys_are_kept(void **state)
             shop_create_as(fixture, "ci", id, "test", "dev/shop/web", "1.0", key).status, OK);
     }
     fixture->time_ms += 10000 * HOUR_MS;
+    assert_int_equal(shop_commit(fixture, "A0").status, OK);
+    (void)fixture_image(fixture, "dev/shop/web", "web-2", "1.0"); /* Now only a key can repeat. */
     assert_true(
         shop_create_as(fixture, "ci", "B", "test", "dev/shop/web", "1.0", "key-1").is_repeat);
     assert_false(

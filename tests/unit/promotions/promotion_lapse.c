@@ -166,6 +166,7 @@ static void test_lapse__a_silent_directory_ends_nothing(void **state)
     assert_int_equal(ask(fixture, "A", "dora", ACTION_PROMOTE), OK);
     set_directory(fixture, PROVIDER_SILENT);
     assert_int_equal(shop_commit(fixture, "A").status, OK);
+    (void)fixture_image(fixture, DEV, "two", "1.0");
     assert_int_equal(ask(fixture, "B", "dora", ACTION_PROMOTE), OK);
     set_directory(fixture, PROVIDER_LOST);
     assert_string_equal(shop_commit(fixture, "B").code, "REQUESTER_UNCONFIRMED");

@@ -72,7 +72,7 @@ static struct shop_result attempt(struct catalog_fixture *fixture, const char *t
     char name[16];
 
     snprintf(name, sizeof name, "%u", (unsigned)fixture->index);
-    assert_int_equal(shop_create(fixture, name, "prod", "dev/shop/web", tag).status, OK);
+    assert_int_equal(shop_create_anew(fixture, name, "prod", "dev/shop/web", tag).status, OK);
     return shop_commit(fixture, name);
 }
 

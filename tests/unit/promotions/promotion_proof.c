@@ -137,7 +137,7 @@ static const char *gate_says(struct catalog_fixture *fixture)
     char name[16];
 
     snprintf(name, sizeof name, "%u", (unsigned)fixture->index);
-    assert_int_equal(shop_create(fixture, name, "prod", WEB, "1.0").status, OK);
+    assert_int_equal(shop_create_anew(fixture, name, "prod", WEB, "1.0").status, OK);
     result = shop_commit(fixture, name);
     return result.code;
 }

@@ -38,7 +38,7 @@ static struct digest promote_tag(struct catalog_fixture *fixture, const char *id
 {
     struct digest digest;
 
-    assert_int_equal(shop_create(fixture, id, "prod", "dev/shop/web", tag).status, OK);
+    assert_int_equal(shop_create_anew(fixture, id, "prod", "dev/shop/web", tag).status, OK);
     assert_int_equal(shop_commit(fixture, id).status, OK);
     assert_int_equal(shop_tag(fixture, PROD, tag, &digest), OK);
     return digest;

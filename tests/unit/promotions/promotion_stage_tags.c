@@ -68,8 +68,7 @@ static void test_tags__a_version_is_set_once(void **state)
     assert_int_equal(result.error, ERROR_CONFLICT);
     assert_non_null(strstr(result.text, "is a version"));
     /* The same image again is no other. */
-    assert_int_equal(promote(fixture, "C", "one", "1.0.0", false).status, OK);
-    assert_int_equal(shop_commit(fixture, "C").status, OK);
+    assert_true(promote(fixture, "C", "one", "1.0.0", false).is_repeat);
     assert_int_equal(promote(fixture, "D", "two", "1.0.1", false).status, OK);
     assert_int_equal(shop_commit(fixture, "D").status, OK);
     assert_int_equal(promote(fixture, "E", "1.0.1", "1.0.0", true).error, ERROR_CONFLICT);
@@ -158,7 +157,8 @@ static void test_tags__a_channel_moves_and_others_are_refused(void **state)
     use(fixture, TAGGED(VERSIONS));
     assert_int_equal(promote(fixture, "A", "one", "stable", false).status, OK);
     assert_int_equal(shop_commit(fixture, "A").status, OK);
-    assert_int_equal(promote(fixture, "C", "one", "stable", false).status, OK);
+    (void)fixture_image(fixture, "dev/shop/web", "web-3", "three");
+    assert_int_equal(promote(fixture, "C", "three", "stable", false).status, OK);
     assert_int_equal(promote(fixture, "B", "two", "stable", false).status, OK);
     assert_int_equal(shop_commit(fixture, "B").status, OK);
     assert_string_equal(shop_commit(fixture, "C").code, "TAG_MOVED");
