@@ -1,5 +1,6 @@
 /* `caisson lease`. */
 
+#include "base/text/duration.h"
 #include "cli/answers.h"
 #include "cli/change.h"
 #include "cli/cli.h"
@@ -7,11 +8,14 @@
 #include "cli/image_argument.h"
 #include "cli/options.h"
 #include "cli/output.h"
+#include "cli/quantity.h"
 #include "cli/report.h"
 #include "cli/repositories/repositories.h"
 #include "cli/table.h"
 
 #include <string.h>
+
+#define PROPOSAL_MS 10000 /* A lease is stored at most this long after its end was computed. */
 
 static struct {
     const char *holder, *lifetime, *account;
@@ -167,23 +171,52 @@ static int end_lease(const struct cli_args *args, const char *repository, const 
                                                        holder, repository, digest)});
 }
 
+/* Was the lease taken with the same --for? Otherwise success would promise a wrong end. */
+static bool is_as_given(const json_t *lease)
+{
+    uint64_t until_ms = cli_time_of(json_object_get(lease, "until")), for_ms;
+    uint64_t updated_ms = cli_time_of(json_object_get(lease, "updated"));
+
+    if (json_is_true(json_object_get(lease, "synced"))) {
+        return false;
+    }
+    if (given.lifetime == NULL || strcmp(given.lifetime, "ever") == 0) {
+        return until_ms == 0;
+    }
+    return duration_parse(bytes_of_string(given.lifetime), &for_ms, NULL) == OK &&
+           until_ms + PROPOSAL_MS >= updated_ms + for_ms &&
+           until_ms <= updated_ms + for_ms + PROPOSAL_MS;
+}
+
 static int run_create(const struct cli_args *args)
 {
     struct cli_image image;
-    json_t *document;
+    json_t *document, *lease;
     int code;
 
     if (given.holder == NULL) {
         return cli_fail(CLI_USAGE, "specify what runs the image, such as --holder cluster/prod-eu");
     }
     code = fetch_leases(args, &image, &document);
-    if (code == CLI_OK && json_array_size(json_object_get(document, "leases")) > 0) {
+    lease = json_array_get(json_object_get(document, "leases"), 0);
+    if (lease == NULL) {
+        code = code != CLI_OK ? code
+                              : put_lease(args, image.repository, image.digest, given.holder);
+    } else if (!is_as_given(lease)) {
         code = cli_fail(CLI_CONFLICT,
                         "%s already has a lease on %s: to renew it, use `caisson lease update`",
                         given.holder, CLI_IMAGE_TEXT(&image));
+    } else {
+        cli_note("nothing changed: %s already has this lease on %s", given.holder,
+                 CLI_IMAGE_TEXT(&image));
+        if (cli_wants_data()) {
+            cli_print_data(lease);
+        } else if (cli_is_quiet()) {
+            cli_line("%s@%s", image.repository, image.digest);
+        }
     }
     json_decref(document);
-    return code != CLI_OK ? code : put_lease(args, image.repository, image.digest, given.holder);
+    return code;
 }
 
 /* Change the lease of --holder, or the image's only one. */

@@ -258,6 +258,25 @@ static bool prints_text(void)
     return !cli_wants_data() && !cli_is_quiet();
 }
 
+/* Is this what an earlier run with --partial leaves behind? Then some services have arrived, and
+ * the others are kept out by the stage, and not by the caller's permissions. */
+static bool is_partly_achieved(const json_t *document)
+{
+    const json_t *row;
+    size_t i;
+
+    json_array_foreach(json_object_get(document, "services"), i, row)
+    {
+        const json_t *leader = json_array_get(json_object_get(row, "releases"), 0);
+
+        if (strcmp(cli_text(row, "change"), "unknown") == 0 ||
+            strcmp(cli_text(leader, "reason"), "denied") == 0) {
+            return false;
+        }
+    }
+    return json_member_int(json_object_get(document, "coverage"), "same", 0) > 0;
+}
+
 static int take_difference(const struct cli_all_from *all, const json_t *document,
                            const struct cli_list *tags, json_t *items)
 {
@@ -285,7 +304,7 @@ static int take_difference(const struct cli_all_from *all, const json_t *documen
                         json_array_size(json_object_get(document, "services")), n,
                         PROMOTION_ITEMS_MAX);
     }
-    if (n_left_out > 0 && (!all->is_partial || n == 0)) {
+    if (n_left_out > 0 && (!all->is_partial || (n == 0 && !is_partly_achieved(document)))) {
         return cli_fail(CLI_BLOCKED, "nothing was promoted: %zu service%s cannot be included%s",
                         n_left_out, cli_plural((int64_t)n_left_out),
                         n > 0 ? ". To promote only the others, add --partial" : "");
@@ -351,32 +370,71 @@ int cli_all_from_confirm(const struct cli_args *args, const json_t *items)
     return cli_confirm(&asking, CLI_TEXT_OF("Promote %zu image%s?", n, cli_plural((int64_t)n)));
 }
 
+/* Would a promotion of the items to the stage change nothing? An empty difference does not tell,
+ * because the stage may have refused or withdrawn them. */
+static bool has_items(const struct cli_client *client, const char *pipeline, const char *to,
+                      json_t *items)
+{
+    const struct cli_call call = {
+        "POST", "/api/v1/promotions?dry_run=1",
+        json_pack("{s:s, s:s, s:O}", "pipeline", pipeline, "to", to, "items", items),
+        .is_quiet = true};
+    struct cli_reply reply;
+    bool is_achieved = cli_request(client, &call, &reply) == CLI_OK &&
+                       strcmp(cli_text(reply.body, "repetition"), "achieved") == 0;
+
+    cli_reply_release(&reply);
+    return is_achieved;
+}
+
+/* Linked promotions have the same images, which must be right for each of the stages. A stage that
+ * has committed them needs none. needs: a list of items for each target. */
+static int join_needs(const struct cli_client *client, const struct cli_all_from *all,
+                      const json_t *targets, const json_t *needs, json_t *items)
+{
+    size_t first = 0;
+
+    while (first + 1 < json_array_size(needs) &&
+           json_array_size(json_array_get(needs, first)) == 0) {
+        first++;
+    }
+    json_array_extend(items, json_array_get(needs, first));
+    for (size_t i = 0; i < json_array_size(needs); i++) {
+        const json_t *own = json_array_get(needs, i);
+        const char *to = json_string_value(json_array_get(targets, i));
+
+        if (!json_equal(own, items) &&
+            (json_array_size(own) > 0 || !has_items(client, all->pipeline, to, items))) {
+            return cli_fail(
+                CLI_BLOCKED,
+                "nothing was promoted: %s and %s do not need the same images from %s. "
+                "Promote to each stage separately, or select services with --repositories PATTERN",
+                json_string_value(json_array_get(targets, first)), to, all->from);
+        }
+    }
+    return CLI_OK;
+}
+
 int cli_all_from(const struct cli_client *client, struct cli_all_from *all, const char *pipeline,
                  const json_t *targets, const struct cli_list *tags, json_t *items)
 {
     const char *first = json_string_value(json_array_get(targets, 0));
-    json_t *document;
+    json_t *needs = json_pack("[[]]"), *document;
     int code;
 
     all->has_several_targets = json_array_size(targets) > 1;
-    code = add_difference(client, all, pipeline, first, tags, items, &document);
-    /* Linked promotions have the same images, which must be right for each of the stages. */
+    code = add_difference(client, all, pipeline, first, tags, json_array_get(needs, 0), &document);
     for (size_t i = 1; i < json_array_size(targets) && code == CLI_OK; i++) {
         const char *to = json_string_value(json_array_get(targets, i));
         struct cli_all_from other = *all;
         json_t *own = json_array(), *difference;
 
         code = add_difference(client, &other, all->pipeline, to, tags, own, &difference);
-        if (code == CLI_OK && !json_equal(own, items)) {
-            code = cli_fail(
-                CLI_BLOCKED,
-                "nothing was promoted: %s and %s do not need the same images from %s. "
-                "Promote to each stage separately, or select services with --repositories PATTERN",
-                first, to, all->from);
-        }
+        json_array_append_new(needs, own);
         json_decref(difference);
-        json_decref(own);
     }
+    code = code != CLI_OK ? code : join_needs(client, all, targets, needs, items);
+    json_decref(needs);
     if (code == CLI_OK && json_array_size(items) == 0) {
         report_nothing(all, targets, document);
     }

@@ -29,9 +29,10 @@ struct decision {
     const char *verb;   /* For sentences. */
     const char *route;  /* Below the promotion's. */
     bool is_about_plan; /* It is shown first, and the decision is for exactly this one. */
+    const char *done;   /* For a decision that is safe to repeat: "approved". Otherwise NULL. */
 };
 
-/* Mention the user's earlier approval of this plan: a new one replaces its time and comment. */
+/* Mention the user's earlier approval of this plan, which a new one may renew. */
 static void print_earlier_approval(const struct cli_client *client, const json_t *promotion)
 {
     const json_t *approval;
@@ -77,6 +78,8 @@ static void print_trial(const json_t *promotion, const char *verb)
 
     if (cli_is_quiet()) {
         cli_line("%s", id);
+    } else if (cli_promotion_is_closed(promotion)) {
+        cli_line("%s is already %s.", id, cli_text(promotion, "state"));
     } else {
         cli_line("You would %s %s%s.", verb, id,
                  finishes ? ", which would commit the promotion" : "");
@@ -128,14 +131,36 @@ static void print_linked_states(const json_t *answer)
     }
 }
 
-static int send_decision(const struct cli_client *client, const struct cli_call *call,
-                         const char *id)
+/* Like cli_fetch(), but the call's body is borrowed. */
+static int fetch_decided(const struct cli_client *client, const struct cli_call *call,
+                         const struct decision *decision, json_t **out)
 {
-    json_t *promotion;
+    struct cli_reply reply;
+    bool is_first;
     int code;
 
-    json_incref(call->body);
-    code = cli_fetch(client, call, &promotion);
+    if (decision->done == NULL) {
+        json_incref(call->body);
+        return cli_fetch(client, call, out);
+    }
+    code = cli_request_retrying(client, *call, &reply, &is_first);
+    code = code != CLI_OK ? code : cli_reply_check(&reply);
+    *out = code == CLI_OK ? json_incref(reply.body) : NULL;
+    if (is_first && json_is_true(json_object_get(*out, "is_repeat"))) {
+        (void)fflush(stdout);
+        cli_note("nothing changed: promotion %s was already %s", cli_text(*out, "id"),
+                 decision->done);
+    }
+    cli_reply_release(&reply);
+    return code;
+}
+
+static int send_decision(const struct cli_client *client, const struct cli_call *call,
+                         const struct decision *decision, const char *id)
+{
+    json_t *promotion;
+    int code = fetch_decided(client, call, decision, &promotion);
+
     if (code == CLI_OK && (cli_wants_data() || cli_is_quiet())) {
         cli_promotion_print(promotion);
     } else if (code == CLI_OK) {
@@ -231,8 +256,10 @@ static int decide(const struct cli_args *args, const struct decision *decision, 
     if (body == NULL) {
         return cli_fail(CLI_USAGE, "names and texts must be valid UTF-8");
     }
-    code = is_alone ? cli_promotion_find(args->client, args->items[0], CLI_PICK_OPEN, id)
-                    : cli_promotion_find_linked(args->client, args->items[0], decision->verb, id);
+    code = decision->done == NULL
+               ? cli_promotion_find(args->client, args->items[0], CLI_PICK_OPEN, id)
+               : cli_promotion_find_decided(args->client, args->items[0], decision->verb, is_alone,
+                                            id);
     if (code == CLI_OK && (decision->is_about_plan || args->is_dry_run || !is_alone)) {
         const struct cli_call call = {.method = "GET",
                                       .path = CLI_PATH("/api/v1/promotions/%s", id)};
@@ -247,7 +274,7 @@ static int decide(const struct cli_args *args, const struct decision *decision, 
         code = bind_linked(args->client, decision, promotions, body);
     }
     if (code == CLI_OK && decision->is_about_plan && given.plan == NULL &&
-        !cli_is_id(args->items[0])) {
+        !cli_is_id(args->items[0]) && !cli_promotion_is_closed(promotion)) {
         code = cli_unseen_confirm_promotion(args, promotion, decision->verb);
     }
     if (code == CLI_OK) {
@@ -255,7 +282,7 @@ static int decide(const struct cli_args *args, const struct decision *decision, 
             "POST", CLI_PATH("/api/v1/promotions/%s/%s", id, decision->route), body};
 
         code = args->is_dry_run ? try_decision(args->client, &call, decision->verb, promotions)
-                                : send_decision(args->client, &call, id);
+                                : send_decision(args->client, &call, decision, id);
     }
     json_decref(promotions);
     json_decref(promotion);
@@ -263,21 +290,21 @@ static int decide(const struct cli_args *args, const struct decision *decision, 
     return code;
 }
 
-static int vote(const struct cli_args *args, const char *verb)
+static int vote(const struct cli_args *args, const char *verb, const char *done)
 {
-    return decide(args, &(struct decision){verb, "approvals", true},
+    return decide(args, &(struct decision){verb, "approvals", true, done},
                   json_pack("{s:s, s:s}", "decision", verb, "comment",
                             given.reason != NULL ? given.reason : ""));
 }
 
 static int run_approve(const struct cli_args *args)
 {
-    return vote(args, "approve");
+    return vote(args, "approve", "approved by you");
 }
 
 static int run_reject(const struct cli_args *args)
 {
-    return vote(args, "reject");
+    return vote(args, "reject", "rejected by you");
 }
 
 static int run_override(const struct cli_args *args)
@@ -290,12 +317,12 @@ static int run_override(const struct cli_args *args)
     body = json_pack("{s:s, s:s*, s:o*}", "reason", given.reason, "ttl", given.lifetime, "freeze",
                      given.freeze ? json_true() : NULL);
     cli_add_list(body, "gates", &given.gates);
-    return decide(args, &(struct decision){"override", "overrides", true}, body);
+    return decide(args, &(struct decision){"override", "overrides", true, NULL}, body);
 }
 
 static int run_cancel(const struct cli_args *args)
 {
-    return decide(args, &(struct decision){"cancel", "cancel", false},
+    return decide(args, &(struct decision){"cancel", "cancel", false, "cancelled"},
                   json_pack("{s:s}", "reason", given.reason != NULL ? given.reason : ""));
 }
 

@@ -456,7 +456,7 @@ static int lift_all(const struct cli_args *args, const json_t *holds)
     json_t *changes = json_array(), *result = json_pack("{s:o}", "changes", changes);
     int code = CLI_OK;
 
-    if (args->spelling == CLI_NEW) {
+    if (args->spelling == CLI_NEW && json_array_size(holds) > 0) {
         json_t *released;
 
         code = fetch_released(args, holds, &released);
@@ -473,7 +473,7 @@ static int lift_all(const struct cli_args *args, const json_t *holds)
                                                      "before", hold));
         }
     }
-    if (cli_wants_data() && json_array_size(changes) > 0) {
+    if (cli_wants_data() && (code == CLI_OK || json_array_size(changes) > 0)) {
         cli_print_data(result);
     }
     json_decref(result);
@@ -671,9 +671,10 @@ static int unfreeze(const struct cli_args *args, const json_t *holds)
             json_array_append(matches, hold);
         }
     }
-    code = json_array_size(matches) > 0
-               ? lift(args, matches)
-               : cli_fail(CLI_FAILED, "stage %s of %s has no freeze of its own", stage, pipeline);
+    if (json_array_size(matches) == 0) {
+        cli_note("nothing changed: stage %s of %s has no freeze of its own", stage, pipeline);
+    }
+    code = lift(args, matches);
     json_decref(matches);
     (void)fflush(stdout);
     return report_others(holds, pipeline, stage) && code == CLI_OK ? CLI_BLOCKED : code;

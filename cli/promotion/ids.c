@@ -158,27 +158,6 @@ static int search_list(const struct cli_client *client, const char *query, struc
     return cli_fetch(client, &call, NULL);
 }
 
-static int find_by_image(const struct cli_client *client, const char *text, enum cli_pick pick,
-                         json_t **out)
-{
-    json_t *matches = *out = json_array();
-    struct search search = {.most = LINKED_MAX + 1, .matches = matches};
-    int code = cli_image_try(client, text, &search.image);
-
-    if (search.image.digest[0] != '\0' && strchr(text, '@') != NULL) {
-        search.image.tag[0] = '\0'; /* REPOSITORY:TAG@DIGEST means this digest and no other. */
-    }
-    code = code != CLI_OK ? code : search_list(client, "state=open", &search);
-    if (code == CLI_OK && json_array_size(matches) == 0 && pick == CLI_PICK_LATEST) {
-        search.most = 1;
-        code = search_list(client, "order=newest", &search);
-    }
-    return code == CLI_OK && json_array_size(matches) == 0
-               ? cli_fail(CLI_FAILED, "%s has no %spromotion: see caisson promotion list", text,
-                          pick == CLI_PICK_OPEN ? "open " : "")
-               : code;
-}
-
 static bool are_linked(const json_t *promotion, const json_t *other)
 {
     const json_t *links = json_object_get(promotion, "linked");
@@ -209,9 +188,86 @@ static void narrow_linked(json_t *matches, const char *verb)
     json_array_append_new(matches, chosen);
 }
 
-/* verb: NULL, or as for cli_promotion_find_linked(). */
-static int find(const struct cli_client *client, const char *text, enum cli_pick pick,
-                const char *verb, char id[CLI_ID_MAX])
+/* Only the server knows who the caller is, so it is asked with a dry run. */
+static bool would_accept(const struct cli_client *client, const json_t *promotion, const char *verb)
+{
+    bool is_cancel = strcmp(verb, "cancel") == 0, is_accepted;
+    const char *id = cli_text(promotion, "id");
+    const struct cli_call call = {
+        "POST",
+        CLI_PATH("/api/v1/dry-run/promotions/%s/%s", cli_is_id(id) ? id : "-",
+                 is_cancel ? "cancel" : "approvals"),
+        json_pack("{s:s*}", "decision", is_cancel ? NULL : verb), .is_quiet = true};
+    struct cli_reply reply;
+
+    is_accepted = cli_request(client, &call, &reply) == CLI_OK && reply.status == 200;
+    cli_reply_release(&reply);
+    return is_accepted;
+}
+
+/* The caller can decide no open promotion of the image, so look for one that the same decision has
+ * ended. Only the image's latest request counts: an earlier one says nothing about it now. */
+static int find_repeated(const struct cli_client *client, const char *verb, struct search *search)
+{
+    json_t *matches = search->matches, *open = json_array_get(matches, 0), *latest;
+    int code;
+
+    if (open != NULL && (json_array_size(matches) > 1 || json_object_get(open, "linked") == NULL ||
+                         cli_linked_may(open, verb) || would_accept(client, open, verb))) {
+        return CLI_OK;
+    }
+    search->matches = json_array();
+    code = search_list(client, "order=newest", search);
+    latest = open != NULL ? open : json_array_get(search->matches, 0);
+    for (size_t i = 0; i < json_array_size(search->matches); i++) {
+        json_t *other = json_array_get(search->matches, i);
+
+        if ((other == latest || are_linked(latest, other)) && cli_promotion_is_closed(other) &&
+            would_accept(client, other, verb)) {
+            json_array_clear(matches);
+            json_array_append(matches, other);
+            break;
+        }
+    }
+    json_decref(search->matches);
+    search->matches = matches;
+    return code;
+}
+
+struct wanted {
+    enum cli_pick pick;
+    const char *verb; /* NULL, or with is_alone as for cli_promotion_find_decided(). */
+    bool is_alone;
+};
+
+static int find_by_image(const struct cli_client *client, const char *text, struct wanted wanted,
+                         json_t **out)
+{
+    json_t *matches = *out = json_array();
+    struct search search = {.most = LINKED_MAX + 1, .matches = matches};
+    int code = cli_image_try(client, text, &search.image);
+
+    if (search.image.digest[0] != '\0' && strchr(text, '@') != NULL) {
+        search.image.tag[0] = '\0'; /* REPOSITORY:TAG@DIGEST means this digest and no other. */
+    }
+    code = code != CLI_OK ? code : search_list(client, "state=open", &search);
+    if (code == CLI_OK && json_array_size(matches) == 0 && wanted.pick == CLI_PICK_LATEST) {
+        search.most = 1;
+        code = search_list(client, "order=newest", &search);
+    }
+    if (json_array_size(matches) > 0 && wanted.verb != NULL && !wanted.is_alone) {
+        narrow_linked(matches, wanted.verb);
+    }
+    code = code != CLI_OK || wanted.verb == NULL ? code
+                                                 : find_repeated(client, wanted.verb, &search);
+    return code == CLI_OK && json_array_size(matches) == 0
+               ? cli_fail(CLI_FAILED, "%s has no %spromotion: see caisson promotion list", text,
+                          wanted.pick == CLI_PICK_OPEN ? "open " : "")
+               : code;
+}
+
+static int find(const struct cli_client *client, const char *text, struct wanted wanted,
+                char id[CLI_ID_MAX])
 {
     bool is_id = cli_is_id(text);
     json_t *matches;
@@ -221,7 +277,7 @@ static int find(const struct cli_client *client, const char *text, enum cli_pick
         memcpy(id, text, CLI_ID_MAX);
         return CLI_OK;
     }
-    if (!is_id && pick == CLI_PICK_NONE) {
+    if (!is_id && wanted.pick == CLI_PICK_NONE) {
         return cli_fail(CLI_USAGE, "'%.64s' is not a promotion id: see caisson promotion list",
                         text);
     }
@@ -232,10 +288,7 @@ static int find(const struct cli_client *client, const char *text, enum cli_pick
                         text);
     }
     code = is_id ? find_by_prefix(client, text, &matches)
-                 : find_by_image(client, text, pick, &matches);
-    if (code == CLI_OK && !is_id && verb != NULL) {
-        narrow_linked(matches, verb);
-    }
+                 : find_by_image(client, text, wanted, &matches);
     code = code != CLI_OK ? code : choose(text, matches, id);
     json_decref(matches);
     return code;
@@ -244,11 +297,11 @@ static int find(const struct cli_client *client, const char *text, enum cli_pick
 int cli_promotion_find(const struct cli_client *client, const char *text, enum cli_pick pick,
                        char id[CLI_ID_MAX])
 {
-    return find(client, text, pick, NULL, id);
+    return find(client, text, (struct wanted){.pick = pick}, id);
 }
 
-int cli_promotion_find_linked(const struct cli_client *client, const char *text, const char *verb,
-                              char id[CLI_ID_MAX])
+int cli_promotion_find_decided(const struct cli_client *client, const char *text, const char *verb,
+                               bool is_alone, char id[CLI_ID_MAX])
 {
-    return find(client, text, CLI_PICK_OPEN, verb, id);
+    return find(client, text, (struct wanted){CLI_PICK_OPEN, verb, is_alone}, id);
 }

@@ -36,9 +36,10 @@ enum cli_pick {
  * message: CLI_USAGE if several fit, which it lists. */
 int cli_promotion_find(const struct cli_client *client, const char *text, enum cli_pick pick,
                        char id[CLI_ID_MAX]) MUST_USE;
-/* The same for CLI_PICK_OPEN, but an image may have several open promotions if all are linked. The
- * result is then the first one that the caller may decide. verb: "approve", "reject", "cancel". */
-int cli_promotion_find_linked(const struct cli_client *client, const char *text, const char *verb,
-                              char id[CLI_ID_MAX]) MUST_USE;
+/* The same for a decision, whose verb is "approve", "reject" or "cancel". Unless is_alone, an image
+ * may have several open promotions if all are linked; the result is then the first one that the
+ * caller may decide. The result may have ended, if the decision would only be a repetition. */
+int cli_promotion_find_decided(const struct cli_client *client, const char *text, const char *verb,
+                               bool is_alone, char id[CLI_ID_MAX]) MUST_USE;
 
 #endif

@@ -11,7 +11,6 @@
 #include "cli/progress.h"
 #include "cli/promotion/ids.h"
 #include "cli/promotion/linked.h"
-#include "cli/promotion/twins.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
 #include "promotion/views/linked_view.h"
@@ -20,8 +19,8 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Requests for a promotion. Each carries an idempotency key, so that repeating it while the cluster
- * has no leader cannot create a second promotion. */
+/* Requests for a promotion. Each carries an idempotency key, so that repeating it after a lost
+ * response cannot create a second promotion. */
 
 #define RETRY_MS    15000
 #define POLL_US     500000
@@ -52,39 +51,47 @@ static bool is_fetching(const struct cli_reply *reply, char shown[256])
     return true;
 }
 
-/* Repeat the request until the cluster answers, for at most RETRY_MS, and while it fetches the
- * image. *is_first: the first attempt was answered. */
-static int send_request(const struct cli_client *client, const char *key, json_t *body,
-                        struct cli_reply *reply, bool *is_first)
+/* A node's own 502 or 504 is about another registry, and has the reason in its body. */
+static bool is_lost_by_proxy(const struct cli_reply *reply)
+{
+    return (reply->status == 502 || reply->status == 504) &&
+           json_object_get(reply->body, "errors") == NULL;
+}
+
+int cli_request_retrying(const struct cli_client *client, struct cli_call call,
+                         struct cli_reply *reply, bool *is_first)
 {
     uint64_t end = clock_monotonic_ms() + RETRY_MS;
     char shown[256] = "";
-    bool has_told = false;
-    unsigned n;
-    int code;
+    bool was_lost = false;
 
-    for (n = 1;; n++) {
-        struct cli_call call = {.method = "POST",
-                                .path = "/api/v1/promotions",
-                                .body = json_incref(body),
-                                .idempotency_key = key,
-                                .is_repeated = has_told};
+    for (unsigned n = 1;; n++) {
+        int code;
+        bool is_lost;
 
+        json_incref(call.body);
         code = cli_request(client, &call, reply);
+        is_lost = code == CLI_OK && is_lost_by_proxy(reply);
         if (code == CLI_OK && reply->status == 503 && is_fetching(reply, shown)) {
             end = clock_monotonic_ms() + RETRY_MS;
             n = 0;
         }
-        if ((code == CLI_OK && reply->status != 503) || clock_monotonic_ms() >= end) {
-            if (has_told && code != CLI_OK) {
+        if (is_lost && !was_lost) { /* The proxy may have waited for longer than RETRY_MS. */
+            cli_note("the server responded with status %ld: trying again for %d s", reply->status,
+                     RETRY_MS / 1000);
+            end = clock_monotonic_ms() + RETRY_MS;
+            was_lost = true;
+        }
+        if ((code == CLI_OK && reply->status != 503 && !is_lost) || clock_monotonic_ms() >= end) {
+            if (call.is_repeated && code != CLI_OK) {
                 (void)cli_fail(CLI_NO_QUORUM, "no response within %d s", RETRY_MS / 1000);
             }
             *is_first = n == 1;
             return code;
         }
-        if (code != CLI_OK && !has_told) {
+        if (code != CLI_OK && !call.is_repeated) {
             fprintf(stderr, "trying again for %d s\n", RETRY_MS / 1000);
-            has_told = true;
+            call.is_repeated = true;
         }
         cli_reply_release(reply);
         usleep(POLL_US);
@@ -216,24 +223,54 @@ static bool wait_for_layers(const struct cli_client *client, json_t **promotion)
     return is_current;
 }
 
-/* A key that was used before returns the old promotion, whatever its state is now. */
+/* key: the user's, if the first attempt was answered; otherwise NULL. A key that was used before
+ * returns the old promotion, whatever its state is now. Nodes of version 0.9 know only that kind of
+ * repetition, and do not name it. */
 static void report_repeat(const json_t *promotion, const char *key)
 {
-    if (is_linked(promotion)) {
-        promotion = json_array_get(json_object_get(promotion, "promotions"), 0);
+    const char *repetition = cli_text_or(promotion, "repetition", "key");
+
+    if (!json_is_true(json_object_get(promotion, "is_repeat"))) {
+        return;
     }
-    fprintf(stderr,
-            "caisson: no new promotion was requested: the key %.200s was already used for this "
-            "promotion, requested %s; use a new key to request another\n",
-            key, CLI_TIME(cli_time_of(json_object_get(promotion, "created"))));
+    if (strcmp(repetition, "open") == 0) {
+        cli_note("no new promotion was requested, because your identical promotion %s %s",
+                 cli_text(promotion, "id"),
+                 cli_promotion_is_closed(promotion) ? "was still open" : "is still open");
+    } else if (strcmp(repetition, "achieved") == 0) {
+        cli_note(
+            "nothing %s: stage %s already has the requested images and tags, since revision %lld",
+            json_object_get(promotion, "id") != NULL ? "changed" : "would change",
+            cli_text(promotion, "to"), (long long)json_member_int(promotion, "revision", 0));
+    } else if (key != NULL) {
+        cli_note("no new promotion was requested: the key %.200s was already used for this "
+                 "promotion, requested %s; use a new key to request another",
+                 key, CLI_TIME(cli_time_of(json_object_get(promotion, "created"))));
+    }
+}
+
+/* Notes on the response for one stage. key: as for report_repeat(). */
+static void report_response(const json_t *promotion, const char *key, uint64_t wait_ms)
+{
+    const json_t *identical = json_object_get(promotion, "identical");
+
+    report_repeat(promotion, key);
+    if (identical != NULL) {
+        cli_note("an identical promotion is already open: %s, requested by %s. To cancel one "
+                 "of them, use `caisson promotion cancel`",
+                 cli_text(identical, "id"), cli_text(identical, "requester"));
+    }
+    /* A log shows no progress, and the promotion can still commit after its job is cancelled. */
+    if (wait_ms > 0 && isatty(STDERR_FILENO) != 1 && cli_is_id(cli_text(promotion, "id")) &&
+        !cli_promotion_is_closed(promotion) && is_worth_waiting(promotion)) {
+        cli_note("waiting for promotion %s to %s, which stays open if you interrupt this",
+                 cli_text(promotion, "id"), cli_text(promotion, "to"));
+    }
 }
 
 /* *promotion and the result are as for wait_for(). */
 static bool follow(const struct cli_client *client, uint64_t wait_ms, json_t **promotion)
 {
-    if (!cli_promotion_is_closed(*promotion)) {
-        cli_twin_report(client, *promotion);
-    }
     return wait_ms > 0 ? wait_for(client, wait_ms, promotion) : wait_for_layers(client, promotion);
 }
 
@@ -322,8 +359,11 @@ static int show_end(const struct cli_client *client, json_t *promotion, uint64_t
 static int create(const struct cli_client *client, json_t *body, const char *key, uint64_t *wait_ms,
                   json_t **promotion)
 {
-    struct cli_reply reply = {0};
     char made[KEY_HEX_MAX];
+    const struct cli_call call = {"POST", "/api/v1/promotions", body,
+                                  .idempotency_key = key != NULL ? key : made};
+    struct cli_reply reply = {0};
+    const json_t *linked;
     uint64_t began_ms = clock_monotonic_ms(), server_ms = SERVER_MS, spent_ms;
     bool is_first = false;
     int code;
@@ -334,7 +374,7 @@ static int create(const struct cli_client *client, json_t *body, const char *key
         json_object_set_new(body, "wait", json_integer(1));
     }
     random_hex(made, (KEY_HEX_MAX - 1) / 2);
-    code = send_request(client, key != NULL ? key : made, body, &reply, &is_first);
+    code = cli_request_retrying(client, call, &reply, &is_first);
     /* The server's wait counts, but a longer fetch from another registry does not. */
     spent_ms = clock_monotonic_ms() - began_ms;
     spent_ms = spent_ms < server_ms ? spent_ms : server_ms;
@@ -345,8 +385,11 @@ static int create(const struct cli_client *client, json_t *body, const char *key
     if (code == CLI_OK && *promotion == NULL) {
         code = cli_reply_check(&reply);
     }
-    if (is_first && key != NULL && json_is_true(json_object_get(*promotion, "is_repeat"))) {
-        report_repeat(*promotion, key);
+    linked = json_object_get(*promotion, "promotions");
+    report_response(linked != NULL ? json_array_get(linked, 0) : *promotion, is_first ? key : NULL,
+                    *wait_ms);
+    for (size_t i = 1; i < json_array_size(linked); i++) {
+        report_response(json_array_get(linked, i), NULL, *wait_ms);
     }
     cli_reply_release(&reply);
     return code;
@@ -356,17 +399,9 @@ int cli_promotion_request(const struct cli_client *client, json_t *body, const c
                           uint64_t wait_ms, json_t *results)
 {
     bool is_dry_run = json_is_true(json_object_get(body, "dry_run"));
-    /* With a key, the caller decides what counts as a repetition. */
-    json_t *promotion = is_dry_run || key != NULL ? NULL : cli_twin_find_repeated(client, body);
-    int code = CLI_OK;
+    json_t *promotion = NULL;
+    int code = create(client, body, key, &wait_ms, &promotion);
 
-    if (promotion != NULL) {
-        cli_note(
-            "no new promotion was requested, because your identical promotion %s is still open",
-            cli_text(promotion, "id"));
-    } else {
-        code = create(client, body, key, &wait_ms, &promotion);
-    }
     json_decref(body);
     return promotion != NULL ? show_end(client, promotion, wait_ms, is_dry_run, results) : code;
 }

@@ -62,6 +62,7 @@ static json_t *listed_json(struct catalog_txn *txn, const struct lease *lease)
 {
     json_t *json = lease_json(lease);
 
+    json_object_set_new(json, "updated", json_of_time(lease->time_ms));
     if (catalog_lease_accounts(txn, lease).size > 0) {
         json_object_set_new(json, "synced", json_true());
         json_object_set_new(

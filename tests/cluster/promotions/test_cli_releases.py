@@ -175,8 +175,7 @@ def test_a_repeated_request_follows_the_open_promotion(cluster, new_shop):
     shop("promotion", "cancel", request_twice("rollback", f"{shop.prod}/web"))
 
 
-@pytest.mark.parametrize("difference, is_twin", [(["--tag", "b"], False), (["--reason", "CHG-2"], True),
-                                                 (["--idempotency-key", "again"], True)])
+@pytest.mark.parametrize("difference, is_twin", [(["--tag", "b"], False), (["--reason", "CHG-2"], True)])
 def test_a_different_request_opens_another_promotion(new_shop, difference, is_twin):
     shop = new_shop(gates=[{"id": "4eyes", "type": "approvals", "rules": [{"min": 1}]}])
     shop.push("web", "1.0")
@@ -262,7 +261,7 @@ def test_holds_end_by_the_names_that_made_them(new_shop):
     freeze = ("stage", "freeze", shop.prod, "--reason", "incident")
     shop(*freeze, "--dry-run")
     shop(*freeze, "--until", "tuesday", code=64)
-    shop("stage", "unfreeze", shop.prod, code=1)
+    assert "nothing changed" in shop("stage", "unfreeze", shop.prod).stderr
     own = shop(*freeze, "--until", "2099-12-24 18:00", "-q").stdout.strip()
     shop("freeze", shop.prod, "--reason", "by the old spelling")
     wide = shop.json("hold", "create", "--pipeline", shop.name, "--reason", "holidays")["id"]

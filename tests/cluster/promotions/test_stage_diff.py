@@ -429,10 +429,10 @@ def test_several_stages_must_need_the_same_images(cluster, team):
     team.promote_all(*both, "--repositories", "*/*/api")
     assert digests("api/manifests/1.0.0") == [api, api]
 
-    # The first stage needs nothing now. That is no success for the second.
-    refused = team.promote_all(*both, code=2)
-    assert "do not need the same images" in refused and "nothing to promote" not in refused
-    assert "Changes for demo:" in refused
+    # The first stage has the image already, so only the second gets a promotion.
+    said = team.promote_all(*both)
+    assert "stage test already has" in said and "nothing to promote" not in said and "Changes for demo:" in said
+    assert digests("web/manifests/1.1.0") == [second, second]
     said = team.promote_all(*both, "--repositories", "*/*/api", "-o", "json")
     assert said.count('"services"') == 1 and "no image that is new to test or demo" in said
 
