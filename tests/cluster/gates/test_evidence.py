@@ -90,9 +90,7 @@ def test_a_signature_lets_a_promotion_through_that_was_blocked(cluster, keys, ru
     refused = shop.promote(3)
     assert refused.status == 412, refused
     assert "does not count" in shop.gate(refused, "sig")["detail"], refused.json()
-    # Only one of the two can set the tag.
-    other = refused.json()["errors"][0]["detail"]["id"]
-    assert call(cluster, 1, f"{API}/{other}/cancel", {}, "POST").status == 200
+    assert refused.json()["errors"][0]["detail"]["id"] == promotion
 
     signature = attacher.sign(2, shop.repository, shop.digest, [keys["stranger"], keys["ci"]])
     done = shop.committed(promotion)
