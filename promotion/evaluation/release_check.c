@@ -2,12 +2,14 @@
 
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gates.h"
+#include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/stage_sources.h"
 #include "promotion/record/promotion.h"
 #include "promotion/releases/environment.h"
 #include "promotion/releases/kept_tags.h"
 #include "promotion/releases/list_changes.h"
+#include "promotion/releases/rollback.h"
 #include "promotion/releases/withdrawals.h"
 #include "store/catalog/level.h"
 
@@ -37,6 +39,25 @@ static bool changed_since_preview(struct catalog_txn *txn, const struct promotio
              "promotion " BYTES_FMT " changed the releases of " BYTES_FMT " after this was planned",
              BYTES_ARG(last.promotion), BYTES_ARG(repository));
     return true;
+}
+
+/* The request passed this rule, but a withdrawal or the setting may have come since. */
+static bool has_turned_back(struct catalog_txn *txn, const struct promotion *rollback,
+                            struct gate_outcome *out)
+{
+    const struct stage *stage = NULL;
+    struct pipeline *pipeline = NULL;
+    struct reason why = {""};
+
+    if (policy_load(txn, rollback->pipeline, &pipeline, NULL) == OK) {
+        stage = pipeline_stage(pipeline, rollback->to);
+    }
+    if (stage != NULL && rollback_check_forward(txn, stage, rollback, &why) != OK) {
+        refuse(out, "see caisson stage history");
+        snprintf(out->text, sizeof out->text, "%s", why.text);
+    }
+    pipeline_release(pipeline);
+    return why.text[0] != '\0';
 }
 
 /* A dry run has no id, and stands for a request that comes after everything in the log. */
@@ -100,7 +121,7 @@ bool release_check_fails(struct catalog_txn *txn, const struct promotion *promot
             return true;
         }
     }
-    return false;
+    return promotion_is(promotion, KIND_ROLLBACK) && has_turned_back(txn, promotion, out);
 }
 
 bool release_check_depends_on(const struct pipeline *pipeline, const struct stage *stage,

@@ -5,7 +5,8 @@
 
 /* The check "releases". A promotion is superseded if a release changed after its user decided: it
  * would bring back an image that was withdrawn since the request, or set a tag that was rolled back
- * in its source, or it is a rollback that would undo a promotion which its preview did not show. */
+ * in its source, or it is a rollback that would undo a promotion which its preview did not show,
+ * or that forward_only refuses by now. */
 
 struct buffer;
 struct catalog_txn;

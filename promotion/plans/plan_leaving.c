@@ -6,6 +6,7 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
 #include "promotion/releases/releases.h"
+#include "promotion/releases/rollback.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/level.h"
@@ -141,7 +142,7 @@ enum error plan_leaving_check(struct catalog_txn *txn, const struct stage *stage
     /* Where images are pushed, the release before becomes current by itself. */
     bool must_keep_one = promotion->rollback.hold == ROLLBACK_HOLDS_NONE &&
                          !promotion->rollback.is_retirement && stage->is_promotion_only;
-    enum error error = OK;
+    enum error error = rollback_check_forward(txn, stage, promotion, why);
 
     for (size_t i = promotion->n_items; i < promotion_size(promotion) && error == OK; i++) {
         for (size_t k = 0; k <= i && error == OK; k++) {

@@ -19,7 +19,8 @@ enum error plan_leaving_resolve(struct catalog_txn *txn, const struct pipeline *
                                 const struct stage *stage, const struct promotion_request *request,
                                 struct promotion *out, struct reason *why) MUST_USE;
 /* For sorted items with their targets. ERROR_INVALID: the items contradict each other.
- * ERROR_CONFLICT: a repository would be left without a current release. */
+ * ERROR_CONFLICT: a repository would be left without a current release, or forward_only
+ * refuses the rollback. */
 enum error plan_leaving_check(struct catalog_txn *txn, const struct stage *stage,
                               const struct promotion *promotion, struct reason *why) MUST_USE;
 /* Append what the plan's hash must cover. */

@@ -93,22 +93,27 @@ bool rollback_has_terms(const struct rollback_terms *terms)
 
 void rollback_terms_pack(struct buffer *out, const struct rollback_terms *terms)
 {
-    pack_array(out, 5);
+    pack_array(out, terms->is_chosen ? 6 : 5);
     pack_uint(out, terms->preview_index);
     pack_uint(out, terms->revision);
     pack_uint(out, terms->restores_ms);
     pack_uint(out, terms->hold);
     pack_bool(out, terms->is_retirement);
+    if (terms->is_chosen) {
+        pack_bool(out, true);
+    }
 }
 
 void rollback_terms_unpack(struct unpacker *in, struct rollback_terms *out)
 {
-    unpack_array_of(in, 5);
+    size_t n = unpack_array(in);
+
     out->preview_index = unpack_uint(in);
     out->revision = unpack_uint(in);
     out->restores_ms = unpack_uint(in);
     out->hold = (enum rollback_hold)unpack_uint(in);
     out->is_retirement = unpack_bool(in);
+    out->is_chosen = n > 5 && unpack_bool(in);
 }
 
 /* The rights are those that a request takes, without others that its auth context happened to have.

@@ -103,6 +103,9 @@ struct rollback_terms {
     uint64_t revision, restores_ms;
     enum rollback_hold hold;
     bool is_retirement; /* It may withdraw the last release, and keeps no image for rollbacks. */
+    /* Its user chose the revision, so it may undo another rollback in spite of forward_only. Nodes
+     * below LEVEL_RESILIENCE cannot read terms in which this is set. */
+    bool is_chosen;
 };
 
 struct approval {

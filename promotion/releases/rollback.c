@@ -5,6 +5,7 @@
 #include "base/digest_set.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "promotion/policy/pipeline.h"
 #include "promotion/policy/stage_tags.h"
 #include "promotion/record/attachment.h"
 #include "promotion/record/promotion.h"
@@ -13,7 +14,9 @@
 #include "promotion/releases/releases.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/level.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -208,33 +211,190 @@ static size_t find_restored(struct search *search)
     return n_left;
 }
 
-enum error rollback_find_releases(struct catalog_txn *txn, const struct stage *stage,
+static struct search *search_open(struct catalog_txn *txn, const struct stage *stage,
                                   struct bytes repository,
-                                  const struct environment_instant *instant, rollback_visit visit,
-                                  void *data, struct reason *why)
+                                  const struct environment_instant *instant)
 {
     struct search *search = memory_zero(sizeof *search);
-    enum error error = OK;
 
-    search->visit = visit;
-    search->data = data;
     releases_open(txn, stage, repository, instant, &search->then);
     releases_open(txn, stage, repository, &ENVIRONMENT_NOW, &search->now);
-    find_retagged(search);
-    find_withdrawn(search);
-    if (find_restored(search) == 0 && search->then.list.n > 0 && search->has_withdrawn &&
-        !search->has_heir) {
-        error = fail(why, ERROR_MANIFEST_UNKNOWN,
-                     BYTES_FMT
-                     " cannot be rolled back, because its releases of that time were "
-                     "deleted (see the stage's keep_revisions): choose a later revision, or roll "
-                     "back other images one by one (--repository)",
-                     BYTES_ARG(repository));
-    }
+    return search;
+}
+
+static enum error search_close(struct search *search, bool leaves_none, struct reason *why)
+{
+    struct bytes repository = search->now.repository;
+
     digest_set_release(&search->retagged);
     digest_set_release(&search->leaving);
     releases_close(&search->then);
     releases_close(&search->now);
     free(search);
-    return error;
+    if (!leaves_none) {
+        return OK;
+    }
+    return fail(why, ERROR_MANIFEST_UNKNOWN,
+                BYTES_FMT " cannot be rolled back, because its releases of that time were "
+                          "deleted (see the stage's keep_revisions): choose a later revision, or "
+                          "roll back other images one by one (--repository)",
+                BYTES_ARG(repository));
+}
+
+enum error rollback_find_releases(struct catalog_txn *txn, const struct stage *stage,
+                                  struct bytes repository,
+                                  const struct environment_instant *instant, rollback_visit visit,
+                                  void *data, struct reason *why)
+{
+    struct search *search = search_open(txn, stage, repository, instant);
+
+    search->visit = visit;
+    search->data = data;
+    find_retagged(search);
+    find_withdrawn(search);
+    return search_close(search,
+                        find_restored(search) == 0 && search->then.list.n > 0 &&
+                            search->has_withdrawn && !search->has_heir,
+                        why);
+}
+
+/* Other releases may have entered with it or after it, so the stored lists do not show which ones
+ * it replaced. The rules of succession do, if it enters the earlier list alone. */
+enum error rollback_find_replaced(struct catalog_txn *txn, const struct stage *stage,
+                                  struct bytes repository,
+                                  const struct environment_instant *instant,
+                                  const struct digest *bad, bool is_retag, rollback_visit visit,
+                                  void *data, struct reason *why)
+{
+    struct search *search = search_open(txn, stage, repository, instant);
+    struct release_list after = search->then.list;
+    struct release_entry entry = {
+        .digest = *bad, .n_tags = 1, .requested_ms = UINT64_MAX, .time_ms = UINT64_MAX};
+    size_t n_left = search->now.list.n;
+    struct tag_interval interval;
+    struct bytes tag;
+
+    TAG_OF_FOR_EACH (tag, txn, repository, bad) {
+        INTERVAL_FOR_EACH (interval, txn, repository, tag) {
+            if (is_restored_tag(search, &interval)) {
+                is_retag = false; /* See consider_restored_tag(). */
+                (void)digest_set_add(&search->retagged, &interval.digest);
+            }
+        }
+    }
+    tag_copy(entry.version, releases_version_of(&search->now, bad));
+    (void)release_list_enter(&after, &entry, 1);
+    for (size_t i = 0; i < search->then.list.n; i++) {
+        const struct release *old = &search->then.list.releases[i];
+        const struct release *new = release_list_find(&after, &old->digest);
+        const struct promotion_item item = {.target = repository, .root = old->digest};
+
+        if (!digest_equal(&old->digest, bad) &&
+            (digest_set_has(&search->retagged, &old->digest) ||
+             ((new == NULL || new->has_successor != old->has_successor) &&
+              image_has_tag(txn, repository, &old->digest) && stage_ever_had(txn, &item)))) {
+            visit(data, &old->digest, true);
+            n_left++;
+        }
+    }
+    visit(data, bad, is_retag);
+    return search_close(search, !is_retag && n_left <= 1, why);
+}
+
+/* --- forward_only ----------------------------------------------------------------------------- */
+
+#define MOVES_MAX 1000u /* The most moves of a tag that are searched for an image. */
+
+/* Each of these functions writes the id of the earlier rollback if it returns true. */
+static bool readmits(struct catalog_txn *txn, const struct promotion_item *item,
+                     const struct environment_instant *then, char id[PROMOTION_ID_SIZE + 1])
+{
+    struct withdrawals withdrawals = {.txn = txn, .repository = item->target};
+    const struct withdrawal now = withdrawal_find(txn, item->target, &item->root);
+    const struct withdrawal wanted = withdrawals_find(&withdrawals, &item->root, then);
+
+    withdrawals_close(&withdrawals);
+    memcpy(id, now.promotion, sizeof now.promotion);
+    return withdrawal_is_in_force(&now) && !withdrawal_is_in_force(&wanted);
+}
+
+static bool returns_tag(struct catalog_txn *txn, const struct promotion_item *item,
+                        char id[PROMOTION_ID_SIZE + 1])
+{
+    struct tag_interval interval;
+    enum promotion_kind kind;
+
+    for (size_t i = 0; i < item->n_tags; i++) {
+        INTERVAL_FOR_EACH_BACK (interval, txn, item->target, item->tags[i].name, MOVES_MAX) {
+            if (!digest_equal(&interval.digest, &item->root)) {
+                continue;
+            }
+            if (promotion_read_kind(txn, interval.to_promotion, &kind) != OK ||
+                kind != KIND_ROLLBACK) {
+                break;
+            }
+            snprintf(id, PROMOTION_ID_SIZE + 1, BYTES_FMT, BYTES_ARG(interval.to_promotion));
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The image's release in the stored list of the instant; all zeros if that does not have it. */
+static struct release stored_release(struct catalog_txn *txn, const struct promotion_item *item,
+                                     const struct environment_instant *instant)
+{
+    const struct release *release = NULL;
+    struct list_change change;
+    struct release_list list;
+
+    if (list_change_find(txn, item->target, instant, &change)) {
+        list_change_read(&change, &list);
+        release = release_list_find(&list, &item->root);
+    }
+    return release != NULL ? *release : (struct release){.entered_ms = 0};
+}
+
+/* The rollback of a retag withdraws nothing and moves no tag. Only the list shows it. */
+static bool repeats_retag(struct catalog_txn *txn, const struct promotion_item *item,
+                          const struct environment_instant *then, char id[PROMOTION_ID_SIZE + 1])
+{
+    const struct release now = stored_release(txn, item, &ENVIRONMENT_NOW);
+    const struct environment_instant restored = {.time_ms = now.restored_ms};
+    struct list_change change;
+
+    if (now.restored_ms <= then->time_ms ||
+        stored_release(txn, item, then).entered_ms <= now.entered_ms ||
+        !list_change_find(txn, item->target, &restored, &change)) {
+        return false;
+    }
+    snprintf(id, PROMOTION_ID_SIZE + 1, BYTES_FMT, BYTES_ARG(change.promotion));
+    return true;
+}
+
+enum error rollback_check_forward(struct catalog_txn *txn, const struct stage *stage,
+                                  const struct promotion *rollback, struct reason *why)
+{
+    /* Without a revision, this is the empty start of the log. */
+    const struct environment_instant then = {.time_ms = rollback->rollback.restores_ms};
+    char id[PROMOTION_ID_SIZE + 1];
+
+    if (!stage->is_forward_only || !promotion_is(rollback, KIND_ROLLBACK) ||
+        rollback->rollback.is_chosen || catalog_level(txn) < LEVEL_RESILIENCE) {
+        return OK;
+    }
+    for (size_t i = 0; i < rollback->n_items; i++) {
+        const struct promotion_item *item = &rollback->items[i];
+
+        if (readmits(txn, item, &then, id) || returns_tag(txn, item, id) ||
+            repeats_retag(txn, item, &then, id)) {
+            return fail(why, ERROR_CONFLICT,
+                        "this would undo the rollback %s of " BYTES_FMT
+                        ", and the pipeline is forward_only: name the bad release with caisson "
+                        "rollback REPOSITORY:TAG, or choose a revision with --to-revision (both "
+                        "need version 0.10)",
+                        id, BYTES_ARG(item->target));
+        }
+    }
+    return OK;
 }

@@ -124,6 +124,12 @@ static enum error parse_terms(const json_t *document, struct promotion_request *
                                           &terms->preview_index, why);
     error = error != OK ? error : document_choice(document, place, "hold", holds, &hold, why);
     terms->hold = (enum rollback_hold)hold;
+    if (error == OK) {
+        error = document_bool(document, place, "revision_is_chosen", &terms->is_chosen, why);
+    }
+    if (error == OK && terms->is_chosen && terms->revision == 0) {
+        return fail(why, ERROR_INVALID, "revision_is_chosen requires revision");
+    }
     return error != OK ? error
                        : document_bool(document, place, "retire", &terms->is_retirement, why);
 }
@@ -250,10 +256,11 @@ static void hash_body(struct promotion_body *out)
 
 enum error promotion_body_parse(struct bytes json, struct promotion_body *out, struct reason *why)
 {
-    static const char *const allowed[] = {"pipeline", "kind",     "to",       "items",
-                                          "expect",   "reason",   "answers",  "dry_run",
-                                          "wait",     "withdraw", "revision", "preview_index",
-                                          "hold",     "retire",   NULL};
+    static const char *const allowed[] = {
+        "pipeline", "kind",          "to",      "items",  "expect",
+        "reason",   "answers",       "dry_run", "wait",   "withdraw",
+        "revision", "preview_index", "hold",    "retire", "revision_is_chosen",
+        NULL};
     /* In the order of enum promotion_kind; automatic ones cannot be requested. */
     static const char *const kinds[] = {"promote", "rollback", "sync", NULL};
     size_t kind = 0;

@@ -20,7 +20,8 @@
  * also have these members, and then needs no items:
  *    "withdraw": [{"repo": "prod/shop/web", "digest" or "tag", "delete_tags": ["1.4.3"],
  *                  "keep_release": false}],
- *    "revision": 7, "preview_index": 1042, "hold": "stage" or "repository", "retire": false */
+ *    "revision": 7, "revision_is_chosen": false, "preview_index": 1042,
+ *    "hold": "stage" or "repository", "retire": false */
 
 struct promotion_body {
     struct promotion_request request; /* Borrows from the document. */
