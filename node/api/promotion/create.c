@@ -28,6 +28,7 @@
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
+#include "store/catalog/level.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -59,6 +60,16 @@ static void created(struct promotion_call *call, enum error error,
     exchange_forget_repositories(call->exchange); /* The promotion has its sources now. */
     exchange_set_header(call->exchange, "Location", "/api/v1/promotions/%s", call->id);
     promotion_call_evaluate_after(call, result);
+}
+
+/* Earlier versions cannot read this term, and have no forward_only for it to matter to. */
+static void drop_new_terms(struct promotion_call *call)
+{
+    struct catalog_txn txn;
+
+    catalog_read(exchange_worker(call->exchange)->catalog, &txn);
+    call->body.request.rollback.is_chosen &= catalog_level(&txn) >= LEVEL_RESILIENCE;
+    catalog_read_end(&txn);
 }
 
 static void propose_create(struct promotion_call *call)
@@ -230,6 +241,7 @@ static void create_body_cb(struct exchange *exchange, struct bytes text)
         return;
     }
     expand_names(call);
+    drop_new_terms(call);
     if (!may_request(call)) {
         promotion_call_end(call);
         return;
