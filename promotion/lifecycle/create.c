@@ -416,6 +416,7 @@ static bool is_in_history(struct catalog_txn *txn, struct bytes id, struct outco
 static bool answer_repeat(const struct command_context *context, struct bytes key,
                           const struct digest *request_hash, struct outcome *outcome)
 {
+    enum promotion_kind kind;
     struct digest first;
     struct bytes id;
 
@@ -427,6 +428,12 @@ static bool answer_repeat(const struct command_context *context, struct bytes ke
     }
     if (digest_equal(&first, request_hash)) {
         apply_answer(outcome, id, OK, "", "", true);
+    } else if (promotion_read_kind(context->txn, id, &kind) == OK && kind == KIND_ROLLBACK) {
+        /* Earlier clients plan a repeated rollback anew, so a new key would undo the first one. */
+        (void)outcome_fail(outcome, ERROR_IDEMPOTENCY,
+                           "this Idempotency-Key was used for another request, which became "
+                           "rollback %.*s: see caisson stage history before you roll back again",
+                           BYTES_ARG(id));
     } else {
         (void)outcome_fail(outcome, ERROR_IDEMPOTENCY,
                            "this Idempotency-Key was used for another request, which became "
