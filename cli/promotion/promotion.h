@@ -87,5 +87,8 @@ json_t *cli_promotion_of_reply(const struct cli_reply *reply);
  * promotion is closed. results: a list that gets the promotion; NULL: print it. */
 int cli_promotion_request(const struct cli_client *client, json_t *body, const char *key,
                           uint64_t wait_ms, json_t *results) MUST_USE;
+/* The same for a promotion that was requested earlier. Takes ownership of its document. */
+int cli_promotion_resume(const struct cli_client *client, json_t *promotion, uint64_t wait_ms,
+                         json_t *results) MUST_USE;
 
 #endif

@@ -370,3 +370,9 @@ int cli_promotion_request(const struct cli_client *client, json_t *body, const c
     json_decref(body);
     return promotion != NULL ? show_end(client, promotion, wait_ms, is_dry_run, results) : code;
 }
+
+int cli_promotion_resume(const struct cli_client *client, json_t *promotion, uint64_t wait_ms,
+                         json_t *results)
+{
+    return show_end(client, promotion, wait_ms, false, results);
+}
