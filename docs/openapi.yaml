@@ -4580,6 +4580,7 @@ paths:
                         may_push: {type: boolean, description: "Whether the caller can currently push, restore and set expiry times here"}
                         may_delete: {type: boolean, description: Whether the caller can currently delete here}
                         may_administer: {type: boolean, description: Whether the caller has the permission admin here}
+                        has_earlier_release: {type: boolean, description: 'Only with stage. False if the repository is known to have nothing to roll back to'}
                   pattern: {type: string, description: 'The parameter repositories, if it was given'}
                   last: {type: string, nullable: true, description: Pass this value to get the next page. Null on the last page}
         default: {$ref: '#/components/responses/Errors'}
@@ -5251,6 +5252,9 @@ paths:
             Only the tags that a rollback to that time restores: the items for a promotion of the kind rollback. 404 if
             the stage no longer has one of their images.
         - {name: delete_tags, in: query, schema: {type: boolean}, description: 'With rollback: also list all tags that are newer than that time'}
+        - {name: choose, in: query, schema: {type: boolean}, description: 'With rollback: add choice to the response. Without revision, preview the rollback of the last change, or of release'}
+        - {name: release, in: query, schema: {type: string}, description: 'With choose and repository: the bad release, as a tag, a digest, or the start of a digest with its algorithm. Other releases stay as they are. The repository need not exist'}
+        - {name: idempotency_key, in: query, schema: {type: string, maxLength: 128}, description: 'With choose: first look for a promotion that the caller requested with this Idempotency-Key'}
         - {$ref: '#/components/parameters/pageSize'}
         - {$ref: '#/components/parameters/pageAfter'}
       responses:
@@ -5268,6 +5272,24 @@ paths:
                   revision: {type: integer, description: 'The latest revision of the stage, also for an earlier time'}
                   is_changed_only: {type: boolean, description: As requested by changed or rollback}
                   repositories: {type: array, items: {$ref: '#/components/schemas/RepositoryTags'}}
+                  choice:
+                    type: object
+                    description: Only with choose, from version 0.10 on. There is a preview only if the outcome is possible
+                    required: [outcome, revision, repository, promotions]
+                    properties:
+                      outcome:
+                        type: string
+                        enum: [possible, first, absent, withdrawn, replaced, moving_tag, repeated, key_used]
+                        description: >-
+                          first: nothing came before. absent, withdrawn, replaced: the state of the release.
+                          moving_tag: forward_only requires a version or a digest. repeated, key_used: the key was
+                          used for this request, or for another one. Reasons are not compared.
+                      revision: {type: integer, description: The revision to go back to; 0 unless the outcome is possible}
+                      repository: {type: string, nullable: true, description: The full name of the repository}
+                      promotions: {type: array, description: The promotions that were requested with the key, items: {type: string}}
+                      digest: {type: string, description: 'Of the release, if it is known'}
+                      tags: {type: array, description: The tags that the release has, items: {type: string}}
+                      waiting: {type: array, description: The open promotions that would bring the release, items: {type: string}}
                   rollback:
                     type: object
                     description: On the first page, if requested; what the rollback does not change, and what it does to releases
@@ -5288,6 +5310,7 @@ paths:
                           stops: {type: array, description: The open promotions that the withdrawals would stop, items: {type: string}}
                           holds_automatic: {type: boolean, description: The rollback would hold automatic promotions}
                           preview_index: {type: integer, description: Send this with the request}
+                          revision_is_chosen: {type: boolean, description: 'From feature level 10 on: the query named the revision. Send this with the request'}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/environments/{stage}/changes:
     parameters:
@@ -6887,7 +6910,10 @@ components:
         name: {type: string}
         number: {type: integer}
         revision: {type: string}
-        document: {type: object}
+        document:
+          type: object
+          properties:
+            forwardOnly: {type: boolean, description: A repeated request undoes no release and no rollback}
         yaml: {type: string, description: The document as caisson pipeline show prints it. Present only if it was requested}
         change_waits: {type: boolean, description: A change of it waits for approval}
     Candidate:
@@ -6952,6 +6978,7 @@ components:
               delete_tags: {type: array, maxItems: 16, description: Tags of the image to delete; this requires the permission delete, items: {type: string}}
               keep_release: {type: boolean, description: Only delete the tags}
         revision: {type: integer, description: The revision whose releases the items of a rollback restore}
+        revision_is_chosen: {type: boolean, description: 'The user chose the revision. Without this, a pipeline with forwardOnly refuses a rollback that undoes a rollback or a withdrawal (412, CONFLICT)'}
         preview_index: {type: integer, description: The rollback is superseded if the releases of its repositories change after this index of the log}
         hold: {type: string, enum: [stage, repository], description: 'The automatic promotions that a rollback with items or a revision holds; default: stage'}
         retire: {type: boolean, description: 'Allow withdrawing the last release of a repository, and keep none of its images for rollbacks'}

@@ -19,7 +19,9 @@
 #include "promotion/record/promotion.h"
 #include "promotion/record/revisions.h"
 #include "promotion/releases/environment.h"
+#include "promotion/releases/list_changes.h"
 #include "promotion/releases/rollback.h"
+#include "promotion/releases/rollback_choice.h"
 #include "promotion/scans/image_scan.h"
 #include "promotion/views/release_states.h"
 #include "store/catalog/access/rights.h"
@@ -87,10 +89,12 @@ enum error query_instant(struct api_call *call, const struct pipeline *pipeline,
     return OK;
 }
 
-/* ?repository=. With a wrong name, an empty answer would look as if nothing had changed. */
+/* ?repository=. With a wrong name, an empty answer would look as if nothing had changed. A
+ * retired service is no wrong name, and the first promotion of a named release may have failed. */
 static enum error read_repository(struct api_call *call, struct environment_part *part)
 {
     struct bytes named, capture;
+    struct list_change last;
 
     if (!exchange_query(call->exchange, "repository", 0, &named)) {
         return OK;
@@ -102,7 +106,9 @@ static enum error read_repository(struct api_call *call, struct environment_part
     part->only = exchange_repository(call->exchange, named);
     if (!repository_pattern_match(&part->stage->repos, part->only, &capture) ||
         !exchange_may_in(call->exchange, call->txn, ACTION_PULL, part->only) ||
-        catalog_repository_exists(call->txn, part->only) != OK) {
+        (catalog_repository_exists(call->txn, part->only) != OK &&
+         !list_change_find(call->txn, part->only, &ENVIRONMENT_NOW, &last) &&
+         api_query(call, "release").size == 0)) {
         return fail(call->why, ERROR_NOT_FOUND,
                     "stage %s has no repository " BYTES_FMT
                     " that you may read: see caisson stage show",
@@ -189,7 +195,7 @@ static void add_state(struct catalog_txn *txn, const struct environment_part *pa
  * was then. */
 static json_t *repositories_json(struct api_call *call, const struct pipeline *pipeline,
                                  struct environment_part part, enum selection selection,
-                                 struct list_page *page)
+                                 const struct rollback_choice *choice, struct list_page *page)
 {
     struct scan_source summaries = {.findings = skip_findings};
     struct image_scan scan = {.txn = call->txn,
@@ -221,7 +227,8 @@ static json_t *repositories_json(struct api_call *call, const struct pipeline *p
             release_states_close(states);
             states = NULL;
         }
-        if (!is_visible || !is_selected(call->txn, part.stage, selection, &tag)) {
+        if (!is_visible || !rollback_covers(call, choice, &tag) ||
+            !is_selected(call->txn, part.stage, selection, &tag)) {
             continue;
         }
         if (!list_page_take(page, &(struct list_position){index, repository, tag.interval.tag})) {
@@ -256,32 +263,43 @@ enum error environment_get(struct api_call *call)
     struct environment_part part = {.stage = NULL};
     struct list_page page = {.left = 0};
     struct pipeline *pipeline = NULL;
-    json_t *survey = NULL;
+    struct rollback_choice choice = {.revision = 0};
+    json_t *survey = NULL, *chosen = NULL;
     enum error error = query_stage(call, &pipeline, &part.stage);
+    bool is_planned;
 
     error = error != OK ? error : list_page_begin(call, UINT64_MAX, TAG_MAX_SIZE, &page);
     error = error != OK ? error : query_instant(call, pipeline, part.stage, &part.instant);
     error = error != OK ? error : read_repository(call, &part);
+    if (error == OK && selection == RESTORED_TAGS && query_is(call->exchange, "choose", "true")) {
+        error = rollback_read_choice(call, pipeline, page.after.number, &part, &choice, &chosen);
+    }
+    is_planned = chosen == NULL || choice.revision != 0;
     if (error == OK &&
         selection != RESTORED_TAGS) { /* A rollback needs only what is still there. */
         error = environment_check_kept(call->txn, &part, call->why);
     }
-    if (error == OK && selection == RESTORED_TAGS && page.after.repository.size == 0) {
-        error = rollback_survey(call, pipeline, &part, &survey);
+    if (error == OK && selection == RESTORED_TAGS && is_planned &&
+        page.after.repository.size == 0) {
+        error = rollback_survey(call, pipeline, &part, &choice, &survey);
     }
     if (error == OK) {
         /* The current revision, even for an earlier instant. */
         uint64_t revision =
             promotion_stage_revision(call->txn, bytes_of_string(pipeline->name), call->name);
-        json_t *repositories = repositories_json(call, pipeline, part, selection, &page);
+        json_t *repositories =
+            is_planned ? repositories_json(call, pipeline, part, selection, &choice, &page)
+                       : json_array();
 
         list_page_end(call, &page,
-                      json_pack("{s:s, s:s, s:I, s:I, s:b, s:o, s:o*}", "pipeline", pipeline->name,
-                                "stage", part.stage->name, "revision", (json_int_t)revision,
-                                "raft_index", (json_int_t)catalog_txn_index(call->txn),
-                                "is_changed_only", (int)(selection != ALL_TAGS), "repositories",
-                                repositories, "rollback", survey));
+                      json_pack("{s:s, s:s, s:I, s:I, s:b, s:o, s:o*, s:O*}", "pipeline",
+                                pipeline->name, "stage", part.stage->name, "revision",
+                                (json_int_t)revision, "raft_index",
+                                (json_int_t)catalog_txn_index(call->txn), "is_changed_only",
+                                (int)(selection != ALL_TAGS), "repositories", repositories,
+                                "rollback", survey, "choice", chosen));
     }
+    json_decref(chosen);
     pipeline_release(pipeline);
     return error;
 }

@@ -6,20 +6,156 @@
 #include "base/json.h"
 #include "node/access/decision.h"
 #include "node/api/operation.h"
+#include "node/api/promotion/visible.h"
 #include "node/api/promotion/withdrawn.h"
 #include "node/api/read.h"
 #include "node/api/version_tags.h"
 #include "node/http/exchange.h"
 #include "promotion/policy/pipeline.h"
+#include "promotion/record/attachment.h"
+#include "promotion/record/idempotency.h"
 #include "promotion/record/promotion.h"
 #include "promotion/releases/environment.h"
 #include "promotion/releases/rollback.h"
+#include "promotion/releases/rollback_choice.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/level.h"
 
+#include <stdio.h>
+
 /* What a rollback would change and what it would not, for the user who requests it. */
+
+/* --- how far it goes -------------------------------------------------------------------------- */
+
+/* Adds the promotions that the caller requested with the key. The last part of a large rollback has
+ * the key itself, and those before it have KEY/1, KEY/2 and so on. Returns the outcome, or NULL if
+ * the key is new. */
+static const char *find_earlier(struct api_call *call, const struct rollback_wish *wish,
+                                struct bytes key, json_t *ids)
+{
+    struct bytes actor = exchange_actor(call->exchange), name = key, id;
+    char text[PROMOTION_KEY_MAX + 1];
+    struct promotion earlier;
+    struct digest hash;
+
+    for (size_t n = 1; idempotency_find(call->txn, actor, name, &id, &hash) == OK; n++) {
+        bool is_same = promotion_load(call->txn, id, &earlier) == OK;
+        int size = snprintf(text, sizeof text, BYTES_FMT "/%zu", BYTES_ARG(key), n);
+
+        if (is_same) {
+            is_same = rollback_wish_led_to(call->txn, wish, &earlier);
+            promotion_release(&earlier);
+        }
+        if (is_same || n == 1) {
+            json_array_insert_new(ids, 0, json_of_text(id));
+        }
+        if (!is_same || size > PROMOTION_KEY_MAX) {
+            return is_same || n > 1 ? "repeated" : "key_used";
+        }
+        name = bytes_of_string(text);
+    }
+    return json_array_size(ids) > 0 ? "repeated" : NULL;
+}
+
+static void describe_named(struct api_call *call, const struct rollback_wish *wish,
+                           const struct rollback_choice *choice, json_t *out)
+{
+    json_t *tags = json_array(), *waiting = json_array();
+    struct promotion open;
+    struct bytes tag, id;
+
+    if (choice->digest.algorithm != 0) {
+        json_object_set_new(out, "digest", json_of_digest(&choice->digest));
+        TAG_OF_FOR_EACH (tag, call->txn, wish->repository, &choice->digest) {
+            if (!attachment_tag_is(tag) && (!choice->is_retag || bytes_equal(tag, wish->release))) {
+                json_array_append_new(tags, json_of_text(tag));
+            }
+        }
+    }
+    OPEN_PROMOTION_FOR_EACH (id, call->txn) {
+        if (promotion_load(call->txn, id, &open) == OK) {
+            if (rollback_wish_awaits(call->txn, wish, &open)) {
+                json_array_append_new(waiting, json_of_text(id));
+            }
+            promotion_release(&open);
+        }
+    }
+    json_object_update_new(out, json_pack("{s:o, s:o}", "tags", tags, "waiting", waiting));
+}
+
+static enum error check_wish(const struct rollback_wish *wish, struct bytes key, struct reason *why)
+{
+    if (key.size > PROMOTION_KEY_MAX || bytes_find(key, 0) >= 0) {
+        return fail(why, ERROR_INVALID, "the idempotency key must be a text of at most %d bytes",
+                    PROMOTION_KEY_MAX);
+    }
+    if (wish->release.size > 0 &&
+        (wish->repository.size == 0 || wish->revision != 0 ||
+         !(tag_is_valid(wish->release) || bytes_find(wish->release, ':') > 0))) {
+        return fail(why, ERROR_INVALID,
+                    "release must be a tag or a digest, with repository and without revision");
+    }
+    return OK;
+}
+
+enum error rollback_read_choice(struct api_call *call, const struct pipeline *pipeline,
+                                uint64_t seen, struct environment_part *part,
+                                struct rollback_choice *choice, json_t **out)
+{
+    static const char *const outcomes[] = {
+        [ROLLBACK_POSSIBLE] = "possible", [ROLLBACK_FIRST] = "first",
+        [ROLLBACK_ABSENT] = "absent",     [ROLLBACK_WITHDRAWN] = "withdrawn",
+        [ROLLBACK_REPLACED] = "replaced", [ROLLBACK_MOVING_TAG] = "moving_tag"};
+    struct bytes key = api_query(call, "idempotency_key");
+    struct access_view access;
+    struct rollback_wish wish = {.pipeline = pipeline,
+                                 .stage = part->stage,
+                                 .repository = part->only,
+                                 .release = api_query(call, "release"),
+                                 .seen = {.is_now = seen == 0, .index = seen},
+                                 .is_visible = promotion_item_is_visible,
+                                 .access = &access,
+                                 .deletes_tags = query_is(call->exchange, "delete_tags", "true")};
+    enum error error = api_query_uint(call, "revision", 0, INT64_MAX, &wish.revision);
+    json_t *ids = json_array();
+    const char *outcome = NULL;
+
+    exchange_view_access(call->exchange, call->txn, &access);
+    part->instant = ENVIRONMENT_NOW;
+    error = error != OK ? error : check_wish(&wish, key, call->why);
+    /* Below LEVEL_RELEASES, a rollback does not record its revision. Its request is compared. */
+    if (error == OK && key.size > 0 && seen == 0 &&
+        (wish.revision == 0 || catalog_level(call->txn) >= LEVEL_RELEASES)) {
+        outcome = find_earlier(call, &wish, key, ids);
+    }
+    if (error == OK && outcome == NULL) {
+        error = rollback_choose(call->txn, &wish, choice, call->why);
+        outcome = outcomes[choice->outcome];
+    }
+    if (error == OK && choice->revision != 0) {
+        error = environment_of_revision(call->txn, pipeline, part->stage, choice->revision,
+                                        &part->instant, call->why);
+    }
+    *out = json_pack("{s:s?, s:I, s:o, s:o}", "outcome", outcome, "revision",
+                     (json_int_t)choice->revision, "repository", json_of_text_or_null(part->only),
+                     "promotions", ids);
+    if (error == OK && wish.release.size > 0) {
+        describe_named(call, &wish, choice, *out);
+    }
+    return error;
+}
+
+bool rollback_covers(struct api_call *call, const struct rollback_choice *choice,
+                     const struct environment_tag *tag)
+{
+    struct tag_record now;
+
+    return choice->digest.algorithm == 0 ||
+           (catalog_tag(call->txn, tag->repository, tag->interval.tag, &now) == OK &&
+            digest_equal(&now.digest, &choice->digest));
+}
 
 /* --- tags that move --------------------------------------------------------------------------- */
 
@@ -52,6 +188,7 @@ struct sample {
 
 struct survey {
     struct api_call *call;
+    const struct rollback_choice *choice;
     struct bytes repository; /* The last one seen. */
     bool is_visible, has_hidden;
     struct sample newer, left, blocked;
@@ -133,19 +270,21 @@ static void add_newer_tag(struct survey *survey, const struct environment_tag *t
 static enum error survey_newer(struct survey *survey, const struct environment_part *part)
 {
     struct catalog_txn *txn = survey->call->txn;
+    /* A named release may have got some of its tags before the revision. */
+    bool takes_all = survey->choice->digest.algorithm != 0 && !survey->choice->is_retag;
     struct environment_part now = *part;
     struct environment_tag tag;
 
     now.instant.is_now = true;
     ENVIRONMENT_FOR_EACH (tag, txn, &now) {
         struct bytes repository = tag.repository, name = tag.interval.tag;
-        bool is_lost;
+        bool is_old = environment_is_at(&tag.interval, &part->instant), is_lost;
 
-        if (environment_is_at(&tag.interval, &part->instant) ||
-            environment_had_tag(txn, repository, name, &part->instant)) {
+        if (!rollback_covers(survey->call, survey->choice, &tag) ||
+            (is_old ? !takes_all : environment_had_tag(txn, repository, name, &part->instant))) {
             continue;
         }
-        is_lost = environment_lost_tag(txn, repository, name, &part->instant);
+        is_lost = !is_old && environment_lost_tag(txn, repository, name, &part->instant);
         if (!is_visible(survey, repository)) {
             survey->has_hidden |= is_lost;
         } else if (!is_lost) {
@@ -187,14 +326,19 @@ static void add_release(void *data, const struct digest *digest, bool is_restore
 
 static enum error survey_releases(struct survey *survey, const struct environment_part *part)
 {
+    const struct rollback_choice *choice = survey->choice;
     struct catalog_txn *txn = survey->call->txn;
 
     for (struct bytes name = environment_next_repository(txn, part, BYTES_NONE); name.size > 0;
          name = environment_next_repository(txn, part, name)) {
         bool is_shown = is_visible(survey, name);
-        enum error error = rollback_find_releases(txn, part->stage, name, &part->instant,
-                                                  add_release, survey,
-                                                  is_shown ? survey->call->why : NULL);
+        struct reason *why = is_shown ? survey->call->why : NULL;
+        enum error error = choice->digest.algorithm != 0
+                               ? rollback_find_replaced(txn, part->stage, name, &part->instant,
+                                                        &choice->digest, choice->is_retag,
+                                                        add_release, survey, why)
+                               : rollback_find_releases(txn, part->stage, name, &part->instant,
+                                                        add_release, survey, why);
 
         if (error != OK && is_shown) {
             return error;
@@ -209,19 +353,24 @@ static json_t *releases_json(const struct survey *survey, const struct pipeline 
     struct api_call *call = survey->call;
 
     return json_pack(
-        "{s:O, s:O, s:O*, s:o, s:b, s:I}", "restored", survey->restored, "withdrawn",
+        "{s:O, s:O, s:O*, s:o, s:b, s:I, s:o*}", "restored", survey->restored, "withdrawn",
         survey->withdrawn, "newer_tags", survey->newer_tags, "stops",
         withdrawn_stops_json(call->exchange, call->txn, pipeline, stage, survey->withdrawn),
         "holds_automatic", (int)stage->is_automatic, "preview_index",
-        (json_int_t)catalog_txn_index(call->txn));
+        (json_int_t)catalog_txn_index(call->txn), "revision_is_chosen",
+        catalog_level(call->txn) >= LEVEL_RESILIENCE
+            ? json_boolean(api_query(call, "revision").size > 0)
+            : NULL);
 }
 
 enum error rollback_survey(struct api_call *call, const struct pipeline *pipeline,
-                           const struct environment_part *part, json_t **out)
+                           const struct environment_part *part,
+                           const struct rollback_choice *choice, json_t **out)
 {
     bool has_releases = catalog_level(call->txn) >= LEVEL_RELEASES;
     struct survey survey = {
         .call = call,
+        .choice = choice,
         .newer.tags = json_array(),
         .left.tags = json_array(),
         .blocked.tags = json_array(),
@@ -233,7 +382,7 @@ enum error rollback_survey(struct api_call *call, const struct pipeline *pipelin
 
     *out = NULL;
     ENVIRONMENT_FOR_EACH (tag, call->txn, part) {
-        error = survey_then(&survey, part->stage, &tag);
+        error = rollback_covers(call, choice, &tag) ? survey_then(&survey, part->stage, &tag) : OK;
         if (error != OK) {
             break;
         }
