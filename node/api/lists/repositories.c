@@ -18,6 +18,7 @@
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
+#include "promotion/releases/rollback_choice.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/artifact_kind.h"
@@ -126,6 +127,10 @@ static json_t *repository_json(struct listing *listing, const struct repository_
                        stamp_json(txn, row->values[COLUMN_PULLED]));
     json_object_set_new(object, "may_administer",
                         json_boolean(access_view_may(&listing->access, ACTION_ADMIN, name)));
+    if (listing->stage != NULL) {
+        json_object_set_new(object, "has_earlier_release",
+                            json_boolean(rollback_may_be_possible(txn, name)));
+    }
     repository_summary_add(&(struct tags_view){txn, &listing->access, name}, stage, object, NULL);
     if (listing->is_visitor) {
         json_object_set_new(json_object_get(object, "newest"), "by", json_string(""));
