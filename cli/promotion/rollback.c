@@ -2,11 +2,13 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/escape.h"
 #include "base/json.h"
 #include "cli/answers.h"
 #include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/image_argument.h"
 #include "cli/output.h"
 #include "cli/promotion/promotion.h"
 #include "cli/promotion/rollback_request.h"
@@ -21,9 +23,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* `caisson stage rollback`. The server says which tags would go back, and which releases would be
- * restored and withdrawn. A promotion of the kind "rollback" then does that, through the stage's
- * gates and rules. */
+/* `caisson stage rollback`. The server says how far it goes, which tags would go back, and which
+ * releases would be restored and withdrawn. A promotion of the kind "rollback" then does that,
+ * through the stage's gates and rules. */
 
 static struct {
     const char *pipeline, *revision, *repository, *reason, *wait, *key;
@@ -35,132 +37,10 @@ struct rollback_request {
     const char *stage, *revision; /* The number to go back to. */
     char pipeline[CLI_NAME_MAX], instant[CLI_INSTANT_MAX], found_stage[CLI_NAME_MAX],
         found_revision[24];
+    struct cli_image image;
+    const char *release; /* The tag or digest of the bad release; NULL: none was named. */
     struct cli_rollback rollback;
 };
-
-/* --- the revision before ---------------------------------------------------------------------- */
-
-struct revision_search {
-    char real_name[NAME_MAX_SIZE + 1]; /* What a virtual or old name stands for; may be empty. */
-    int64_t last;
-    json_t *followed; /* Its keys are the repositories whose last change began in an earlier
-                         revision. */
-};
-
-/* If this fails, the history is searched only for the name that the user gave. */
-static void find_real_name(const struct cli_client *client, struct revision_search *search)
-{
-    const struct cli_call call = {
-        .method = "GET",
-        .path = CLI_PATH("/api/v1/access/explain?action=pull&repository=%s", given.repository),
-        .is_quiet = true};
-    struct cli_reply reply;
-
-    if (cli_request(client, &call, &reply) == CLI_OK && reply.status == 200) {
-        snprintf(search->real_name, sizeof search->real_name, "%s",
-                 cli_text(reply.body, "repository"));
-    }
-    cli_reply_release(&reply);
-}
-
-/* name: "repository:tag". */
-static bool is_tag_in(const char *name, const char *repository)
-{
-    size_t size = strlen(repository);
-
-    return strncmp(name, repository, size) == 0 && name[size] == ':';
-}
-
-/* Did it set a tag to another image? Some revisions only bring attachments, or the same again. */
-static bool moved_tag(const struct revision_search *search, const json_t *revision)
-{
-    const char *name;
-    json_t *move;
-
-    json_object_foreach(json_object_get(revision, "moved"), name, move)
-    {
-        if ((given.repository == NULL || is_tag_in(name, given.repository) ||
-             is_tag_in(name, search->real_name)) &&
-            strcmp(cli_text(move, "from"), cli_text(move, "to")) != 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool is_wanted(const struct revision_search *search, const char *repository)
-{
-    return given.repository == NULL || strcmp(repository, given.repository) == 0 ||
-           strcmp(repository, search->real_name) == 0;
-}
-
-/* A follow-up brought further tags of the release before it, and counts as one change with that. */
-static void read_revision(struct revision_search *search, const json_t *revision)
-{
-    bool is_first = search->last == 0, is_part = is_first && moved_tag(search, revision);
-    const char *repository;
-    json_t *change;
-
-    json_object_foreach(json_object_get(revision, "changed_releases"), repository, change)
-    {
-        if (is_first ? is_wanted(search, repository)
-                     : json_object_del(search->followed, repository) == 0) {
-            is_part = true;
-            if (bytes_equal_string(json_bytes(change), "follow_up")) {
-                json_object_set_new(search->followed, repository, json_true());
-            }
-        }
-    }
-    search->last = is_part ? json_member_int(revision, "revision", 0) : search->last;
-}
-
-static bool is_searching(const struct revision_search *search)
-{
-    return search->last == 0 || json_object_size(search->followed) > 0;
-}
-
-static bool history_page_cb(void *data, const json_t *page)
-{
-    const json_t *revisions = json_object_get(page, "revisions");
-
-    for (size_t i = 0; i < json_array_size(revisions) && is_searching(data); i++) {
-        read_revision(data, json_array_get(revisions, i));
-    }
-    return is_searching(data);
-}
-
-/* The revision before the last change of the stage, or of the repository. */
-static int find_revision(struct rollback_request *request)
-{
-    const char *what = given.repository != NULL ? given.repository : request->stage;
-    struct revision_search search = {.followed = json_object()};
-    const struct cli_call call = {.method = "GET",
-                                  .path = CLI_PATH("/api/v1/environments/%s/history?pipeline=%s",
-                                                   request->stage, request->pipeline),
-                                  .page_cb = history_page_cb,
-                                  .data = &search};
-    int code;
-
-    if (given.repository != NULL) {
-        find_real_name(request->client, &search);
-        what = search.real_name[0] != '\0' ? search.real_name : what;
-    }
-    code = cli_fetch(request->client, &call, NULL);
-    json_decref(search.followed);
-    if (code != CLI_OK) {
-        return code;
-    }
-    if (search.last <= 1) {
-        return cli_fail(CLI_FAILED, "%s has no earlier revision: see caisson stage history %s",
-                        what, request->stage);
-    }
-    snprintf(request->found_revision, sizeof request->found_revision, "%lld",
-             (long long)search.last - 1);
-    request->revision = request->found_revision;
-    cli_note("revision %lld last changed %s: rolling back to %s", (long long)search.last, what,
-             request->revision);
-    return CLI_OK;
-}
 
 /* --- the promotions --------------------------------------------------------------------------- */
 
@@ -168,16 +48,29 @@ static int find_revision(struct rollback_request *request)
  * versions only know "changed", and their answer has no "rollback". */
 static int get_tags(const struct rollback_request *request, json_t **out)
 {
-    const struct cli_call call = {
-        .method = "GET",
-        .path = CLI_PATH("/api/v1/environments/%s?pipeline=%s%s&changed=true&rollback=true%s%s%s",
-                         request->stage, request->pipeline, request->instant,
-                         given.deletes_tags ? "&delete_tags=true" : "",
-                         given.repository != NULL ? "&repository=" : "",
-                         given.repository != NULL ? given.repository : "")};
-    int code = cli_fetch(request->client, &call, out);
+    struct buffer path;
+    int code;
 
+    buffer_init(&path, CLI_URL_MAX);
+    buffer_print(&path,
+                 "/api/v1/environments/%s?pipeline=%s%s&changed=true&rollback=true&choose=true",
+                 request->stage, request->pipeline, request->instant);
+    escape_parameter(&path, "delete_tags", given.deletes_tags ? "true" : NULL);
+    escape_parameter(&path, "repository", given.repository);
+    escape_parameter(&path, "release", request->release);
+    escape_parameter(&path, "idempotency_key",
+                     request->rollback.args->is_dry_run ? NULL : given.key);
+    code = cli_fetch(request->client,
+                     &(struct cli_call){.method = "GET", .path = buffer_string(&path)}, out);
+    buffer_release(&path);
+    if (code == CLI_OK && request->revision == NULL && json_object_get(*out, "choice") == NULL) {
+        return cli_fail(CLI_FAILED,
+                        "%s runs an older version that cannot choose the revision: use an upgraded "
+                        "node, or specify the stage or repository with --to-revision",
+                        request->client->server);
+    }
     if (code == CLI_OK && json_object_get(*out, "rollback") == NULL &&
+        json_object_get(*out, "choice") == NULL &&
         (given.repository != NULL || !json_is_true(json_object_get(*out, "is_changed_only")))) {
         return cli_fail(
             CLI_FAILED,
@@ -236,14 +129,14 @@ static void add_releases(struct rollback_request *request, const json_t *release
     json_object_set_new(rollback->body, "revision",
                         json_integer(strtoll(request->revision, NULL, 10)));
     json_object_set(rollback->body, "preview_index", json_object_get(releases, "preview_index"));
+    json_object_set(rollback->body, "revision_is_chosen",
+                    json_object_get(releases, "revision_is_chosen"));
     json_object_set_new(rollback->body, "hold",
                         json_string(given.repository != NULL ? "repository" : "stage"));
 }
 
 static int read_plan(struct rollback_request *request, const json_t *plan)
 {
-    json_object_set_new(request->rollback.body, "pipeline", json_string(request->pipeline));
-    json_object_set_new(request->rollback.body, "to", json_string(request->stage));
     add_tags(&request->rollback, json_object_get(plan, "repositories"));
     if (releases_of(plan) != NULL) {
         add_releases(request, releases_of(plan));
@@ -473,17 +366,102 @@ void cli_rollback_warn_if_undoing(const json_t *promotion)
     }
 }
 
+/* --- when there is no revision to go back to ---------------------------------------------------
+ */
+
+/* A repetition that adds --delete-tags does what the first run would have done. */
+static int delete_kept_tags(struct rollback_request *request, const json_t *plan)
+{
+    const json_t *choice = json_object_get(plan, "choice"), *tags = json_object_get(choice, "tags");
+    struct cli_args asking = *request->rollback.args;
+    char names[512];
+    int code;
+
+    for (size_t i = 0; i < json_array_size(tags); i++) {
+        cli_rollback_delete_tag(&request->rollback, cli_text(choice, "repository"),
+                                cli_text(choice, "digest"),
+                                json_string_value(json_array_get(tags, i)));
+    }
+    json_object_set(request->rollback.body, "preview_index", json_object_get(plan, "raft_index"));
+    cli_join(tags, ", ", names, sizeof names);
+    cli_note("%s is withdrawn already, but still has tags to delete: %s",
+             CLI_IMAGE_TEXT(&request->image), names);
+    asking.spelling = CLI_NEW;
+    code = cli_confirm(&asking, "Delete these tags?");
+    return code != CLI_OK ? code : cli_rollback_request(&request->rollback);
+}
+
+static int explain_choice(struct rollback_request *request, const json_t *plan)
+{
+    const json_t *choice = json_object_get(plan, "choice");
+    const char *outcome = cli_text(choice, "outcome"), *image = CLI_IMAGE_TEXT(&request->image);
+    FILE *out = cli_wants_data() || cli_is_quiet() ? stderr : stdout;
+
+    if (json_array_size(json_object_get(choice, "promotions")) > 0) {
+        return cli_rollback_resume(&request->rollback, json_object_get(choice, "promotions"),
+                                   strcmp(outcome, "repeated") == 0);
+    }
+    if (request->release == NULL) {
+        return cli_fail(CLI_FAILED, "%s has no earlier revision: see caisson stage history %s",
+                        cli_text_or(choice, "repository", request->stage), request->stage);
+    }
+    if (strcmp(outcome, "moving_tag") == 0) {
+        return cli_fail(CLI_BLOCKED,
+                        "the tag %s moves, so a repetition would roll back another release, and "
+                        "the pipeline is forward_only: specify the bad release by its version or "
+                        "digest (see caisson stage show %s)",
+                        request->release, request->stage);
+    }
+    if (strcmp(outcome, "withdrawn") == 0) {
+        if (given.deletes_tags && json_array_size(json_object_get(choice, "tags")) > 0) {
+            return delete_kept_tags(request, plan);
+        }
+        fprintf(out, "nothing changed: %s is withdrawn already\n", image);
+    } else if (strcmp(outcome, "absent") == 0) {
+        fprintf(out, "nothing changed: stage %s does not have %s\n", request->stage, image);
+    } else if (strcmp(outcome, "replaced") == 0) {
+        fprintf(out,
+                "nothing changed: a later release has replaced %s. To withdraw its image all the "
+                "same, use caisson image withdraw\n",
+                image);
+    } else {
+        return cli_fail(CLI_FAILED,
+                        "%s is the first release, so there is none to go back to: promote a fix, "
+                        "or take it out of the stage with caisson image withdraw",
+                        image);
+    }
+    if (cli_wants_data()) {
+        cli_print_data(plan);
+    }
+    return CLI_OK;
+}
+
+/* A job that gave up waiting for its promotion has not ended it. */
+static void warn_of_waiting(const json_t *ids)
+{
+    (void)fflush(stdout);
+    for (size_t i = 0; i < json_array_size(ids); i++) {
+        const char *id = json_string_value(json_array_get(ids, i));
+
+        cli_note("warning: a promotion of this release is still open, and can commit later. To "
+                 "stop it, run: caisson promotion cancel %s",
+                 id != NULL ? id : "ID");
+    }
+}
+
 /* --- the commands ----------------------------------------------------------------------------- */
 
-static bool is_stage_or_repository(const char *text)
+static bool is_place(const char *text)
 {
-    return cli_is_pipeline_name(text) ||
+    return cli_is_pipeline_name(text) || strpbrk(text, ":@") != NULL ||
            (strchr(text, '/') != NULL && repository_name_is_valid(bytes_of_string(text)));
 }
 
-/* A repository in place of the stage stands for both. */
+/* A repository or a release in place of the stage stands for the stage too. */
 static int find_stage(const struct cli_args *args, struct rollback_request *request)
 {
+    struct cli_image *image = &request->image;
+
     if (cli_is_pipeline_name(request->stage)) {
         return given.repository != NULL ? cli_pipeline_of(args->client, given.pipeline,
                                                           given.repository, request->pipeline, NULL)
@@ -494,7 +472,16 @@ static int find_stage(const struct cli_args *args, struct rollback_request *requ
         return cli_fail(CLI_USAGE,
                         "with --repository, also specify the stage: see caisson stage list");
     }
-    given.repository = request->stage;
+    if (cli_image_split(args->client, request->stage, image) != CLI_OK) {
+        return CLI_USAGE;
+    }
+    request->release = image->digest[0] != '\0' ? image->digest
+                       : image->tag[0] != '\0'  ? image->tag
+                                                : NULL;
+    if (request->release != NULL && given.revision != NULL) {
+        return cli_fail(CLI_USAGE, "specify either the bad release or --to-revision");
+    }
+    given.repository = image->repository;
     request->stage = request->found_stage;
     return cli_stage_of(args->client, given.pipeline, given.repository, request->pipeline,
                         request->found_stage);
@@ -513,7 +500,8 @@ static int read_request(const struct cli_args *args, struct rollback_request *re
             "--repository must be a repository of the stage, without a tag, such as prod/shop/web");
     }
     code = find_stage(args, request);
-    code = code != CLI_OK || request->revision != NULL ? code : find_revision(request);
+    json_object_set_new(request->rollback.body, "pipeline", json_string(request->pipeline));
+    json_object_set_new(request->rollback.body, "to", json_string(request->stage));
     return code != CLI_OK ? code
                           : cli_instant_query(args, request->revision, NULL, request->instant);
 }
@@ -543,6 +531,32 @@ static int confirm_revision(const struct cli_args *args, const struct rollback_r
                 : CLI_OK;
 }
 
+static int follow_plan(const struct cli_args *args, struct rollback_request *request,
+                       const json_t *plan)
+{
+    const json_t *choice = json_object_get(plan, "choice");
+    long long revision = json_member_int(choice, "revision", 0);
+    int code;
+
+    if (choice != NULL && revision == 0) {
+        code = explain_choice(request, plan);
+        warn_of_waiting(json_object_get(choice, "waiting"));
+        return code;
+    }
+    if (request->revision == NULL) {
+        snprintf(request->found_revision, sizeof request->found_revision, "%lld", revision);
+        request->revision = request->found_revision;
+        cli_note("revision %lld %s %s: rolling back to %lld", revision + 1,
+                 request->release != NULL ? "is the first to undo for" : "last changed",
+                 request->release != NULL ? args->items[0]
+                                          : cli_text_or(choice, "repository", request->stage),
+                 revision);
+    }
+    code = read_plan(request, plan);
+    code = code != CLI_OK ? code : confirm_revision(args, request, plan);
+    return code != CLI_OK ? code : roll_back(request, plan);
+}
+
 static int run_rollback(const struct cli_args *args)
 {
     struct rollback_request request = {
@@ -551,17 +565,14 @@ static int run_rollback(const struct cli_args *args)
     int code = read_request(args, &request);
 
     code = code != CLI_OK ? code : get_tags(&request, &plan);
-    code = code != CLI_OK ? code : read_plan(&request, plan);
-    code = code != CLI_OK ? code : confirm_revision(args, &request, plan);
-    code = code != CLI_OK ? code : roll_back(&request, plan);
+    code = code != CLI_OK ? code : follow_plan(args, &request, plan);
     cli_rollback_close(&request.rollback);
     json_decref(plan);
     return code;
 }
 
 #define ONE_PLACE                                                                                  \
-    {1, 1, "specify one stage, or a repository without a tag: see caisson stage list",             \
-     is_stage_or_repository}
+    {1, 1, "specify one stage, repository or release: see caisson stage list", is_place}
 
 #define OPTIONS                                                                                    \
     CLI_OPTION("--pipeline", given.pipeline), CLI_OPTION("--to-revision", given.revision),         \
@@ -574,12 +585,12 @@ static const struct cli_option released_options[] = {
     OPTIONS, CLI_OLD_OPTION("--image", given.repository), CLI_OLD_OPTION("--key", given.key), {0}};
 
 #define HELP(name)                                                                                 \
-    "Usage: caisson " name " STAGE|REPOSITORY [OPTIONS]\n"                                         \
+    "Usage: caisson " name " STAGE|REPOSITORY|IMAGE [OPTIONS]\n"                                   \
     "\n"                                                                                           \
     "  --repository NAME      roll back only this repository of STAGE\n"                           \
     "  --to-revision N        a revision from `caisson stage history`; default: the\n"             \
     "                         revision before the last change, even if that change\n"              \
-    "                         was a rollback\n"                                                    \
+    "                         was a rollback (forward_only refuses that)\n"                        \
     "  --delete-tags          also delete the tags that are newer than the revision,\n"            \
     "                         so that Flux selects the earlier version\n"                          \
     "  --reason TEXT          a reason to show to the approvers\n"                                 \
@@ -590,13 +601,15 @@ static const struct cli_option released_options[] = {
     "Creates a promotion that undoes the promotions after the revision. Moved tags\n"              \
     "return to their earlier images. The revision's releases become current again,\n"              \
     "and later releases are withdrawn. Tags that retention removed are not restored.\n"            \
+    "IMAGE names the bad release, as REPOSITORY:TAG or REPOSITORY@DIGEST. Only that\n"             \
+    "release is undone, and nothing changes unless it is current. Use this in CI.\n"               \
     "The rollback must pass the gates in the stage's \"rollback\" setting. Without that\n"         \
     "setting, it must pass all gates except soak, age, version, base-image, checklist\n"           \
     "and vulnerabilities. The command warns if scans found critical or high\n"                     \
     "vulnerabilities in an image that it restores.\n"                                              \
     "A rollback of more than 200 images is split into several promotions.\n" PROMOTION_EXIT_CODES  \
     "\nExamples:\n"                                                                                \
-    "  caisson " name " prod/shop/web\n"                                                           \
+    "  caisson " name " prod/shop/web:1.5.0\n"                                                     \
     "  caisson " name " prod --to-revision 88 --reason 'incident 1042'\n"
 
 const struct cli_command cli_rollback_commands[] = {

@@ -1,15 +1,18 @@
 #include "cli/promotion/rollback_request.h"
 
+#include "base/json.h"
 #include "base/text/duration.h"
 #include "cli/answers.h"
 #include "cli/change.h"
 #include "cli/client.h"
 #include "cli/output.h"
+#include "cli/promotion/ids.h"
 #include "cli/promotion/promotion.h"
 #include "cli/report.h"
 #include "promotion/record/promotion.h"
 
 #include <stdio.h>
+#include <string.h>
 
 /* For the items and expectations of one request. The API accepts 256 KiB with the other members. */
 #define PART_BYTES_MAX ((size_t)240 * 1024)
@@ -229,13 +232,28 @@ static void note_split(const json_t *entries, size_t n_parts)
     }
 }
 
+/* The list for the documents of n parts, or NULL: the released spelling prints one for each. */
+static json_t *results_open(const struct cli_rollback *rollback, size_t n)
+{
+    return n > 1 && cli_wants_data() && rollback->args->spelling == CLI_NEW ? json_array() : NULL;
+}
+
+static void results_close(json_t *results)
+{
+    if (results != NULL) {
+        json_t *all = json_pack("{s:o}", "promotions", results);
+
+        cli_print_data(all);
+        json_decref(all);
+    }
+}
+
 int cli_rollback_request(const struct cli_rollback *rollback)
 {
     json_t *entries = all_entries(rollback), *parts = parts_of(rollback, entries);
+    long long revision = json_member_int(rollback->body, "revision", 0);
     size_t n = json_array_size(parts);
-    /* The released spelling prints a document for each part. */
-    json_t *results =
-        n > 1 && cli_wants_data() && rollback->args->spelling == CLI_NEW ? json_array() : NULL;
+    json_t *results = results_open(rollback, n);
     int code = CLI_OK;
 
     if (n > 1) {
@@ -245,19 +263,57 @@ int cli_rollback_request(const struct cli_rollback *rollback)
         int last = request_part(rollback, json_array_get(parts, i), n - 1 - i, results);
 
         code = last != CLI_OK ? last : code;
+        /* Without the revision, the same command would undo the parts that have committed. */
         if (n > 1 && last != CLI_OK && last != CLI_WAITING) {
-            cli_note("stopped at promotion %zu of %zu: run the same command again to continue",
-                     i + 1, n);
+            cli_note("stopped at promotion %zu of %zu: run the same command again%s to continue",
+                     i + 1, n,
+                     revision > 0 ? CLI_TEXT_OF(" with --to-revision %lld", revision) : "");
         }
     }
-    if (results != NULL) {
-        json_t *all = json_pack("{s:o}", "promotions", results);
-
-        cli_print_data(all);
-        json_decref(all);
-    }
+    results_close(results);
     json_decref(parts);
     json_decref(entries);
+    return code;
+}
+
+static int resume_part(const struct cli_rollback *rollback, const char *id, bool is_same,
+                       json_t *results)
+{
+    const struct cli_call call = {
+        .method = "GET", .path = CLI_PATH("/api/v1/promotions/%s", cli_is_id(id) ? id : "-")};
+    json_t *promotion = NULL;
+    int code = is_same ? cli_fetch(rollback->args->client, &call, &promotion) : CLI_OK;
+
+    if (code != CLI_OK) {
+        return code;
+    }
+    if (!is_same ||
+        strcmp(cli_text(promotion, "reason"), cli_text(rollback->body, "reason")) != 0) {
+        json_decref(promotion);
+        return cli_fail(CLI_FAILED,
+                        "the idempotency key was used for another request, which became promotion "
+                        "%s: with a new key, name the bad release as REPOSITORY:TAG, so that you "
+                        "do not undo an earlier rollback",
+                        id);
+    }
+    cli_note("no new rollback was requested: the key %s was already used for this one",
+             rollback->key);
+    json_object_set_new(promotion, "is_repeat", json_true());
+    return cli_promotion_resume(rollback->args->client, promotion, rollback->wait_ms, results);
+}
+
+int cli_rollback_resume(const struct cli_rollback *rollback, const json_t *ids, bool is_same)
+{
+    json_t *results = results_open(rollback, json_array_size(ids));
+    int code = json_array_size(ids) > 0 ? CLI_OK : CLI_FAILED;
+
+    for (size_t i = 0; i < json_array_size(ids) && (code == CLI_OK || code == CLI_WAITING); i++) {
+        const char *id = json_string_value(json_array_get(ids, i));
+        int last = resume_part(rollback, id != NULL ? id : "", is_same, results);
+
+        code = last != CLI_OK ? last : code;
+    }
+    results_close(results);
     return code;
 }
 

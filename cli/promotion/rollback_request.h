@@ -39,6 +39,10 @@ bool cli_rollback_is_empty(const struct cli_rollback *rollback);
 
 /* Request the promotions, print them, and return the exit code. */
 int cli_rollback_request(const struct cli_rollback *rollback) MUST_USE;
+/* Like cli_rollback_request(), for the promotions that the key already stands for. is_same: the
+ * server found that they belong to the same request. If not, this fails. */
+int cli_rollback_resume(const struct cli_rollback *rollback, const json_t *ids,
+                        bool is_same) MUST_USE;
 /* Append the server's dry run of each promotion to the list. Returns CLI_OK, also if gates would
  * stop one, or an exit code after a message. */
 int cli_rollback_try(const struct cli_rollback *rollback, json_t *promotions) MUST_USE;

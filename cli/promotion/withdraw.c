@@ -30,13 +30,50 @@ struct withdrawing {
     bool is_retirement;
 };
 
+/* The tags and even the image may be gone after the first run, so only the record can tell. If this
+ * request fails, the others say why. */
+static bool is_done(const struct cli_args *args, const struct withdrawing *withdrawing)
+{
+    const struct cli_image *image = &withdrawing->image;
+    const struct cli_call call = {
+        .method = "GET",
+        .path = CLI_PATH("/api/v1/environments/"
+                         "%s?pipeline=%s&rollback=true&choose=true&repository=%s&release=%s",
+                         withdrawing->stage, withdrawing->pipeline, image->repository,
+                         image->digest[0] != '\0' ? image->digest : image->tag),
+        .is_quiet = true};
+    struct cli_reply reply;
+    const json_t *choice = cli_request(args->client, &call, &reply) == CLI_OK
+                               ? json_object_get(reply.body, "choice")
+                               : NULL;
+    bool is_withdrawn = strcmp(cli_text(choice, "outcome"), "withdrawn") == 0 &&
+                        json_array_size(json_object_get(choice, "tags")) == 0;
+
+    cli_reply_release(&reply);
+    return is_withdrawn;
+}
+
+static void say_nothing_changed(const struct cli_args *args, const struct withdrawing *withdrawing)
+{
+    cli_note("nothing to withdraw, so nothing changed: %s %s", args->items[0],
+             withdrawing->is_retirement ? "has no tags" : "is withdrawn already");
+    if (cli_wants_data()) {
+        json_t *nothing = json_pack("{s:[], s:[]}", "withdrawn", "deleted_tags");
+
+        cli_print_data(nothing);
+        json_decref(nothing);
+    }
+}
+
+/* The image is not looked up yet, unless its repository is not known otherwise. */
 static int read_argument(const struct cli_args *args, struct withdrawing *withdrawing)
 {
     const char *text = args->items[0];
 
     withdrawing->is_retirement = repository_name_is_valid(bytes_of_string(text));
     if (!withdrawing->is_retirement) {
-        return cli_image_locate(args->client, text, &withdrawing->image);
+        return strchr(text, '@') != NULL ? cli_image_split(args->client, text, &withdrawing->image)
+                                         : cli_image_name(args->client, text, &withdrawing->image);
     }
     if (!given.deletes_tags) {
         return cli_fail(CLI_USAGE,
@@ -81,8 +118,9 @@ static int make_plan(const struct cli_args *args, struct withdrawing *withdrawin
 {
     const char *repository = withdrawing->image.repository;
     json_t *content = NULL;
-    int code = cli_stage_of(args->client, given.pipeline, repository, withdrawing->pipeline,
-                            withdrawing->stage);
+    int code = withdrawing->is_retirement
+                   ? CLI_OK
+                   : cli_image_locate(args->client, args->items[0], &withdrawing->image);
 
     if (code == CLI_OK) {
         const struct cli_call call = {
@@ -138,14 +176,7 @@ static int confirm_and_request(const struct cli_args *args, const struct withdra
     if (json_array_size(deleted) == 0 &&
         (json_array_size(withdrawn) == 0 ||
          json_is_true(json_object_get(json_array_get(withdrawn, 0), "is_withdrawn")))) {
-        cli_note("nothing to withdraw: %s %s", args->items[0],
-                 withdrawing->is_retirement ? "has no tags" : "is withdrawn already");
-        if (cli_wants_data()) {
-            json_t *nothing = json_pack("{s:[], s:[]}", "withdrawn", "deleted_tags");
-
-            cli_print_data(nothing);
-            json_decref(nothing);
-        }
+        say_nothing_changed(args, withdrawing);
     } else {
         if (cli_asks(args)) {
             show_deleted(deleted);
@@ -172,9 +203,16 @@ static int run_withdraw(const struct cli_args *args)
     int code = cli_rollback_open(args, given.reason, given.wait, given.key, &withdrawing.rollback);
 
     code = code != CLI_OK ? code : read_argument(args, &withdrawing);
-    code = code != CLI_OK ? code : make_plan(args, &withdrawing);
-    code = code != CLI_OK ? code : cli_rollback_try(&withdrawing.rollback, promotions);
-    code = code != CLI_OK ? code : confirm_and_request(args, &withdrawing, promotions);
+    code = code != CLI_OK ? code
+                          : cli_stage_of(args->client, given.pipeline, withdrawing.image.repository,
+                                         withdrawing.pipeline, withdrawing.stage);
+    if (code == CLI_OK && !withdrawing.is_retirement && is_done(args, &withdrawing)) {
+        say_nothing_changed(args, &withdrawing);
+    } else {
+        code = code != CLI_OK ? code : make_plan(args, &withdrawing);
+        code = code != CLI_OK ? code : cli_rollback_try(&withdrawing.rollback, promotions);
+        code = code != CLI_OK ? code : confirm_and_request(args, &withdrawing, promotions);
+    }
     cli_rollback_close(&withdrawing.rollback);
     json_decref(promotions);
     return code;

@@ -136,7 +136,8 @@ export async function sendRequest(request) {
 /* --- a rollback: #/rollback/PIPELINE/STAGE/REVISION?repository=NAME&only=NAME,NAME ----------------------------- */
 
 /* "repository" limits the view to one image, and then the revision is optional. "only" has the ticked images,
- * and with "delete_tags", the tags that are newer than the revision are deleted. */
+ * and with "delete_tags", the tags that are newer than the revision are deleted. With "default", the server chose the
+ * revision, and not the user. */
 
 export const TAGS_MOST = 16;   /* Of one request item. */
 export const ITEMS_MOST = 200; /* Of one request. */
@@ -148,21 +149,27 @@ export const rollback = {
     follows: ['promotions', 'tags', 'pipelines', 'holds'],
     async load(place) {
         const [pipeline, to, revision] = place.rest.split('/');
-        const {repository, only, delete_tags: deletesTags} = place.query;
+        const {repository, only, delete_tags: deletesTags} = place.query, from = location.hash;
+        const then = await get(`environments/${part(to)}`, {pipeline, repository, changed: true, rollback: true,
+            delete_tags: deletesTags, ...revision ? {revision} : {choose: true}});
 
-        if (!revision) {
-            return {pipeline, to, isFound: await goToRevision(place, pipeline, to)};
-        }
-        const then = await get(`environments/${part(to)}`,
-            {pipeline, revision, repository, changed: true, rollback: true, delete_tags: deletesTags});
-
-        if (!then.is_changed_only || then.repositories.some(({tags}) => tags[0].current === undefined)) {
+        if (!then.is_changed_only || then.repositories.some(({tags}) => tags[0].current === undefined) ||
+            !(revision || then.choice)) {
             throw new Silence('this node runs an earlier version'); /* Another one may answer next. */
+        }
+        if (!revision) {
+            /* In the address, the revision stays the goal if somebody else rolls back meanwhile. */
+            if (then.choice.revision > 0 && location.hash === from) {
+                location.replace(address(place.view, `${pipeline}/${to}/${then.choice.revision}`,
+                    {...place.query, default: true}));
+            }
+            return {pipeline, to, isFound: then.choice.revision > 0};
         }
         const repositories = changedRepositories(then), releases = then.rollback?.releases;
         const chosen = repositories.filter(({name}) => !only || only.split(',').includes(name));
         /* Until every node is upgraded, a rollback only moves tags. */
-        const terms = releases && {revision: Number(revision), preview_index: releases.preview_index};
+        const terms = releases && {revision: Number(revision), preview_index: releases.preview_index,
+            ...releases.revision_is_chosen && !place.query.default && {revision_is_chosen: true}};
         const plan = {pipeline, to, terms, repositories, isOfOne: Boolean(repository)};
 
         return {...plan, revision, chosen: chosen.map(({name}) => name), holdsAutomatic: releases?.holds_automatic,
@@ -190,38 +197,6 @@ export const rollback = {
         ];
     }
 };
-
-/* Opens the revision before the last change. It becomes part of the address, so that the view keeps its goal if
- * somebody else rolls back meanwhile. Returns false if there is no such revision. */
-async function goToRevision(place, pipeline, stage) {
-    const {repository} = place.query, from = location.hash;
-    const isWanted = (name) => !repository || name === repository;
-    /* A follow-up brought further tags of the release before it, and counts as one change with that. */
-    const followed = new Set();
-    /** @type {any} */
-    let found;
-    let before;
-    const read = (one) => {
-        const changes = Object.entries(one.changed_releases ?? {})
-            .filter(([name]) => (found ? followed.delete(name) : isWanted(name)));
-        const hasMoved = !found && Object.entries(one.moved).some(([reference, move]) =>
-            move.from !== move.to && isWanted(splitReference(reference)[0]));
-
-        changes.filter(([, change]) => change === 'follow_up').forEach(([name]) => followed.add(name));
-        found = hasMoved || changes.length > 0 ? one : found;
-    };
-
-    do {
-        const page = await get(`environments/${part(stage)}/history`, {pipeline, before, n: 100});
-
-        page.revisions.forEach(read);
-        before = page.last;
-    } while ((!found || followed.size > 0) && before);
-    if (found?.revision > 1 && location.hash === from) {
-        location.replace(address(place.view, `${pipeline}/${stage}/${found.revision - 1}`, place.query));
-    }
-    return found?.revision > 1;
-}
 
 /* Each repository that the rollback changes: the tags that move, the releases that it restores and withdraws, and the
  * newer tags that it deletes. */

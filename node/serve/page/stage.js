@@ -26,24 +26,22 @@ export const stage = {
     async load({rest, query}) {
         const [pipeline, name] = rest.split('/');
         const route = `environments/${part(name)}`;
-        const [images, {holds}, {revisions, last: older}, {pipelines}] = await Promise.all([
+        const [images, {holds}, {revisions}, {pipelines}] = await Promise.all([
             query.at ? imagesThen(route, pipeline, query.at) : imagesNow(pipeline, name, query.q, query.last),
             get('holds'),
             get(`${route}/history`, {pipeline, n: REVISIONS_SHOWN, before: query.before}),
             get('pipelines')]);
         const next = query.at ? [] : stagesAfter(pipelines, {pipeline, stage: name, may_promote: true});
 
-        return {pipeline, name, images, revisions, hasOlder: Boolean(older), pipelines,
+        return {pipeline, name, images, revisions, pipelines,
             freezes: holds.filter((hold) => concerns(hold, pipeline, name)),
             next: await Promise.all(next.map((one) => withArrived(one, images.rows)))};
     },
-    draw({pipeline, name, pipelines, images: {rows, last, isCut}, revisions, hasOlder, freezes, next}, place) {
+    draw({pipeline, name, pipelines, images: {rows, last, isCut}, revisions, freezes, next}, place) {
         const showThen = ({at}) => {
             location.hash = address('stage', place.rest, {at: fromLocalTime(at)});
         };
-        const canRollBack = (row) => !place.query.at &&
-            (place.query.before || !isFirstRelease(row, revisions, hasOlder));
-        const drawRow = (row) => stageRow(row, next, canRollBack(row) && place.rest);
+        const drawRow = (row) => stageRow(row, next, row.canRollBack && place.rest);
 
         return [
             path(link(address('board', pipeline), pipeline), name),
@@ -82,7 +80,8 @@ async function imagesNow(pipeline, name, q, after) {
 
     return {
         rows: repositories.map((one) => ({repository: one.name, mayPromote: one.may_promote, ...currentRelease(one),
-            current_releases: one.current_releases, is_incomplete: one.is_incomplete, tagCount: one.tags})),
+            current_releases: one.current_releases, is_incomplete: one.is_incomplete,
+            canRollBack: one.has_earlier_release !== false})),
         last
     };
 }
@@ -119,19 +118,6 @@ async function imagesThen(route, pipeline, at) {
 function noImages({query}) {
     return query.q || query.at ? empty(query.q ? 'No name matches' : 'No images at that time')
         : empty('No images yet', 'Push an image to the first stage of the pipeline, and promote it from there.');
-}
-
-/* Whether a service has no earlier release to go back to. revisions: the newest ones of the stage. If there are older
- * ones, that is known only if one of the newest has created all tags of the repository. */
-function isFirstRelease({repository: name, tagCount}, revisions, hasOlder) {
-    const movesIn = ({moved}) => Object.entries(moved)
-        .filter(([reference, {from, to}]) => from !== to && splitReference(reference)[0] === name);
-    const isChange = (one) => (one.changed_releases?.[name] ? one.changed_releases[name] === 'change'
-        : movesIn(one).some(([reference]) => !isOfEvidence(splitReference(reference)[1])));
-    const moves = revisions.flatMap(movesIn);
-
-    return revisions.filter(isChange).length <= 1 &&
-        (!hasOlder || (moves.length >= tagCount && moves.every(([, {from}]) => !from)));
 }
 
 /* next: the stages to which its images can be promoted. rollbackPath: "PIPELINE/STAGE", or false for no link. */

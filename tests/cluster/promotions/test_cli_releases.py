@@ -239,7 +239,7 @@ def test_one_image_goes_back_to_the_revision_before_its_last_change(new_shop):
         assert f"{shop.prod}/web-api stable: 2.1 -> 2.0" in terminal.wait(1)
     assert shop.stable() == before
     assert "rolling back to 2" in shop(*back, "--repository", f"{shop.prod}/web", "--dry-run").stderr
-    shop("rollback", f"{shop.prod}/web:stable", code=64)
+    shop("rollback", f"{shop.prod}/web:stable", "--to-revision", 1, code=64)
     shop("rollback", f"{shop.prod}/web", "--repository", f"{shop.prod}/web-api", code=64)
     assert "rolling back to 2" in shop("rollback", f"{shop.prod}/web", "--wait", "5m").stderr
     assert shop.stable() == {"web": web, "web-api": newest}
