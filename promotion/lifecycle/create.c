@@ -490,7 +490,8 @@ static bool is_in_history(struct catalog_txn *txn, struct bytes ids, size_t n_st
 static bool answer_repeat(const struct command_context *context, const struct creation *creation,
                           struct outcome *outcome)
 {
-    struct bytes key = creation->key, ids;
+    struct bytes key = creation->key, ids, id;
+    enum promotion_kind kind;
     struct digest first;
 
     if (key.size == 0 || idempotency_find(context->txn, context->actor, key, &ids, &first) != OK) {
@@ -499,13 +500,20 @@ static bool answer_repeat(const struct command_context *context, const struct cr
     if (!is_in_history(context->txn, ids, creation->stages.n, outcome)) {
         return true;
     }
+    id = linked_id(ids, 0);
     if (digest_equal(&first, &creation->request_hash)) {
         apply_answer(outcome, ids, OK, "", "", true);
+    } else if (promotion_read_kind(context->txn, id, &kind) == OK && kind == KIND_ROLLBACK) {
+        /* Earlier clients plan a repeated rollback anew, so a new key would undo the first one. */
+        (void)outcome_fail(outcome, ERROR_IDEMPOTENCY,
+                           "this Idempotency-Key was used for another request, which became "
+                           "rollback %.*s: see caisson stage history before you roll back again",
+                           BYTES_ARG(id));
     } else {
         (void)outcome_fail(outcome, ERROR_IDEMPOTENCY,
                            "this Idempotency-Key was used for another request, which became "
                            "promotion %.*s: use a new key",
-                           BYTES_ARG(linked_id(ids, 0)));
+                           BYTES_ARG(id));
     }
     return true;
 }

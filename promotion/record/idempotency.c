@@ -8,7 +8,8 @@
 #include "store/catalog/keys.h"
 #include "store/catalog/table.h"
 
-/* TABLE_PROMOTION_KEYS: "k", actor, key -> [id, request hash], and by age "t", index, actor, key ->
+/* TABLE_PROMOTION_KEYS: "k", actor, key -> [ids, request hash], and by age "t", index, actor, key
+ * ->
  * "". One log entry may add several keys, so the index alone does not identify one. */
 
 static struct table_key name_of(struct bytes actor, struct bytes key)
@@ -20,7 +21,7 @@ static struct table_key name_of(struct bytes actor, struct bytes key)
 }
 
 enum error idempotency_find(struct catalog_txn *txn, struct bytes actor, struct bytes key,
-                            struct bytes *id, struct digest *request_hash)
+                            struct bytes *ids, struct digest *request_hash)
 {
     struct table_key name = name_of(actor, key);
     struct unpacker in;
@@ -31,7 +32,7 @@ enum error idempotency_find(struct catalog_txn *txn, struct bytes actor, struct 
     }
     unpack_start(&in, value);
     unpack_array_of(&in, 2);
-    *id = unpack_string(&in, value.size);
+    *ids = unpack_string(&in, value.size);
     unpack_digest(&in, request_hash);
     CHECK(unpack_end(&in) == OK);
     return OK;
@@ -62,7 +63,7 @@ static void forget_oldest(struct catalog_txn *txn)
 }
 
 void idempotency_save(struct catalog_txn *txn, struct bytes actor, struct bytes key, uint64_t index,
-                      struct bytes id, const struct digest *request_hash)
+                      struct bytes ids, const struct digest *request_hash)
 {
     struct table_key name = name_of(actor, key), age;
     struct buffer value;
@@ -76,7 +77,7 @@ void idempotency_save(struct catalog_txn *txn, struct bytes actor, struct bytes 
     table_key_add(&age, key);
     buffer_init(&value, 256);
     pack_array(&value, 2);
-    pack_string(&value, id);
+    pack_string(&value, ids);
     pack_digest(&value, request_hash);
     CHECK(buffer_status(&value) == OK);
     table_put(txn, TABLE_PROMOTION_KEYS, table_key_view(&name), buffer_view(&value));

@@ -13,13 +13,14 @@ struct digest;
 
 #define IDEMPOTENCY_KEPT 10000u
 
-/* request_hash: the hash of the request that used it. id is borrowed. From LEVEL_RESILIENCE
- * on, it has one id for each stage of the request. May return ERROR_NOT_FOUND. */
+/* request_hash: the hash of the request that used it. ids is borrowed, and read with
+ * linked_id(). From LEVEL_RESILIENCE on, it has one id for each stage of the request. May return
+ * ERROR_NOT_FOUND. */
 enum error idempotency_find(struct catalog_txn *txn, struct bytes actor, struct bytes key,
-                            struct bytes *id, struct digest *request_hash) MUST_USE;
+                            struct bytes *ids, struct digest *request_hash) MUST_USE;
 /* In apply, for a key that idempotency_find() does not find: store it with the entry's index, and
  * delete the oldest keys over the limit. */
 void idempotency_save(struct catalog_txn *txn, struct bytes actor, struct bytes key, uint64_t index,
-                      struct bytes id, const struct digest *request_hash);
+                      struct bytes ids, const struct digest *request_hash);
 
 #endif
