@@ -415,6 +415,11 @@ int version_compare(const struct version *a, const struct version *b)
     return order != 0 ? order : compare_number(a->commits, b->commits);
 }
 
+bool version_abbreviates(const struct version *a, const struct version *b)
+{
+    return a->n < b->n && memcmp(a->parts, b->parts, a->n * sizeof *a->parts) == 0;
+}
+
 static size_t form_of(const struct version *version)
 {
     bool is_calendar = version->n > 1 && version->parts[0] >= YEAR_MIN;

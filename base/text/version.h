@@ -62,6 +62,9 @@ bool version_is_release(const struct version *version);
 int version_compare(const struct version *a, const struct version *b);
 /* The same by the numbers alone: 1.4.2-rc.1, 1.4.2 and 1.4.2-r4 are equal. */
 int version_compare_numbers(const struct version *a, const struct version *b);
+/* True if a has only the first numbers of b, as the moving tags 1 and 1.2 have of 1.2.4. Suffixes
+ * do not count. */
+bool version_abbreviates(const struct version *a, const struct version *b);
 /* 0 if both are of one series, in which a higher version succeeds a lower one; otherwise an order
  * to group them by. A series has one variant and one form: 1.4.2, 1.4.2-alpine, the moving tag 1.4,
  * the build number 17 and the date 2026.01.15 are of five. */

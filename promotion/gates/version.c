@@ -127,16 +127,15 @@ static void decide_tag(const struct gate_input *input, const struct promotion_it
     }
 }
 
-/* True for a moving tag such as 1.2 beside 1.2.4, which the scheme "numbers" takes for a version.
- */
-static bool abbreviates_other(const struct gate_input *input, const struct promotion_item *item,
-                              const struct version *version)
+/* The scheme "numbers" would take the 1.2 beside 1.2.4 for a version. */
+static bool is_short_tag(const struct gate_input *input, const struct promotion_item *item,
+                         const struct version *version)
 {
     struct version other;
 
     for (size_t i = 0; i < item->n_tags && catalog_level(input->txn) >= LEVEL_RELEASES; i++) {
-        if (read_tag(input, item->tags[i].name, &other) > 0 && other.n > version->n &&
-            share_line(version, &other, version->n)) {
+        if (read_tag(input, item->tags[i].name, &other) > 0 &&
+            version_abbreviates(version, &other)) {
             return true;
         }
     }
@@ -157,7 +156,7 @@ static void decide_item(const struct gate_input *input, const struct promotion_i
     }
     for (i = 0; i < item->n_tags && surest > 0 && out->result == GATE_PASS; i++) {
         if (read_tag(input, item->tags[i].name, &version) == surest &&
-            !abbreviates_other(input, item, &version)) {
+            !is_short_tag(input, item, &version)) {
             decide_tag(input, item, item->tags[i].name, &version, out);
         }
     }

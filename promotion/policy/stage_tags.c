@@ -19,6 +19,7 @@
 
 #define CHANNELS_MAX       16
 #define KEEP_REVISIONS_MAX 1000u
+#define OWN_TAGS_MAX       1000u /* The most tags that are read for one image. */
 
 /* --- the document ----------------------------------------------------------------------------- */
 
@@ -194,15 +195,132 @@ static bool names_part(struct catalog_txn *txn, const struct promotion_item *ite
            index_lists(txn, item->source, &item->root, &record.digest);
 }
 
-enum error stage_tag_check(struct catalog_txn *txn, const struct stage *stage,
-                           const struct promotion_item *item, struct bytes tag, const char **code,
-                           struct reason *why)
+/* --- short tags ------------------------------------------------------------------------------- */
+
+struct short_tag {
+    struct catalog_txn *txn;
+    const struct stage *stage;
+    struct bytes name;
+    struct version version;
+};
+
+static bool abbreviates(const struct short_tag *tag, struct bytes other)
+{
+    struct version whole;
+
+    return version_parse(other, &whole) && version_abbreviates(&tag->version, &whole) &&
+           (tag->version.variant.size == 0 || bytes_equal(tag->version.variant, whole.variant)) &&
+           stage_tag_is_version(tag->txn, tag->stage, other);
+}
+
+/* Does the image have a version that the tag abbreviates, and did it have it by until_ms? */
+static bool has_whole(const struct short_tag *tag, struct bytes repository,
+                      const struct digest *digest, uint64_t until_ms)
+{
+    struct tag_record record;
+    struct bytes other;
+    size_t n = 0;
+
+    TAG_OF_FOR_EACH (other, tag->txn, repository, digest) {
+        if (abbreviates(tag, other) && catalog_tag(tag->txn, repository, other, &record) == OK &&
+            record.time_ms <= until_ms) {
+            return true;
+        }
+        if (++n == OWN_TAGS_MAX) {
+            break;
+        }
+    }
+    return false;
+}
+
+/* The same if the version was deleted since: retention removes 1.2.4 long before 1.2. The history
+ * of versions is never cut, and only the part under "1.2." and "v1.2." is read. */
+static bool had_whole(const struct short_tag *tag, struct bytes repository,
+                      const struct digest *digest, uint64_t until_ms)
+{
+    const char *numbers = "0123456789.";
+    char name[TAG_MAX_SIZE + 1], prefix[TAG_MAX_SIZE + 3];
+    struct tag_interval interval;
+    const char *start;
+
+    if (has_whole(tag, repository, digest, until_ms)) {
+        return true;
+    }
+    snprintf(name, sizeof name, BYTES_FMT, BYTES_ARG(tag->name));
+    start = name + strcspn(name, numbers);
+    snprintf(prefix, sizeof prefix, "v%.*s.", (int)strspn(start, numbers), start);
+    for (size_t skip = 0; skip <= 1; skip++) {
+        struct bytes wanted = bytes_of_string(prefix + skip);
+
+        INTERVAL_FOR_EACH_AFTER (interval, tag->txn, repository, wanted) {
+            if (!bytes_starts_with(interval.tag, wanted)) {
+                break;
+            }
+            if (digest_equal(&interval.digest, digest) && interval.from_ms <= until_ms &&
+                abbreviates(tag, interval.tag)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Did the tag's last image get it as its version, because it had no longer one? A tag that has
+ * moved before is no version. Pushes set one tag at a time, so their order says nothing. */
+static bool was_whole(const struct short_tag *tag, struct bytes repository)
+{
+    struct tag_interval interval, last = {.from_ms = 0};
+
+    INTERVAL_FOR_EACH_BACK (interval, tag->txn, repository, tag->name, 2) {
+        if (last.from_ms != 0 && !digest_equal(&interval.digest, &last.digest)) {
+            return false;
+        }
+        last = interval;
+    }
+    return last.from_ms != 0 &&
+           !had_whole(tag, repository, &last.digest,
+                      last.from_promotion.size > 0 ? last.from_ms : UINT64_MAX);
+}
+
+/* True for a tag such as 1 or 1.2 beside the version 1.2.4, which moves like a channel. */
+static bool is_short_tag(struct catalog_txn *txn, const struct stage *stage,
+                         const struct promotion_item *item, struct bytes name, bool reads_source)
+{
+    struct short_tag tag = {.txn = txn, .stage = stage, .name = name};
+    bool is_beside = false;
+    struct digest deleted;
+
+    if (stage->version == NULL || catalog_level(txn) < LEVEL_RESILIENCE ||
+        !version_parse(name, &tag.version) || !version_is_release(&tag.version)) {
+        return false;
+    }
+    for (size_t i = 0; i < item->n_tags && !is_beside; i++) {
+        is_beside = abbreviates(&tag, item->tags[i].name);
+    }
+    is_beside = is_beside ||
+                (reads_source && item->source.size > 0 &&
+                 has_whole(&tag, item->source, &item->root, UINT64_MAX)) ||
+                had_whole(&tag, item->target, &item->root, UINT64_MAX);
+    return is_beside && !((is_version(txn, stage, name) ||
+                           deleted_version_find(txn, item->target, name, &deleted)) &&
+                          was_whole(&tag, item->target));
+}
+
+/* --- the checks ------------------------------------------------------------------------------- */
+
+/* reads_source: the image's version in the source counts, because it will follow by itself. */
+static enum error check_tag(struct catalog_txn *txn, const struct stage *stage,
+                            const struct promotion_item *item, struct bytes tag, bool reads_source,
+                            const char **code, struct reason *why)
 {
     struct tag_interval interval;
     char other[DIGEST_TEXT_MAX];
     struct digest deleted;
 
-    if (!is_channel(stage, tag) && deleted_version_find(txn, item->target, tag, &deleted) &&
+    if (is_channel(stage, tag) || is_short_tag(txn, stage, item, tag, reads_source)) {
+        return OK;
+    }
+    if (deleted_version_find(txn, item->target, tag, &deleted) &&
         !digest_equal(&deleted, &item->root)) {
         digest_format(&deleted, other);
         *code = "VERSION_TAKEN";
@@ -211,7 +329,7 @@ enum error stage_tag_check(struct catalog_txn *txn, const struct stage *stage,
                               "and cannot be used for another image: choose another version",
                     BYTES_ARG(item->target), BYTES_ARG(tag), other);
     }
-    if ((stage->version == NULL && stage->channels == NULL) || is_channel(stage, tag)) {
+    if (stage->version == NULL && stage->channels == NULL) {
         return OK;
     }
     if (!is_version(txn, stage, tag)) {
@@ -243,6 +361,13 @@ enum error stage_tag_check(struct catalog_txn *txn, const struct stage *stage,
     return OK;
 }
 
+enum error stage_tag_check(struct catalog_txn *txn, const struct stage *stage,
+                           const struct promotion_item *item, struct bytes tag, const char **code,
+                           struct reason *why)
+{
+    return check_tag(txn, stage, item, tag, true, code, why);
+}
+
 enum error stage_tag_check_automatic(struct catalog_txn *txn, const struct stage *stage,
                                      const struct promotion_item *item, struct bytes tag,
                                      size_t n_tags, const char **code, struct reason *why)
@@ -265,7 +390,8 @@ enum error stage_tags_check(struct catalog_txn *txn, const struct stage *stage,
         const struct promotion_item *item = &promotion->items[i];
 
         for (k = 0; k < item->n_tags && error == OK; k++) {
-            error = stage_tag_check(txn, stage, item, item->tags[k].name, code, why);
+            error = check_tag(txn, stage, item, item->tags[k].name,
+                              !promotion_is(promotion, KIND_PROMOTE), code, why);
         }
     }
     return error;

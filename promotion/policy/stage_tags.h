@@ -14,7 +14,9 @@
  * A version names one image for ever: "semver", "numbers", "any" (base/text/version.h), or a
  * pattern in which '#' is a run of digits and '*' any text. A channel moves from image to image,
  * but only from the one that the plan expects (the tags of every promotion are compared before they
- * are set). A tag that is neither is refused. Without "tags", a stage takes any.
+ * are set). From LEVEL_RESILIENCE on, so does a short tag such as 1.2 on an image with the version
+ * 1.2.4, unless it was the version of an earlier image. Other tags are refused. Without "tags", a
+ * stage takes any.
  *
  *   "supersede": "supersede-pending" or "fail"
  *
@@ -50,7 +52,8 @@ enum error stage_tags_check(struct catalog_txn *txn, const struct stage *stage,
                             const struct promotion *promotion, const char **code,
                             struct reason *why) MUST_USE;
 
-/* The same for one tag; reads only the target and the root of the item. */
+/* The same for one tag. The item needs only its target and its root. If it has a source, a short
+ * tag passes because of the image's version there, which the promotion must then set too. */
 enum error stage_tag_check(struct catalog_txn *txn, const struct stage *stage,
                            const struct promotion_item *item, struct bytes tag, const char **code,
                            struct reason *why) MUST_USE;

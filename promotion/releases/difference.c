@@ -164,17 +164,6 @@ static enum error check_tag(const struct comparison *comparison, const struct re
                            why);
 }
 
-/* The number of parts of a short tag, such as 2 for 1.2 on 1.2.4. 0: it is no short tag. */
-static size_t short_tag_parts(struct bytes tag, const char *version)
-{
-    struct version part, whole;
-
-    return version_parse(tag, &part) && read_version(version, &whole) && part.n < whole.n &&
-                   memcmp(part.parts, whole.parts, part.n * sizeof *part.parts) == 0
-               ? part.n
-               : 0;
-}
-
 /* The target uses 1.3 if it has that tag, or if a current release has one of that form, like 1.2.
  */
 static bool uses_short_tag(const struct releases *target, struct bytes tag, size_t n_parts)
@@ -187,7 +176,7 @@ static bool uses_short_tag(const struct releases *target, struct bytes tag, size
         size_t n = 0;
 
         TAG_OF_FOR_EACH (other, target->txn, target->repository, &release->digest) {
-            if (short_tag_parts(other, release->version) == n_parts) {
+            if (tag_short_parts(other, bytes_of_string(release->version)) == n_parts) {
                 return true;
             }
             if (++n == RELEASE_TAGS_MAX) {
@@ -206,7 +195,7 @@ static void add_short_tags(const struct comparison *comparison, struct release_o
     size_t n = 0;
 
     TAG_OF_FOR_EACH (tag, source->txn, source->repository, &offer->image.digest) {
-        size_t n_parts = short_tag_parts(tag, offer->image.name);
+        size_t n_parts = tag_short_parts(tag, bytes_of_string(offer->image.name));
 
         if (n_parts > 0 && !has_tag(offer, tag) &&
             uses_short_tag(comparison->target, tag, n_parts)) {

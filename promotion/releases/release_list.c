@@ -77,12 +77,14 @@ bool tag_is_channel(const json_t *declared, struct bytes tag, bool has_moved)
            !read_version(tag, &version);
 }
 
-bool tag_is_major(struct bytes tag, struct bytes version)
+size_t tag_short_parts(struct bytes tag, struct bytes version)
 {
-    struct version major, whole;
+    struct version part, whole;
 
-    return read_version(tag, &major) && major.n == 1 && read_version(version, &whole) &&
-           whole.n > 1 && whole.parts[0] == major.parts[0];
+    return read_version(tag, &part) && read_version(version, &whole) &&
+                   version_abbreviates(&part, &whole)
+               ? part.n
+               : 0;
 }
 
 bool tag_is_exact(struct bytes tag)

@@ -53,8 +53,9 @@ void tag_copy(char out[TAG_MAX_SIZE + 1], struct bytes tag);
 
 /* declared: the stage's list of channels, or NULL. has_moved: the tag has named another image. */
 bool tag_is_channel(const json_t *declared, struct bytes tag, bool has_moved);
-/* True for a tag such as 1 or v1-alpine on an image with this version. */
-bool tag_is_major(struct bytes tag, struct bytes version);
+/* How many numbers a short tag has on an image with this version: 2 for 1.2 on 1.2.4, and 1 for a
+ * major tag such as 1 or v1-alpine. 0: it is no short tag. */
+size_t tag_short_parts(struct bytes tag, struct bytes version);
 /* True for a version with three numbers or more, and for a commit ID. Such tags rarely move. */
 bool tag_is_exact(struct bytes tag);
 

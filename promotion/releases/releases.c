@@ -89,7 +89,7 @@ static enum tag_role role_of(const struct releases *releases, struct bytes tag,
          tag_has_moved(releases->txn, releases->repository, tag, digest))) {
         return TAG_CHANNEL;
     }
-    return tag_is_major(tag, version) ? TAG_MAJOR : TAG_PLAIN;
+    return tag_short_parts(tag, version) == 1 ? TAG_MAJOR : TAG_PLAIN;
 }
 
 enum tag_role releases_role_of(const struct releases *releases, struct bytes tag,
@@ -125,7 +125,7 @@ bool releases_complete_entry(const struct releases *releases, struct release_ent
     }
     /* A tag such as 1 may have come before the version that makes it a major tag. */
     for (size_t i = 0; i < own.n && entry->n_tags < RELEASE_TAGS_MAX; i++) {
-        if (!entry_has_tag(entry, own.names[i]) && tag_is_major(own.names[i], version)) {
+        if (!entry_has_tag(entry, own.names[i]) && tag_short_parts(own.names[i], version) == 1) {
             entry->tags[entry->n_tags++] =
                 (struct release_tag){own.names[i], entry->digest,
                                      role_of(releases, own.names[i], &entry->digest, version)};
