@@ -9,6 +9,7 @@
 #include "promotion/gates/gates.h"
 #include "promotion/policy/stage_tags.h"
 #include "promotion/record/promotion.h"
+#include "promotion/releases/releases.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/level.h"
 
@@ -17,14 +18,15 @@
 struct promotion_item;
 
 /* "version": a new version tag must be later than every version in the target repository; setting a
- * tag again to the image that it already names is allowed. Other tags ("stable") are ignored, but
- * each image must get at least one version tag.
+ * tag again to the image that it already names is allowed while that release is current. Other tags
+ * ("stable") are ignored, but each image must get at least one version tag.
  *
  * The scheme "any" reads tags as people write them, and compares a version with those of its series
  * (base/text/version.h). With "line", a version is compared only with those of its release line,
  * which have the same major number, or the same major and minor numbers. */
 
 #define SCHEME_ANY 2u /* After those of enum version_scheme. */
+#define ADVICE     "promote under a later version, or roll back if the older image is wanted"
 
 struct version_settings {
     size_t scheme;
@@ -106,6 +108,30 @@ static struct bytes find_latest(const struct gate_input *input, struct bytes rep
     return latest;
 }
 
+/* For a version that the image already has. A repeated job must not bring back a release that has
+ * left, but a rollback is meant to. */
+static void decide_repeated(const struct gate_input *input, const struct promotion_item *item,
+                            struct bytes tag, struct gate_outcome *out)
+{
+    enum release_state state;
+    struct releases releases;
+
+    if (catalog_level(input->txn) < LEVEL_RESILIENCE ||
+        promotion_is(input->promotion, KIND_ROLLBACK)) {
+        return;
+    }
+    releases_open(input->txn, input->stage, item->target, &ENVIRONMENT_NOW, &releases);
+    state = releases_state_of(&releases, &item->root);
+    releases_close(&releases);
+    if (state != RELEASE_CURRENT) {
+        gate_refuse(out, GATE_FAIL, "VERSION_NOT_LATER");
+        snprintf(out->text, sizeof out->text,
+                 BYTES_FMT " already had version " BYTES_FMT ", and that release was %s",
+                 BYTES_ARG(item->target), BYTES_ARG(tag), release_state_name(state));
+        snprintf(out->next, sizeof out->next, "%s", ADVICE);
+    }
+}
+
 static void decide_tag(const struct gate_input *input, const struct promotion_item *item,
                        struct bytes tag, const struct version *version, struct gate_outcome *out)
 {
@@ -115,6 +141,7 @@ static void decide_tag(const struct gate_input *input, const struct promotion_it
 
     if (catalog_tag(input->txn, item->target, tag, &record) == OK &&
         digest_equal(&record.digest, &item->root)) {
+        decide_repeated(input, item, tag, out);
         return;
     }
     latest = find_latest(input, item->target, tag, &highest);
@@ -122,8 +149,7 @@ static void decide_tag(const struct gate_input *input, const struct promotion_it
         gate_refuse(out, GATE_FAIL, "VERSION_NOT_LATER");
         snprintf(out->text, sizeof out->text, "%.*s has version %.*s already, %.*s is not later",
                  BYTES_ARG(item->target), BYTES_ARG(latest), BYTES_ARG(tag));
-        snprintf(out->next, sizeof out->next,
-                 "promote under a later version, or roll back if the older image is wanted");
+        snprintf(out->next, sizeof out->next, "%s", ADVICE);
     }
 }
 
