@@ -57,6 +57,7 @@ static bool find_revisions(struct protection *protection)
             break;
         }
         left -= is_counted;
+        protection->window_ms = change.time_ms;
         is_counted = !change.is_follow_up;
         list_change_read(&change, &list);
         for (size_t i = 0; i < list.n; i++) {
@@ -80,6 +81,9 @@ static void read_stage(struct protection *protection)
     }
     protection->revisions_ms =
         level_8_revisions_since(protection->txn, stage, protection->repository);
+    if (protection->revisions_ms < protection->window_ms) {
+        protection->window_ms = protection->revisions_ms;
+    }
 }
 
 void protection_open(struct catalog_txn *txn, struct bytes repository, uint64_t now_ms,
@@ -92,6 +96,7 @@ void protection_open(struct catalog_txn *txn, struct bytes repository, uint64_t 
                                .repository = repository,
                                .now_ms = now_ms,
                                .revisions_ms = UINT64_MAX,
+                               .window_ms = UINT64_MAX,
                                .has_leases = table_count(txn, TABLE_LEASES) > 0,
                                .has_holds = table_count(txn, TABLE_HOLDS) > 0,
                                .is_read_only = catalog_is_read_only(txn, repository, NULL)};
@@ -126,6 +131,23 @@ void protection_close(struct protection *protection)
 
 /* --- leases and open promotions --------------------------------------------------------------- */
 
+/* A tag leases its earlier images until it has moved keep_revisions more times. A tag such as 1.2
+ * stops moving with its line, and would keep all patches but the last for good. Its leases
+ * therefore end with the revisions that they serve. Those of a channel such as "lts" stay, however
+ * rarely it moves, and so do those of deleted tags, whose holder has no tag. */
+static bool has_ended(const struct protection *protection, const struct lease *lease)
+{
+    struct bytes tag;
+
+    if (protection->releases == NULL || lease->time_ms >= protection->window_ms ||
+        !bytes_starts_with(lease->holder, BYTES_LITERAL(LEASE_REVISION)) ||
+        catalog_level(protection->txn) < LEVEL_RESILIENCE) {
+        return false;
+    }
+    tag = bytes_slice(lease->holder, sizeof LEASE_REVISION - 1, lease->holder.size);
+    return tag_is_valid(tag) && !tag_is_channel(protection->stage->channels, tag, false);
+}
+
 /* The reason that the manifest's first lease gives. */
 static enum keep_reason first_lease(const struct protection *protection,
                                     const struct digest *digest, struct reason *why)
@@ -133,6 +155,9 @@ static enum keep_reason first_lease(const struct protection *protection,
     struct lease lease;
 
     LEASE_FOR_EACH (lease, protection->txn, protection->repository, digest, protection->now_ms) {
+        if (has_ended(protection, &lease)) {
+            continue;
+        }
         if (bytes_starts_with(lease.holder, BYTES_LITERAL(LEASE_PROMOTION))) {
             explain(why, "a promotion of it is open");
             return KEEP_REASON_PROMOTION;
@@ -211,6 +236,9 @@ static void gather_parts(struct protection *protection)
     protection->has_parts = protection->has_all_parts = true;
     buffer_init(&protection->parts, PARTS_MAX * sizeof(struct part));
     LEASE_FOR_EACH (lease, protection->txn, protection->repository, NULL, protection->now_ms) {
+        if (has_ended(protection, &lease)) {
+            continue;
+        }
         if (!digest_equal(&lease.digest, &last)) {
             last = lease.digest;
             add_parts(protection, &last);

@@ -30,6 +30,7 @@ struct protection {
     struct digest_set revisions; /* The releases that its stage can be rolled back to. */
     /* The same for promotions before LEVEL_RELEASES: the tags that were set since then. */
     uint64_t revisions_ms;
+    uint64_t window_ms; /* The time of the oldest change that a rollback can undo. */
     bool has_leases, has_holds, is_read_only;
     bool is_unsure; /* Its pipeline cannot be read. */
     /* The manifests in leased indexes, gathered when the first tag needs them. */

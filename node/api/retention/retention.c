@@ -26,6 +26,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/deleted.h"
 #include "store/catalog/content/manifests.h"
+#include "store/catalog/content/rules.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/remotes.h"
@@ -420,6 +421,33 @@ struct explanation {
     enum error error;
 };
 
+/* Only a repository that accepts pushes restores tags. */
+static void describe_way_back(struct catalog_txn *txn, struct bytes repository,
+                              const struct tag_interval *last, struct reason *out)
+{
+    struct manifest_record manifest;
+    bool has_image = catalog_manifest(txn, repository, &last->digest, &manifest) == OK;
+    struct deleted_manifest deleted;
+    char digest[DIGEST_TEXT_MAX];
+    struct write_rule rule;
+
+    catalog_write_rule(txn, repository, &rule);
+    digest_format(&last->digest, digest);
+    if (rule.mode == WRITE_OPEN &&
+        (has_image || catalog_deleted_manifest(txn, repository, &last->digest, &deleted) == OK)) {
+        snprintf(out->text, sizeof out->text,
+                 "`caisson tag restore " BYTES_FMT ":" BYTES_FMT "` restores it",
+                 BYTES_ARG(repository), BYTES_ARG(last->tag));
+    } else if (has_image) {
+        snprintf(out->text, sizeof out->text,
+                 "the repository accepts no pushes, so the tag cannot be restored, but its image "
+                 "can still be pulled as %s",
+                 digest);
+    } else {
+        snprintf(out->text, sizeof out->text, "its image was also deleted");
+    }
+}
+
 /* For a tag that is missing: if it was there once, its end and the way back. */
 static void explain_removal(struct catalog_txn *txn, struct explanation *explanation)
 {
@@ -432,17 +460,10 @@ static void explain_removal(struct catalog_txn *txn, struct explanation *explana
     INTERVAL_FOR_EACH_BACK (last, txn, repository, tag, 1) {
         struct bytes by = last.to_actor, rules = BYTES_LITERAL("retention/");
         bool is_by_rule = bytes_starts_with(by, rules);
-        struct manifest_record manifest;
-        struct deleted_manifest deleted;
         char time[CLOCK_TEXT_MAX];
-        struct reason way = {"its image was also deleted"};
+        struct reason way;
 
-        if (catalog_manifest(txn, repository, &last.digest, &manifest) == OK ||
-            catalog_deleted_manifest(txn, repository, &last.digest, &deleted) == OK) {
-            (void)fail(&way, explanation->error,
-                       "`caisson tag restore " BYTES_FMT ":" BYTES_FMT "` restores it",
-                       BYTES_ARG(repository), BYTES_ARG(tag));
-        }
+        describe_way_back(txn, repository, &last, &way);
         by = is_by_rule                            ? bytes_slice(by, rules.size, by.size)
              : bytes_equal_string(by, "retention") ? BYTES_LITERAL("its expiry")
                                                    : by;
