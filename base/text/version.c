@@ -96,6 +96,7 @@ static const struct {
     {VERSION_CANDIDATE, " rc cr "},
 };
 static const char revisions[] = " r rev p patch post build ls ";
+static const char counters[] = " b bld rebuild revision fix bugfix hf hotfix ";
 static const char branches[] = " feature feat branch pr sha git "; /* A name follows. */
 
 /* Case does not count. */
@@ -199,8 +200,16 @@ static void read_word(const struct piece *piece, struct version *out)
     }
 }
 
+/* hotfix2, b105, or a lone word such as the one of hotfix and hotfix-2. */
+static bool is_counter(const struct piece *piece, struct bytes next)
+{
+    return !piece->is_attached && is_among(piece->word, counters) &&
+           (piece->has_number ||
+            (piece->word.size == piece->text.size && span(next, is_digit) == next.size));
+}
+
 /* rest: what follows the numbers, without build metadata. False if a piece is empty. */
-static bool read_pieces(struct bytes rest, struct version *out)
+static bool read_pieces(struct bytes rest, bool has_counters, struct version *out)
 {
     bool is_attached = rest.size > 0 && is_letter(rest.data[0]);
 
@@ -225,6 +234,8 @@ static bool read_pieces(struct bytes rest, struct version *out)
             out->maturity = out->maturity == VERSION_FINAL ? VERSION_SNAPSHOT : out->maturity;
         } else if (piece.word.size == 0) {
             read_number(&piece, out);
+        } else if (has_counters && is_counter(&piece, next)) {
+            out->revision = piece.has_number ? piece.number : 1;
         } else {
             read_word(&piece, out);
         }
@@ -232,7 +243,7 @@ static bool read_pieces(struct bytes rest, struct version *out)
     return true;
 }
 
-static bool read_suffix(struct bytes rest, struct version *out)
+static bool read_suffix(struct bytes rest, bool has_counters, struct version *out)
 {
     struct bytes build = rest, pieces = take_until(&build, '_');
     size_t digits = span(build, is_digit);
@@ -244,7 +255,7 @@ static bool read_suffix(struct bytes rest, struct version *out)
     if (pieces.size == 0 && digits > 0 && digits < build.size && build.data[digits] == '-') {
         pieces = after(build, digits);
     }
-    return read_pieces(pieces, out);
+    return read_pieces(pieces, has_counters, out);
 }
 
 /* Without a "v" or a dot, a number is a version only alone, or before a dash and a word: 17,
@@ -260,7 +271,7 @@ static bool is_lone_number_clear(struct bytes tag, size_t digits)
            (tag.data[digits] == '-' && span(next, is_letter) > 0 && !is_stamp(next));
 }
 
-bool version_parse(struct bytes tag, struct version *out)
+static bool parse(struct bytes tag, bool has_counters, struct version *out)
 {
     bool has_v = tag.size > 0 && (tag.data[0] == 'v' || tag.data[0] == 'V');
     struct bytes text = after(tag, has_v);
@@ -275,7 +286,17 @@ bool version_parse(struct bytes tag, struct version *out)
     if (out->n == 1 && (!has_v || out->parts[0] >= YEAR_MIN) && !is_lone_number_clear(text, used)) {
         return false;
     }
-    return read_suffix(after(text, used), out);
+    return read_suffix(after(text, used), has_counters, out);
+}
+
+bool version_parse(struct bytes tag, struct version *out)
+{
+    return parse(tag, false, out);
+}
+
+bool version_parse_release(struct bytes tag, struct version *out)
+{
+    return parse(tag, true, out);
 }
 
 /* --- in a prescribed form --------------------------------------------------------------------- */
@@ -418,6 +439,22 @@ int version_compare(const struct version *a, const struct version *b)
 bool version_abbreviates(const struct version *a, const struct version *b)
 {
     return a->n < b->n && memcmp(a->parts, b->parts, a->n * sizeof *a->parts) == 0;
+}
+
+static bool is_digit_or_dot(uint8_t c)
+{
+    return is_digit(c) || c == '.';
+}
+
+bool version_variants_are_related(const struct version *a, const struct version *b)
+{
+    struct bytes left = a->variant, right = b->variant;
+
+    while (left.size > 0 && right.size > 0 && left.data[0] == right.data[0]) {
+        left = after(left, 1 + span(after(left, 1), is_digit_or_dot));
+        right = after(right, 1 + span(after(right, 1), is_digit_or_dot));
+    }
+    return left.size == 0 && right.size == 0;
 }
 
 static size_t form_of(const struct version *version)

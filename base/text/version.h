@@ -39,6 +39,11 @@ struct version {
  * may as well be a commit id, a date or a time: 4815162, 1234e56, 20260115, 2026-01-15. */
 bool version_parse(struct bytes tag, struct version *out);
 
+/* Like version_parse(), but -hotfix1 and -b105 are revisions too, and no variants. It is for the
+ * succession of releases. Retention rules must not use it, because they would remove tags that
+ * they have kept as variants so far. */
+bool version_parse_release(struct bytes tag, struct version *out);
+
 /* For where the form is prescribed, by a pipeline. */
 enum version_scheme {
     VERSION_SEMVER, /* 1.4.2, v1.4.2, 1.4.2-rc.1_build: semver.org 2.0.0, with '_' for '+'. */
@@ -65,6 +70,8 @@ int version_compare_numbers(const struct version *a, const struct version *b);
 /* True if a has only the first numbers of b, as the moving tags 1 and 1.2 have of 1.2.4. Suffixes
  * do not count. */
 bool version_abbreviates(const struct version *a, const struct version *b);
+/* True if the variants differ at most in their numbers, such as alpine3.19 and alpine3.20. */
+bool version_variants_are_related(const struct version *a, const struct version *b);
 /* 0 if both are of one series, in which a higher version succeeds a lower one; otherwise an order
  * to group them by. A series has one variant and one form: 1.4.2, 1.4.2-alpine, the moving tag 1.4,
  * the build number 17 and the date 2026.01.15 are of five. */

@@ -70,7 +70,8 @@ static bool has_higher_version(const struct order *order, const struct promotion
             }
             succession_version(order->txn, order->stage, &a->items[i], first);
             succession_version(order->txn, order->stage, &b->items[k], second);
-            if (release_version_compare(bytes_of_string(first), bytes_of_string(second), &sign)) {
+            if (release_version_compare_at(catalog_level(order->txn), bytes_of_string(first),
+                                           bytes_of_string(second), &sign)) {
                 has_higher |= sign > 0;
                 has_lower |= sign < 0;
             }

@@ -49,7 +49,7 @@ pass_over(struct release_offer *offer, enum offer_verdict verdict, const char *f
 
 static bool read_version(const char *text, struct version *out)
 {
-    return text[0] != '\0' && version_parse(bytes_of_string(text), out);
+    return text[0] != '\0' && version_parse_release(bytes_of_string(text), out);
 }
 
 static bool is_final(const struct release *release)
@@ -85,16 +85,32 @@ static bool has_higher_final(const struct release_list *list, const struct relea
     return false;
 }
 
-static bool has_variant(const struct release_list *list, const struct release *release)
+static bool has_exact_variant(const struct release_list *list, const struct release *release)
 {
     int order;
 
     for (size_t i = 0; i < list->n; i++) {
-        if (compare(&list->releases[i], release, &order)) {
+        if (compare(&list->releases[i], release, &order) &&
+            bytes_equal(variant_of(&list->releases[i]), variant_of(release))) {
             return true;
         }
     }
     return false;
+}
+
+/* A target with -alpine3.19 uses -alpine3.20 once the source has given up the former. */
+static bool uses_variant(const struct comparison *comparison, const struct release *release)
+{
+    const struct release_list *target = &comparison->target->list;
+    int order;
+
+    for (size_t i = 0; i < target->n; i++) {
+        if (compare(&target->releases[i], release, &order) &&
+            !has_exact_variant(&comparison->source->list, &target->releases[i])) {
+            return true;
+        }
+    }
+    return has_exact_variant(target, release);
 }
 
 /* --- tags ------------------------------------------------------------------------------------- */
@@ -354,7 +370,7 @@ static bool is_aside(const struct comparison *comparison, const struct release *
         has_higher_final(&comparison->source->list, release)) {
         return pass_over(offer, OFFER_NOT_LEADING, "it is not the leading release");
     }
-    if (!has_variant(&comparison->target->list, release)) {
+    if (!uses_variant(comparison, release)) {
         return pass_over(offer, OFFER_UNUSED_VARIANT,
                          "stage %s has no current release of this variant",
                          comparison->target->stage->name);

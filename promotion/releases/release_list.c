@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/json.h"
 #include "base/text/version.h"
+#include "store/catalog/level.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -22,9 +23,15 @@ static enum scheme scheme_of(const struct version *version)
                                            : SCHEME_DOTTED;
 }
 
-static bool are_comparable(const struct version *a, const struct version *b)
+/* is_old, here and below: the rules of has_old_suffixes apply. */
+static bool share_variant(bool is_old, const struct version *a, const struct version *b)
 {
-    return scheme_of(a) == scheme_of(b) && bytes_equal(a->variant, b->variant);
+    return is_old ? bytes_equal(a->variant, b->variant) : version_variants_are_related(a, b);
+}
+
+static bool are_comparable(bool is_old, const struct version *a, const struct version *b)
+{
+    return scheme_of(a) == scheme_of(b) && share_variant(is_old, a, b);
 }
 
 static bool read_version(struct bytes tag, struct version *out)
@@ -32,9 +39,16 @@ static bool read_version(struct bytes tag, struct version *out)
     return tag.size > 0 && version_parse(tag, out);
 }
 
-static bool version_of(const struct release *release, struct version *out)
+/* For comparisons between releases. */
+static bool read_release(bool is_old, struct bytes tag, struct version *out)
 {
-    return read_version(bytes_of_string(release->version), out);
+    return tag.size > 0 && (is_old ? version_parse(tag, out) : version_parse_release(tag, out));
+}
+
+static bool version_of(const struct release_list *list, const struct release *release,
+                       struct version *out)
+{
+    return read_release(list->has_old_suffixes, bytes_of_string(release->version), out);
 }
 
 size_t tag_first_digit(struct bytes text)
@@ -121,15 +135,22 @@ struct bytes release_version_renew(struct bytes old, struct bytes named)
                                                                                            : old;
 }
 
-bool release_version_compare(struct bytes a, struct bytes b, int *order)
+bool release_version_compare_at(unsigned level, struct bytes a, struct bytes b, int *order)
 {
+    bool is_old = level < LEVEL_RESILIENCE;
     struct version left, right;
 
-    if (!read_version(a, &left) || !read_version(b, &right) || !are_comparable(&left, &right)) {
+    if (!read_release(is_old, a, &left) || !read_release(is_old, b, &right) ||
+        !are_comparable(is_old, &left, &right)) {
         return false;
     }
     *order = version_compare(&left, &right);
     return true;
+}
+
+bool release_version_compare(struct bytes a, struct bytes b, int *order)
+{
+    return release_version_compare_at(LEVEL_RESILIENCE, a, b, order);
 }
 
 bool release_version_is_higher(struct bytes a, struct bytes b)
@@ -194,11 +215,11 @@ static size_t count_lines(const struct release_list *list)
 
 /* Rank releases that entered together. The highest rank goes to the one that users would name: a
  * final version without a variant, if there is one. */
-static unsigned prominence(const struct release *release)
+static unsigned prominence(const struct release_list *list, const struct release *release)
 {
     struct version version;
 
-    return version_of(release, &version)
+    return version_of(list, release, &version)
                ? 1u + (version.variant.size == 0) + 2u * version_is_release(&version)
                : 0;
 }
@@ -214,7 +235,7 @@ static const struct release *find_last(const struct release_list *list, bool ski
         if (!(skips_succeeded && release->has_successor) &&
             (last == NULL || release->entered_ms > last->entered_ms ||
              (release->entered_ms == last->entered_ms &&
-              prominence(release) >= prominence(last)))) {
+              prominence(list, release) >= prominence(list, last)))) {
             last = release;
         }
     }
@@ -227,7 +248,7 @@ const struct release *release_list_leader(const struct release_list *list)
     const struct release *leader = find_last(list, skips_succeeded);
     struct version last, best, version;
 
-    if (leader == NULL || !version_of(leader, &last)) {
+    if (leader == NULL || !version_of(list, leader, &last)) {
         return leader;
     }
     best = last;
@@ -235,14 +256,14 @@ const struct release *release_list_leader(const struct release_list *list)
         const struct release *release = &list->releases[i];
         int order;
 
-        if ((skips_succeeded && release->has_successor) || !version_of(release, &version) ||
+        if ((skips_succeeded && release->has_successor) || !version_of(list, release, &version) ||
             scheme_of(&version) != scheme_of(&last) ||
-            (version.variant.size > 0 && !bytes_equal(version.variant, last.variant)) ||
+            (version.variant.size > 0 && !share_variant(list->has_old_suffixes, &version, &last)) ||
             (!version_is_release(&version) && version_is_release(&last))) {
             continue;
         }
         order = version_compare(&version, &best);
-        if (order > 0 || (order == 0 && version.variant.size < best.variant.size)) {
+        if (order > 0 || (order == 0 && version.variant.size == 0 && best.variant.size > 0)) {
             leader = release;
             best = version;
         }
@@ -353,16 +374,22 @@ void release_list_set_channel(struct release_list *list, struct bytes tag,
 /* How close a release is to a new version. Only the closest ones are compared with it. */
 enum kinship { OTHER_KIND, SAME_KIND, SAME_MAJOR, SAME_MINOR };
 
-/* *order: as the release compares with the new version. */
-static enum kinship kinship_of(const struct release *release, const struct version *new, int *order)
+/* *order: as the release compares with the new version. Projects publish variants such as -jdk17
+ * and -jdk21 side by side, so only a higher version ends one with another number. */
+static enum kinship kinship_of(const struct release_list *list, const struct release *release,
+                               const struct version *new, int *order)
 {
     struct version old;
 
-    if (release->has_successor || !version_of(release, &old) || !are_comparable(&old, new) ||
+    if (release->has_successor || !version_of(list, release, &old) ||
+        !are_comparable(list->has_old_suffixes, &old, new) ||
         version_is_release(&old) != version_is_release(new)) {
         return OTHER_KIND;
     }
     *order = version_compare(&old, new);
+    if (*order == 0 && !bytes_equal(old.variant, new->variant)) {
+        return OTHER_KIND;
+    }
     if (old.parts[0] != new->parts[0]) {
         return SAME_KIND;
     }
@@ -378,7 +405,7 @@ static void succeed_in_line(struct release_list *list, const struct version *new
     for (size_t i = 0; i < list->n; i++) {
         int order = 0;
 
-        kinships[i] = kinship_of(&list->releases[i], new, &order);
+        kinships[i] = kinship_of(list, &list->releases[i], new, &order);
         if (kinships[i] > closest) {
             closest = kinships[i];
             has_higher = false;
@@ -415,8 +442,9 @@ static void succeed_as_final(struct release_list *list, const struct release_ent
         struct release *release = &list->releases[i];
         struct version old;
 
-        release->has_successor |= !version_of(release, &old) ||
-                                  (!version_is_release(&old) && are_comparable(&old, new) &&
+        release->has_successor |= !version_of(list, release, &old) ||
+                                  (!version_is_release(&old) &&
+                                   are_comparable(list->has_old_suffixes, &old, new) &&
                                    version_compare(&old, new) < 0) ||
                                   took_last_channel(list, entry, &release->digest);
     }
@@ -466,7 +494,7 @@ static bool enter_one(struct release_list *list, const struct release_entry *ent
         return true;
     }
     memcpy(release.version, entry->version, sizeof release.version);
-    if (!version_of(&release, &version)) {
+    if (!version_of(list, &release, &version)) {
         release.has_successor = !succeed_without_version(list, entry, moves_tag);
     } else {
         succeed_in_line(list, &version);
@@ -479,18 +507,27 @@ static bool enter_one(struct release_list *list, const struct release_entry *ent
 }
 
 /* A total order, so that every node sorts alike. */
-static int compare_entries(const void *left, const void *right)
+static int order_entries(bool is_old, const struct release_entry *a, const struct release_entry *b)
 {
-    const struct release_entry *a = left, *b = right;
     struct version first, second;
-    bool has_first = read_version(bytes_of_string(a->version), &first);
-    int order = (int)has_first - (int)read_version(bytes_of_string(b->version), &second);
+    bool has_first = read_release(is_old, bytes_of_string(a->version), &first);
+    int order = (int)has_first - (int)read_release(is_old, bytes_of_string(b->version), &second);
 
     if (order == 0 && has_first) {
         order = version_compare(&first, &second);
     }
     order = order != 0 ? order : digest_compare(&a->digest, &b->digest);
     return order != 0 ? order : bytes_compare(a->tags[0].name, b->tags[0].name);
+}
+
+static int compare_entries(const void *left, const void *right)
+{
+    return order_entries(false, left, right);
+}
+
+static int compare_old_entries(const void *left, const void *right)
+{
+    return order_entries(true, left, right);
 }
 
 /* Images that enter together are processed from the lowest version up. Suppose that an import
@@ -501,7 +538,8 @@ bool release_list_enter(struct release_list *list, struct release_entry *entries
     bool has_changed = false;
 
     if (n > 1) {
-        qsort(entries, n, sizeof *entries, compare_entries);
+        qsort(entries, n, sizeof *entries,
+              list->has_old_suffixes ? compare_old_entries : compare_entries);
     }
     for (size_t i = 0; i < n; i++) {
         PRE(entries[i].n_tags > 0);

@@ -8,6 +8,7 @@
 #include "promotion/releases/list_changes.h"
 #include "promotion/releases/replay.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/level.h"
 
 #include <stdlib.h>
 
@@ -209,6 +210,7 @@ void releases_open_empty(struct catalog_txn *txn, const struct stage *stage,
     out->withdrawals = (struct withdrawals){.txn = txn, .repository = repository};
     out->list.n = out->list.n_channels = 0;
     out->list.is_incomplete = false;
+    out->list.has_old_suffixes = catalog_level(txn) < LEVEL_RESILIENCE;
 }
 
 void releases_open(struct catalog_txn *txn, const struct stage *stage, struct bytes repository,
