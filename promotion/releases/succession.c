@@ -1,5 +1,7 @@
 #include "promotion/releases/succession.h"
 
+#include "store/catalog/level.h"
+
 #include <string.h>
 
 void succession_version(struct catalog_txn *txn, const struct stage *stage,
@@ -26,7 +28,8 @@ bool succession_follows(struct catalog_txn *txn, const struct stage *stage,
 
     succession_version(txn, stage, item, version);
     succession_version(txn, stage, other_item, other_version);
-    (void)release_version_compare(bytes_of_string(version), bytes_of_string(other_version), &order);
+    (void)release_version_compare_at(catalog_level(txn), bytes_of_string(version),
+                                     bytes_of_string(other_version), &order);
     return order != 0 ? order > 0
                       : other->created_ms != 0 &&
                             (waiting->created_ms == 0 || waiting->created_ms > other->created_ms);
@@ -66,16 +69,25 @@ bool succession_would_succeed(struct releases *releases, const struct promotion 
 
 /* --- overtaken items -------------------------------------------------------------------------- */
 
+static bool is_higher(const struct releases *releases, struct bytes a, struct bytes b)
+{
+    int order;
+
+    return release_version_compare_at(catalog_level(releases->txn), a, b, &order) && order > 0;
+}
+
 /* Write the lowest version of the list that is higher than this one. Empty: there is none. */
-static void find_next_line(const struct release_list *list, struct bytes version,
+static void find_next_line(const struct releases *releases, struct bytes version,
                            char out[TAG_MAX_SIZE + 1])
 {
+    const struct release_list *list = &releases->list;
+
     out[0] = '\0';
     for (size_t i = 0; i < list->n; i++) {
         struct bytes other = bytes_of_string(list->releases[i].version);
 
-        if (release_version_is_higher(other, version) &&
-            (out[0] == '\0' || release_version_is_higher(bytes_of_string(out), other))) {
+        if (is_higher(releases, other, version) &&
+            (out[0] == '\0' || is_higher(releases, bytes_of_string(out), other))) {
             tag_copy(out, other);
         }
     }
@@ -104,14 +116,14 @@ static const struct release *find_among(const struct releases *now, const struct
 
     releases_open(now->txn, now->stage, now->repository, &request, &then);
     succession_version(now->txn, now->stage, item, version);
-    find_next_line(&then.list, bytes_of_string(version), next_line);
+    find_next_line(&then, bytes_of_string(version), next_line);
     enter_item(&then, waiting, item, waiting->created_ms);
     for (size_t i = 0; i < now->list.n && found == NULL; i++) {
         const struct release *later = &now->list.releases[i];
 
         if (later->requested_ms > waiting->created_ms &&
-            (next_line[0] == '\0' || release_version_is_higher(bytes_of_string(next_line),
-                                                               bytes_of_string(later->version)))) {
+            (next_line[0] == '\0' ||
+             is_higher(now, bytes_of_string(next_line), bytes_of_string(later->version)))) {
             enter_release(&then.list, later);
             found = release_list_find(&then.list, &item->root) == NULL ? later : NULL;
         }
