@@ -17,7 +17,7 @@
 
 struct comparison {
     struct releases *source, *target;
-    const struct release *leader; /* The source's leading release. */
+    const struct release *leader; /* The source's leading release, or its leading final one. */
     struct release_difference *out;
 };
 
@@ -57,6 +57,29 @@ static bool is_final(const struct release *release)
     struct version version;
 
     return read_version(release->version, &version) && version_is_release(&version);
+}
+
+static bool is_pre_release(const char *name)
+{
+    struct version version;
+
+    return read_version(name, &version) && !version_is_release(&version) &&
+           version.maturity != VERSION_SNAPSHOT;
+}
+
+/* The release that would lead if there were no pre-releases. NULL: that is no final version. */
+static const struct release *find_final_leader(const struct release_list *list)
+{
+    struct release_list rest = *list;
+    const struct release *leader;
+
+    for (size_t i = 0; i < list->n; i++) {
+        if (is_pre_release(list->releases[i].version)) {
+            release_list_remove(&rest, &list->releases[i].digest);
+        }
+    }
+    leader = release_list_leader(&rest);
+    return leader != NULL && is_final(leader) ? release_list_find(list, &leader->digest) : NULL;
 }
 
 static struct bytes variant_of(const struct release *release)
@@ -124,8 +147,8 @@ static bool names_image(const struct releases *releases, struct bytes tag,
            digest_equal(&record.digest, digest);
 }
 
-bool release_tag_is_higher(struct releases *target, struct bytes tag, struct bytes version,
-                           struct release_image *now)
+/* Returns false if the target lacks the tag. A tag on a withdrawn release may move anywhere. */
+static bool find_holder(struct releases *target, struct bytes tag, struct release_image *out)
 {
     struct tag_record record;
 
@@ -133,8 +156,21 @@ bool release_tag_is_higher(struct releases *target, struct bytes tag, struct byt
         releases_state_of(target, &record.digest) == RELEASE_WITHDRAWN) {
         return false;
     }
-    *now = release_image_of(target, &record.digest);
-    return release_version_is_higher(bytes_of_string(now->name), version);
+    *out = release_image_of(target, &record.digest);
+    return true;
+}
+
+/* A channel may return from a pre-release to a final patch, unless forward_only would refuse it. */
+bool release_tag_is_higher(struct releases *target, struct bytes tag, struct bytes version,
+                           struct release_image *now)
+{
+    struct version new;
+
+    return find_holder(target, tag, now) &&
+           release_version_is_higher(bytes_of_string(now->name), version) &&
+           (target->stage->is_forward_only || !is_pre_release(now->name) ||
+            !version_parse(version, &new) || !version_is_release(&new) ||
+            !tag_is_channel(target->stage->channels, tag, true));
 }
 
 static void leave_tag_out(struct release_offer *offer, struct bytes tag)
@@ -166,6 +202,16 @@ static void add_tag(const struct comparison *comparison, struct release_offer *o
     } else {
         leave_tag_out(offer, tag);
     }
+}
+
+bool release_tag_is_final(struct releases *target, struct bytes tag,
+                          const struct release_offer *offer, struct release_image *now)
+{
+    struct version version;
+
+    return is_pre_release(offer->image.name) && !has_tag(offer, tag) &&
+           find_holder(target, tag, now) && read_version(now->name, &version) &&
+           version_is_release(&version) && !digest_equal(&now->digest, &offer->image.digest);
 }
 
 static enum error check_tag(const struct comparison *comparison, const struct release_offer *offer,
@@ -203,7 +249,20 @@ static bool uses_short_tag(const struct releases *target, struct bytes tag, size
     return catalog_tag(target->txn, target->repository, tag, &record) == OK;
 }
 
-static void add_short_tags(const struct comparison *comparison, struct release_offer *offer)
+/* A tag such as mainline-alpine3.18 is a channel once it has moved. It has in the source, but the
+ * target has set it only once so far. */
+static bool becomes_channel(const struct comparison *comparison, struct bytes tag,
+                            const struct digest *digest)
+{
+    const struct releases *target = comparison->target;
+    struct tag_record record;
+
+    return !attachment_tag_is(tag) && tag_is_channel(target->stage->channels, tag, true) &&
+           catalog_tag(target->txn, target->repository, tag, &record) == OK &&
+           tag_has_moved(target->txn, comparison->source->repository, tag, digest);
+}
+
+static void add_moving_tags(const struct comparison *comparison, struct release_offer *offer)
 {
     const struct releases *source = comparison->source;
     struct release_image now;
@@ -213,8 +272,9 @@ static void add_short_tags(const struct comparison *comparison, struct release_o
     TAG_OF_FOR_EACH (tag, source->txn, source->repository, &offer->image.digest) {
         size_t n_parts = tag_short_parts(tag, bytes_of_string(offer->image.name));
 
-        if (n_parts > 0 && !has_tag(offer, tag) &&
-            uses_short_tag(comparison->target, tag, n_parts)) {
+        if (!has_tag(offer, tag) &&
+            (n_parts > 0 ? uses_short_tag(comparison->target, tag, n_parts)
+                         : becomes_channel(comparison, tag, &offer->image.digest))) {
             if (release_tag_is_higher(comparison->target, tag, bytes_of_string(offer->image.name),
                                       &now) ||
                 check_tag(comparison, offer, tag, NULL) != OK) {
@@ -268,7 +328,7 @@ static void choose_tags(const struct comparison *comparison, struct release_offe
             add_tag(comparison, offer, bytes_of_string(target->list.channels[i].tag));
         }
     }
-    add_short_tags(comparison, offer);
+    add_moving_tags(comparison, offer);
     TAG_OF_FOR_EACH (tag, source->txn, source->repository, &offer->image.digest) {
         if (offer->n_tags > 0) {
             break;
@@ -365,6 +425,11 @@ static bool is_aside(const struct comparison *comparison, const struct release *
 {
     if (offer->is_leader) {
         return false;
+    }
+    if (release == release_list_leader(&comparison->source->list)) {
+        return pass_over(offer, OFFER_NOT_LEADING,
+                         "it is a pre-release, and the final release %s is new too",
+                         comparison->leader->version);
     }
     if (!is_final(release) || bytes_equal(variant_of(release), variant_of(comparison->leader)) ||
         has_higher_final(&comparison->source->list, release)) {
@@ -464,14 +529,36 @@ static void compare_leaders(const struct comparison *comparison)
     out->after = out->offers[0].image;
 }
 
-void release_difference_open(struct releases *source, struct releases *target,
-                             struct release_difference *out)
+/* The release of the target with which the source's is compared. A pre-release does not make a
+ * final patch of an earlier version a downgrade. */
+static struct release_image find_counterpart(const struct comparison *comparison)
 {
-    const struct comparison comparison = {source, target, release_list_leader(&source->list), out};
+    const struct releases *target = comparison->target;
+    const struct release *own = comparison->leader, *final;
+    struct release_image leader = release_image_of_leader(target);
+
+    if (own == NULL || !is_final(own) || !is_pre_release(leader.name) ||
+        !release_version_is_higher(bytes_of_string(leader.name), bytes_of_string(own->version))) {
+        return leader;
+    }
+    final = find_final_leader(&target->list);
+    /* A target that has only had pre-releases does not need the final release before them. */
+    if (final == NULL && own->entered_ms < leader.entered_ms) {
+        return leader;
+    }
+    return release_image_of(target, final != NULL ? &final->digest : NULL);
+}
+
+/* leader: the release of the source that counts as leading; NULL: it has none. */
+static void compare_from(struct releases *source, struct releases *target,
+                         const struct release *leader, struct release_difference *out)
+{
+    const struct comparison comparison = {source, target, leader, out};
     struct release_image before;
 
-    *out = (struct release_difference){.before = release_image_of_leader(target),
-                                       .after = release_image_of_leader(source)};
+    *out = (struct release_difference){
+        .before = find_counterpart(&comparison),
+        .after = release_image_of(source, leader != NULL ? &leader->digest : NULL)};
     /* The target may have its image only under a channel. The source's version then gives the
      * order, but is not shown: who may push to dev must not rename what is in prod. */
     before = out->before;
@@ -492,6 +579,24 @@ void release_difference_open(struct releases *source, struct releases *target,
             (void)add_offer(&comparison, release);
         }
     }
+}
+
+void release_difference_open(struct releases *source, struct releases *target,
+                             struct release_difference *out)
+{
+    const struct release *leader = release_list_leader(&source->list);
+    const struct release *final =
+        leader != NULL && is_pre_release(leader->version) ? find_final_leader(&source->list) : NULL;
+
+    if (final != NULL) {
+        compare_from(source, target, final, out);
+        if (out->n_offers > 0 && out->offers[0].is_leader &&
+            out->offers[0].verdict == OFFER_INCLUDED) {
+            return;
+        }
+        release_difference_close(out);
+    }
+    compare_from(source, target, leader, out);
 }
 
 void release_difference_close(struct release_difference *difference)

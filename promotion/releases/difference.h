@@ -7,7 +7,10 @@
 /* The difference between the releases of one service in two stages, and the promotion that
  * `promote --all-from` makes of it. That takes the source's leader, and the highest final release
  * of each other variant that is current in the target. Every other release without a successor that
- * the target lacks is passed over, with a reason. Permissions and gates are not considered. */
+ * the target lacks is passed over, with a reason. Permissions and gates are not considered.
+ *
+ * If a pre-release leads the source, and a final release can be included, that one counts as the
+ * leader here. The result therefore does not depend on the order in which the two arrived. */
 
 enum offer_verdict {
     OFFER_INCLUDED,
@@ -55,6 +58,11 @@ void release_difference_close(struct release_difference *difference);
  * move anywhere. Otherwise *now describes its image. */
 bool release_tag_is_higher(struct releases *target, struct bytes tag, struct bytes version,
                            struct release_image *now);
+
+/* Would the offer, if it is a pre-release, take the tag from a final release, although the source
+ * has not given it that tag? *now then describes the final release. */
+bool release_tag_is_final(struct releases *target, struct bytes tag,
+                          const struct release_offer *offer, struct release_image *now);
 
 /* The value of "reason" in the API; NULL for OFFER_INCLUDED. */
 const char *offer_verdict_name(enum offer_verdict verdict);

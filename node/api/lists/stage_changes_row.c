@@ -188,23 +188,42 @@ static void note_release(const struct change_pair *pair, const json_t *release, 
     }
 }
 
-/* List the channels that the target has now, and those with a higher version than the new image. */
-static void add_channels(const struct change_pair *pair, struct releases *target, json_t *row)
+/* Why the leader must not get this channel on request. NULL: it may. A pre-release that the source
+ * had before the target got the channel's image was passed over then, so a repeated job finds it.
+ */
+static const char *channel_obstacle(struct releases *target, struct bytes tag, const json_t *row,
+                                    const struct release_difference *difference,
+                                    struct release_image *now)
 {
-    struct bytes version = json_member_bytes(json_object_get(row, "after"), "version");
+    if (release_tag_is_higher(target, tag,
+                              json_member_bytes(json_object_get(row, "after"), "version"), now)) {
+        return "downgrade";
+    }
+    if (difference->n_offers > 0 && release_tag_is_final(target, tag, difference->offers, now)) {
+        return difference->after.entered_ms < now->entered_ms ? "passed_over" : "pre_release";
+    }
+    return NULL;
+}
+
+/* List the channels that the target has now, and those that the new image must not take. */
+static void add_channels(const struct change_pair *pair, struct releases *target,
+                         const struct release_difference *difference, json_t *row)
+{
     json_t *names = json_array(), *higher = json_array();
 
     for (size_t i = 0; pair->before.is_known && i < target->list.n_channels; i++) {
         const struct release_channel *channel = &target->list.channels[i];
         struct release_image now;
+        const char *reason =
+            channel_obstacle(target, bytes_of_string(channel->tag), row, difference, &now);
 
         if (!channel->is_major) {
             json_array_append_new(names, json_string(channel->tag));
         }
-        if (release_tag_is_higher(target, bytes_of_string(channel->tag), version, &now)) {
-            json_array_append_new(higher,
-                                  json_pack("{s:s, s:o, s:s}", "tag", channel->tag, "digest",
-                                            json_of_digest(&now.digest), "version", now.name));
+        if (reason != NULL) {
+            json_array_append_new(higher, json_pack("{s:s, s:o, s:s, s:s}", "tag", channel->tag,
+                                                    "digest", json_of_digest(&now.digest),
+                                                    "version", now.name, "reason", reason));
         }
     }
     json_object_set_new(row, "channels", names);
@@ -252,7 +271,7 @@ static void add_plan(const struct change_pair *pair, struct releases *target,
 
         json_object_set_new(row, "tags",
                             is_known ? json_incref(json_object_get(leader, "tags")) : json_array());
-        add_channels(pair, target, row);
+        add_channels(pair, target, difference, row);
         json_object_set(row, "obstacle", obstacle);
     }
     json_decref(denial);
