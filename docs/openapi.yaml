@@ -7142,7 +7142,7 @@ components:
             platform: {type: string, nullable: true, description: 'The platform that was compared: linux/amd64, or else the first'}
         tags: {type: array, items: {type: string}, description: 'With is_next_stage, the tags that a promotion of the difference sets on the leading release'}
         channels: {type: array, items: {type: string}, description: 'With is_next_stage, the channels that the target has now'}
-        higher_channels: {type: array, items: {type: object}, description: 'With is_next_stage, the tag, digest and version of those channels that have a higher version than the new image'}
+        higher_channels: {type: array, items: {type: object}, description: 'With is_next_stage, the tag, digest, version and reason of those channels that the new image should not get. The reason is downgrade, pre_release (the channel is on a final release) or passed_over (the target got that final release when the source already had the pre-release)'}
         obstacle: {type: string, nullable: true, description: 'With is_next_stage, why a promotion of the difference cannot include this service'}
         is_denied: {type: boolean, description: 'With is_next_stage, whether the caller lacks a permission to promote this service'}
     ServiceRelease:

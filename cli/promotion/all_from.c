@@ -119,7 +119,8 @@ static void add_item(json_t *items, const json_t *row, const struct cli_list *mo
                          cli_text(json_object_get(row, "after"), "digest"), "tags", tags));
 }
 
-/* The channel that --tag would move to a lower version; NULL: there is none. */
+/* The channel that --tag would move to a lower version, or from a final release to a pre-release.
+ * NULL: there is none. */
 static const json_t *find_downgrade(const json_t *row, const struct cli_list *tags)
 {
     const json_t *channel;
@@ -223,12 +224,19 @@ static size_t add_items(json_t *items, const json_t *document, const struct cli_
     json_array_foreach(json_object_get(document, "services"), i, row)
     {
         const json_t *higher = find_downgrade(row, tags);
+        const char *reason = json_member_string(higher, "reason");
         const size_t n_before = n_left_out;
 
         if (json_member_string(row, "obstacle") != NULL) {
             cli_note("%s cannot be included: %s", cli_text(row, "source"),
                      cli_text(row, "obstacle"));
             n_left_out++;
+        } else if (reason != NULL && strcmp(reason, "downgrade") != 0) {
+            cli_note("%s:%s is not included, because it is a pre-release and would take %s from "
+                     "%s: to promote it, leave out --tag %s, or specify it in `caisson promote`",
+                     cli_text(row, "source"), cli_text(json_object_get(row, "after"), "version"),
+                     cli_text(higher, "tag"), cli_text(higher, "version"), cli_text(higher, "tag"));
+            n_left_out += strcmp(reason, "passed_over") != 0;
         } else if (higher != NULL) {
             cli_note("%s cannot be included: moving %s from %s to %s would be a downgrade",
                      cli_text(row, "source"), cli_text(higher, "tag"), cli_text(higher, "version"),
