@@ -1,9 +1,7 @@
 #include "promotion/releases/change.h"
 
-#include "promotion/record/attachment.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/content/tags.h"
 
 #define SHORT_DIGEST_SIZE 19u /* "sha256:" and twelve digits. */
 
@@ -22,42 +20,18 @@ const char *release_change_name(enum release_change change)
 
 /* --- two images ------------------------------------------------------------------------------- */
 
-/* Return the first tag that has a digit and is no channel, or else the first channel with a
- * digit. */
-static struct bytes name_without_version(const struct releases *releases,
-                                         const struct digest *digest)
-{
-    struct bytes tag, channel = BYTES_NONE;
-    size_t n = 0;
-
-    TAG_OF_FOR_EACH (tag, releases->txn, releases->repository, digest) {
-        if (tag_first_digit(tag) < tag.size && !attachment_tag_is(tag)) {
-            if (releases_role_of(releases, tag, digest) == TAG_PLAIN) {
-                return tag;
-            }
-            channel = channel.size > 0 ? channel : tag;
-        }
-        if (++n == RELEASE_TAGS_MAX) {
-            break;
-        }
-    }
-    return channel;
-}
-
 struct release_image release_image_of(const struct releases *releases, const struct digest *digest)
 {
     struct release_image image = {.entered_ms = 0};
     const struct release *release;
-    struct bytes name;
 
     if (digest == NULL) {
         return image;
     }
     release = release_list_find(&releases->list, digest);
-    name = releases_version_of(releases, digest);
     image.digest = *digest;
     image.entered_ms = release != NULL ? release->entered_ms : 0;
-    tag_copy(image.name, name.size > 0 ? name : name_without_version(releases, digest));
+    tag_copy(image.name, releases_name_of(releases, digest, NULL, 0));
     return image;
 }
 

@@ -9,11 +9,9 @@
 
 /* One side of a comparison. */
 struct release_image {
-    struct digest digest; /* Algorithm 0: there is no image. */
-    /* Its version, or else the tag with a digit that identifies it best, such as a commit ID. It is
-     * empty if the image has neither. */
-    char name[TAG_MAX_SIZE + 1];
-    uint64_t entered_ms; /* 0: it is not current. */
+    struct digest digest;        /* Algorithm 0: there is no image. */
+    char name[TAG_MAX_SIZE + 1]; /* From releases_name_of(). */
+    uint64_t entered_ms;         /* 0: it is not current. */
 };
 
 enum release_change {

@@ -1,6 +1,7 @@
 #include "promotion/releases/lockfile.h"
 
 #include "base/assert.h"
+#include "promotion/policy/pipeline.h"
 #include "promotion/releases/releases.h"
 #include "store/catalog/content/artifact_kind.h"
 #include "store/catalog/content/manifests.h"
@@ -11,11 +12,16 @@ struct choosing {
     const struct lockfile_rules *rules;
 };
 
-/* The tag that was set last, of those seen so far. Its name is empty at first. */
+/* How well a tag names its release. Only the record of that time counts, so that later tags do not
+ * change an earlier lockfile. */
+enum tag_fit { FIT_CHANNEL, FIT_OTHER, FIT_VERSION };
+
+/* The tag that fits best and was set last, of those seen so far. Its name is empty at first. */
 struct last_tag {
     struct bytes name;
     struct digest digest;
     uint64_t from_ms;
+    enum tag_fit fit;
 };
 
 static bool is_omitted(const struct choosing *choosing, const struct digest *digest)
@@ -28,11 +34,12 @@ static bool is_omitted(const struct choosing *choosing, const struct digest *dig
 }
 
 static void keep_later(const struct choosing *choosing, const struct tag_interval *interval,
-                       struct last_tag *last)
+                       enum tag_fit fit, struct last_tag *last)
 {
-    if ((last->name.size == 0 || interval->from_ms > last->from_ms) &&
+    if ((last->name.size == 0 || fit > last->fit ||
+         (fit == last->fit && interval->from_ms > last->from_ms)) &&
         !is_omitted(choosing, &interval->digest)) {
-        *last = (struct last_tag){interval->tag, interval->digest, interval->from_ms};
+        *last = (struct last_tag){interval->tag, interval->digest, interval->from_ms, fit};
     }
 }
 
@@ -50,10 +57,20 @@ static bool choose_tagged(const struct choosing *choosing, struct lockfile_choic
 
     ENVIRONMENT_FOR_EACH (tag, choosing->txn, choosing->part) {
         if (bytes_equal(tag.interval.tag, choosing->rules->tag)) {
-            keep_later(choosing, &tag.interval, &last);
+            keep_later(choosing, &tag.interval, FIT_OTHER, &last);
         }
     }
     return take(&last, out);
+}
+
+static enum tag_fit fit_of(const struct choosing *choosing, struct bytes tag,
+                           const struct release *release)
+{
+    const struct stage *stage = choosing->part->stage;
+
+    return bytes_equal_string(tag, release->version)     ? FIT_VERSION
+           : tag_is_channel(stage->channels, tag, false) ? FIT_CHANNEL
+                                                         : FIT_OTHER;
 }
 
 /* Removes the releases from the list that the lockfile cannot name. */
@@ -70,7 +87,8 @@ static bool choose_current(const struct choosing *choosing, struct release_list 
         const struct release *release = release_list_find(list, &tag.interval.digest);
 
         if (release != NULL) {
-            keep_later(choosing, &tag.interval, &tags[release - list->releases]);
+            keep_later(choosing, &tag.interval, fit_of(choosing, tag.interval.tag, release),
+                       &tags[release - list->releases]);
         }
     }
     for (size_t i = 0; i < list->n; i++) {
@@ -102,7 +120,7 @@ static bool choose_any(const struct choosing *choosing, struct releases *release
     ENVIRONMENT_FOR_EACH (tag, choosing->txn, choosing->part) {
         bool is_withdrawn = releases_state_of(releases, &tag.interval.digest) == RELEASE_WITHDRAWN;
 
-        keep_later(choosing, &tag.interval, is_withdrawn ? &withdrawn : &replaced);
+        keep_later(choosing, &tag.interval, FIT_OTHER, is_withdrawn ? &withdrawn : &replaced);
     }
     return take(replaced.name.size > 0 ? &replaced : &withdrawn, out);
 }

@@ -17,7 +17,7 @@ struct lockfile_rules {
 };
 
 struct lockfile_choice {
-    struct bytes tag; /* The one that the image got last; borrowed from the transaction. */
+    struct bytes tag; /* Its version if it has that tag; borrowed from the transaction. */
     struct digest digest;
     bool is_withdrawn;             /* It has the wanted tag, or no other image has any. */
     char leader[TAG_MAX_SIZE + 1]; /* The version or tag of the leader, if that is another image. */

@@ -10,19 +10,20 @@
 
 #define OWN_TAGS_MAX 1000u /* The most tags that are read for one image. */
 
-struct bytes release_tag_of(struct catalog_txn *txn, struct bytes repository,
-                            const struct release *release)
+struct bytes release_tag_of(const struct releases *releases, const struct digest *digest)
 {
+    struct bytes name = releases_name_of(releases, digest, NULL, 0);
     struct bytes tag, last = BYTES_NONE;
     struct tag_record record;
     uint64_t last_ms = 0;
     unsigned n = 0;
 
-    TAG_OF_FOR_EACH (tag, txn, repository, &release->digest) {
-        if (bytes_equal_string(tag, release->version)) {
+    TAG_OF_FOR_EACH (tag, releases->txn, releases->repository, digest) {
+        if (bytes_equal(tag, name)) {
             return tag;
         }
-        if (!attachment_tag_is(tag) && catalog_tag(txn, repository, tag, &record) == OK &&
+        if (!attachment_tag_is(tag) &&
+            catalog_tag(releases->txn, releases->repository, tag, &record) == OK &&
             record.time_ms > last_ms) {
             last = tag;
             last_ms = record.time_ms;

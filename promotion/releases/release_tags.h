@@ -9,14 +9,12 @@
  * borrowed from the transaction. */
 
 struct catalog_txn;
-struct release;
 struct releases;
 struct stage;
 
-/* The tag by which users name a release: its version, or else the tag that it got last. Empty: it
- * has no tag. */
-struct bytes release_tag_of(struct catalog_txn *txn, struct bytes repository,
-                            const struct release *release);
+/* A tag that points to the image: its name, or else the tag that it got last. Empty: it has none.
+ */
+struct bytes release_tag_of(const struct releases *releases, const struct digest *digest);
 
 /* Writes the channels that point to the image, in alphabetical order, and returns their number.
  * Unlike releases_open(), this reads only the image's own tags. The stage may be NULL. */

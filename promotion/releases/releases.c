@@ -135,6 +135,68 @@ bool releases_complete_entry(const struct releases *releases, struct release_ent
     return own.n > 0;
 }
 
+/* --- names ------------------------------------------------------------------------------------ */
+
+/* As if the tags entered one after the other: the last of the most precise versions counts. */
+static struct bytes last_version(const struct releases *releases, const struct own_tags *own)
+{
+    struct bytes best = BYTES_NONE;
+    uint64_t best_ms = 0;
+
+    for (size_t i = 0; i < own->n; i++) {
+        struct bytes tag = better_version(releases, BYTES_NONE, own->names[i]);
+        struct tag_record record;
+
+        if (tag.size > 0 && catalog_tag(releases->txn, releases->repository, tag, &record) == OK) {
+            uint64_t time_ms = tag_order_ms(&record);
+
+            best = time_ms > best_ms   ? release_version_renew(best, tag)
+                   : time_ms < best_ms ? release_version_renew(tag, best)
+                                       : release_version_choose(best, tag);
+            best_ms = bytes_equal(best, tag) ? time_ms : best_ms;
+        }
+    }
+    return best;
+}
+
+/* The first tag that has a digit, of those that are channels or of the others. */
+static struct bytes first_with_digit(const struct releases *releases, const struct digest *digest,
+                                     const struct bytes *tags, size_t n, enum tag_role role)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (tag_first_digit(tags[i]) < tags[i].size && !attachment_tag_is(tags[i]) &&
+            role_of(releases, tags[i], digest, BYTES_NONE) == role) {
+            return tags[i];
+        }
+    }
+    return BYTES_NONE;
+}
+
+struct bytes releases_name_of(const struct releases *releases, const struct digest *digest,
+                              const struct bytes *tags, size_t n_tags)
+{
+    static const enum tag_role roles[] = {TAG_PLAIN, TAG_CHANNEL};
+    const struct release *release = release_list_find(&releases->list, digest);
+    struct bytes name = release != NULL ? bytes_of_string(release->version) : BYTES_NONE;
+    struct bytes named = BYTES_NONE;
+    struct own_tags own = {.n = 0};
+
+    if (name.size == 0) {
+        read_own_tags(releases, digest, &own);
+        name = last_version(releases, &own);
+    }
+    for (size_t i = 0; i < n_tags; i++) {
+        named = better_version(releases, named, tags[i]);
+    }
+    name = release_version_renew(name, named);
+    for (size_t i = 0; i < sizeof roles / sizeof *roles && name.size == 0; i++) {
+        name = first_with_digit(releases, digest, tags, n_tags, roles[i]);
+        name = name.size > 0 ? name
+                             : first_with_digit(releases, digest, own.names, own.n, roles[i]);
+    }
+    return name;
+}
+
 /* --- reading the list ------------------------------------------------------------------------- */
 
 enum release_state releases_state_of(struct releases *releases, const struct digest *digest)
@@ -232,6 +294,18 @@ void releases_open(struct catalog_txn *txn, const struct stage *stage, struct by
     }
     if (instant->is_now) {
         releases_verify(out);
+    }
+}
+
+void releases_open_stored(struct catalog_txn *txn, const struct stage *stage,
+                          struct bytes repository, struct releases *out)
+{
+    struct list_change change;
+
+    releases_open_empty(txn, stage, repository, &ENVIRONMENT_NOW, out);
+    if (stage != NULL && stage->is_promotion_only &&
+        list_change_find(txn, repository, &ENVIRONMENT_NOW, &change)) {
+        list_change_read(&change, &out->list);
     }
 }
 

@@ -34,6 +34,10 @@ void releases_open(struct catalog_txn *txn, const struct stage *stage, struct by
 void releases_open_empty(struct catalog_txn *txn, const struct stage *stage,
                          struct bytes repository, const struct environment_instant *instant,
                          struct releases *out);
+/* Like releases_open_empty() for now, but with the list that was stored last. It is not verified,
+ * so it serves only releases_name_of(), and costs one lookup. */
+void releases_open_stored(struct catalog_txn *txn, const struct stage *stage,
+                          struct bytes repository, struct releases *out);
 void releases_close(struct releases *releases);
 
 enum release_state { RELEASE_CURRENT, RELEASE_REPLACED, RELEASE_WITHDRAWN };
@@ -46,6 +50,12 @@ const char *release_state_name(enum release_state state);
 /* The version of any image of the repository, borrowed from the list or the transaction. Empty: it
  * has none. */
 struct bytes releases_version_of(const struct releases *releases, const struct digest *digest);
+/* The name of an image in all views and messages. That is the version that the list has recorded,
+ * or else the one that its tags gave it, or else a tag with a digit, such as a commit ID. The given
+ * tags are those with which a promotion names it. The result is borrowed from them, the list or the
+ * transaction. Empty: the image has only tags such as "latest". */
+struct bytes releases_name_of(const struct releases *releases, const struct digest *digest,
+                              const struct bytes *tags, size_t n_tags);
 /* Is the tag, which names this image, a channel of the stage, or a major tag such as 1? */
 enum tag_role releases_role_of(const struct releases *releases, struct bytes tag,
                                const struct digest *digest);

@@ -89,19 +89,19 @@ static json_t *release_json(const struct effect *effect, const struct release *r
 {
     const struct promotion_item *item = item_of(effect, 0, &release->digest);
     struct release_image image = {.digest = release->digest};
+    size_t n_tags = item != NULL ? item->n_tags : 0;
+    struct bytes tags[PROMOTION_TAGS_MAX];
     char name[TAG_MAX_SIZE + 1];
     struct releases releases;
 
+    for (size_t i = 0; i < n_tags; i++) {
+        tags[i] = item->tags[i].name;
+    }
     memcpy(image.name, release->version, sizeof image.name);
     if (image.name[0] == '\0') {
         releases_open_empty(effect->txn, NULL, effect->repository, &ENVIRONMENT_NOW, &releases);
-        image = release_image_of(&releases, &release->digest);
+        tag_copy(image.name, releases_name_of(&releases, &release->digest, tags, n_tags));
         releases_close(&releases);
-    }
-    for (size_t i = 0; item != NULL && i < item->n_tags && image.name[0] == '\0'; i++) {
-        if (!tag_is_channel(NULL, item->tags[i].name, false)) {
-            tag_copy(image.name, item->tags[i].name);
-        }
     }
     release_image_name(&image, name);
     return json_pack("{s:o, s:s}", "digest", json_of_digest(&release->digest), "name", name);

@@ -63,15 +63,17 @@ static json_t *tag_summary_json(const struct tags_view *in, struct releases *rel
                                 struct bytes tag)
 {
     const struct stage *stage = releases != NULL ? releases->stage : NULL;
-    struct tag_record record;
-    struct version_choice choice = {.in = *in, .digest = &record.digest};
+    struct tag_record record, named;
     json_t *version, *channels;
+    bool has_version_tag;
 
     if (tag.size == 0 || catalog_tag(in->txn, in->repository, tag, &record) != OK) {
         return NULL;
     }
-    version_choice_add(&choice, tag);
-    version = version_choice_json(&choice);
+    version = image_version_json(in, &record.digest);
+    has_version_tag = json_is_string(version) &&
+                      catalog_tag(in->txn, in->repository, json_bytes(version), &named) == OK &&
+                      digest_equal(&named.digest, &record.digest);
     /* Where people push, most channels are branches that are long forgotten. */
     channels = stage != NULL && stage->is_promotion_only
                    ? repository_channels_json(in, releases)
@@ -79,7 +81,7 @@ static json_t *tag_summary_json(const struct tags_view *in, struct releases *rel
     return json_pack(
         "{s:o, s:o, s:o, s:o, s:o, s:b, s:o, s:s*}", "tag", json_of_text(tag), "digest",
         json_of_digest(&record.digest), "since", stamp_json(in->txn, record.time_ms), "by",
-        json_of_text(record.actor), "version", version, "has_version_tag", (int)(choice.rank > 0),
+        json_of_text(record.actor), "version", version, "has_version_tag", (int)has_version_tag,
         "channels", channels, "state",
         releases != NULL ? release_state_name(releases_state_of(releases, &record.digest)) : NULL);
 }
@@ -98,7 +100,7 @@ static void add_releases(const struct tags_view *in, const struct stage *stage, 
         !digest_equal(&leader->digest, &record.digest)) {
         json_object_set_new(
             object, "current",
-            tag_summary_json(in, &releases, release_tag_of(in->txn, in->repository, leader)));
+            tag_summary_json(in, &releases, release_tag_of(&releases, &leader->digest)));
     }
     json_object_set_new(object, "current_releases", json_integer((json_int_t)releases.list.n));
     json_object_set_new(object, "is_incomplete", json_boolean(releases.list.is_incomplete));
