@@ -4,6 +4,8 @@
 
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/releases/kept_tags.h"
+#include "promotion/releases/lockfile.h"
+#include "promotion/retention/protection.h"
 #include "tests/lib/release_fixture.h"
 
 #include <stdio.h>
@@ -25,7 +27,8 @@
  * the lockfile pins has a '@' if it is another, and withdrawn ones follow with a '-'. */
 static const struct history {
     const char *steps, *answer;
-    bool needs_level_9; /* It cannot happen before, or it leaves no trace in the tags. */
+    bool needs_level_9; /* It cannot happen before, differed then, or it leaves no trace in the
+                           tags. */
 } histories[] = {
     {"1.0.0, 1.1.0, 2.0.0", "*2.0.0"},
     {"2.0.0+stable, 1.9.1", "*2.0.0 @1.9.1"},
@@ -38,6 +41,12 @@ static const struct history {
     {"1.2.3, 1.2.3-alpine", "*1.2.3 @1.2.3-alpine"},
     {"1.2.3, 1.2.3-alpine, 1.2.4-alpine", "1.2.3 *1.2.4-alpine"},
     {"1.2.3-alpine, 1.2.3, 1.2.4", "1.2.3-alpine *1.2.4"},
+    {"1.4.2, 1.4.2-hotfix1, 1.4.2-hotfix2", "*1.4.2-hotfix2", true},
+    {"1.4.2, 1.4.2-hotfix, 1.4.2-hotfix-2, 1.4.3", "*1.4.3", true},
+    {"1.4.2-b99, 1.4.2-b105, 1.5.0-b106", "*1.5.0-b106", true},
+    {"1.4.2, 1.4.2-hotfix-login", "*1.4.2 @1.4.2-hotfix-login"},
+    {"1.2.3-alpine3.9, 1.2.3-alpine3.19, 1.2.4-alpine3.20", "*1.2.4-alpine3.20", true},
+    {"1.2.3-jdk21, 1.2.3-jdk17", "1.2.3-jdk21 *1.2.3-jdk17"},
     {"1.8.0+1.8+1, 1.9.1+1.9+1, 2.0.0+2.0+2", "1.9.1 *2.0.0"},
     {"1.9.1/1, 1.9.1, 2.0.0", "1.9.1 *2.0.0"},
     {"1.9.0+stable, 2.0.0-rc.1+next, 2.0.0-rc.2+next", "1.9.0 *2.0.0-rc.2"},
@@ -274,6 +283,142 @@ static void test_releases__of_a_revived_request_do_not_replace_later_ones(void *
     end_story(story);
 }
 
+static void test_releases__with_numbered_suffixes_are_variants_at_level_9(void **state)
+{
+    struct story *story = open_story(LEVEL_RELEASES, "", "");
+
+    (void)state;
+    play(story, "1.0.0-os1, 1.0.1-os2, 1.4.2, 1.4.2-hotfix1");
+    assert_answer(story, "suffixes", "1.0.0-os1 1.0.1-os2 *1.4.2 @1.4.2-hotfix1", "level 9");
+    end_story(story);
+}
+
+/* --- tag rules and the version gate ----------------------------------------------------------- */
+
+#define TAGS(version) ",\"tags\":{\"version\":\"" version "\",\"channels\":[\"stable\"]}"
+#define LATER         ",\"gates\":[{\"id\":\"later\",\"type\":\"version\"}]"
+
+static void test_tags__short_ones_move_and_old_versions_stay_out(void **state)
+{
+    static const struct {
+        const char *stage, *steps, *last;
+        bool commits, commits_at_level_9;
+    } rows[] = {
+        {TAGS("semver"), "1.2.0", "1.2.1+1.2+1", true},
+        {TAGS("v#.#.#"), "v1.2.0", "v1.2.1+v1.2", true},
+        {TAGS("any"), "1.2.0+1.2+1", "1.2.1+1.2+1", true},
+        {TAGS("any"), "1.2.0-alpine+1.2-alpine", "1.2.1-alpine+1.2-alpine", true},
+        {TAGS("numbers"), "1.2.0+1.2, 1.2.1", "1.2.1/1.2", true},
+        {TAGS("any"), "1.1.0, v1.2.0+1.2, <<1", "1.2.1+1.2", true},
+        {TAGS("semver"), "1.2.0", "1.2.1+1.3"},
+        {TAGS("semver"), "1.2.0", "1.2.1+1.2-debug"},
+        {TAGS("any"), "1.2.0+1.2", "other/1.2"},
+        {TAGS("any"), "1.2.0+1.2", "other/1.2.0+1.2"},
+        /* It was a real version. */
+        {TAGS("any"), "1.2", "1.2.1+1.2"},
+        {TAGS("any"), "1.2, 1.2/1.2.0", "1.2.1+1.2"},
+        {TAGS("any"), "1.1, 1.2, <<1", "1.2.1+1.2"},
+        /* A job runs again. */
+        {LATER, "1.4.0+stable", "1.4.0+stable", true, true},
+        {LATER, "1.4.0+stable, 1.5.0+stable", "1.4.0+stable", false, true},
+        {LATER, "1.4.0+stable, 1.5.0+stable, <1", "1.5.0+stable", false, true},
+        {LATER, "1.4.0+stable, 1.5.0+stable, <1", "1.4.0+stable", true, true},
+        {LATER, "1.4.0+stable, 1.5.0+stable", "1.4.0/1.5.1+stable", true, true},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < 2 * COUNT(rows); i++) {
+        bool is_old = i % 2 == 1;
+        struct story *story =
+            open_story(is_old ? LEVEL_RELEASES : SHOP_LEVEL_OWN, rows[i / 2].stage, "");
+        struct release_result result;
+
+        play(story, rows[i / 2].steps);
+        result = release_commit(&story->fixture, request_step(story, rows[i / 2].last));
+        if (result.is_committed !=
+            (is_old ? rows[i / 2].commits_at_level_9 : rows[i / 2].commits)) {
+            fail_msg("%s, %s%s: \"%s\"", rows[i / 2].steps, rows[i / 2].last,
+                     is_old ? " at level 9" : "", result.last.text);
+        }
+        end_story(story);
+    }
+}
+
+/* --- retention and names ---------------------------------------------------------------------- */
+
+static void test_retention__keeps_patches_only_while_a_rollback_needs_them(void **state)
+{
+    static const struct {
+        const char *steps, *kept, *kept_at_level_9;
+    } rows[] = {
+        {"1.0.0+1.0, 1.0.1+1.0, 1.0.2+1.0", "yyy", "yyy"},
+        {"1.0.0+1.0, 1.0.1+1.0, 1.0.2+1.0, 1.1.0+1.1", "-yyy", "yyyy"},
+        {"1.0.0+1.0, 1.0.1+1.0, 1.0.2+1.0, 1.1.0+1.1, 1.2.0+1.2", "---yy", "yy-yy"},
+        {"1.0.0+lts, 1.0.1+lts, 1.1.0, 1.2.0, 1.3.0", "yy-yy", "yy-yy"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < 2 * COUNT(rows); i++) {
+        struct story *story = open_story(i % 2 == 1 ? LEVEL_RELEASES : SHOP_LEVEL_OWN,
+                                         ",\"tags\":{\"keepRevisions\":2}", "");
+        struct protection protection;
+        struct catalog_txn txn;
+        struct reason why;
+        char kept[8] = "";
+
+        play(story, rows[i / 2].steps);
+        catalog_read(story->fixture.catalog, &txn);
+        protection_open(&txn, release_repository("test"), story->fixture.time_ms, &protection);
+        for (size_t k = 0; k < story->n; k++) {
+            kept[k] = protection_find(&protection, text_of(story->names[k]), &story->digests[k],
+                                      &why) != KEEP_REASON_NONE
+                          ? 'y'
+                          : '-';
+        }
+        protection_close(&protection);
+        catalog_read_end(&txn);
+        assert_string_equal(kept, i % 2 == 1 ? rows[i / 2].kept_at_level_9 : rows[i / 2].kept);
+        end_story(story);
+    }
+}
+
+static void test_names__are_the_same_in_lists_and_lockfiles(void **state)
+{
+    static const char *const rows[][2] = {
+        {"a/1.4+sha-1a2b3c4, b/1.4+sha-5d6e7f8", "1.4"},
+        {"a/1.4.2+1.5.0-main", "1.4.2"},
+        {"1.4.2, 1.4.2/1+latest", "1.4.2"},
+        {"1.0.0, 1.0.0/1.1.0, <1", "1.0.0"},
+        {"15.0.0, 15.0.0/1.5.0", "1.5.0"},
+        {"9fc0a1b, 9fc0a1b/latest", "9fc0a1b"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        struct story *story = open_story(SHOP_LEVEL_OWN, "", "");
+        struct environment_part part = {.instant = ENVIRONMENT_NOW};
+        struct pipeline *pipeline = NULL;
+        struct lockfile_choice choice;
+        struct catalog_txn txn;
+        struct releases stored;
+
+        play(story, rows[i][0]);
+        catalog_read(story->fixture.catalog, &txn);
+        part.only = release_repository("test");
+        part.stage = repository_stage(&txn, part.only, &pipeline);
+        assert_true(
+            lockfile_choose(&txn, &part, &(struct lockfile_rules){.tag = BYTES_NONE}, &choice));
+        releases_open_stored(&txn, part.stage, part.only, &stored);
+        assert_true(
+            bytes_equal_string(releases_name_of(&stored, &choice.digest, NULL, 0), rows[i][1]));
+        assert_true(bytes_equal_string(choice.tag, rows[i][1]));
+        releases_close(&stored);
+        pipeline_release(pipeline);
+        catalog_read_end(&txn);
+        end_story(story);
+    }
+}
+
 /* --- what a withdrawal stops ------------------------------------------------------------------ */
 
 static void test_withdrawal__restarts_the_soak_time(void **state)
@@ -429,6 +574,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_releases__follow_the_rules),
+        cmocka_unit_test(test_releases__with_numbered_suffixes_are_variants_at_level_9),
+        cmocka_unit_test(test_tags__short_ones_move_and_old_versions_stay_out),
+        cmocka_unit_test(test_retention__keeps_patches_only_while_a_rollback_needs_them),
+        cmocka_unit_test(test_names__are_the_same_in_lists_and_lockfiles),
         cmocka_unit_test(test_releases__are_the_same_before_and_after_an_upgrade),
         cmocka_unit_test(test_releases__from_before_the_upgrade_can_be_restored),
         cmocka_unit_test(test_releases__beyond_the_limits_are_reported),
