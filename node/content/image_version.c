@@ -19,7 +19,7 @@
 
 void version_choice_add(struct version_choice *choice, struct bytes tag)
 {
-    if (choice->n < RELEASE_TAGS_MAX) {
+    if (choice->n < sizeof choice->tags / sizeof *choice->tags) {
         choice->tags[choice->n++] = tag;
     }
 }

@@ -3,7 +3,6 @@
 
 #include "base/bytes.h"
 #include "base/digest.h"
-#include "promotion/releases/release_list.h"
 
 #include <jansson.h>
 
@@ -25,7 +24,7 @@ struct version_choice {
     struct tags_view in;
     const struct digest *digest;
     /* Private. */
-    struct bytes tags[RELEASE_TAGS_MAX];
+    struct bytes tags[16]; /* As many as an item of a promotion has. */
     size_t n;
 };
 
