@@ -195,8 +195,6 @@ static bool names_part(struct catalog_txn *txn, const struct promotion_item *ite
            index_lists(txn, item->source, &item->root, &record.digest);
 }
 
-/* --- short tags ------------------------------------------------------------------------------- */
-
 struct short_tag {
     struct catalog_txn *txn;
     const struct stage *stage;
@@ -305,8 +303,6 @@ static bool is_short_tag(struct catalog_txn *txn, const struct stage *stage,
                            deleted_version_find(txn, item->target, name, &deleted)) &&
                           was_whole(&tag, item->target));
 }
-
-/* --- the checks ------------------------------------------------------------------------------- */
 
 /* reads_source: the image's version in the source counts, because it will follow by itself. */
 static enum error check_tag(struct catalog_txn *txn, const struct stage *stage,

@@ -135,8 +135,6 @@ bool releases_complete_entry(const struct releases *releases, struct release_ent
     return own.n > 0;
 }
 
-/* --- names ------------------------------------------------------------------------------------ */
-
 /* As if the tags entered one after the other: the last of the most precise versions counts. */
 static struct bytes last_version(const struct releases *releases, const struct own_tags *own)
 {

@@ -236,10 +236,7 @@ static void gather_parts(struct protection *protection)
     protection->has_parts = protection->has_all_parts = true;
     buffer_init(&protection->parts, PARTS_MAX * sizeof(struct part));
     LEASE_FOR_EACH (lease, protection->txn, protection->repository, NULL, protection->now_ms) {
-        if (has_ended(protection, &lease)) {
-            continue;
-        }
-        if (!digest_equal(&lease.digest, &last)) {
+        if (!digest_equal(&lease.digest, &last) && !has_ended(protection, &lease)) {
             last = lease.digest;
             add_parts(protection, &last);
         }

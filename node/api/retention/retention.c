@@ -421,33 +421,6 @@ struct explanation {
     enum error error;
 };
 
-/* Only a repository that accepts pushes restores tags. */
-static void describe_way_back(struct catalog_txn *txn, struct bytes repository,
-                              const struct tag_interval *last, struct reason *out)
-{
-    struct manifest_record manifest;
-    bool has_image = catalog_manifest(txn, repository, &last->digest, &manifest) == OK;
-    struct deleted_manifest deleted;
-    char digest[DIGEST_TEXT_MAX];
-    struct write_rule rule;
-
-    catalog_write_rule(txn, repository, &rule);
-    digest_format(&last->digest, digest);
-    if (rule.mode == WRITE_OPEN &&
-        (has_image || catalog_deleted_manifest(txn, repository, &last->digest, &deleted) == OK)) {
-        snprintf(out->text, sizeof out->text,
-                 "`caisson tag restore " BYTES_FMT ":" BYTES_FMT "` restores it",
-                 BYTES_ARG(repository), BYTES_ARG(last->tag));
-    } else if (has_image) {
-        snprintf(out->text, sizeof out->text,
-                 "the repository accepts no pushes, so the tag cannot be restored, but its image "
-                 "can still be pulled as %s",
-                 digest);
-    } else {
-        snprintf(out->text, sizeof out->text, "its image was also deleted");
-    }
-}
-
 /* For a tag that is missing: if it was there once, its end and the way back. */
 static void explain_removal(struct catalog_txn *txn, struct explanation *explanation)
 {
@@ -460,10 +433,21 @@ static void explain_removal(struct catalog_txn *txn, struct explanation *explana
     INTERVAL_FOR_EACH_BACK (last, txn, repository, tag, 1) {
         struct bytes by = last.to_actor, rules = BYTES_LITERAL("retention/");
         bool is_by_rule = bytes_starts_with(by, rules);
+        struct manifest_record manifest;
+        struct deleted_manifest deleted;
         char time[CLOCK_TEXT_MAX];
-        struct reason way;
+        struct reason way = {"its image was also deleted"};
+        struct write_rule rule;
 
-        describe_way_back(txn, repository, &last, &way);
+        catalog_write_rule(txn, repository, &rule);
+        if (rule.mode != WRITE_OPEN) {
+            way = (struct reason){"the repository accepts no pushes, so it cannot be restored"};
+        } else if (catalog_manifest(txn, repository, &last.digest, &manifest) == OK ||
+                   catalog_deleted_manifest(txn, repository, &last.digest, &deleted) == OK) {
+            (void)fail(&way, explanation->error,
+                       "`caisson tag restore " BYTES_FMT ":" BYTES_FMT "` restores it",
+                       BYTES_ARG(repository), BYTES_ARG(tag));
+        }
         by = is_by_rule                            ? bytes_slice(by, rules.size, by.size)
              : bytes_equal_string(by, "retention") ? BYTES_LITERAL("its expiry")
                                                    : by;
