@@ -340,10 +340,26 @@ def test_which_tag_is_current(team):
             team.push(service, tag)
     assert {name: (row["after"]["version"], row["other_versions"]) for name, row in team.rows().items()} == {
         **{name: (tags[1], []) for name, tags in cases.items()}, "abandoned": ("1.6.0", ["2.0.0-rc.1"]),
-        "numbers": ("1.10.0", ["1.9.0"]), "late": ("1.6.0", [])}
+        "next": ("1.6.0", ["2.0.0-rc.1"]), "numbers": ("1.10.0", ["1.9.0"]), "late": ("1.6.0", [])}
+
+
+def test_a_pre_release_does_not_take_the_channel_of_a_final_release(team):
+    team.release("web", "1.4.0", "stable")
+    team.push("web", "1.4.1")
+    team.push("web", "1.5.0-alpha.0")
+    for _ in range(2):
+        assert "pre-release" in team.promote_all("--tag", "stable", "--wait", "20s")
+    team.push("web", "1.5.0-alpha.1")
+    assert "would take stable from 1.4.1" in team.promote_all("--tag", "stable", code=2)
+    assert team.revision() == 2
+    team.promote_all("--wait", "20s")
+    assert team.revision() == 3
 
 
 def test_no_channel_moves_to_a_lower_version(cluster, team):
+    """Without forward_only, a channel may return from a pre-release to a final patch."""
+    put_pipeline(cluster, {**two_stages(team.name, (), tags={"version": "semver", "channels": ["stable"]}),
+                           "forwardOnly": True})
     team.release("web", "2.0.0-rc.1", "stable")
     team.release("web", "1.5.0")
     digest = team.push("web", "1.5.1")
