@@ -40,6 +40,9 @@ struct release_list {
     struct release_channel channels[RELEASE_CHANNELS_MAX + 1];
     size_t n, n_channels;
     bool is_incomplete; /* A current release or a channel was dropped at a limit. */
+    /* Below LEVEL_RESILIENCE, each of -hotfix1, -hotfix2, -alpine3.19 and -alpine3.20 is a variant
+     * that is compared with no other. This is not stored. */
+    bool has_old_suffixes;
 };
 
 /* --- tags and versions ------------------------------------------------------------------------ */
@@ -53,8 +56,9 @@ void tag_copy(char out[TAG_MAX_SIZE + 1], struct bytes tag);
 
 /* declared: the stage's list of channels, or NULL. has_moved: the tag has named another image. */
 bool tag_is_channel(const json_t *declared, struct bytes tag, bool has_moved);
-/* True for a tag such as 1 or v1-alpine on an image with this version. */
-bool tag_is_major(struct bytes tag, struct bytes version);
+/* How many numbers a short tag has on an image with this version: 2 for 1.2 on 1.2.4, and 1 for a
+ * major tag such as 1 or v1-alpine. 0: it is no short tag. */
+size_t tag_short_parts(struct bytes tag, struct bytes version);
 /* True for a version with three numbers or more, and for a commit ID. Such tags rarely move. */
 bool tag_is_exact(struct bytes tag);
 
@@ -63,10 +67,13 @@ bool tag_is_exact(struct bytes tag);
 struct bytes release_version_choose(struct bytes best, struct bytes tag);
 /* The version of a release that has `old` and enters with `named`. Either may be empty. */
 struct bytes release_version_renew(struct bytes old, struct bytes named);
-/* The only comparison of releases. Returns false unless both are versions of the same variant and
- * scheme. Otherwise *order is negative, 0 or positive if a is lower than b, the same, or higher. */
+/* The only comparison of releases. Returns false unless both are versions of the same scheme, and
+ * of variants that differ at most in their numbers. Otherwise *order is negative, 0 or positive if
+ * a is lower than b, the same, or higher. Code that runs in apply passes the cluster's level. */
+bool release_version_compare_at(unsigned level, struct bytes a, struct bytes b, int *order);
+/* The same for views, and for rules that exist only from LEVEL_RESILIENCE on. */
 bool release_version_compare(struct bytes a, struct bytes b, int *order);
-/* True if they can be compared, and a is higher. */
+/* True if release_version_compare() finds that a is higher. */
 bool release_version_is_higher(struct bytes a, struct bytes b);
 
 /* --- the step --------------------------------------------------------------------------------- */

@@ -26,6 +26,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/deleted.h"
 #include "store/catalog/content/manifests.h"
+#include "store/catalog/content/rules.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/remotes.h"
@@ -436,9 +437,13 @@ static void explain_removal(struct catalog_txn *txn, struct explanation *explana
         struct deleted_manifest deleted;
         char time[CLOCK_TEXT_MAX];
         struct reason way = {"its image was also deleted"};
+        struct write_rule rule;
 
-        if (catalog_manifest(txn, repository, &last.digest, &manifest) == OK ||
-            catalog_deleted_manifest(txn, repository, &last.digest, &deleted) == OK) {
+        catalog_write_rule(txn, repository, &rule);
+        if (rule.mode != WRITE_OPEN) {
+            way = (struct reason){"the repository accepts no pushes, so it cannot be restored"};
+        } else if (catalog_manifest(txn, repository, &last.digest, &manifest) == OK ||
+                   catalog_deleted_manifest(txn, repository, &last.digest, &deleted) == OK) {
             (void)fail(&way, explanation->error,
                        "`caisson tag restore " BYTES_FMT ":" BYTES_FMT "` restores it",
                        BYTES_ARG(repository), BYTES_ARG(tag));
