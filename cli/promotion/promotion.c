@@ -16,6 +16,7 @@
 #include "cli/report.h"
 #include "cli/table.h"
 #include "cli/terminal.h"
+#include "promotion/evaluation/history_check.h"
 #include "promotion/wording/remedy.h"
 
 #include <stdint.h>
@@ -98,11 +99,30 @@ static void print_remedies(const json_t *gate)
     }
 }
 
+static bool is_history(const json_t *gate)
+{
+    return strcmp(cli_text(gate, "type"), HISTORY_CHECK) == 0;
+}
+
+const char *cli_promotion_warning(const json_t *promotion)
+{
+    const json_t *gates = json_object_get(promotion, "gates");
+
+    for (size_t i = 0; i < json_array_size(gates); i++) {
+        if (is_history(json_array_get(gates, i))) {
+            return cli_text(json_array_get(gates, i), "detail");
+        }
+    }
+    return NULL;
+}
+
 static void detail_cell(struct cli_table *table, const json_t *gate)
 {
+    const char *detail = cli_text(gate, "detail");
     char text[REMEDY_SIZE];
 
-    cli_table_cell(table, "%s", remedy_reword_detail(cli_text(gate, "detail"), text, sizeof text));
+    cli_table_cell(table, "%s",
+                   is_history(gate) ? detail : remedy_reword_detail(detail, text, sizeof text));
 }
 
 static void print_gates(const json_t *gates)
@@ -333,12 +353,18 @@ static void print_items_briefly(const json_t *promotion)
 
 void cli_promotion_print_plan(const json_t *promotion, const char *hash)
 {
+    const char *warning = cli_promotion_warning(promotion);
+
     if (is_brief()) {
         print_items_briefly(promotion);
         printf("\n");
     } else {
         cli_promotion_print_items(promotion);
         printf("plan %s\n\n", hash);
+    }
+    if (warning != NULL) {
+        cli_line("warning: %s", warning);
+        printf("\n");
     }
 }
 
@@ -450,6 +476,9 @@ void cli_promotion_print(const json_t *promotion)
     if (cli_is_quiet()) {
         if (cli_text(promotion, "id")[0] != '\0') { /* A dry run has none. */
             cli_line("%s", cli_text(promotion, "id"));
+        }
+        if (cli_promotion_warning(promotion) != NULL) {
+            cli_note("warning: %s", cli_promotion_warning(promotion));
         }
         return;
     }

@@ -22,7 +22,10 @@ void cli_promotion_print(const json_t *promotion);
 /* Print a promotion that was just requested. A terminal gets only what moves, the gates that do not
  * simply pass, and the summary. Otherwise this is the same as cli_promotion_print(). */
 void cli_promotion_print_result(const json_t *promotion);
-/* Print the plan that a decision is about. A terminal gets what moves, without the plan's hash. */
+/* What the stage's record says against the promotion's images, borrowed from it; NULL: nothing. */
+const char *cli_promotion_warning(const json_t *promotion);
+/* Print the plan that a decision is about, and that warning. A terminal gets what moves, without
+ * the plan's hash. */
 void cli_promotion_print_plan(const json_t *promotion, const char *hash);
 /* Print how the promotion ended and who rejected it, or the ids of the gates that it waits for. */
 void cli_promotion_print_summary(const json_t *promotion);

@@ -8,6 +8,7 @@
 #include "cli/image_argument.h"
 #include "cli/output.h"
 #include "cli/promotion/ids.h"
+#include "cli/promotion/promotion.h"
 #include "cli/report.h"
 
 #include <stdio.h>
@@ -115,6 +116,18 @@ static int find_replaced(const struct cli_args *args, struct search *search)
                          cli_text(search->promotion, "pipeline"), cli_text(search->promotion, "to"),
                          image.repository);
     return cli_fetch(args->client, &call, NULL);
+}
+
+int cli_unseen_confirm_warning(const struct cli_args *args, const json_t *promotions)
+{
+    const struct cli_args asking = as_new_command(args);
+
+    for (size_t i = 0; i < json_array_size(promotions) && has_reader(&asking); i++) {
+        if (cli_promotion_warning(json_array_get(promotions, i)) != NULL) {
+            return cli_confirm(&asking, "Do you want to approve despite the warning above?");
+        }
+    }
+    return CLI_OK;
 }
 
 int cli_unseen_confirm_promotion(const struct cli_args *args, const json_t *promotion,

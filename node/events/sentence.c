@@ -457,6 +457,17 @@ static void add_form(struct buffer *out, const json_t *data, const struct form *
     }
 }
 
+/* What the stage's record says against a promotion (promotion/evaluation/history_check.h). */
+static void add_warning(struct buffer *out, const json_t *data)
+{
+    struct bytes text = json_member_bytes(member(data, "warning"), "text");
+
+    if (text.size > 0) {
+        buffer_append_string(out, "; warning: ");
+        add_cut(out, text, EVENT_SENTENCE_MAX + 1);
+    }
+}
+
 /* Types are "noun.verb": "admin changed the user alice", "backup began, by admin". */
 static void add_general(struct buffer *out, const json_t *data, struct bytes type)
 {
@@ -509,6 +520,7 @@ void event_sentence(struct buffer *out, const json_t *cloudevent)
     buffer_init(&whole, (size_t)4 * EVENT_SENTENCE_MAX);
     if (form != NULL) {
         add_form(&whole, data, form);
+        add_warning(&whole, data);
     } else {
         add_general(&whole, data, type);
     }

@@ -169,6 +169,10 @@ static void add_reworded(json_t *gate, const char *from, const struct wording *t
 
 void remedy_add_to_gate(json_t *gate)
 {
+    /* It has no earlier wording, and a pattern could match the reason that it quotes. */
+    if (bytes_equal_string(json_member_bytes(gate, "type"), "history")) {
+        return;
+    }
     add_reworded(gate, "detail", remedy_details, "explanation");
     add_reworded(gate, "fix", remedy_fixes, "remedy");
 }
