@@ -250,6 +250,9 @@ static int decide(const struct cli_args *args, const struct decision *decision, 
         !cli_is_id(args->items[0])) {
         code = cli_unseen_confirm_promotion(args, promotion, decision->verb);
     }
+    if (code == CLI_OK && given.plan == NULL && strcmp(decision->verb, "approve") == 0) {
+        code = cli_unseen_confirm_warning(args, promotions);
+    }
     if (code == CLI_OK) {
         const struct cli_call call = {
             "POST", CLI_PATH("/api/v1/promotions/%s/%s", id, decision->route), body};
