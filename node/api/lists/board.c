@@ -14,11 +14,14 @@
 #include "node/api/version_tags.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
+#include "promotion/evaluation/history_check.h"
+#include "promotion/gates/gate.h"
 #include "promotion/holds/holds.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
 #include "promotion/policy/stage_sources.h"
 #include "promotion/releases/change.h"
+#include "promotion/releases/precedent.h"
 #include "promotion/views/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
@@ -60,70 +63,110 @@ static bool name_in(const struct stage *from, const struct stage *to, struct byt
     return repository_pattern_map(&from->repos, &to->repos, repository, out, NULL) == OK;
 }
 
-/* null: the image is not in this stage nor on its way to it, as far as the caller may know. */
+/* *leader stays empty if the caller may not pull it. */
 static json_t *cell_json(struct board *board, const struct stage *stage, struct bytes repository,
                          struct release_image *leader)
 {
-    json_t *promotions = moving_into(board->moving, repository);
-    json_t *cell = json_pack("{s:o, s:n, s:o, s:b}", "repository", json_of_text(repository),
-                             "newest", "promotions", promotions, "may_promote",
-                             access_view_may(&board->access, ACTION_PROMOTE, repository));
+    json_t *cell =
+        json_pack("{s:o, s:n, s:o, s:b, s:b}", "repository", json_of_text(repository), "newest",
+                  "promotions", moving_into(board->moving, repository), "may_promote",
+                  access_view_may(&board->access, ACTION_PROMOTE, repository), "is_behind", 0);
 
     if (access_view_may(&board->access, ACTION_PULL, repository)) {
         repository_summary_add(&(struct tags_view){board->txn, &board->access, repository}, stage,
                                cell, leader);
     }
-    if (json_is_null(json_object_get(cell, "newest")) && json_array_size(promotions) == 0) {
-        json_decref(cell);
-        return json_null();
-    }
     return cell;
 }
 
-/* Returns true if the previous stage has a newer version than this stage, a rebuild of the same
- * version, or a different image whose order is unknown. leaders: the leading image of each stage,
- * which is empty if the caller may not pull it. */
-static bool is_behind(struct board *board, size_t stage, const json_t *cells,
-                      const struct release_image leaders[STAGES_MAX])
+/* Add to the cell what a promotion of the source's leader would be told. Returns true if the board
+ * must not propose that promotion: the stage has taken the release out, or would refuse it. */
+static bool add_warning(struct board *board, const struct stage *stage, struct bytes source,
+                        const struct release_image *leader, json_t *cell)
 {
-    const struct stage *stages = board->pipeline->stages;
-    enum release_change change;
-    size_t source;
+    struct promotion_item item = {.source = source,
+                                  .target = json_member_bytes(cell, "repository"),
+                                  .root = leader->digest,
+                                  .tags = {{.name = bytes_of_string(leader->name)}},
+                                  .n_tags = leader->name[0] != '\0'};
+    const struct promotion promotion = {
+        .kind = bytes_of_string(promotion_kind_name(KIND_PROMOTE)), .items = &item, .n_items = 1};
+    struct stage lenient = *stage;
+    struct gate_outcome outcome;
+    struct precedent precedent;
+    bool is_ruled_out;
 
-    if (stages[stage].from == NULL) {
+    /* Nothing was requested, so the text is not that of a refusal. This also saves the search for
+     * images that were deleted. */
+    lenient.is_forward_only = false;
+    if (!access_view_may(&board->access, ACTION_PULL, item.target) ||
+        !history_check(board->txn, &lenient, &promotion, &outcome)) {
         return false;
     }
-    source = (size_t)(stages[stage].from - stages);
-    change = release_change_of(board->txn,
-                               json_member_bytes(json_array_get(cells, source), "repository"),
-                               &leaders[stage], &leaders[source]);
-    return change == CHANGE_UPGRADE || change == CHANGE_REBUILT || change == CHANGE_DIFFERENT;
+    precedent_find(board->txn, &lenient, &item, &precedent);
+    is_ruled_out = precedent_goes_back(&precedent) &&
+                   (stage->is_forward_only || precedent.kind == PRECEDENT_WITHDRAWN);
+    history_check_add_warning(&outcome, cell);
+    json_object_set_new(cell, "is_source_ruled_out", json_boolean(is_ruled_out));
+    return is_ruled_out;
 }
 
-/* Returns a cell for each stage, or null if the caller may not see any of them. */
+/* A stage is behind if the previous one has a newer version, a rebuild of the same version, or a
+ * different image whose order is unknown. leaders: the leading image of each stage. */
+static void compare_with_source(struct board *board, size_t i, const json_t *cells,
+                                const struct release_image leaders[STAGES_MAX])
+{
+    const struct stage *stage = &board->pipeline->stages[i];
+    size_t from = (size_t)(stage->from - board->pipeline->stages);
+    struct bytes source = json_member_bytes(json_array_get(cells, from), "repository");
+    json_t *cell = json_array_get(cells, i);
+    enum release_change change;
+
+    if (leaders[from].digest.algorithm == 0 ||
+        (!digest_equal(&leaders[from].digest, &leaders[i].digest) &&
+         add_warning(board, stage, source, &leaders[from], cell))) {
+        return;
+    }
+    change = release_change_of(board->txn, source, &leaders[i], &leaders[from]);
+    json_object_set_new(cell, "is_behind",
+                        json_boolean(change == CHANGE_UPGRADE || change == CHANGE_REBUILT ||
+                                     change == CHANGE_DIFFERENT));
+}
+
+/* False if the image is not in the stage, on its way to it or in its record, as far as the caller
+ * may know. */
+static bool has_content(const json_t *cell)
+{
+    return json_is_object(json_object_get(cell, "newest")) ||
+           json_array_size(json_object_get(cell, "promotions")) > 0 ||
+           json_object_get(cell, "warning") != NULL;
+}
+
+/* Returns a cell or null for each stage, or null if the caller may not see any of them. */
 static json_t *cells_json(struct board *board, const struct stage *stage, struct bytes repository)
 {
     const struct pipeline *pipeline = board->pipeline;
     struct release_image leaders[STAGES_MAX] = {0};
-    json_t *cells = json_array(), *cell;
+    json_t *cells = json_array();
     struct buffer name;
     bool has_some = false;
-    size_t i;
 
     buffer_init(&name, NAME_MAX_SIZE);
-    for (i = 0; i < pipeline->n_stages; i++) {
+    for (size_t i = 0; i < pipeline->n_stages; i++) {
         json_array_append_new(
             cells, name_in(stage, &pipeline->stages[i], repository, &name)
                        ? cell_json(board, &pipeline->stages[i], buffer_view(&name), &leaders[i])
                        : json_null());
     }
     buffer_release(&name);
-    json_array_foreach(cells, i, cell)
-    {
-        if (!json_is_null(cell)) {
-            json_object_set_new(cell, "is_behind",
-                                json_boolean(is_behind(board, i, cells, leaders)));
+    for (size_t i = 0; i < pipeline->n_stages; i++) {
+        if (pipeline->stages[i].from != NULL && !json_is_null(json_array_get(cells, i))) {
+            compare_with_source(board, i, cells, leaders);
+        }
+        if (has_content(json_array_get(cells, i))) {
             has_some = true;
+        } else {
+            json_array_set_new(cells, i, json_null());
         }
     }
     if (!has_some) {

@@ -11,6 +11,7 @@
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
 #include "promotion/evaluation/evaluate.h"
+#include "promotion/evaluation/history_check.h"
 #include "promotion/gates/gate.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
@@ -24,7 +25,7 @@
 
 struct one {
     struct promotion promotion;
-    json_t *state; /* {"state", "short", "waits_for_you"}; NULL: not evaluated yet. */
+    json_t *state; /* {"state", "short", "waits_for_you", "warning"}; NULL: not evaluated yet. */
 };
 
 struct moving {
@@ -155,6 +156,15 @@ static void evaluate(struct moving *moving, struct one *one)
     one->state = json_pack("{s:s, s:s, s:b}", "state", view_state(&one->promotion, &evaluation),
                            "short", short_of(&evaluation, gates), "waits_for_you",
                            (int)you.is_awaited);
+    for (size_t i = 0; i < evaluation.n_gates; i++) {
+        const json_t *gate = json_array_get(gates, i);
+
+        if (strcmp(evaluation.gates[i].type, HISTORY_CHECK) == 0) {
+            json_object_set_new(one->state, "warning",
+                                json_pack("{s:s, s:O}", "code", evaluation.gates[i].code, "text",
+                                          json_object_get(gate, "detail")));
+        }
+    }
     json_decref(document);
 }
 

@@ -2,7 +2,7 @@
 
 import {address, link} from './addresses.js';
 import {get, optional} from './calls.js';
-import {firstReason, nameOfItem} from './changes.js';
+import {firstReason, historyWarning, nameOfItem} from './changes.js';
 import {copyable, filterField} from './controls.js';
 import {currentTab, empty, h, heading, mark, nextPage, section, table, tabs} from './elements.js';
 import {ago, code, count, moment} from './formats.js';
@@ -64,6 +64,7 @@ export const board = {
 
 const FIRST_PIPELINE = `kind: pipeline
 name: shop
+forward_only: true
 stages:
 - {name: dev, repositories: dev/shop/*, write: open}
 - name: prod
@@ -106,7 +107,7 @@ export function briefly(found) {
     const tags = items.flatMap((item) => item.tags.map(({name}) => name).filter((name) => name !== nameOfItem(item)));
 
     return {id, pipeline, kind, to, state, finishes: you?.approval_finishes, what: promotionNames(found),
-        withdraws: isWithdrawal(found),
+        withdraws: isWithdrawal(found), warning: historyWarning(gates ?? []),
         channels: [...new Set(tags)].slice(0, 3), reason, requester, created, short: firstReason(gates ?? [])};
 }
 
@@ -125,13 +126,17 @@ function tasks(waiting) {
     });
 }
 
-function task({id, kind, to, what, withdraws, channels, reason, requester, created, short: why}) {
+function task({id, kind, to, what, withdraws, channels, reason, requester, created, short: why, warning}) {
     return h('li', {},
         h('span', {}, link(address('promotion', id), withdraws && 'Withdraw ', h('b', {}, what),
             withdraws ? ` from ${to}` : [kind === 'rollback' && ' back', ` to ${to}`]),
             channelLabels(channels)),
-        h('span', {}, reason),
+        h('span', {}, reason, warningLine(warning)),
         h('span', {class: 'soft'}, why && `${why} · `, 'requested by ', requester, ' ', ago(created), ' ago'));
+}
+
+function warningLine(text) {
+    return text && h('span', {class: 'warning wait'}, text);
 }
 
 /* A hold that stops promotions to a stage or some of its repositories; after a rollback, only the automatic ones. */
@@ -183,8 +188,9 @@ function drawCell(pipeline, stages, row, i) {
             : h('div', {class: 'now none'}, 'none yet'),
         cell?.is_behind && h('div', {class: 'behind'}, mark('wait', `behind ${from}`)),
         promotions.map((one) => h('a', {class: `coming ${COMING[one.state]}`, href: address('promotion', one.id)},
-            comingChange(one), ' ', one.short)),
-        promotions.length === 0 && askLink(`${pipeline}/${stages[i].name}`, source, cell)
+            comingChange(one), ' ', one.short, warningLine(one.warning?.text))),
+        !promotions.some(({digest}) => digest === currentRelease(source)?.digest) && warningLine(cell?.warning?.text),
+        promotions.length === 0 && !cell?.is_source_ruled_out && askLink(`${pipeline}/${stages[i].name}`, source, cell)
     ];
 }
 

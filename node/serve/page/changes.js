@@ -16,15 +16,19 @@ const COMPARED_MOST = 5;
 
 /* The digest of the image that the target has, or had before the promotion; undefined if there is none. item: an item
  * of a promotion. */
-async function findBefore(item, {id, committed}) {
+async function findBefore(item, {id, committed, releases = []}) {
     const left = item.tags.find((one) => one.expect !== null && one.expect !== item.digest);
+    const effect = releases.find((one) => one.repository === item.target);
+    /* The newest tag may be that of a release that was rolled back, so the server's choice comes first. */
+    const replaced = effect?.entering.length === 1 && effect.replaced[0];
 
-    if (left) {
-        return left.expect;
+    if (left || replaced) {
+        return left ? left.expect : replaced.digest;
     }
     const list = await optional(get(`repositories/${part(item.target)}/tags`, {n: 20}));
 
-    return list?.tags.find((one) => one.promotion !== id && (!committed || one.since < committed))?.digest;
+    return list?.tags.find((one) => one.digest !== item.digest && one.promotion !== id &&
+        (!committed || one.since < committed))?.digest;
 }
 
 /* An image with its differences from the one before, and the channels that its target has now; found is null if the
@@ -178,6 +182,11 @@ export function firstReason(gates) {
     return first ? first.short ?? first.detail : '';
 }
 
+/* What the stage's record says against the images, or undefined. It quotes a user's reason, so it gets no links. */
+export function historyWarning(gates) {
+    return gates.find(({type}) => type === 'history')?.detail;
+}
+
 export function resultMark(result) {
     const [kind, text] = RESULTS[result] ?? ['wait', result];
 
@@ -192,7 +201,8 @@ export function gateList(gates, approvals = []) {
         resultMark(gate.result),
         h('div', {},
             h('b', {}, gate.id), ' ',
-            (gate.type === 'approvals' && gate.short) || withLinks(gate.explanation ?? gate.detail),
+            (gate.type === 'approvals' && gate.short) || historyWarning([gate]) ||
+                withLinks(gate.explanation ?? gate.detail),
             gate.type === 'approvals' && approvals.map(decision),
             isClosed(gate) && wayOut(gate)))));
 

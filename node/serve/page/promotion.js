@@ -2,8 +2,8 @@
 
 import {address} from './addresses.js';
 import {get, optional, part} from './calls.js';
-import {changeList, decision, firstReason, foldedChanges, gateList, isClosed, loadChanges, movesOf, resultMark,
-    withoutClocks} from './changes.js';
+import {changeList, decision, firstReason, foldedChanges, gateList, historyWarning, isClosed, loadChanges, movesOf,
+    resultMark, withoutClocks} from './changes.js';
 import {button, field, formNamed, refusalLine} from './controls.js';
 import {act, endForm, say, sentence} from './decisions.js';
 import {buttonWithDialog, confirmAction} from './dialog.js';
@@ -54,6 +54,7 @@ export const promotion = {
     draw({found, changes, services, evidence}, place) {
         const isOpen = Boolean(found.you);
         const why = isOpen ? firstReason(found.gates) : found.end_reason;
+        const warning = isOpen && historyWarning(found.gates);
         const names = found.items.length > 1 ? count(found.items.length, 'image') : promotionNames(found);
 
         return [
@@ -65,6 +66,7 @@ export const promotion = {
             h('p', {class: 'soft'}, found.reason && `${found.reason} · `, 'requested by ', found.requester,
                 found.you?.owns_requester ? ' (an account that belongs to you) ' : ' ',
                 ago(found.created), ' ago', found.committed && [' · done ', ago(found.committed), ' ago']),
+            warning && h('p', {class: 'note'}, resultMark('warn'), ' ', warning),
             section(`${isOpen ? 'What changes' : 'Requested changes'} in ${found.to}`,
                 promotedChanges(found, changes, services, place)),
             isOpen && drawLinkedChanges(found.others),
