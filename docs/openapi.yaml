@@ -7369,6 +7369,13 @@ components:
         reason: {type: string}
         author: {type: string}
         until: {type: string, format: date-time}
+    HistoryWarning:
+      type: object
+      description: What the check history says against an image. The text may quote a user's reason
+      required: [code, text]
+      properties:
+        code: {type: string, enum: [WAS_WITHDRAWN, WAS_REPLACED, WAS_REJECTED, OLDER_RELEASE]}
+        text: {type: string}
     BoardImage:
       type: object
       required: [name, cells]
@@ -7376,7 +7383,7 @@ components:
         name: {type: string, description: 'The common part of the names of its repositories, such as web for dev/shop/web and prod/shop/web'}
         cells:
           type: array
-          description: One for each stage, in the order of stages; null if the image is not there and has no open promotion into it
+          description: One for each stage, in the order of stages; null if the image is not there, and has neither an open promotion into it nor a warning
           items:
             type: object
             nullable: true
@@ -7387,7 +7394,9 @@ components:
               current: {allOf: [{$ref: '#/components/schemas/NewestTag'}], description: 'The leading release, if it is not the image of the newest tag, as after a backport or a rollback'}
               current_releases: {type: integer, description: 'Their number, including the leader. It is absent if newest is null'}
               is_incomplete: {type: boolean, description: The repository has more current releases or channels than are recorded}
-              is_behind: {type: boolean, description: 'The source stage has another leading release, and promoting it would not be a downgrade'}
+              is_behind: {type: boolean, description: 'The source stage has another leading release, which is no downgrade and is not ruled out'}
+              warning: {$ref: '#/components/schemas/HistoryWarning'}
+              is_source_ruled_out: {type: boolean, description: 'Present with warning, which is about the leading release of the source stage. True if this stage has withdrawn that release, or forward_only would refuse it'}
               promotions:
                 type: array
                 description: Open promotions into this stage, most recent request first
@@ -7406,6 +7415,7 @@ components:
                     requester: {type: string}
                     since: {type: string, format: date-time}
                     waits_for_you: {type: boolean}
+                    warning: {$ref: '#/components/schemas/HistoryWarning'}
                     withdrawn: {type: array, description: 'The releases that a rollback takes out of this repository. If no image enters, digest and version are those of the first that leaves', items: {type: object, required: [digest, version]}}
                     deleted_tags: {type: array, items: {type: object, required: [digest, tag]}}
               may_promote: {type: boolean, description: Whether the caller can request promotions of its images into the next stages}
