@@ -59,6 +59,7 @@ static const char *const apply_usage =
     "    ---\n"
     "    kind: pipeline\n"
     "    name: shop\n"
+    "    forward_only: true\n"
     "    stages:\n"
     "    - {name: dev, repositories: \"dev/shop/*\", write: open}\n"
     "    - name: prod\n"
@@ -252,16 +253,20 @@ static const char *const lint_usage =
 
 static const struct cli_option lint_options[] = {FILE_OPTIONS, {0}};
 
-static void print_lint(json_t *warnings)
+static void print_lint(const struct config_files *files, json_t *warnings)
 {
     size_t n = json_array_size(warnings);
-    json_t *result = json_pack("{s:b, s:O}", "valid", 1, "warnings", warnings);
+    json_t *notes = config_lint_notes(files);
+    json_t *result = json_pack("{s:b, s:O, s:o}", "valid", 1, "warnings", warnings, "notes", notes);
 
     if (cli_wants_data()) {
         cli_print_data(result);
     } else if (!cli_is_quiet()) {
         for (size_t i = 0; i < n; i++) {
             cli_line("%s", json_string_value(json_array_get(warnings, i)));
+        }
+        for (size_t i = 0; i < json_array_size(notes); i++) {
+            cli_line("%s", json_string_value(json_array_get(notes, i)));
         }
         cli_line("The files are valid: %zu warning%s.", n, cli_plural((int64_t)n));
     }
@@ -279,7 +284,7 @@ static int run_lint(const struct cli_args *args)
     code = code != CLI_OK ? code : config_lint_patterns(&files, warnings);
     code = code != CLI_OK ? code : config_lint(&files, warnings);
     if (code == CLI_OK) {
-        print_lint(warnings);
+        print_lint(&files, warnings);
     }
     config_files_release(&files);
     json_decref(warnings);

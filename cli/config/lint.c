@@ -143,6 +143,36 @@ enum error config_lint_pipeline(const json_t *document, json_t *warnings, struct
     return error;
 }
 
+bool config_lacks_forward_only(const json_t *document)
+{
+    const json_t *stages = json_object_get(document, "stages");
+    bool has_promotions = false;
+
+    for (size_t i = 0; i < json_array_size(stages); i++) {
+        has_promotions |= json_object_get(json_array_get(stages, i), "from") != NULL;
+    }
+    return has_promotions && json_object_get(document, "forwardOnly") == NULL;
+}
+
+json_t *config_lint_notes(const struct config_files *files)
+{
+    const json_t *list = json_object_get(files->settings, form_kind_find("pipeline")->list);
+    json_t *notes = json_array();
+
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *document = json_array_get(list, i);
+
+        if (config_lacks_forward_only(document)) {
+            WARN(notes,
+                 "note: pipeline %s, " CONFIG_BACKWARD_RISK
+                 "; set forward_only: true once all nodes are upgraded, or forward_only: false if "
+                 "this is intended",
+                 cli_text(document, "pipeline"));
+        }
+    }
+    return notes;
+}
+
 /* --- all files -------------------------------------------------------------------------------- */
 
 static enum error lint_rule(const json_t *rule, json_t *warnings, struct reason *why)

@@ -31,6 +31,7 @@
 #include "cli/report.h"
 #include "node/core/config.h"
 #include "node/core/local_url.h"
+#include "store/catalog/level.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -214,6 +215,9 @@ static void ask_with_quorum(const struct cli_client *client, const json_t *clust
     findings_ask(client, "/api/v1/quotas?used=95", quotas_find, out);
     findings_ask(client, "/api/v1/overlaps", overlaps_find, out);
     findings_ask(client, "/api/v1/access/shortfalls", shortfalls_report, out);
+    if (json_member_int(cluster, "level", 0) >= LEVEL_RESILIENCE) {
+        findings_ask(client, "/api/v1/pipelines", backward_pipelines_find, out);
+    }
     findings_ask(client, "/api/v1/unmatched-patterns", patterns_find, out);
     ask_logins(client, out);
     findings_ask(client, "/api/v1/remotes?nodes=all", remotes_find, out);

@@ -20,7 +20,7 @@ struct finding {
     enum finding_level level;
     bool is_skipped;   /* Nothing was checked, so it is not shown with its level. */
     bool is_denied;    /* It was skipped because the caller lacks a login or a permission. */
-    bool is_note;      /* An open step of the production checklist, which is no problem. */
+    bool is_note;      /* Advice, such as an open step of the checklist; no problem. */
     const char *about; /* The subject, such as "disk"; a literal. */
     char what[FINDING_TEXT_MAX];
     char fix[FINDING_TEXT_MAX]; /* The remedy; "": none. */

@@ -151,6 +151,7 @@ static const char create_usage[] =
     "\n"
     "    kind: pipeline\n"
     "    name: shop\n"
+    "    forward_only: true\n"
     "    stages:\n"
     "    - {name: dev, repositories: dev/shop/*, write: open}\n"
     "    - name: prod\n"

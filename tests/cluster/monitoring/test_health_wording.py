@@ -87,6 +87,14 @@ def test_doctor_drops_the_notes_of_steps_that_are_done_or_hidden(run, env, monke
     assert before - notes() == steps
 
 
+@pytest.mark.parametrize("level", [9, 10])
+def test_doctor_advises_forward_only_once_the_cluster_has_it(run, env, monkeypatch, level):
+    monkeypatch.setitem(ANSWERS, "/api/v1/cluster", {"level": level, "members": [{"name": "node-1"}]})
+    monkeypatch.setitem(ANSWERS, "/api/v1/pipelines",
+                        {"pipelines": [{"name": "shop", "document": {"stages": [{}, {"from": "dev"}]}}]})
+    assert ("forward_only" in run("doctor", env=env).stdout) == (level == 10)
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("leader, members, code", [
     (None, [], 5), ("1", [{"id": "1", "name": "node-1", "reachable": True}], 1)])
