@@ -24,6 +24,7 @@ caisson user create alice --new-password-file alice.pw --grant 'pull,approve:pro
 caisson apply -f - <<END
 kind: pipeline
 name: shop
+forward_only: true
 stages:
 - {name: dev, repositories: "dev/shop/*", write: open}
 - name: test

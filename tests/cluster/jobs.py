@@ -9,11 +9,13 @@
 Two real runners can take the place of this imitation. $ACT and $GITLAB_CI_LOCAL name their programs:
 
     jobs.py act FILE NAME=VALUE...                  a NAME such as GITHUB_RUN_ID
-    jobs.py gitlab-ci-local FILE MANUAL_JOB...      the whole pipeline, with these manual jobs
+    jobs.py gitlab-ci-local FILE MANUAL_JOB...      the whole pipeline, with these manual jobs; also takes NAME=VALUE
+    jobs.py gitlab-ci-local-job FILE JOB            only this job, with the artifacts of the latest others
 
 If JOBS_ROOT names a directory, the steps run in that root, by its sh.
 
 Ends with the exit code of the step that failed. A recipe uses few of a system's words, and this knows no others."""
+import functools
 import http.server
 import json
 import os
@@ -204,13 +206,13 @@ def act(path, context, _):
             check=False).returncode
 
 
-def gitlab_ci_local(path, _, names):
+def gitlab_ci_local(path, context, names, option="--manual="):
     """It ignores id_tokens, so the jobs get the token as a variable. All jobs run in this directory: with
     --shell-isolation, it would delete the files of a job before its after_script, which GitLab does not do."""
-    token = os.environ.pop("CAISSON_ID_TOKEN")
+    variables = {**context, "CAISSON_ID_TOKEN": os.environ.pop("CAISSON_ID_TOKEN")}
     commit()
-    return subprocess.run([os.environ["GITLAB_CI_LOCAL"], "--file", path, "--no-color",
-                           f"--variable=CAISSON_ID_TOKEN={token}", *(f"--manual={name}" for name in names)],
+    return subprocess.run([os.environ["GITLAB_CI_LOCAL"], *(option + name for name in names), "--file", path,
+                           "--no-color", *(f"--variable={name}={value}" for name, value in variables.items())],
                           check=False).returncode
 
 
@@ -218,7 +220,8 @@ def main():
     system, path, *words = sys.argv[1:]
     context = dict(word.split("=", 1) for word in words if "=" in word)
     systems = {"github": github, "gitlab": gitlab, "jenkins": jenkins, "circleci": circleci, "buildkite": buildkite,
-               "act": act, "gitlab-ci-local": gitlab_ci_local}
+               "act": act, "gitlab-ci-local": gitlab_ci_local,
+               "gitlab-ci-local-job": functools.partial(gitlab_ci_local, option="")}
     sys.exit(systems[system](path, context, [word for word in words if "=" not in word]))
 
 

@@ -232,7 +232,7 @@ approve_as_alice() {
 # Runs the recipe of jenkins.md, after runner.sh. The recipe leaves the port to its reader.
 build() { # NUMBER
     ci jenkins <(block ci/jenkins.md 'pipeline {' | sed 's/registry\.example/&:5000/') BUILD_NUMBER="$1" \
-        caisson-password="$(</tmp/workstation/ci.key)" BUILD_TAG="jenkins-shop web-$1" \
+        caisson-password="$(</tmp/workstation/ci.key)" GIT_COMMIT="2d8e$1" \
         BUILD_URL="https://ci.example/job/shop%20web/$1/"
 }
 

@@ -10,7 +10,8 @@ cd work || exit
 printf 'FROM scratch\nCOPY release /\n' >Containerfile
 echo first >release
 printf '#!/bin/sh\n! grep -q broken release\n' >run-e2e
-chmod +x run-e2e
+printf '#!/bin/sh\n! grep -q faulty release\n' >run-smoke
+chmod +x run-e2e run-smoke
 
 # All jobs run as one user of one runner. However a job ends, it must leave no login behind. Recipes do not clean the
 # user's directories, so this also shows that a parallel job would have found no login there.
