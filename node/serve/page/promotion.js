@@ -54,7 +54,8 @@ export const promotion = {
     draw({found, changes, services, evidence}, place) {
         const isOpen = Boolean(found.you);
         const why = isOpen ? firstReason(found.gates) : found.end_reason;
-        const warning = isOpen && historyWarning(found.gates);
+        /* One click may approve the linked promotions too. */
+        const warnings = [found, ...found.others].map((one) => isOpen && one.you && historyWarning(one.gates));
         const names = found.items.length > 1 ? count(found.items.length, 'image') : promotionNames(found);
 
         return [
@@ -66,7 +67,7 @@ export const promotion = {
             h('p', {class: 'soft'}, found.reason && `${found.reason} · `, 'requested by ', found.requester,
                 found.you?.owns_requester ? ' (an account that belongs to you) ' : ' ',
                 ago(found.created), ' ago', found.committed && [' · done ', ago(found.committed), ' ago']),
-            warning && h('p', {class: 'note'}, resultMark('warn'), ' ', warning),
+            warnings.map((text) => text && h('p', {class: 'note'}, resultMark('warn'), ' ', text)),
             section(`${isOpen ? 'What changes' : 'Requested changes'} in ${found.to}`,
                 promotedChanges(found, changes, services, place)),
             isOpen && drawLinkedChanges(found.others),
