@@ -38,7 +38,7 @@ enum rollback_outcome {
 struct rollback_choice {
     enum rollback_outcome outcome;
     uint64_t revision;    /* To go back to, if that is possible. */
-    struct digest digest; /* Of the named release; algorithm 0: none. */
+    struct digest digest; /* The named release's; algorithm 0: none. */
     /* The tag gave a new name to an image that was current already. Only that is, or was, undone.
      */
     bool is_retag;

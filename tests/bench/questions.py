@@ -28,7 +28,6 @@ import sink
 import stages
 
 SECONDS, TURNS = 0.5, 5  # Unless given.
-EARLIER = "511c00c"  # New manifests should be twice as fast as with it. Otherwise, the aim is the same speed.
 OURS = "Caisson"  # The contender that --profile watches.
 MB = beside.MB
 NODES = (3, 5, 9)
@@ -198,20 +197,6 @@ def row_of_requests(options, answer, at, servers, work, clients, request, aim):
                     list(by_hand) or [report.ALL_CORES])
 
 
-def ask_earlier(options, answer, enter):
-    wanted, at = options.against or EARLIER, directory(enter)
-    earlier = enter(peers.nodes(peers.earlier(wanted), name=os.path.basename(wanted.partition("=")[0])))
-    servers = [enter(peers.nodes()), earlier]
-    manifests = beside.Manifests(servers)
-    for work, request, aims in (("reads by tag", manifests.read, {64: 1}),
-                                ("tag writes", manifests.tag, {1: 1, 16: 1, 64: 1}),
-                                ("new manifests", manifests.new, {16: 2 if wanted.startswith(EARLIER) else 1})):
-        if request == manifests.new:
-            servers[0].quiet_seconds = peers.FILING_SECONDS
-        for clients, aim in aims.items():
-            row_of_requests(options, answer, at, servers, work, clients, seconds_of(request), aim)
-
-
 def ask_etcd(options, answer, enter):
     at, peer, ours = directory(enter), enter(etcd.leader()), enter(peers.nodes(at_leader=True))
     ours.login = None  # As for etcd.
@@ -342,5 +327,5 @@ def ask_many_tags(options, answer, enter):
 ALL = {"release": release.ask_release, "links": links.ask_links, "failover": ask_failover,
        "company": company.ask_company,
        "crane": ask_crane, "tls": ask_tls, "get": ask_get, "etcd": ask_etcd, "memory": ask_memory,
-       "many-nodes": ask_many_nodes, "many-tags": ask_many_tags, "stages": stages.ask_stages, "earlier": ask_earlier}
-PROFILED = ("release", "links", "crane", "tls", "get", "earlier", "etcd")
+       "many-nodes": ask_many_nodes, "many-tags": ask_many_tags, "stages": stages.ask_stages}
+PROFILED = ("release", "links", "crane", "tls", "get", "etcd")

@@ -12,7 +12,6 @@ import plots
 import questions
 
 PAGE, TARGETS_PAGE = "docs/reference/benchmarks.md", "docs/internals/benchmark-targets.md"
-INTERNAL = ("earlier",)  # The tables of these questions are on TARGETS_PAGE.
 RUN_MARK = "`scripts/bench --write`"  # Before the facts on PAGE, and before the aims on TARGETS_PAGE.
 COMPARED = ["benchmark", "Caisson", "compared with", "its result", "ratio"]
 DETAILS = ["aim", "CPU ratio", "limits"]  # Printed with each row, but written only to TARGETS_PAGE.
@@ -136,15 +135,11 @@ def mark_of(name):
     return f"`scripts/bench {name}`"
 
 
-def page_of(name):
-    return TARGETS_PAGE if name in INTERNAL else PAGE
-
-
 def commits_of_tables(files):
     """Returns the commit at which each question was measured, according to the pages."""
     facts = {row["this run"]: row["value"] for row in read_table(files[PAGE], RUN_MARK)}
     commits = {name: facts["commit"].partition(",")[0] for name in questions.ALL
-               if read_table(files[page_of(name)], mark_of(name))[0]["benchmark"] != NOT_MEASURED}
+               if read_table(files[PAGE], mark_of(name))[0]["benchmark"] != NOT_MEASURED}
     return commits | dict(re.findall(r"`(\S+)` \((\w+)\)", facts.get(OLDER, "")))
 
 
@@ -188,14 +183,14 @@ class Report:
         targets = [row for row in read_table(files[TARGETS_PAGE], RUN_MARK) if row["question"] not in answers]
         for name, answer in answers.items():
             rows = [dict(zip(answer["head"], row["cells"])) for row in answer["rows"]]
-            files[page_of(name)] = replace_table(files[page_of(name)], mark_of(name),
-                                                 [column for column in answer["head"] if column not in DETAILS], rows)
+            files[PAGE] = replace_table(files[PAGE], mark_of(name),
+                                        [column for column in answer["head"] if column not in DETAILS], rows)
             targets += [{**row, "question": name} for row in rows if any(row.get(column) for column in DETAILS)]
         order = list(questions.ALL)
         files[TARGETS_PAGE] = replace_table(files[TARGETS_PAGE], RUN_MARK, TARGETS,
                                             sorted(targets, key=lambda row: order.index(row["question"])))
         files[PAGE] = replace_table(files[PAGE], RUN_MARK, ["this run", "value"], self._facts(answers))
-        public = [row for name in order if name not in INTERNAL for row in read_table(files[PAGE], mark_of(name))]
+        public = [row for name in order for row in read_table(files[PAGE], mark_of(name))]
         files["README.md"] = replace_table(files["README.md"], "\n## Figures\n", COMPARED, [
             row for name in HEADLINES for row in public if row["benchmark"] == name and "Caisson" in row])
         files["docs/reference/benchmarks-ratios.svg"] = ratios_plot(public)
