@@ -98,7 +98,7 @@ static void test_sentence__says_what_happened(void **state)
         {"promotion.committed", OF_P1 "'images':[" WEB "]," WITHDRAWN,
          "shop/web 1.4.2 returned to prod, with the withdrawal of shop/web 1.5.0"},
         {"promotion.requested",
-         OF_P1 "'reason':'again','images':[" WEB "],'details':{'warning':{'text':'it was bad'}}",
+         OF_WEB ",'promotion':'P1','details':{'reason':'again','warning':{'text':'it was bad'}}",
          "ann requested that shop/web 1.4.2 enter prod (promotion P1): again; warning: it was bad"},
         {"promotion.committed", OF_WEB ",'details':{'warning':{'text':'{actor}\\n\\u001b'}}",
          "shop/web 1.4.2 entered prod; warning: {actor} ?"},
