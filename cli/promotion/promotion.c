@@ -16,7 +16,7 @@
 #include "cli/report.h"
 #include "cli/table.h"
 #include "cli/terminal.h"
-#include "promotion/evaluation/history_check.h"
+#include "promotion/record/promotion.h"
 #include "promotion/wording/remedy.h"
 
 #include <stdint.h>

@@ -15,10 +15,16 @@
 #define NAMED_MAX   3u   /* Images in the text. */
 #define REASON_SIZE 200u /* The room for a quoted reason. */
 
-static const char *const codes[] = {
-    [PRECEDENT_OLDER] = "OLDER_RELEASE",      [PRECEDENT_REJECTED] = "WAS_REJECTED",
-    [PRECEDENT_LOWERS_TAG] = "OLDER_RELEASE", [PRECEDENT_RETURNS_TAG] = "WAS_REPLACED",
-    [PRECEDENT_REPLACED] = "WAS_REPLACED",    [PRECEDENT_WITHDRAWN] = "WAS_WITHDRAWN"};
+static const struct {
+    const char *code, *meaning;
+} kinds[] = {
+    [PRECEDENT_OLDER] = {"OLDER_RELEASE", "is older than what the stage has"},
+    [PRECEDENT_REJECTED] = {"WAS_REJECTED", "was rejected before"},
+    [PRECEDENT_LOWERS_TAG] = {"OLDER_RELEASE", "is older than what the stage has"},
+    [PRECEDENT_RETURNS_TAG] = {"WAS_REPLACED", "was replaced"},
+    [PRECEDENT_REPLACED] = {"WAS_REPLACED", "was replaced"},
+    [PRECEDENT_WITHDRAWN] = {"WAS_WITHDRAWN", "was rolled back or withdrawn"},
+};
 
 struct finding {
     struct bytes repository;
@@ -108,7 +114,7 @@ static void write_outcome(struct catalog_txn *txn, const struct stage *stage,
         write_finding(txn, &findings[i], &text);
     }
     if (n > NAMED_MAX) {
-        buffer_print(&text, "; so it is with %zu more", n - NAMED_MAX);
+        buffer_print(&text, "; and %zu more images", n - NAMED_MAX);
     }
     if (out->result == GATE_WARN) {
         snprintf(out->next, sizeof out->next,
@@ -121,7 +127,7 @@ static void write_outcome(struct catalog_txn *txn, const struct stage *stage,
     } else {
         buffer_append_string(&text, ", and the pipeline is forward_only: use caisson rollback, or "
                                     "promote under a new, higher version");
-        snprintf(out->next, sizeof out->next, "this promotion is closed in a moment");
+        snprintf(out->next, sizeof out->next, "such a promotion is closed as superseded");
     }
     snprintf(out->text, sizeof out->text, "%s", buffer_string(&text));
     letters_mark_cut(out->text, sizeof out->text);
@@ -174,7 +180,7 @@ bool history_check(struct catalog_txn *txn, const struct stage *stage,
         .type = HISTORY_CHECK,
         .result = stage->is_forward_only && precedent_goes_back(&findings[0].precedent) ? GATE_FAIL
                                                                                         : GATE_WARN,
-        .code = codes[findings[0].precedent.kind]};
+        .code = kinds[findings[0].precedent.kind].code};
     write_outcome(txn, stage, findings, n, out);
     return true;
 }
@@ -193,4 +199,19 @@ void history_check_add_warning(const struct gate_outcome *outcome, json_t *detai
     json_object_set_new(details, "warning",
                         json_pack("{s:s, s:o}", "code", outcome->code, "text",
                                   json_of_text(bytes_of_string(outcome->text))));
+}
+
+void history_check_hide(json_t *object, const char *member)
+{
+    struct bytes code = json_member_bytes(object, "code");
+
+    for (size_t i = PRECEDENT_OLDER; i <= PRECEDENT_WITHDRAWN; i++) {
+        if (bytes_equal_string(code, kinds[i].code) && json_object_get(object, member) != NULL) {
+            json_object_set_new(object, member,
+                                json_sprintf("an image %s; the details require the permission to "
+                                             "pull from the target stage",
+                                             kinds[i].meaning));
+            return;
+        }
+    }
 }

@@ -12,8 +12,6 @@
  * store its texts, so never reword them in place (promotion/gates/gate_kind.h). In all functions,
  * the promotion is planned or loaded, and leads to the stage. */
 
-#define HISTORY_CHECK "history"
-
 struct catalog_txn;
 struct gate_outcome;
 struct promotion;
@@ -27,5 +25,9 @@ bool history_check_fails(struct catalog_txn *txn, const struct stage *stage,
                          const struct promotion *promotion);
 /* Adds the check's outcome to the details of an audit record, as "warning": {"code", "text"}. */
 void history_check_add_warning(const struct gate_outcome *outcome, json_t *details);
+/* The texts tell tags and decisions of the target stage. For a reader who may not see those: if the
+ * object's "code" is one of this check, replaces its member with a text that says only what the
+ * code means. The object may be NULL, or lack the member. */
+void history_check_hide(json_t *object, const char *member);
 
 #endif

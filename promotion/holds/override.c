@@ -6,7 +6,6 @@
 #include "base/memory.h"
 #include "base/pack.h"
 #include "base/text/name.h"
-#include "promotion/evaluation/history_check.h"
 #include "promotion/gates/approvals.h"
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gates.h"

@@ -250,13 +250,14 @@ static void name_image(const struct comparison *comparison, char out[TAG_MAX_SIZ
 {
     const struct promotion_item *item = comparison->item;
     struct release_image image = {.digest = item->root};
+    struct bytes version = own_version(comparison), tags[PROMOTION_TAGS_MAX];
 
-    tag_copy(image.name, own_version(comparison));
-    for (size_t i = 0; i < item->n_tags && image.name[0] == '\0'; i++) {
-        if (!tag_is_channel(comparison->target.stage->channels, item->tags[i].name, false)) {
-            tag_copy(image.name, item->tags[i].name);
-        }
+    for (size_t i = 0; i < item->n_tags; i++) {
+        tags[i] = item->tags[i].name;
     }
+    tag_copy(image.name, version.size > 0 ? version
+                                          : releases_name_of(&comparison->target, &item->root, tags,
+                                                             item->n_tags));
     release_image_name(&image, out);
 }
 

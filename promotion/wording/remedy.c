@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/json.h"
+#include "promotion/record/promotion.h"
 #include "promotion/wording/remedy_wordings.h"
 
 #include <stdbool.h>
@@ -170,7 +171,7 @@ static void add_reworded(json_t *gate, const char *from, const struct wording *t
 void remedy_add_to_gate(json_t *gate)
 {
     /* It has no earlier wording, and a pattern could match the reason that it quotes. */
-    if (bytes_equal_string(json_member_bytes(gate, "type"), "history")) {
+    if (bytes_equal_string(json_member_bytes(gate, "type"), HISTORY_CHECK)) {
         return;
     }
     add_reworded(gate, "detail", remedy_details, "explanation");

@@ -20,6 +20,7 @@
 #include "node/http/handler/fresh.h"
 #include "node/http/proxied.h"
 #include "node/http/response.h"
+#include "promotion/evaluation/history_check.h"
 #include "promotion/record/promotion.h"
 #include "raft/consensus.h"
 #include "store/catalog/access/rights.h"
@@ -73,9 +74,14 @@ static bool hide_in_list(const struct access_view *access, json_t *data, json_t 
         if (!promotion_item_is_visible(access, &item)) {
             json_array_remove(images, i);
             json_object_set_new(data, "details", json_null()); /* They may name that image. */
-        } else if (!access_view_may(access, ACTION_PULL, item.target) &&
-                   json_object_get(image, "version") != NULL) {
-            json_object_set_new(image, "version", json_null()); /* It is a tag of the target. */
+        } else if (!access_view_may(access, ACTION_PULL, item.target)) {
+            json_t *details = json_object_get(data, "details");
+
+            history_check_hide(details, "text");
+            history_check_hide(json_object_get(details, "warning"), "text");
+            if (json_object_get(image, "version") != NULL) {
+                json_object_set_new(image, "version", json_null()); /* It is a tag of the target. */
+            }
         }
     }
     return json_array_size(images) > 0;

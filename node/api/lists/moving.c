@@ -11,7 +11,6 @@
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
 #include "promotion/evaluation/evaluate.h"
-#include "promotion/evaluation/history_check.h"
 #include "promotion/gates/gate.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"

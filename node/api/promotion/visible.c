@@ -10,6 +10,7 @@
 #include "node/api/version_tags.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
+#include "promotion/evaluation/history_check.h"
 #include "promotion/gates/brief.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/plans/linked.h"
@@ -35,6 +36,7 @@ struct hidden {
     const struct promotion *promotion;
     bool items[PROMOTION_SIZE_MAX];
     size_t n;
+    bool has_target; /* The caller may not see one of the target repositories. */
 };
 
 bool promotion_item_is_visible(const struct access_view *access, const struct promotion_item *item)
@@ -54,6 +56,7 @@ static void hidden_find(struct hidden *hidden, const struct exchange *exchange,
     for (i = 0; i < promotion_size(promotion); i++) {
         hidden->items[i] = !promotion_item_is_visible(&access, &promotion->items[i]);
         hidden->n += hidden->items[i];
+        hidden->has_target |= !access_view_may(&access, SEES_TARGET, promotion->items[i].target);
     }
 }
 
@@ -178,8 +181,31 @@ static void hide_in_gates(const struct hidden *hidden, json_t *gates)
     }
 }
 
+static void hide_history(json_t *document)
+{
+    static const char start[] = "gate " HISTORY_CHECK ": ";
+    json_t *gates = json_object_get(document, "gates"), *gate;
+    bool is_summary =
+        bytes_starts_with(json_member_bytes(document, "summary"), BYTES_LITERAL(start));
+    size_t i;
+
+    history_check_hide(document, "summary");
+    history_check_hide(document, "end_reason");
+    json_array_foreach(gates, i, gate)
+    {
+        history_check_hide(gate, "detail");
+        if (is_summary && bytes_equal_string(json_member_bytes(gate, "type"), HISTORY_CHECK)) {
+            json_object_set_new(document, "summary",
+                                json_sprintf("%s%s", start, json_member_string(gate, "detail")));
+        }
+    }
+}
+
 static void hide_in_summary(const struct hidden *hidden, json_t *document)
 {
+    if (hidden->has_target) {
+        hide_history(document);
+    }
     hide_in_gates(hidden, json_object_get(document, "gates"));
     hide_texts(hidden, json_object_get(document, "summary"));
     remedy_add_to_promotion(document); /* Last, so that it repeats nothing that is hidden. */

@@ -60,6 +60,27 @@ def test_the_requester_and_the_events_are_told(node, run):
                   for what in ("requested", "committed")]
 
 
+@pytest.mark.parametrize("forward_only, override", [(False, False), (True, False), (True, True)])
+def test_who_may_not_see_the_target_learns_only_the_kind_of_warning(node, run, forward_only, override):
+    story = Story(node, forwardOnly=forward_only)
+    if override:
+        pipeline = {**two_stages(story.name), "forwardOnly": True}
+        pipeline["stages"][1]["override"] = {"users": ["ann", "ben"], "min": 2}
+        put_pipeline(node, pipeline)
+    login = "dev" + story.name, "a long enough password"
+    assert node.call(1, f"/api/v1/users/{login[0]}", "PUT", {"password": login[1], "bindings": [
+        {"actions": ["pull", "promote"], "repositories": story.dev}]}).status == 201
+    env = command.environment(node, login, 1)
+    promotion = json.loads(run("promote", f"{story.dev}:1.1", "--wait", "5s", "-o", "json", env=env).stdout)["id"]
+    shown = [run(*words, "-o", "json", env=env).stdout for words in (
+        ("promotion", "show", promotion), ("why", promotion), ("promote", f"{story.dev}:1.1", "--dry-run"))]
+    shown.append(str(node.call(1, "/api/v1/event-log?events=promotion.*", auth=login).json()))
+    assert all("an image was rolled back or withdrawn" in text for text in shown), shown
+    shown += [run("promotion", "list", "--all", "-o", "json", env=env).stdout,
+              str(node.call(1, f"{PROMOTIONS}/{promotion}/commit", "POST", {}, auth=login).json())]
+    assert not any("revision 3" in text or "licence" in text for text in shown), shown
+
+
 def test_the_approver_is_told_and_asked(node):
     story, ann = Story(node, [REVIEW]), new_approver(node, "ann", "**")
     promotion = story.request()
