@@ -20,14 +20,14 @@ struct unpacker;
 #define PROMOTION_TAGS_MAX    16 /* The most tags of one item. */
 #define PROMOTION_TEXT_MAX    1024
 #define PROMOTION_REFUSAL_MAX 2048 /* Its text, which may be that of a gate. */
+#define PROMOTION_KEY_MAX     128
+#define ANSWERS_MAX           ((size_t)8 * 1024)
+#define APPROVALS_MAX         256
+#define OVERRIDES_MAX         64
+#define PROMOTION_RECORD_MAX  (2u * 1024 * 1024)
 
 /* The ID and type of the built-in check that compares a plan with the stage's record. */
-#define HISTORY_CHECK        "history"
-#define PROMOTION_KEY_MAX    128
-#define ANSWERS_MAX          ((size_t)8 * 1024)
-#define APPROVALS_MAX        256
-#define OVERRIDES_MAX        64
-#define PROMOTION_RECORD_MAX (2u * 1024 * 1024)
+#define HISTORY_CHECK "history"
 
 /* In TABLE_PROMOTIONS, the part of a record's key before its id. */
 #define PROMOTION_RECORDS "p"
