@@ -14,7 +14,7 @@ import questions
 PAGE, TARGETS_PAGE = "docs/reference/benchmarks.md", "docs/internals/benchmark-targets.md"
 RUN_MARK = "`scripts/bench --write`"  # Before the facts on PAGE, and before the aims on TARGETS_PAGE.
 COMPARED = ["benchmark", "Caisson", "compared with", "its result", "ratio"]
-DETAILS = ["aim", "CPU ratio", "limits"]  # Printed with each row, but written only to TARGETS_PAGE.
+DETAILS = ["aim", "CPU ratio", "limits"]  # Printed with each row, but written only to TARGETS_PAGE, if it has an aim.
 TARGETS = ["question", "benchmark", "compared with", *DETAILS]
 OLDER = "tables from earlier runs"
 NOT_MEASURED = "not measured"
@@ -185,7 +185,7 @@ class Report:
             rows = [dict(zip(answer["head"], row["cells"])) for row in answer["rows"]]
             files[PAGE] = replace_table(files[PAGE], mark_of(name),
                                         [column for column in answer["head"] if column not in DETAILS], rows)
-            targets += [{**row, "question": name} for row in rows if any(row.get(column) for column in DETAILS)]
+            targets += [{**row, "question": name} for row in rows if row.get("aim")]
         order = list(questions.ALL)
         files[TARGETS_PAGE] = replace_table(files[TARGETS_PAGE], RUN_MARK, TARGETS,
                                             sorted(targets, key=lambda row: order.index(row["question"])))
