@@ -91,9 +91,9 @@ json_t *cli_promotion_of_reply(const struct cli_reply *reply);
 int cli_request_retrying(const struct cli_client *client, struct cli_call call,
                          struct cli_reply *reply, bool *is_first) MUST_USE;
 /* Request a promotion, and return the exit code. Takes ownership of body. The request is retried
- * as in cli_request_retrying(). key: the idempotency key, or NULL for a random one.
- * wait_ms: how long to wait until the
- * promotion is closed. results: a list that gets the promotion; NULL: print it. */
+ * as in cli_request_retrying(). key: the idempotency key, or NULL for a random one. wait_ms: how
+ * long to wait until the promotion is closed. results: a list that gets the promotion; NULL: print
+ * it. */
 int cli_promotion_request(const struct cli_client *client, json_t *body, const char *key,
                           uint64_t wait_ms, json_t *results) MUST_USE;
 /* The same for a promotion that was requested earlier. Takes ownership of its document. */

@@ -366,8 +366,7 @@ void cli_rollback_warn_if_undoing(const json_t *promotion)
     }
 }
 
-/* --- when there is no revision to go back to ---------------------------------------------------
- */
+/* --- when there is no revision to go back to -------------------------------------------------- */
 
 /* A repetition that adds --delete-tags does what the first run would have done. */
 static int delete_kept_tags(struct rollback_request *request, const json_t *plan)
@@ -407,9 +406,9 @@ static int explain_choice(struct rollback_request *request, const json_t *plan)
     }
     if (strcmp(outcome, "moving_tag") == 0) {
         return cli_fail(CLI_BLOCKED,
-                        "the tag %s moves, so a repetition would roll back another release, and "
-                        "the pipeline is forward_only: specify the bad release by its version or "
-                        "digest (see caisson stage show %s)",
+                        "the tag %s can name several images, so a repetition could roll back "
+                        "another one, and the pipeline is forward_only: specify the bad release by "
+                        "a tag that has never moved, or by its digest (see caisson stage show %s)",
                         request->release, request->stage);
     }
     if (strcmp(outcome, "withdrawn") == 0) {
@@ -557,6 +556,20 @@ static int follow_plan(const struct cli_args *args, struct rollback_request *req
     return code != CLI_OK ? code : roll_back(request, plan);
 }
 
+/* If two jobs roll back one release at the same moment, the second is superseded. */
+static bool is_withdrawn_meanwhile(const struct rollback_request *request)
+{
+    json_t *plan = NULL;
+    bool is_read = request->release != NULL && given.key == NULL &&
+                   get_tags(request, &plan) == CLI_OK;
+    const json_t *choice = json_object_get(plan, "choice");
+    bool is_done = is_read && strcmp(cli_text(choice, "outcome"), "withdrawn") == 0 &&
+                   (!given.deletes_tags || json_array_size(json_object_get(choice, "tags")) == 0);
+
+    json_decref(plan);
+    return is_done;
+}
+
 static int run_rollback(const struct cli_args *args)
 {
     struct rollback_request request = {
@@ -566,6 +579,11 @@ static int run_rollback(const struct cli_args *args)
 
     code = code != CLI_OK ? code : get_tags(&request, &plan);
     code = code != CLI_OK ? code : follow_plan(args, &request, plan);
+    if (code == CLI_CONFLICT && is_withdrawn_meanwhile(&request)) {
+        cli_note("nothing is left to do: another rollback has withdrawn %s meanwhile",
+                 args->items[0]);
+        code = CLI_OK;
+    }
     cli_rollback_close(&request.rollback);
     json_decref(plan);
     return code;

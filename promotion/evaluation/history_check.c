@@ -106,6 +106,9 @@ static void write_finding(struct catalog_txn *txn, const struct finding *finding
 static void write_outcome(struct catalog_txn *txn, const struct stage *stage,
                           const struct finding *findings, size_t n, struct gate_outcome *out)
 {
+    const char *remedy = findings[0].precedent.kind == PRECEDENT_LOWERS_TAG
+                             ? "leave out that tag, or use caisson rollback"
+                             : "use caisson rollback, or promote under a new, higher version";
     struct buffer text;
 
     buffer_init(&text, 4 * GATE_TEXT_SIZE);
@@ -121,12 +124,9 @@ static void write_outcome(struct catalog_txn *txn, const struct stage *stage,
                  "make sure that this is not an old job running again");
     } else if (stage->override.min > 0) {
         buffer_append_string(&text, ", and the pipeline is forward_only");
-        snprintf(out->next, sizeof out->next,
-                 "use caisson rollback, promote under a new, higher version, or override the "
-                 "check " HISTORY_CHECK);
+        snprintf(out->next, sizeof out->next, "%s, or override the check " HISTORY_CHECK, remedy);
     } else {
-        buffer_append_string(&text, ", and the pipeline is forward_only: use caisson rollback, or "
-                                    "promote under a new, higher version");
+        buffer_print(&text, ", and the pipeline is forward_only: %s", remedy);
         snprintf(out->next, sizeof out->next, "such a promotion is closed as superseded");
     }
     snprintf(out->text, sizeof out->text, "%s", buffer_string(&text));

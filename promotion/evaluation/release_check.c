@@ -9,7 +9,7 @@
 #include "promotion/releases/environment.h"
 #include "promotion/releases/kept_tags.h"
 #include "promotion/releases/list_changes.h"
-#include "promotion/releases/rollback.h"
+#include "promotion/releases/rollback_forward.h"
 #include "promotion/releases/withdrawals.h"
 #include "store/catalog/level.h"
 

@@ -6,7 +6,7 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
 #include "promotion/releases/releases.h"
-#include "promotion/releases/rollback.h"
+#include "promotion/releases/rollback_forward.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/level.h"

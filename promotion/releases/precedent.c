@@ -104,6 +104,23 @@ static struct bytes version_of(const struct comparison *comparison, const struct
     return version_or_source(comparison, releases_version_of(&comparison->target, digest), digest);
 }
 
+/* Is the other image later than the item's? Images without versions are in the order in which the
+ * source got them. */
+static bool is_later(const struct comparison *comparison, const struct digest *other)
+{
+    struct bytes version = own_version(comparison), other_version = version_of(comparison, other);
+    const struct promotion_item *item = comparison->item;
+    struct catalog_txn *txn = comparison->target.txn;
+    struct manifest_record own, others;
+
+    if (version.size > 0 || other_version.size > 0) {
+        return release_version_is_higher(other_version, version);
+    }
+    return catalog_manifest(txn, item->source, &item->root, &own) == OK &&
+           catalog_manifest(txn, item->source, other, &others) == OK &&
+           others.since_ms > own.since_ms;
+}
+
 /* If the image's version was deleted with its tags, the new one has to exceed the leader's. */
 static bool is_renewed(const struct comparison *comparison)
 {
@@ -138,10 +155,11 @@ static bool found(const struct comparison *comparison, enum precedent_kind kind,
     return true;
 }
 
-static bool find_withdrawal(const struct comparison *comparison, struct precedent *out)
+static bool find_withdrawal(const struct comparison *comparison, const struct digest *digest,
+                            struct precedent *out)
 {
     const struct withdrawal withdrawal =
-        withdrawal_find(comparison->target.txn, comparison->item->target, &comparison->item->root);
+        withdrawal_find(comparison->target.txn, comparison->item->target, digest);
 
     if (!withdrawal_is_in_force(&withdrawal)) {
         return false;
@@ -192,6 +210,33 @@ static bool find_returning_tag(const struct comparison *comparison, struct prece
     return false;
 }
 
+/* A job that builds again gives a new image the version or commit ID of an earlier release. */
+static bool find_rebuilt(struct comparison *comparison, struct precedent *out)
+{
+    struct releases *target = &comparison->target;
+    const struct promotion_item *item = comparison->item;
+    const struct release *leader = release_list_leader(&target->list);
+    struct tag_interval last;
+
+    for (size_t i = 0; i < item->n_tags; i++) {
+        struct bytes tag = item->tags[i].name;
+
+        if (comparison->version[0] != '\0' ? !bytes_equal_string(tag, comparison->version)
+                                           : !tag_is_exact(tag)) {
+            continue;
+        }
+        INTERVAL_FOR_EACH_BACK (last, target->txn, target->repository, tag, 1) {
+            if (!digest_equal(&last.digest, &item->root) &&
+                (find_withdrawal(comparison, &last.digest, out) ||
+                 (leader != NULL && releases_state_of(target, &last.digest) == RELEASE_REPLACED &&
+                  found(comparison, PRECEDENT_REPLACED, &leader->digest, out)))) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* A tag on a withdrawn release may move anywhere, or a mistyped version would keep it for good. */
 static bool find_lowered_tag(struct comparison *comparison, struct precedent *out)
 {
@@ -200,7 +245,7 @@ static bool find_lowered_tag(struct comparison *comparison, struct precedent *ou
         const struct digest holder = holder_of(comparison, tag);
 
         if (holder.algorithm != 0 && !digest_equal(&holder, &comparison->item->root) &&
-            release_version_is_higher(version_of(comparison, &holder), own_version(comparison)) &&
+            is_later(comparison, &holder) &&
             releases_state_of(&comparison->target, &holder) != RELEASE_WITHDRAWN) {
             out->tag = tag;
             return found(comparison, PRECEDENT_LOWERS_TAG, &holder, out);
@@ -221,29 +266,15 @@ static bool find_rejection(const struct comparison *comparison, struct precedent
     return found(comparison, PRECEDENT_REJECTED, NULL, out);
 }
 
-/* Images without versions are in the order in which the source got them. */
 static bool find_later_leader(const struct comparison *comparison, struct precedent *out)
 {
-    const struct releases *target = &comparison->target;
-    const struct promotion_item *item = comparison->item;
-    const struct release *leader = release_list_leader(&target->list);
-    struct manifest_record own, leading;
-    struct bytes version, leading_version;
-    bool is_later;
+    const struct release_list *list = &comparison->target.list;
+    const struct release *leader = release_list_leader(list);
 
-    if (leader == NULL || item->n_tags == 0 ||
-        release_list_find(&target->list, &item->root) != NULL) {
-        return false;
-    }
-    version = own_version(comparison);
-    leading_version = version_of(comparison, &leader->digest);
-    is_later = version.size > 0 || leading_version.size > 0
-                   ? release_version_is_higher(leading_version, version)
-                   : catalog_manifest(target->txn, item->source, &item->root, &own) == OK &&
-                         catalog_manifest(target->txn, item->source, &leader->digest, &leading) ==
-                             OK &&
-                         leading.since_ms > own.since_ms;
-    return is_later && found(comparison, PRECEDENT_OLDER, &leader->digest, out);
+    return leader != NULL && comparison->item->n_tags > 0 &&
+           release_list_find(list, &comparison->item->root) == NULL &&
+           is_later(comparison, &leader->digest) &&
+           found(comparison, PRECEDENT_OLDER, &leader->digest, out);
 }
 
 static void name_image(const struct comparison *comparison, char out[TAG_MAX_SIZE + 1])
@@ -263,16 +294,16 @@ static void name_image(const struct comparison *comparison, char out[TAG_MAX_SIZ
 
 static void compare(struct comparison *comparison, struct precedent *out)
 {
-    bool has_left = find_withdrawal(comparison, out) || find_replacement(comparison, out) ||
-                    find_returning_tag(comparison, out);
-    struct precedent lowered = {.kind = PRECEDENT_NONE};
+    bool has_left = find_withdrawal(comparison, &comparison->item->root, out) ||
+                    find_replacement(comparison, out) || find_returning_tag(comparison, out);
+    struct precedent other = {.kind = PRECEDENT_NONE};
 
     out->is_renewed = has_left && is_renewed(comparison);
     if (precedent_goes_back(out)) {
         return;
     }
-    if (find_lowered_tag(comparison, &lowered)) {
-        *out = lowered;
+    if (find_rebuilt(comparison, &other) || find_lowered_tag(comparison, &other)) {
+        *out = other;
     } else if (!has_left) {
         (void)(find_rejection(comparison, out) || find_later_leader(comparison, out));
     }

@@ -20,7 +20,7 @@ enum precedent_kind {
     PRECEDENT_OLDER,    /* The leading release is later. */
     PRECEDENT_REJECTED, /* A promotion of the image was rejected since it last arrived. */
     /* The remaining ones go backward. */
-    PRECEDENT_LOWERS_TAG,  /* A tag would move to a lower version. */
+    PRECEDENT_LOWERS_TAG,  /* A tag would move to an older image. */
     PRECEDENT_RETURNS_TAG, /* A tag would return to an image that it has left. */
     PRECEDENT_REPLACED,
     PRECEDENT_WITHDRAWN,

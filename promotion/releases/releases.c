@@ -135,8 +135,18 @@ bool releases_complete_entry(const struct releases *releases, struct release_ent
     return own.n > 0;
 }
 
-/* As if the tags entered one after the other: the last of the most precise versions counts. */
-static struct bytes last_version(const struct releases *releases, const struct own_tags *own)
+/* Has the tag, such as 3 or stable-1.2, named other images too? Exact tags do not count. */
+static bool is_moving(const struct releases *releases, struct bytes tag,
+                      const struct digest *digest)
+{
+    return tag_is_channel(declared_channels(releases), tag, false) ||
+           (!tag_is_exact(tag) && tag_has_moved(releases->txn, releases->repository, tag, digest));
+}
+
+/* As if the tags entered one after the other: the last of the most precise versions counts. Outside
+ * of stages, the highest does. */
+static struct bytes last_version(const struct releases *releases, const struct digest *digest,
+                                 const struct own_tags *own)
 {
     struct bytes best = BYTES_NONE;
     uint64_t best_ms = 0;
@@ -145,8 +155,9 @@ static struct bytes last_version(const struct releases *releases, const struct o
         struct bytes tag = better_version(releases, BYTES_NONE, own->names[i]);
         struct tag_record record;
 
-        if (tag.size > 0 && catalog_tag(releases->txn, releases->repository, tag, &record) == OK) {
-            uint64_t time_ms = tag_order_ms(&record);
+        if (tag.size > 0 && !is_moving(releases, tag, digest) &&
+            catalog_tag(releases->txn, releases->repository, tag, &record) == OK) {
+            uint64_t time_ms = releases->stage != NULL ? tag_order_ms(&record) : 0;
 
             best = time_ms > best_ms   ? release_version_renew(best, tag)
                    : time_ms < best_ms ? release_version_renew(tag, best)
@@ -157,13 +168,13 @@ static struct bytes last_version(const struct releases *releases, const struct o
     return best;
 }
 
-/* The first tag that has a digit, of those that are channels or of the others. */
+/* The first tag that has a digit, of those that move or of the others. */
 static struct bytes first_with_digit(const struct releases *releases, const struct digest *digest,
-                                     const struct bytes *tags, size_t n, enum tag_role role)
+                                     const struct bytes *tags, size_t n, bool moves)
 {
     for (size_t i = 0; i < n; i++) {
         if (tag_first_digit(tags[i]) < tags[i].size && !attachment_tag_is(tags[i]) &&
-            role_of(releases, tags[i], digest, BYTES_NONE) == role) {
+            is_moving(releases, tags[i], digest) == moves) {
             return tags[i];
         }
     }
@@ -173,7 +184,6 @@ static struct bytes first_with_digit(const struct releases *releases, const stru
 struct bytes releases_name_of(const struct releases *releases, const struct digest *digest,
                               const struct bytes *tags, size_t n_tags)
 {
-    static const enum tag_role roles[] = {TAG_PLAIN, TAG_CHANNEL};
     const struct release *release = release_list_find(&releases->list, digest);
     struct bytes name = release != NULL ? bytes_of_string(release->version) : BYTES_NONE;
     struct bytes named = BYTES_NONE;
@@ -181,16 +191,16 @@ struct bytes releases_name_of(const struct releases *releases, const struct dige
 
     if (name.size == 0) {
         read_own_tags(releases, digest, &own);
-        name = last_version(releases, &own);
+        name = last_version(releases, digest, &own);
     }
     for (size_t i = 0; i < n_tags; i++) {
         named = better_version(releases, named, tags[i]);
     }
     name = release_version_renew(name, named);
-    for (size_t i = 0; i < sizeof roles / sizeof *roles && name.size == 0; i++) {
-        name = first_with_digit(releases, digest, tags, n_tags, roles[i]);
-        name = name.size > 0 ? name
-                             : first_with_digit(releases, digest, own.names, own.n, roles[i]);
+    for (int moves = 0; moves < 2 && name.size == 0; moves++) {
+        name = moves ? version_among(releases, digest, &own) : BYTES_NONE;
+        name = name.size > 0 ? name : first_with_digit(releases, digest, tags, n_tags, moves);
+        name = name.size > 0 ? name : first_with_digit(releases, digest, own.names, own.n, moves);
     }
     return name;
 }

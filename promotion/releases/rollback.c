@@ -5,7 +5,6 @@
 #include "base/digest_set.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "promotion/policy/pipeline.h"
 #include "promotion/policy/stage_tags.h"
 #include "promotion/record/attachment.h"
 #include "promotion/record/promotion.h"
@@ -14,9 +13,7 @@
 #include "promotion/releases/releases.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/level.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -299,102 +296,4 @@ enum error rollback_find_replaced(struct catalog_txn *txn, const struct stage *s
     }
     visit(data, bad, is_retag);
     return search_close(search, !is_retag && n_left <= 1, why);
-}
-
-/* --- forward_only ----------------------------------------------------------------------------- */
-
-#define MOVES_MAX 1000u /* The most moves of a tag that are searched for an image. */
-
-/* Each of these functions writes the id of the earlier rollback if it returns true. */
-static bool readmits(struct catalog_txn *txn, const struct promotion_item *item,
-                     const struct environment_instant *then, char id[PROMOTION_ID_SIZE + 1])
-{
-    struct withdrawals withdrawals = {.txn = txn, .repository = item->target};
-    const struct withdrawal now = withdrawal_find(txn, item->target, &item->root);
-    const struct withdrawal wanted = withdrawals_find(&withdrawals, &item->root, then);
-
-    withdrawals_close(&withdrawals);
-    memcpy(id, now.promotion, sizeof now.promotion);
-    return withdrawal_is_in_force(&now) && !withdrawal_is_in_force(&wanted);
-}
-
-static bool returns_tag(struct catalog_txn *txn, const struct promotion_item *item,
-                        char id[PROMOTION_ID_SIZE + 1])
-{
-    struct tag_interval interval;
-    enum promotion_kind kind;
-
-    for (size_t i = 0; i < item->n_tags; i++) {
-        INTERVAL_FOR_EACH_BACK (interval, txn, item->target, item->tags[i].name, MOVES_MAX) {
-            if (!digest_equal(&interval.digest, &item->root)) {
-                continue;
-            }
-            if (promotion_read_kind(txn, interval.to_promotion, &kind) != OK ||
-                kind != KIND_ROLLBACK) {
-                break;
-            }
-            snprintf(id, PROMOTION_ID_SIZE + 1, BYTES_FMT, BYTES_ARG(interval.to_promotion));
-            return true;
-        }
-    }
-    return false;
-}
-
-/* The image's release in the stored list of the instant; all zeros if that does not have it. */
-static struct release stored_release(struct catalog_txn *txn, const struct promotion_item *item,
-                                     const struct environment_instant *instant)
-{
-    const struct release *release = NULL;
-    struct list_change change;
-    struct release_list list;
-
-    if (list_change_find(txn, item->target, instant, &change)) {
-        list_change_read(&change, &list);
-        release = release_list_find(&list, &item->root);
-    }
-    return release != NULL ? *release : (struct release){.entered_ms = 0};
-}
-
-/* The rollback of a retag withdraws nothing and moves no tag. Only the list shows it. */
-static bool repeats_retag(struct catalog_txn *txn, const struct promotion_item *item,
-                          const struct environment_instant *then, char id[PROMOTION_ID_SIZE + 1])
-{
-    const struct release now = stored_release(txn, item, &ENVIRONMENT_NOW);
-    const struct environment_instant restored = {.time_ms = now.restored_ms};
-    struct list_change change;
-
-    if (now.restored_ms <= then->time_ms ||
-        stored_release(txn, item, then).entered_ms <= now.entered_ms ||
-        !list_change_find(txn, item->target, &restored, &change)) {
-        return false;
-    }
-    snprintf(id, PROMOTION_ID_SIZE + 1, BYTES_FMT, BYTES_ARG(change.promotion));
-    return true;
-}
-
-enum error rollback_check_forward(struct catalog_txn *txn, const struct stage *stage,
-                                  const struct promotion *rollback, struct reason *why)
-{
-    /* Without a revision, this is the empty start of the log. */
-    const struct environment_instant then = {.time_ms = rollback->rollback.restores_ms};
-    char id[PROMOTION_ID_SIZE + 1];
-
-    if (!stage->is_forward_only || !promotion_is(rollback, KIND_ROLLBACK) ||
-        rollback->rollback.is_chosen || catalog_level(txn) < LEVEL_RESILIENCE) {
-        return OK;
-    }
-    for (size_t i = 0; i < rollback->n_items; i++) {
-        const struct promotion_item *item = &rollback->items[i];
-
-        if (readmits(txn, item, &then, id) || returns_tag(txn, item, id) ||
-            repeats_retag(txn, item, &then, id)) {
-            return fail(why, ERROR_CONFLICT,
-                        "this would undo the rollback %s of " BYTES_FMT
-                        ", and the pipeline is forward_only: name the bad release with caisson "
-                        "rollback REPOSITORY:TAG, or choose a revision with --to-revision (both "
-                        "need version 0.10)",
-                        id, BYTES_ARG(item->target));
-        }
-    }
-    return OK;
 }

@@ -6,13 +6,11 @@
 
 /* Which tags a rollback sets, and which releases it restores and withdraws. It undoes promotions,
  * and not the work of retention rules: their images may be gone, and the rule would remove the tags
- * again. Except for the last one, these functions make the preview, outside of apply. The request
- * then lists each image. */
+ * again. These functions make the preview, outside of apply. The request then lists each image. */
 
 struct catalog_txn;
 struct digest;
 struct environment_instant;
-struct promotion;
 struct stage;
 struct tag_interval;
 
@@ -46,10 +44,5 @@ enum error rollback_find_replaced(struct catalog_txn *txn, const struct stage *s
                                   const struct environment_instant *instant,
                                   const struct digest *bad, bool is_retag, rollback_visit visit,
                                   void *data, struct reason *why) MUST_USE;
-
-/* The rule of forward_only, in apply. ERROR_CONFLICT with a sentence: the planned rollback would
- * undo an earlier rollback or withdrawal, and its user has not chosen the revision. */
-enum error rollback_check_forward(struct catalog_txn *txn, const struct stage *stage,
-                                  const struct promotion *rollback, struct reason *why) MUST_USE;
 
 #endif

@@ -201,6 +201,34 @@ static uint64_t last_predecessor_ms(struct releases *now, const struct digest *d
     return last_ms;
 }
 
+/* The change at that time may have replaced a release that was withdrawn since. The rollback then
+ * undoes that release too. Returns the time of the earliest change to undo. */
+static uint64_t skip_withdrawn(struct releases *now, uint64_t began_ms)
+{
+    struct releases before, after;
+    uint64_t last_ms;
+
+    do {
+        last_ms = began_ms;
+        releases_open(now->txn, now->stage, now->repository, AT(last_ms - 1), &before);
+        releases_open(now->txn, now->stage, now->repository, AT(last_ms), &after);
+        for (size_t i = 0; i < before.list.n; i++) {
+            const struct release *old = &before.list.releases[i];
+            const struct release *new = release_list_find(&after.list, &old->digest);
+
+            if ((new == NULL || new->has_successor != old->has_successor) &&
+                releases_state_of(now, &old->digest) == RELEASE_WITHDRAWN) {
+                uint64_t entered_ms = first_entered_ms(&before, &old->digest);
+
+                began_ms = entered_ms < began_ms ? entered_ms : began_ms;
+            }
+        }
+        releases_close(&after);
+        releases_close(&before);
+    } while (began_ms < last_ms);
+    return began_ms;
+}
+
 /* For a current release: the time of the change to undo. 0: it was the first. */
 static uint64_t release_began_ms(struct releases *now, uint64_t named_ms,
                                  struct rollback_choice *out)
@@ -210,7 +238,7 @@ static uint64_t release_began_ms(struct releases *now, uint64_t named_ms,
     struct releases before;
 
     out->is_retag &= named_ms > began_ms;
-    began_ms = out->is_retag ? named_ms : began_ms;
+    began_ms = out->is_retag ? named_ms : skip_withdrawn(now, began_ms);
     began_ms = began_ms > least_ms ? began_ms : least_ms;
     releases_open(now->txn, now->stage, now->repository, AT(began_ms - 1), &before);
     releases_close(&before);

@@ -39,8 +39,7 @@ struct rollback_choice {
     enum rollback_outcome outcome;
     uint64_t revision;    /* To go back to, if that is possible. */
     struct digest digest; /* The named release's; algorithm 0: none. */
-    /* The tag gave a new name to an image that was current already. Only that is, or was, undone.
-     */
+    /* The tag gave a new name to an image that was already current, so only that is undone. */
     bool is_retag;
 };
 

@@ -271,9 +271,18 @@ static void add_newer_tags(struct preview *preview)
 struct release_result release_request_rollback(struct catalog_fixture *fixture, const char *stage,
                                                uint64_t revision, enum release_rollback how)
 {
+    return release_request_rollback_because(fixture, stage, revision, how, "");
+}
+
+struct release_result release_request_rollback_because(struct catalog_fixture *fixture,
+                                                       const char *stage, uint64_t revision,
+                                                       enum release_rollback how,
+                                                       const char *reason)
+{
     struct preview *preview = memory_zero(sizeof *preview);
     const struct environment_part *part = &preview->reading.part;
-    struct promotion_request request = {.kind = KIND_ROLLBACK, .items = preview->entering};
+    struct promotion_request request = {
+        .kind = KIND_ROLLBACK, .items = preview->entering, .reason = text_of(reason)};
     struct release_result result = {.is_committed = false};
     bool is_possible = begin_reading(fixture, stage, revision, &preview->reading) &&
                        add_moved_tags(preview);
@@ -284,7 +293,8 @@ struct release_result release_request_rollback(struct catalog_fixture *fixture, 
                                              &part->instant, add_release, preview, NULL) == OK;
         request.rollback = (struct rollback_terms){.preview_index = fixture->index,
                                                    .revision = revision,
-                                                   .hold = ROLLBACK_HOLDS_REPOSITORY};
+                                                   .hold = ROLLBACK_HOLDS_REPOSITORY,
+                                                   .is_chosen = part->stage->is_forward_only};
     }
     if (is_possible && how == ROLL_BACK_AND_DELETE_TAGS) {
         add_newer_tags(preview);

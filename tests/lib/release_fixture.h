@@ -41,6 +41,10 @@ enum release_rollback {
  * the preview fails. */
 struct release_result release_request_rollback(struct catalog_fixture *fixture, const char *stage,
                                                uint64_t revision, enum release_rollback how);
+struct release_result release_request_rollback_because(struct catalog_fixture *fixture,
+                                                       const char *stage, uint64_t revision,
+                                                       enum release_rollback how,
+                                                       const char *reason);
 /* Request the withdrawal of an image. tags: those to delete, or "". */
 struct release_result release_request_withdrawal(struct catalog_fixture *fixture, const char *stage,
                                                  const struct digest *image, const char *tags);

@@ -1,4 +1,5 @@
 """Rollbacks and withdrawals that run again, and rollbacks that name the bad release."""
+import concurrent.futures
 import json
 
 import pytest
@@ -165,6 +166,39 @@ def test_forward_only_undoes_a_rollback_only_for_a_chosen_revision(new_web, step
     assert web.api(f"/promotions?pipeline={web.name}&state=open")["promotions"] == []
     web.back("", "--to-revision", "2")
     assert web.read()["revision"] == 4
+
+
+def test_a_named_rollback_passes_over_withdrawn_releases(new_web):
+    web = new_web("over")
+    web.play("1.0.0+stable 1.1.0+stable 1.2.0+stable 1.3.0+stable")
+    for tag in ("1.1.0", "1.2.0"):
+        web("image", "withdraw", f"over/web:{tag}")
+    web.back(":1.3.0")
+    assert web.state() == {"1.0.0", "-1.1.0", "-1.2.0", "-1.3.0", "stable=1.0.0"}
+
+
+@pytest.mark.parametrize("by_digest", [False, True])
+def test_forward_only_refuses_a_rollback_that_was_overruled(new_web, by_digest):
+    web = new_web(f"overruled{by_digest:d}")
+    web.play("1.4.0+stable 1.5.0+stable")
+    words = ("@" + web.images["1.5.0"],) if by_digest else ("", "--to-revision", "1")
+    web.back(*words, "--reason", "job 7")
+    web.play("1.5.0/1.5.1+stable")
+    assert "another --reason" in web.back(*words, "--reason", "job 7", code=2)
+    assert web.read()["revision"] == 4
+    web.back(*words, "--reason", "job 8")
+    assert "stable=1.4.0" in web.state()
+
+
+@pytest.mark.parametrize("is_forward_only", [False, True])
+def test_simultaneous_rollbacks_of_one_release_all_succeed(new_web, is_forward_only):
+    web = new_web(f"race{is_forward_only:d}", is_forward_only)
+    web.play("1.0.0+stable")
+    for minor in range(1, 7):
+        web.play(f"1.{minor}.0+stable")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            list(pool.map(web.back, [f":1.{minor}.0"] * 3))
+        assert web.read()["revision"] == 1 + 2 * minor
 
 
 def test_an_open_rollback_does_not_undo_a_later_withdrawal(new_web, node):

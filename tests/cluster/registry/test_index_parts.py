@@ -114,8 +114,8 @@ def test_who_may_not_move_tags_can_push_twice_as_buildx_does(cluster):
 def test_a_tag_that_has_moved_is_no_version_after_a_second_push(cluster):
     builder = Builder(cluster)
     parts = builder.image(), builder.attestation()
-    builder.put("a7", builder.image())
-    for tag, tags_parts in ("a7", False), ("a7", True), ("b12", False):
+    builder.put("7", builder.image())
+    for tag, tags_parts in ("7", False), ("7", True), ("b12", False):
         index = builder.push(tag, *parts, tags_parts=tags_parts)
     assert cluster.call(1, f"{API}/repositories/{builder.repository}/images/{index}").json()["version"] == "b12"
 

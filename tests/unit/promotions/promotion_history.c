@@ -39,7 +39,9 @@ static struct release_result take_step(struct catalog_fixture *fixture, char *st
         result = mark == '-' ? release_request_withdrawal(fixture, "test", &image, "")
                              : release_request(fixture, "test", &image, tags);
     }
-    assert_int_equal(result.last.error, OK);
+    if (result.last.error != OK) {
+        fail_msg("%s: %s", step, result.last.text);
+    }
     if (!is_last) {
         assert_true(release_commit(fixture, result).is_committed);
     }
@@ -131,6 +133,18 @@ static void test_history__tells_what_the_record_says(void **state)
          "WAS_REPLACED: test/shop/web 1.5.0 has lost the tag 1.5.0"},
         {"2.0.0,1.9.0,-2.0.0,2.0.0", true,
          "WAS_WITHDRAWN: test/shop/web 2.0.0 was withdrawn in revision 3 by ci"},
+        {"!abc1234,def5678+latest,abc1234+latest", true,
+         "OLDER_RELEASE: test/shop/web abc1234 is older than def5678, which has the tag latest"},
+        /* The job also builds again. */
+        {"1.4.0+stable,again=1.4.0+stable", false, ""},
+        {"1.2.3+1.2,1.3.0,1.2.4+1.2", false,
+         "OLDER_RELEASE: test/shop/web 1.2.4 is older than the"},
+        {"abc1234+latest,def5678+latest,again=abc1234+latest", true,
+         "WAS_REPLACED: test/shop/web abc1234 was replaced by def5678"},
+        {"1.4.0+stable,1.5.0+stable,<1,again=1.5.0+stable", true,
+         "WAS_WITHDRAWN: test/shop/web 1.5.0 was rolled back in revision 3 by ci"},
+        {"abc1234+latest,def5678+latest,<<1,again=def5678+latest", true,
+         "WAS_WITHDRAWN: test/shop/web def5678 was rolled back in revision 3 by ci"},
         /* A new, higher version brings an image back, but lowers no tag. */
         {"1.4.0+stable,1.5.0+stable,1.4.0=1.5.1+stable", false,
          "WAS_REPLACED: test/shop/web 1.5.1 is an image that was replaced by 1.5.0"},

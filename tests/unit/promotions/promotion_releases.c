@@ -335,7 +335,7 @@ static void test_tags__short_ones_move_and_old_versions_stay_out(void **state)
 
         play(story, rows[i / 2].steps);
         result = release_commit(&story->fixture, request_step(story, rows[i / 2].last));
-        if (result.is_committed !=
+        if ((result.is_committed || result.last.is_repeat) !=
             (is_old ? rows[i / 2].commits_at_level_9 : rows[i / 2].commits)) {
             fail_msg("%s, %s%s: \"%s\"", rows[i / 2].steps, rows[i / 2].last,
                      is_old ? " at level 9" : "", result.last.text);

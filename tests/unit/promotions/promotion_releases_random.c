@@ -52,6 +52,9 @@ struct open_promotion {
 struct job {
     size_t stage, image;
     char tags[64];
+    uint64_t revision; /* 0: it is no rollback. */
+    enum release_rollback how;
+    char reason[32];
 };
 
 struct world {
@@ -403,15 +406,21 @@ static bool roll_back(struct world *world, size_t stage, uint64_t revision,
 {
     const struct snapshot *then = &world->revisions[stage][revision];
     size_t n_tags = count_tags(world, stage);
-    struct release_result result = commit_first(
-        world, release_request_rollback(&world->fixture, stages[stage], revision, how));
+    struct job job = {stage, .revision = revision, .how = how};
+    struct release_result result;
     struct promotion rollback;
     struct snapshot *model;
     bool has_all = true, is_loser[IMAGES_MAX] = {false}, is_heir[IMAGES_MAX] = {false};
 
+    snprintf(job.reason, sizeof job.reason, "step %u", world->step);
+    result = commit_first(world, release_request_rollback_because(&world->fixture, stages[stage],
+                                                                  revision, how, job.reason));
     CHECK_THAT(world, result.is_committed || result.name[0] == '\0');
     if (!result.is_committed) {
         return false;
+    }
+    if (world->is_forward_only && world->n_jobs < COUNT(world->jobs)) {
+        world->jobs[world->n_jobs++] = job;
     }
     seen.rolled_back++;
     rollback = shop_load(&world->fixture, result.name);
@@ -559,9 +568,8 @@ static bool was_warned(struct world *world, size_t stage)
 
 /* With forward_only, that changes nothing. Without it, the job wins as in version 0.9, but the
  * people are told. */
-static void run_job_again(struct world *world)
+static void promote_again(struct world *world, const struct job job)
 {
-    const struct job job = world->jobs[pick(world, world->n_jobs)];
     const struct digest *image = &world->images[job.image].digest;
     const struct digest before = served_by(world, job.stage);
     bool has_left = !now_of(world, job.stage)->is_current[job.image];
@@ -578,6 +586,20 @@ static void run_job_again(struct world *world)
         tag_copy(first, bytes_of(job.tags, strcspn(job.tags, "+")));
         tagged = image_under(world, job.stage, first);
         CHECK_THAT(world, digest_equal(&tagged, image) && was_warned(world, job.stage));
+    }
+}
+
+static void run_job_again(struct world *world)
+{
+    const struct job job = world->jobs[pick(world, world->n_jobs)];
+
+    if (job.revision == 0) {
+        promote_again(world, job);
+    } else {
+        CHECK_THAT(world, !commit_first(world, release_request_rollback_because(
+                                                   &world->fixture, stages[job.stage], job.revision,
+                                                   job.how, job.reason))
+                               .is_committed);
     }
 }
 

@@ -1,0 +1,193 @@
+#include "promotion/releases/rollback_forward.h"
+
+#include "promotion/policy/pipeline.h"
+#include "promotion/record/promotion.h"
+#include "promotion/releases/environment.h"
+#include "promotion/releases/list_changes.h"
+#include "promotion/releases/releases.h"
+#include "store/catalog/content/tags.h"
+#include "store/catalog/level.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define MOVES_MAX 1000u /* The most moves of a tag, or changes of a repository, to search. */
+
+/* --- undoing a rollback ----------------------------------------------------------------------- */
+
+/* Each of these functions writes the id of the earlier rollback if it returns true. */
+static bool readmits(struct catalog_txn *txn, const struct promotion_item *item,
+                     const struct environment_instant *then, char id[PROMOTION_ID_SIZE + 1])
+{
+    struct withdrawals withdrawals = {.txn = txn, .repository = item->target};
+    const struct withdrawal now = withdrawal_find(txn, item->target, &item->root);
+    const struct withdrawal wanted = withdrawals_find(&withdrawals, &item->root, then);
+
+    withdrawals_close(&withdrawals);
+    memcpy(id, now.promotion, sizeof now.promotion);
+    return withdrawal_is_in_force(&now) && !withdrawal_is_in_force(&wanted);
+}
+
+static bool returns_tag(struct catalog_txn *txn, const struct promotion_item *item,
+                        char id[PROMOTION_ID_SIZE + 1])
+{
+    struct tag_interval interval;
+    enum promotion_kind kind;
+
+    for (size_t i = 0; i < item->n_tags; i++) {
+        INTERVAL_FOR_EACH_BACK (interval, txn, item->target, item->tags[i].name, MOVES_MAX) {
+            if (!digest_equal(&interval.digest, &item->root)) {
+                continue;
+            }
+            if (promotion_read_kind(txn, interval.to_promotion, &kind) != OK ||
+                kind != KIND_ROLLBACK) {
+                break;
+            }
+            snprintf(id, PROMOTION_ID_SIZE + 1, BYTES_FMT, BYTES_ARG(interval.to_promotion));
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The image's release in the stored list of the instant; all zeros if that does not have it. */
+static struct release stored_release(struct catalog_txn *txn, const struct promotion_item *item,
+                                     const struct environment_instant *instant)
+{
+    const struct release *release = NULL;
+    struct list_change change;
+    struct release_list list;
+
+    if (list_change_find(txn, item->target, instant, &change)) {
+        list_change_read(&change, &list);
+        release = release_list_find(&list, &item->root);
+    }
+    return release != NULL ? *release : (struct release){.entered_ms = 0};
+}
+
+/* The rollback of a retag withdraws nothing and moves no tag. Only the list shows it. */
+static bool repeats_retag(struct catalog_txn *txn, const struct promotion_item *item,
+                          const struct environment_instant *then, char id[PROMOTION_ID_SIZE + 1])
+{
+    const struct release now = stored_release(txn, item, &ENVIRONMENT_NOW);
+    const struct environment_instant restored = {.time_ms = now.restored_ms};
+    struct list_change change;
+
+    if (now.restored_ms <= then->time_ms ||
+        stored_release(txn, item, then).entered_ms <= now.entered_ms ||
+        !list_change_find(txn, item->target, &restored, &change)) {
+        return false;
+    }
+    snprintf(id, PROMOTION_ID_SIZE + 1, BYTES_FMT, BYTES_ARG(change.promotion));
+    return true;
+}
+
+static enum error check_undoing(struct catalog_txn *txn, const struct promotion *rollback,
+                                struct reason *why)
+{
+    /* Without a revision, this is the empty start of the log. */
+    const struct environment_instant then = {.time_ms = rollback->rollback.restores_ms};
+    char id[PROMOTION_ID_SIZE + 1];
+
+    for (size_t i = 0; i < rollback->n_items; i++) {
+        const struct promotion_item *item = &rollback->items[i];
+
+        if (readmits(txn, item, &then, id) || returns_tag(txn, item, id) ||
+            repeats_retag(txn, item, &then, id)) {
+            return fail(why, ERROR_CONFLICT,
+                        "this would undo the rollback %s of " BYTES_FMT
+                        ", and the pipeline is forward_only: to do that, choose a revision with "
+                        "--to-revision; to go further back, name the release before it as "
+                        "REPOSITORY:TAG (both need version 0.10)",
+                        id, BYTES_ARG(item->target));
+        }
+    }
+    return OK;
+}
+
+/* --- repeating a rollback --------------------------------------------------------------------- */
+
+static bool withdraws(const struct promotion *rollback, const struct promotion_item *item)
+{
+    for (size_t i = rollback->n_items; i < promotion_size(rollback); i++) {
+        if (bytes_equal(rollback->items[i].target, item->target) &&
+            digest_equal(&rollback->items[i].root, &item->root)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Did the same user, with the same reason, choose the same revision or take out the same image? */
+static bool is_same_request(struct catalog_txn *txn, const struct promotion *rollback,
+                            const struct promotion_item *item, struct bytes id)
+{
+    const struct rollback_terms *terms = &rollback->rollback;
+    enum promotion_kind kind;
+    struct promotion earlier;
+    bool is_same;
+
+    if (promotion_read_kind(txn, id, &kind) != OK || kind != KIND_ROLLBACK ||
+        promotion_load(txn, id, &earlier) != OK) {
+        return false;
+    }
+    is_same = bytes_equal(earlier.requester, rollback->requester) &&
+              bytes_equal(earlier.reason, rollback->reason) &&
+              earlier.rollback.is_chosen == terms->is_chosen &&
+              (terms->is_chosen ? earlier.rollback.revision == terms->revision
+                                : withdraws(&earlier, item));
+    promotion_release(&earlier);
+    return is_same;
+}
+
+/* The parts of a large rollback are no repetitions. They have the same preview. */
+static enum error check_repeating(struct catalog_txn *txn, const struct promotion *rollback,
+                                  const struct promotion_item *item, struct reason *why)
+{
+    struct list_change change;
+    size_t n = 0;
+
+    LIST_CHANGE_FOR_EACH_BACK(change, txn, item->target, UINT64_MAX)
+    {
+        if (n++ == MOVES_MAX) {
+            break;
+        }
+        if (change.preview_index != rollback->rollback.preview_index &&
+            is_same_request(txn, rollback, item, change.promotion)) {
+            return fail(why, ERROR_CONFLICT,
+                        "this repeats the rollback " BYTES_FMT " of " BYTES_FMT
+                        ", and the pipeline is forward_only: if this is a new decision, give "
+                        "another --reason",
+                        BYTES_ARG(change.promotion), BYTES_ARG(item->target));
+        }
+    }
+    return OK;
+}
+
+/* Does the item take out an image that was withdrawn before, and has come back? */
+static bool has_returned(struct catalog_txn *txn, const struct promotion *rollback, size_t index)
+{
+    const struct promotion_item *item = &rollback->items[index];
+
+    return index >= rollback->n_items &&
+           withdrawal_find(txn, item->target, &item->root).state == WITHDRAWAL_LIFTED;
+}
+
+enum error rollback_check_forward(struct catalog_txn *txn, const struct stage *stage,
+                                  const struct promotion *rollback, struct reason *why)
+{
+    bool is_chosen = rollback->rollback.is_chosen;
+    enum error error;
+
+    if (!stage->is_forward_only || !promotion_is(rollback, KIND_ROLLBACK) ||
+        catalog_level(txn) < LEVEL_RESILIENCE) {
+        return OK;
+    }
+    error = is_chosen ? OK : check_undoing(txn, rollback, why);
+    for (size_t i = 0; i < promotion_size(rollback) && error == OK; i++) {
+        if (is_chosen ? promotion_begins_target(rollback, i) : has_returned(txn, rollback, i)) {
+            error = check_repeating(txn, rollback, &rollback->items[i], why);
+        }
+    }
+    return error;
+}
