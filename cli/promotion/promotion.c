@@ -305,11 +305,17 @@ static void print_leaving(const json_t *promotion)
     }
 }
 
+/* The promotion made its changes for an earlier request, and this request makes none. */
+static bool is_achieved(const json_t *promotion)
+{
+    return strcmp(cli_text(promotion, "repetition"), "achieved") == 0;
+}
+
 static void print_effects(const json_t *promotion)
 {
     const json_t *effects = json_object_get(promotion, "releases");
 
-    for (size_t i = 0; i < json_array_size(effects); i++) {
+    for (size_t i = 0; i < json_array_size(effects) && !is_achieved(promotion); i++) {
         const json_t *effect = json_array_get(effects, i);
 
         print_below_images(
@@ -426,8 +432,8 @@ static bool moves_anything(const json_t *promotion)
     const json_t *items = json_object_get(promotion, "items"), *item, *tag;
     size_t i, k, n = 0;
 
-    if (strcmp(cli_text(promotion, "repetition"), "achieved") == 0) {
-        return false; /* It moved the tags for an earlier request. */
+    if (is_achieved(promotion)) {
+        return false;
     }
     json_array_foreach((json_t *)(uintptr_t)items, i, item)
     {

@@ -201,10 +201,8 @@ void history_check_add_warning(const struct gate_outcome *outcome, json_t *detai
                                   json_of_text(bytes_of_string(outcome->text))));
 }
 
-void history_check_hide(json_t *object, const char *member)
+void history_check_hide(struct bytes code, json_t *object, const char *member)
 {
-    struct bytes code = json_member_bytes(object, "code");
-
     for (size_t i = PRECEDENT_OLDER; i <= PRECEDENT_WITHDRAWN; i++) {
         if (bytes_equal_string(code, kinds[i].code) && json_object_get(object, member) != NULL) {
             json_object_set_new(object, member,

@@ -1,6 +1,8 @@
 #ifndef PROMOTION_EVALUATION_HISTORY_CHECK_H
 #define PROMOTION_EVALUATION_HISTORY_CHECK_H
 
+#include "base/bytes.h"
+
 #include <jansson.h>
 #include <stdbool.h>
 
@@ -26,8 +28,8 @@ bool history_check_fails(struct catalog_txn *txn, const struct stage *stage,
 /* Adds the check's outcome to the details of an audit record, as "warning": {"code", "text"}. */
 void history_check_add_warning(const struct gate_outcome *outcome, json_t *details);
 /* The texts tell tags and decisions of the target stage. For a reader who may not see those: if the
- * object's "code" is one of this check, replaces its member with a text that says only what the
- * code means. The object may be NULL, or lack the member. */
-void history_check_hide(json_t *object, const char *member);
+ * code is one of this check, replaces the object's member with a text that says only what the code
+ * means. The object may be NULL, or lack the member. */
+void history_check_hide(struct bytes code, json_t *object, const char *member);
 
 #endif

@@ -76,9 +76,10 @@ static bool hide_in_list(const struct access_view *access, json_t *data, json_t 
             json_object_set_new(data, "details", json_null()); /* They may name that image. */
         } else if (!access_view_may(access, ACTION_PULL, item.target)) {
             json_t *details = json_object_get(data, "details");
+            json_t *warning = json_object_get(details, "warning");
 
-            history_check_hide(details, "text");
-            history_check_hide(json_object_get(details, "warning"), "text");
+            history_check_hide(json_member_bytes(details, "code"), details, "text");
+            history_check_hide(json_member_bytes(warning, "code"), warning, "text");
             if (json_object_get(image, "version") != NULL) {
                 json_object_set_new(image, "version", json_null()); /* It is a tag of the target. */
             }

@@ -181,22 +181,23 @@ static void hide_in_gates(const struct hidden *hidden, json_t *gates)
     }
 }
 
-static void hide_history(json_t *document)
+/* The summary repeats the text of the gate that refuses, or else the promotion's stored text. */
+static void hide_history(const struct promotion *promotion, json_t *document)
 {
-    static const char start[] = "gate " HISTORY_CHECK ": ";
+    struct bytes summary = json_member_bytes(document, "summary");
+    bool is_by_history = bytes_starts_with(summary, BYTES_LITERAL("gate " HISTORY_CHECK ": "));
     json_t *gates = json_object_get(document, "gates"), *gate;
-    bool is_summary =
-        bytes_starts_with(json_member_bytes(document, "summary"), BYTES_LITERAL(start));
     size_t i;
 
-    history_check_hide(document, "summary");
-    history_check_hide(document, "end_reason");
+    if (bytes_ends_with(summary, promotion->text)) {
+        history_check_hide(promotion->code, document, "summary");
+    }
+    history_check_hide(promotion->code, document, "end_reason");
     json_array_foreach(gates, i, gate)
     {
-        history_check_hide(gate, "detail");
-        if (is_summary && bytes_equal_string(json_member_bytes(gate, "type"), HISTORY_CHECK)) {
-            json_object_set_new(document, "summary",
-                                json_sprintf("%s%s", start, json_member_string(gate, "detail")));
+        history_check_hide(json_member_bytes(gate, "code"), gate, "detail");
+        if (is_by_history) {
+            history_check_hide(json_member_bytes(gate, "code"), document, "summary");
         }
     }
 }
@@ -204,7 +205,7 @@ static void hide_history(json_t *document)
 static void hide_in_summary(const struct hidden *hidden, json_t *document)
 {
     if (hidden->has_target) {
-        hide_history(document);
+        hide_history(hidden->promotion, document);
     }
     hide_in_gates(hidden, json_object_get(document, "gates"));
     hide_texts(hidden, json_object_get(document, "summary"));

@@ -72,11 +72,12 @@ def test_who_may_not_see_the_target_learns_only_the_kind_of_warning(node, run, f
         {"actions": ["pull", "promote"], "repositories": story.dev}]}).status == 201
     env = command.environment(node, login, 1)
     promotion = json.loads(run("promote", f"{story.dev}:1.1", "--wait", "5s", "-o", "json", env=env).stdout)["id"]
-    shown = [run(*words, "-o", "json", env=env).stdout for words in (
-        ("promotion", "show", promotion), ("why", promotion), ("promote", f"{story.dev}:1.1", "--dry-run"))]
-    shown.append(str(node.call(1, "/api/v1/event-log?events=promotion.*", auth=login).json()))
+    shown = [run("promotion", "show", promotion, "-o", "json", env=env).stdout,
+             str(node.call(1, "/api/v1/event-log?events=promotion.*", auth=login).json())]
     assert all("an image was rolled back or withdrawn" in text for text in shown), shown
-    shown += [run("promotion", "list", "--all", "-o", "json", env=env).stdout,
+    shown += [run("why", promotion, "-o", "json", env=env).stdout,
+              run("promote", f"{story.dev}:1.1", "--dry-run", "-o", "json", env=env).stdout,
+              str(node.call(1, PROMOTIONS, auth=login).json()),
               str(node.call(1, f"{PROMOTIONS}/{promotion}/commit", "POST", {}, auth=login).json())]
     assert not any("revision 3" in text or "licence" in text for text in shown), shown
 

@@ -149,7 +149,8 @@ def test_a_plan_says_what_it_replaces_before_and_after_its_commit(story):
             ("0a1b2c3", "0a1b2c3 replaces 9fc0a1b; 15.0.0 and 1.5.0 are also current")):
         for option in (("--dry-run",), ("--wait", "1m")):
             assert f"{story.web}: {sentence}\n" in story.promote(tags, *option)
-    assert "do not change, and 0a1b2c3 still leads" in story.promote("0a1b2c3", "--dry-run")
+    again = story.promote("0a1b2c3", "--dry-run")
+    assert "nothing would change" in again and "replaces" not in again
     second = story.json("stage", "history", story.prod)["revisions"][-2]["promotion"]
     assert story.json("promotion", "show", second)["releases"][0]["summary"] == "1.4.1 replaces 1.4.0"
 
