@@ -335,7 +335,7 @@ def test_nodes_with_one_name_and_one_certificate(cluster, folder):
             node.kill()
             node.wait()
         admin = (*third, "--user", "admin", "--password-file", folder / "password")
-        caisson.wait_until(lambda: "and join again" in person.call(program, "status", *admin).stdout, 30, "no quorum")
+        caisson.wait_until(lambda: "--keep-content" in person.call(program, "status", *admin).stdout, 30, "no quorum")
 
         # The cluster is restored on the first machine, and the third one starts with its old data.
         shutil.rmtree(folder / "node-1")
@@ -344,7 +344,7 @@ def test_nodes_with_one_name_and_one_certificate(cluster, folder):
                                 for word in (option, f"127.0.0.1:{ports[0] + 100 * offset}")))
         restart(1)
         restart(3)
-        advice = "another cluster runs at the address of node-1: if the cluster was restored"
+        advice = "another cluster runs at the address of node-1, or has shut this node out: if the cluster was restored"
         caisson.wait_until(lambda: advice in person.call(program, "health", "--config", folder / "3.yaml").stderr, 60,
                            "the old node says why it is not ready")
         caisson.wait_until(lambda: f"WARNING: {advice}" in person.call(program, "status", *admin).stdout, 60, advice)

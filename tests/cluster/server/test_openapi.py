@@ -19,7 +19,9 @@ def test_answers_fit_the_description(cluster):
     assert (committed.status, waiting.status) == (200, 202), (committed, waiting)
     put_json(cluster, 3, f"{API}/statuses", {"digest": digest, "context": "e2e", "state": "success"}, "POST")
     freeze = put_json(cluster, 1, f"{API}/holds", {"pipeline": name, "reason": "test"}, "POST")
-    blocked = ask(cluster, 2, name, "dev", "test", "1.0", wait=0)
+    assert ask(cluster, 2, name, "dev", "test", "1.0", wait=0).json()["repetition"] == "achieved"
+    cluster.push_image(1, f"dev/{name}/web", "1.1", name + "1.1")
+    blocked = ask(cluster, 2, name, "dev", "test", "1.1", wait=0)
     assert blocked.status == 423, blocked
     glass = put_json(cluster, 3, f"{API}/promotions/{waiting.json()['id']}/overrides",
                      {"gates": ["4eyes"], "reason": "test"}, "POST")
