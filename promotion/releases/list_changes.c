@@ -77,8 +77,8 @@ bool list_change_find(struct catalog_txn *txn, struct bytes repository,
     bool is_by_time = !instant->is_now && instant->time_ms > 0;
     struct list_change change, next;
 
-    LIST_CHANGE_FOR_EACH_BACK(change, txn, repository, is_by_time ? instant->time_ms : UINT64_MAX)
-    {
+    LIST_CHANGE_FOR_EACH_BACK (change, txn, repository,
+                               is_by_time ? instant->time_ms : UINT64_MAX) {
         if (environment_has_reached(instant, change.time_ms, change.index)) {
             *out = change;
             return instant->is_now || !find_next(txn, repository, change.time_ms, &next) ||

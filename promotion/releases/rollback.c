@@ -158,8 +158,7 @@ static void find_withdrawn(struct search *search)
             consider_restored_tag(search, &interval);
         }
     }
-    LIST_CHANGE_FOR_EACH_BACK(change, then->txn, then->repository, UINT64_MAX)
-    {
+    LIST_CHANGE_FOR_EACH_BACK (change, then->txn, then->repository, UINT64_MAX) {
         if (environment_has_reached(&then->instant, change.time_ms, change.index)) {
             break;
         }

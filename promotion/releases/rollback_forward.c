@@ -147,8 +147,7 @@ static enum error check_repeating(struct catalog_txn *txn, const struct promotio
     struct list_change change;
     size_t n = 0;
 
-    LIST_CHANGE_FOR_EACH_BACK(change, txn, item->target, UINT64_MAX)
-    {
+    LIST_CHANGE_FOR_EACH_BACK (change, txn, item->target, UINT64_MAX) {
         if (n++ == MOVES_MAX) {
             break;
         }

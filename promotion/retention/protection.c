@@ -51,8 +51,7 @@ static bool find_revisions(struct protection *protection)
     struct list_change change;
     struct release_list list;
 
-    LIST_CHANGE_FOR_EACH_BACK(change, protection->txn, protection->repository, UINT64_MAX)
-    {
+    LIST_CHANGE_FOR_EACH_BACK (change, protection->txn, protection->repository, UINT64_MAX) {
         if (is_counted && left == 0) {
             break;
         }

@@ -139,8 +139,7 @@ static void read_replacements(struct release_states *states)
     if (!list_change_find(releases->txn, releases->repository, &releases->instant, &change)) {
         return;
     }
-    LIST_CHANGE_FOR_EACH_BACK(change, releases->txn, releases->repository, change.time_ms)
-    {
+    LIST_CHANGE_FOR_EACH_BACK (change, releases->txn, releases->repository, change.time_ms) {
         list_change_read(&change, &lists[n % 2]);
         /* The changes between two that are stored may have been cut from the history. */
         if (n > 0 && later.previous_ms == change.time_ms) {
