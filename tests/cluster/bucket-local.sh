@@ -27,4 +27,7 @@ printf 'bucket_credentials: /tmp/bucket-key\nbucket_networks: [127.0.0.0/8]\nbuc
 scripts/cluster start --config-extra /tmp/standby.yaml
 . /tmp/caisson-cluster/cluster.env
 export CAISSON_URL=http://127.0.0.1:5001 CAISSON_USER=$CAISSON_ADMIN_USER CAISSON_PASSWORD=$CAISSON_ADMIN_PASSWORD
-until curl -sf "$CAISSON_URL/metrics" >/tmp/metrics && grep -q '^caisson_feature_level [7-9]' /tmp/metrics; do sleep 0.1; done
+until curl -sf "$CAISSON_URL/metrics" >/tmp/metrics &&
+    awk '$1 == "caisson_feature_level" && $2 >= 7 { is_ready = 1 } END { exit !is_ready }' /tmp/metrics; do
+    sleep 0.1
+done
