@@ -154,14 +154,24 @@ static void keep_finding(struct finding findings[NAMED_MAX + 1], size_t n,
     findings[at] = *finding;
 }
 
+/* A promotion from before the level keeps its gates, unless the pipeline asks for the guarantee.
+ * One that is only planned may have no time yet. */
+static bool applies(struct catalog_txn *txn, const struct stage *stage,
+                    const struct promotion *promotion)
+{
+    return catalog_level(txn) >= LEVEL_RESILIENCE &&
+           (promotion_is(promotion, KIND_PROMOTE) || promotion_is(promotion, KIND_AUTOMATIC)) &&
+           (stage->is_forward_only || promotion->created_ms == 0 ||
+            promotion->created_ms >= catalog_level_since(txn, LEVEL_RESILIENCE));
+}
+
 bool history_check(struct catalog_txn *txn, const struct stage *stage,
                    const struct promotion *promotion, struct gate_outcome *out)
 {
     struct finding findings[NAMED_MAX + 1];
     size_t n = 0;
 
-    if (catalog_level(txn) < LEVEL_RESILIENCE ||
-        !(promotion_is(promotion, KIND_PROMOTE) || promotion_is(promotion, KIND_AUTOMATIC))) {
+    if (!applies(txn, stage, promotion)) {
         return false;
     }
     for (size_t i = 0; i < promotion->n_items; i++) {

@@ -177,7 +177,8 @@ def _differences_of(question, before, now):
     now = dict(_leaves(now))
     for place, value in _leaves(before):
         if _without_repository(now.get(place)) != value and not (
-                _is_of_the_moment(question, place) or _is_kept_longer(question, place, value, now.get(place))):
+                _is_of_the_moment(question, place) or _is_kept_longer(question, place, value, now.get(place)) or
+                _is_named_by_version(question, place, value, now.get(place))):
             yield f"{question} {place}: {now.get(place, 'gone')}, was {value}"
 
 
@@ -202,6 +203,12 @@ def _without_repository(value):
 def _is_kept_longer(question, place, before, now):
     """Before level 9, the limit for untagged images ignored pulls. An image may stay longer, but never go sooner."""
     return "/api/v1/gc/why/" in question and place.endswith("/until") and bool(before and now) and now > before
+
+
+def _is_named_by_version(question, place, before, now):
+    """Before level 10, a lockfile gave an image its last tag, such as "latest", even if it had a version."""
+    return bool("/lock?" in question and "tag=" not in question and re.fullmatch(r"/json/images/\d+/tag", place) and
+                re.fullmatch(r"\D+", str(before)) and re.fullmatch(r"\d+\.\d+\.\d+", str(now)))
 
 
 def _is_of_the_moment(question, place):
