@@ -104,13 +104,18 @@ static void write_finding(struct catalog_txn *txn, const struct finding *finding
 
 /* Only the text is kept when a promotion ends, so that of a refusal has the remedy too. */
 static void write_outcome(struct catalog_txn *txn, const struct stage *stage,
-                          const struct finding *findings, size_t n, struct gate_outcome *out)
+                          const struct finding *findings, size_t n, enum gate_result result,
+                          struct gate_outcome *out)
 {
     const char *remedy = findings[0].precedent.kind == PRECEDENT_LOWERS_TAG
                              ? "leave out that tag, or use caisson rollback"
                              : "use caisson rollback, or promote under a new, higher version";
     struct buffer text;
 
+    *out = (struct gate_outcome){.id = HISTORY_CHECK,
+                                 .type = HISTORY_CHECK,
+                                 .result = result,
+                                 .code = kinds[findings[0].precedent.kind].code};
     buffer_init(&text, 4 * GATE_TEXT_SIZE);
     for (size_t i = 0; i < n && i < NAMED_MAX; i++) {
         buffer_append_string(&text, i > 0 ? "; " : "");
@@ -119,7 +124,7 @@ static void write_outcome(struct catalog_txn *txn, const struct stage *stage,
     if (n > NAMED_MAX) {
         buffer_print(&text, "; and %zu more images", n - NAMED_MAX);
     }
-    if (out->result == GATE_WARN) {
+    if (result == GATE_WARN) {
         snprintf(out->next, sizeof out->next,
                  "make sure that this is not an old job running again");
     } else if (stage->override.min > 0) {
@@ -159,8 +164,7 @@ static void keep_finding(struct finding findings[NAMED_MAX + 1], size_t n,
 static bool applies(struct catalog_txn *txn, const struct stage *stage,
                     const struct promotion *promotion)
 {
-    return catalog_level(txn) >= LEVEL_RESILIENCE &&
-           (promotion_is(promotion, KIND_PROMOTE) || promotion_is(promotion, KIND_AUTOMATIC)) &&
+    return catalog_level(txn) >= LEVEL_RESILIENCE && promotion_is_release(promotion) &&
            (stage->is_forward_only || promotion->created_ms == 0 ||
             promotion->created_ms >= catalog_level_since(txn, LEVEL_RESILIENCE));
 }
@@ -182,16 +186,30 @@ bool history_check(struct catalog_txn *txn, const struct stage *stage,
             keep_finding(findings, n++, &finding);
         }
     }
-    if (n == 0) {
+    if (n > 0) {
+        bool fails = stage->is_forward_only && precedent_goes_back(&findings[0].precedent);
+
+        write_outcome(txn, stage, findings, n, fails ? GATE_FAIL : GATE_WARN, out);
+    }
+    return n > 0;
+}
+
+bool history_check_foresee(struct catalog_txn *txn, const struct stage *stage,
+                           const struct promotion_item *item, struct gate_outcome *out,
+                           bool *is_ruled_out)
+{
+    struct finding finding = {.repository = item->target};
+
+    if (catalog_level(txn) < LEVEL_RESILIENCE) {
         return false;
     }
-    *out = (struct gate_outcome){
-        .id = HISTORY_CHECK,
-        .type = HISTORY_CHECK,
-        .result = stage->is_forward_only && precedent_goes_back(&findings[0].precedent) ? GATE_FAIL
-                                                                                        : GATE_WARN,
-        .code = kinds[findings[0].precedent.kind].code};
-    write_outcome(txn, stage, findings, n, out);
+    precedent_find(txn, stage, item, &finding.precedent);
+    if (finding.precedent.kind == PRECEDENT_NONE) {
+        return false;
+    }
+    write_outcome(txn, stage, &finding, 1, GATE_WARN, out);
+    *is_ruled_out = precedent_goes_back(&finding.precedent) &&
+                    (stage->is_forward_only || finding.precedent.kind == PRECEDENT_WITHDRAWN);
     return true;
 }
 

@@ -17,11 +17,17 @@
 struct catalog_txn;
 struct gate_outcome;
 struct promotion;
+struct promotion_item;
 struct stage;
 
 /* Returns false, and leaves out alone, if there is nothing to tell. Overrides do not count. */
 bool history_check(struct catalog_txn *txn, const struct stage *stage,
                    const struct promotion *promotion, struct gate_outcome *out);
+/* The same for an item that nobody has requested, so the outcome is only a warning. *is_ruled_out:
+ * do not propose it, because the stage has taken the release out, or would refuse it. */
+bool history_check_foresee(struct catalog_txn *txn, const struct stage *stage,
+                           const struct promotion_item *item, struct gate_outcome *out,
+                           bool *is_ruled_out);
 /* Does the check fail? Such a promotion must not stand in the way of others. */
 bool history_check_fails(struct catalog_txn *txn, const struct stage *stage,
                          const struct promotion *promotion);

@@ -48,8 +48,7 @@ bool overtaken_check_fails(struct catalog_txn *txn, const struct stage *stage,
     /* A promotion that is only planned has no time yet. */
     if (promotion->created_ms == 0 ||
         stamp_age(txn, promotion->created_ms, now_ms) < OVERTAKEN_MS ||
-        !(promotion_is(promotion, KIND_PROMOTE) || promotion_is(promotion, KIND_AUTOMATIC)) ||
-        catalog_level(txn) < LEVEL_RELEASES) {
+        !promotion_is_release(promotion) || catalog_level(txn) < LEVEL_RELEASES) {
         return false;
     }
     for (size_t i = promotion->n_items; i-- > 0;) {

@@ -1,6 +1,7 @@
 #include "promotion/lifecycle/automatic_open.h"
 
 #include "base/memory.h"
+#include "promotion/evaluation/history_check.h"
 #include "promotion/lifecycle/create.h"
 #include "promotion/lifecycle/replan.h"
 #include "promotion/lifecycle/supersede.h"
@@ -230,7 +231,8 @@ static bool join(const struct arrival *arrival)
     if (is_joined && n_added > 0) {
         is_joined = plan_again(context->txn, arrival->pipeline, &promotion, &why) == OK &&
                     stage_tags_check(context->txn, arrival->stage, &promotion, &code, &why) == OK &&
-                    stage_supersede(context, arrival->stage, &promotion, &why) == OK;
+                    (history_check_fails(context->txn, arrival->stage, &promotion) ||
+                     stage_supersede(context, arrival->stage, &promotion, &why) == OK);
     }
     if (is_joined && n_added > 0) {
         replan_save(context, arrival->pipeline, &promotion, "TAG_ADDED",

@@ -266,8 +266,10 @@ static enum error open_planned(const struct command_context *context,
                                struct reason *why)
 {
     const struct stage *stage = pipeline_stage(pipeline, promotion->to);
-    enum error error = stage_supersede(context, stage, promotion, why);
-    struct gate_outcome history;
+    struct gate_outcome history = {.result = GATE_PASS};
+    bool has_history = history_check(context->txn, stage, promotion, &history);
+    enum error error =
+        history.result == GATE_FAIL ? OK : stage_supersede(context, stage, promotion, why);
     struct candidate candidate;
     json_t *details;
 
@@ -285,7 +287,7 @@ static enum error open_planned(const struct command_context *context,
     FAILPOINT("promotion.before_create");
     promotion_save(context->txn, promotion);
     details = apply_plan_details(promotion);
-    if (history_check(context->txn, stage, promotion, &history)) {
+    if (has_history) {
         history_check_add_warning(&history, details);
     }
     audit_append(context, "promotion.requested", promotion->pipeline, promotion->id, details);

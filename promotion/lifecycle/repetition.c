@@ -21,11 +21,6 @@
 
 /* --- open promotions -------------------------------------------------------------------------- */
 
-static bool passes_all_gates(const struct promotion *promotion)
-{
-    return promotion_is(promotion, KIND_PROMOTE) || promotion_is(promotion, KIND_AUTOMATIC);
-}
-
 static bool have_same_stage(const struct promotion *a, const struct promotion *b)
 {
     return bytes_equal(a->pipeline, b->pipeline) && bytes_equal(a->to, b->to);
@@ -34,9 +29,9 @@ static bool have_same_stage(const struct promotion *a, const struct promotion *b
 /* Plans sort their items, so identical ones have the same order. */
 bool promotions_are_identical(const struct promotion *a, const struct promotion *b)
 {
-    bool are_same = have_same_stage(a, b) && a->n_items == b->n_items &&
-                    a->n_leaving == b->n_leaving &&
-                    (passes_all_gates(a) ? passes_all_gates(b) : bytes_equal(a->kind, b->kind));
+    bool are_same =
+        have_same_stage(a, b) && a->n_items == b->n_items && a->n_leaving == b->n_leaving &&
+        (promotion_is_release(a) ? promotion_is_release(b) : bytes_equal(a->kind, b->kind));
 
     for (size_t i = 0; i < promotion_size(a) && are_same; i++) {
         const struct promotion_item *ours = &a->items[i], *theirs = &b->items[i];
@@ -251,7 +246,7 @@ static bool trace_tag(struct catalog_txn *txn, const struct promotion *request,
     brought = item_like(origin, item);
     set = brought != NULL ? item_tag(brought, tag->name) : NULL;
     is_traced =
-        set != NULL && passes_all_gates(origin) && have_same_stage(origin, request) &&
+        set != NULL && promotion_is_release(origin) && have_same_stage(origin, request) &&
         (digest_equal(&tag->expect, &item->root) || digest_equal(&tag->expect, &set->expect));
     if (loaded.stage_revision > last->stage_revision) {
         promotion_release(last);

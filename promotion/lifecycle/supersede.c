@@ -347,8 +347,7 @@ enum error stage_supersede(const struct command_context *context, const struct s
     struct rivals candidates;
     enum error error;
 
-    if ((stage->supersede == SUPERSEDE_NOTHING && !promotion_is(promotion, KIND_AUTOMATIC)) ||
-        history_check_fails(context->txn, stage, promotion)) {
+    if (stage->supersede == SUPERSEDE_NOTHING && !promotion_is(promotion, KIND_AUTOMATIC)) {
         return OK;
     }
     candidates = find_candidates(context->txn, promotion);

@@ -18,7 +18,8 @@ struct stage;
 /* Apply the stage's "supersede" rule to promotions that wait for the same tag, before a new,
  * planned one is saved, or an automatic one that has got further tags. Whatever the rule, an
  * automatic promotion ends only automatic ones, and only if it shares a tag with each of their
- * items. ERROR_CONFLICT with a sentence: the rule is "fail", and another promotion waits. */
+ * items. Do not call it for a promotion that fails the check "history". ERROR_CONFLICT with a
+ * sentence: the rule is "fail", and another promotion waits. */
 enum error stage_supersede(const struct command_context *context, const struct stage *stage,
                            const struct promotion *promotion, struct reason *why) MUST_USE;
 /* End an open promotion. Its text is "promotion ID", followed by why. */

@@ -56,6 +56,11 @@ bool promotion_is(const struct promotion *promotion, enum promotion_kind kind)
     return bytes_equal_string(promotion->kind, promotion_kind_name(kind));
 }
 
+bool promotion_is_release(const struct promotion *promotion)
+{
+    return promotion_is(promotion, KIND_PROMOTE) || promotion_is(promotion, KIND_AUTOMATIC);
+}
+
 size_t promotion_size(const struct promotion *promotion)
 {
     return promotion->n_items + promotion->n_leaving;

@@ -167,6 +167,8 @@ struct promotion {
 const char *promotion_state_name(enum promotion_state state);
 const char *promotion_kind_name(enum promotion_kind kind);
 bool promotion_is(const struct promotion *promotion, enum promotion_kind kind);
+/* Is it a manual or automatic promotion, rather than a rollback or a sync? */
+bool promotion_is_release(const struct promotion *promotion);
 /* The number of all items, including those that leave. It is at least 1. */
 size_t promotion_size(const struct promotion *promotion);
 /* Is this the first of the items with its target? For loops over the promotion's repositories. */

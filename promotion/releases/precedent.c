@@ -12,8 +12,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define MOVES_MAX 1000u /* The most moves of a tag that are searched for an image. */
-
 struct comparison {
     struct releases target;
     const struct stage *from;
@@ -67,15 +65,8 @@ static bool has_ever_named(const struct comparison *comparison, struct bytes tag
     const struct releases *target = &comparison->target;
     struct tag_interval interval;
 
-    if (!comparison->is_known) {
-        return false;
-    }
-    INTERVAL_FOR_EACH_BACK (interval, target->txn, target->repository, tag, MOVES_MAX) {
-        if (digest_equal(&interval.digest, &comparison->item->root)) {
-            return true;
-        }
-    }
-    return false;
+    return comparison->is_known &&
+           tag_last_named(target->txn, target->repository, tag, &comparison->item->root, &interval);
 }
 
 /* A stage that gets only channels has no versions, so those of the source stand in. */

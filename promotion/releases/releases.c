@@ -135,7 +135,8 @@ bool releases_complete_entry(const struct releases *releases, struct release_ent
     return own.n > 0;
 }
 
-/* Has the tag, such as 3 or stable-1.2, named other images too? Exact tags do not count. */
+/* A tag that has named other images is a poor name. Unlike a channel, it may be a short version
+ * such as 3, and need not be declared. Exact tags do not count. */
 static bool is_moving(const struct releases *releases, struct bytes tag,
                       const struct digest *digest)
 {
@@ -168,14 +169,17 @@ static struct bytes last_version(const struct releases *releases, const struct d
     return best;
 }
 
-/* The first tag that has a digit, of those that move or of the others. */
+/* The first of the given tags, or else of the image's own, that has a digit. */
 static struct bytes first_with_digit(const struct releases *releases, const struct digest *digest,
-                                     const struct bytes *tags, size_t n, bool moves)
+                                     const struct bytes *tags, size_t n_tags,
+                                     const struct own_tags *own, bool may_move)
 {
-    for (size_t i = 0; i < n; i++) {
-        if (tag_first_digit(tags[i]) < tags[i].size && !attachment_tag_is(tags[i]) &&
-            is_moving(releases, tags[i], digest) == moves) {
-            return tags[i];
+    for (size_t i = 0; i < n_tags + own->n; i++) {
+        struct bytes tag = i < n_tags ? tags[i] : own->names[i - n_tags];
+
+        if (tag_first_digit(tag) < tag.size && !attachment_tag_is(tag) &&
+            (may_move || !is_moving(releases, tag, digest))) {
+            return tag;
         }
     }
     return BYTES_NONE;
@@ -197,12 +201,13 @@ struct bytes releases_name_of(const struct releases *releases, const struct dige
         named = better_version(releases, named, tags[i]);
     }
     name = release_version_renew(name, named);
-    for (int moves = 0; moves < 2 && name.size == 0; moves++) {
-        name = moves ? version_among(releases, digest, &own) : BYTES_NONE;
-        name = name.size > 0 ? name : first_with_digit(releases, digest, tags, n_tags, moves);
-        name = name.size > 0 ? name : first_with_digit(releases, digest, own.names, own.n, moves);
+    if (name.size == 0) {
+        name = first_with_digit(releases, digest, tags, n_tags, &own, false);
     }
-    return name;
+    if (name.size == 0) {
+        name = version_among(releases, digest, &own);
+    }
+    return name.size > 0 ? name : first_with_digit(releases, digest, tags, n_tags, &own, true);
 }
 
 /* --- reading the list ------------------------------------------------------------------------- */

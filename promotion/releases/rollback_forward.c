@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define MOVES_MAX 1000u /* The most moves of a tag, or changes of a repository, to search. */
+#define CHANGES_MAX 1000u /* The most changes of a repository that are searched for a rollback. */
 
 /* --- undoing a rollback ----------------------------------------------------------------------- */
 
@@ -35,14 +35,8 @@ static bool returns_tag(struct catalog_txn *txn, const struct promotion_item *it
     enum promotion_kind kind;
 
     for (size_t i = 0; i < item->n_tags; i++) {
-        INTERVAL_FOR_EACH_BACK (interval, txn, item->target, item->tags[i].name, MOVES_MAX) {
-            if (!digest_equal(&interval.digest, &item->root)) {
-                continue;
-            }
-            if (promotion_read_kind(txn, interval.to_promotion, &kind) != OK ||
-                kind != KIND_ROLLBACK) {
-                break;
-            }
+        if (tag_last_named(txn, item->target, item->tags[i].name, &item->root, &interval) &&
+            promotion_read_kind(txn, interval.to_promotion, &kind) == OK && kind == KIND_ROLLBACK) {
             snprintf(id, PROMOTION_ID_SIZE + 1, BYTES_FMT, BYTES_ARG(interval.to_promotion));
             return true;
         }
@@ -148,7 +142,7 @@ static enum error check_repeating(struct catalog_txn *txn, const struct promotio
     size_t n = 0;
 
     LIST_CHANGE_FOR_EACH_BACK (change, txn, item->target, UINT64_MAX) {
-        if (n++ == MOVES_MAX) {
+        if (n++ == CHANGES_MAX) {
             break;
         }
         if (change.preview_index != rollback->rollback.preview_index &&

@@ -21,7 +21,6 @@
 #include "promotion/policy/repository_map.h"
 #include "promotion/policy/stage_sources.h"
 #include "promotion/releases/change.h"
-#include "promotion/releases/precedent.h"
 #include "promotion/views/view.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
@@ -80,7 +79,7 @@ static json_t *cell_json(struct board *board, const struct stage *stage, struct 
 }
 
 /* Add to the cell what a promotion of the source's leader would be told. Returns true if the board
- * must not propose that promotion: the stage has taken the release out, or would refuse it. */
+ * must not propose that promotion. */
 static bool add_warning(struct board *board, const struct stage *stage, struct bytes source,
                         const struct release_image *leader, json_t *cell)
 {
@@ -89,23 +88,13 @@ static bool add_warning(struct board *board, const struct stage *stage, struct b
                                   .root = leader->digest,
                                   .tags = {{.name = bytes_of_string(leader->name)}},
                                   .n_tags = leader->name[0] != '\0'};
-    const struct promotion promotion = {
-        .kind = bytes_of_string(promotion_kind_name(KIND_PROMOTE)), .items = &item, .n_items = 1};
-    struct stage lenient = *stage;
     struct gate_outcome outcome;
-    struct precedent precedent;
     bool is_ruled_out;
 
-    /* Nothing was requested, so the text is not that of a refusal. This also saves the search for
-     * images that were deleted. */
-    lenient.is_forward_only = false;
     if (!access_view_may(&board->access, ACTION_PULL, item.target) ||
-        !history_check(board->txn, &lenient, &promotion, &outcome)) {
+        !history_check_foresee(board->txn, stage, &item, &outcome, &is_ruled_out)) {
         return false;
     }
-    precedent_find(board->txn, &lenient, &item, &precedent);
-    is_ruled_out = precedent_goes_back(&precedent) &&
-                   (stage->is_forward_only || precedent.kind == PRECEDENT_WITHDRAWN);
     history_check_add_warning(&outcome, cell);
     json_object_set_new(cell, "is_source_ruled_out", json_boolean(is_ruled_out));
     return is_ruled_out;

@@ -516,6 +516,20 @@ bool tag_has_moved(struct catalog_txn *txn, struct bytes repository, struct byte
     return false;
 }
 
+bool tag_last_named(struct catalog_txn *txn, struct bytes repository, struct bytes tag,
+                    const struct digest *digest, struct tag_interval *out)
+{
+    struct tag_interval interval;
+
+    INTERVAL_FOR_EACH_BACK (interval, txn, repository, tag, 1000) {
+        if (digest_equal(&interval.digest, digest)) {
+            *out = interval;
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The start of the keys of a tag's history (tag empty: of all). False: a name is invalid. */
 static bool history_prefix(struct bytes repository, struct bytes tag, struct table_key *out)
 {

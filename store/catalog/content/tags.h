@@ -123,6 +123,10 @@ struct history_walk history_walk_before(struct catalog_txn *txn, struct bytes re
 bool history_walk_next(struct history_walk *walk, struct tag_interval *out);
 void history_walk_close(struct history_walk *walk);
 
+/* Finds the last time at which the tag named the image, among its last 1,000 moves. */
+bool tag_last_named(struct catalog_txn *txn, struct bytes repository, struct bytes tag,
+                    const struct digest *digest, struct tag_interval *out);
+
 /* For promotion/: point the tag at a manifest of the repository, ignoring the write rule. */
 void catalog_force_tag(struct catalog_txn *txn, struct bytes repository, struct bytes tag,
                        const struct digest *digest, const struct command_context *context);
