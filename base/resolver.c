@@ -19,30 +19,37 @@
 #include <netdb.h>
 #include <netinet/in.h>
 #include <pthread.h>
+#include <resolv.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define NAMES_MAX     64
-#define NAME_MAX_SIZE 80
-#define FOUND_MAX     8
+#define NAMES_MAX     256
+#define NAME_MAX_SIZE 256
 #define FRESH_MS      5000u
-#define AGAIN_MS      1000u /* After a failure or a resolver_expire(). */
+#define OLD_MS        30000u /* A newer answer is then worth ASKING_MS. */
+#define AGAIN_MS      1000u  /* After a failure or a resolver_expire(). */
 #define ASKING_MS     500u
-#define WAIT_STEP_US  10000u
+#define FIRST_MS      30000u /* glibc gives up on two name servers after 20 seconds. */
+#define SLOW_MS       1000u  /* The shortest timeout that resolv.conf can set. */
+#define PREFERRED_MS  60000u
+#define WAIT_STEP_US  2000u
 
 struct name {
     char text[NAME_MAX_SIZE]; /* "": free. */
-    struct sockaddr_storage found[FOUND_MAX];
-    size_t n_found, chosen;
+    struct resolved found;    /* Without ports. */
+    size_t chosen;
     bool is_looking, is_answered;
     uint64_t asked_ms, answered_ms, due_ms, used_ms;
-    char error[80]; /* Why the last lookup failed; "": it succeeded. */
+    int code; /* The result of the last getaddrinfo(). */
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct name names[NAMES_MAX];
+/* The line of resolv.conf whose name server is asked first. */
+static _Atomic unsigned preferred;
+static _Atomic uint64_t preferred_until_ms;
 
 static void table_lock(void)
 {
@@ -54,7 +61,53 @@ static void table_unlock(void)
     CHECK(pthread_mutex_unlock(&lock) == 0);
 }
 
-/* --- looking up ------------------------------------------------------------------------------- */
+socklen_t ip_address_size(const union ip_address *address)
+{
+    return address->any.sa_family == AF_INET ? sizeof address->four : sizeof address->six;
+}
+
+/* --- asking the system ------------------------------------------------------------------------ */
+
+/* Each thread has its own _res, which getaddrinfo() uses. An IPv6 server is in the second array. */
+static bool prefer_server(unsigned line)
+{
+    struct sockaddr_in6 *six;
+    struct sockaddr_in four;
+
+    if (line == 0 || res_init() != 0 || line >= (unsigned)_res.nscount) {
+        return false;
+    }
+    four = _res.nsaddr_list[0];
+    six = _res._u._ext.nsaddrs[0];
+    _res.nsaddr_list[0] = _res.nsaddr_list[line];
+    _res._u._ext.nsaddrs[0] = _res._u._ext.nsaddrs[line];
+    _res.nsaddr_list[line] = four;
+    _res._u._ext.nsaddrs[line] = six;
+    return true;
+}
+
+/* glibc waits for a dead name server in every lookup. After a slow one, the next server therefore
+ * comes first for a while. It may not know all names, so a failure counts only in the usual order.
+ */
+static int ask_system(const char *text, struct addrinfo **list)
+{
+    static const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+    uint64_t began_ms = clock_monotonic_ms();
+    unsigned line = began_ms < preferred_until_ms ? preferred : 0;
+    bool is_reordered = prefer_server(line);
+    int code = getaddrinfo(text, NULL, &hints, list);
+
+    if (code != 0) {
+        return is_reordered && res_init() == 0 ? getaddrinfo(text, NULL, &hints, list) : code;
+    }
+    if (clock_monotonic_ms() - began_ms >= SLOW_MS) {
+        preferred = is_reordered ? line + 1 : 1;
+        preferred_until_ms = clock_monotonic_ms() + PREFERRED_MS;
+    }
+    return 0;
+}
+
+/* --- the table -------------------------------------------------------------------------------- */
 
 static struct name *find_entry(const char *text)
 {
@@ -66,73 +119,61 @@ static struct name *find_entry(const char *text)
     return NULL;
 }
 
-/* Compares IPv4 or IPv6 addresses without their ports. */
-static bool is_same_host(const struct sockaddr_storage *a, const struct sockaddr_storage *b)
+/* Compares addresses without their ports. */
+static bool is_same_host(const union ip_address *a, const union ip_address *b)
 {
-    if (a->ss_family != b->ss_family) {
+    if (a->any.sa_family != b->any.sa_family) {
         return false;
     }
-    return a->ss_family == AF_INET
-               ? ((const struct sockaddr_in *)a)->sin_addr.s_addr ==
-                     ((const struct sockaddr_in *)b)->sin_addr.s_addr
-               : memcmp(&((const struct sockaddr_in6 *)a)->sin6_addr,
-                        &((const struct sockaddr_in6 *)b)->sin6_addr, sizeof(struct in6_addr)) == 0;
+    return a->any.sa_family == AF_INET ? a->four.sin_addr.s_addr == b->four.sin_addr.s_addr
+                                       : IN6_ARE_ADDR_EQUAL(&a->six.sin6_addr, &b->six.sin6_addr);
 }
 
 /* Keep the chosen address as long as the name has it. */
 static void take_list(struct name *name, const struct addrinfo *list)
 {
-    struct sockaddr_storage chosen = name->found[name->chosen];
-    bool had_one = name->n_found > 0;
+    const union ip_address chosen = name->found.all[name->chosen];
 
-    name->n_found = name->chosen = 0;
-    for (; list != NULL && name->n_found < FOUND_MAX; list = list->ai_next) {
-        struct sockaddr_storage *found = &name->found[name->n_found];
+    name->found.n = name->chosen = 0;
+    for (; list != NULL && name->found.n < RESOLVER_FOUND_MAX; list = list->ai_next) {
+        union ip_address *found = &name->found.all[name->found.n];
 
         if (list->ai_family != AF_INET && list->ai_family != AF_INET6) {
             continue;
         }
         memset(found, 0, sizeof *found);
         memcpy(found, list->ai_addr, list->ai_addrlen);
-        if (had_one && is_same_host(found, &chosen)) {
-            name->chosen = name->n_found;
+        if (is_same_host(found, &chosen)) {
+            name->chosen = name->found.n;
         }
-        name->n_found++;
+        name->found.n++;
     }
 }
 
-static void take_answer(const char *text, int code, const struct addrinfo *list)
+static void note_answer(struct name *name, int code)
 {
-    uint64_t now = clock_monotonic_ms();
+    name->is_looking = false;
+    name->is_answered = true;
+    name->code = code;
+    name->answered_ms = clock_monotonic_ms();
+    name->due_ms = name->answered_ms + (code == 0 ? FRESH_MS : AGAIN_MS);
+}
+
+static void *look_up(void *text)
+{
+    struct addrinfo *list = NULL;
+    int code = ask_system(text, &list);
     struct name *name;
 
     table_lock();
     name = find_entry(text);
     CHECK(name != NULL && name->is_looking); /* reusable_entry() keeps such an entry. */
-    name->is_looking = false;
-    name->is_answered = true;
-    name->answered_ms = now;
-    if (code == 0 && list != NULL) {
+    note_answer(name, code);
+    if (code == 0) {
         take_list(name, list);
-        name->error[0] = '\0';
-    } else {
-        snprintf(name->error, sizeof name->error, "%s", gai_strerror(code));
-    }
-    name->due_ms = now + (code == 0 ? FRESH_MS : AGAIN_MS);
-    table_unlock();
-}
-
-static void *look_up(void *data)
-{
-    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
-    struct addrinfo *list = NULL;
-    char *text = data;
-    int code = getaddrinfo(text, NULL, &hints, &list);
-
-    take_answer(text, code, code == 0 ? list : NULL);
-    if (code == 0 && list != NULL) {
         freeaddrinfo(list);
     }
+    table_unlock();
     free(text);
     return NULL;
 }
@@ -148,10 +189,7 @@ static void start_lookup(struct name *name)
     name->is_looking = true;
     name->asked_ms = clock_monotonic_ms();
     if (pthread_create(&thread, &attributes, look_up, text) != 0) {
-        name->is_looking = false;
-        name->is_answered = true;
-        name->due_ms = clock_monotonic_ms() + AGAIN_MS;
-        snprintf(name->error, sizeof name->error, "there are too many threads");
+        note_answer(name, EAI_MEMORY);
         free(text);
     }
     (void)pthread_attr_destroy(&attributes);
@@ -191,7 +229,97 @@ static struct name *use_entry(const char *text)
     return name;
 }
 
-/* --- asking ----------------------------------------------------------------------------------- */
+static bool is_asking(const struct name *name)
+{
+    return name->is_looking && clock_monotonic_ms() - name->asked_ms < ASKING_MS;
+}
+
+/* Why the entry, which may be NULL, has no address to offer. */
+static enum error explain(const struct name *name, const char *host, struct reason *why)
+{
+    const char *cause = "no name server responds";
+
+    if (name != NULL && !name->is_answered && clock_monotonic_ms() - name->asked_ms < FIRST_MS) {
+        return fail(why, ERROR_BUSY, "the name %s is being looked up", host);
+    }
+    if (name != NULL && name->is_answered) {
+        cause = name->code != 0 ? gai_strerror(name->code) : "it has no IP address";
+    }
+    return fail(why, ERROR_UNAVAILABLE, "the name %s cannot be looked up in DNS: %s", host, cause);
+}
+
+/* --- all addresses ---------------------------------------------------------------------------- */
+
+static bool read_literal(const char *host, union ip_address *out)
+{
+    char bare[INET6_ADDRSTRLEN];
+
+    memset(out, 0, sizeof *out);
+    host += host[0] == '[';
+    if (snprintf(bare, sizeof bare, "%.*s", (int)strcspn(host, "]"), host) >= (int)sizeof bare) {
+        return false;
+    }
+    out->any.sa_family = strchr(bare, ':') != NULL ? AF_INET6 : AF_INET;
+    return out->any.sa_family == AF_INET ? inet_pton(AF_INET, bare, &out->four.sin_addr) == 1
+                                         : inet_pton(AF_INET6, bare, &out->six.sin6_addr) == 1;
+}
+
+/* Someone else may get the address of a name that was deleted. */
+static bool has_usable_answer(const struct name *name)
+{
+    return name->found.n > 0 && name->code != EAI_NONAME && name->code != EAI_NODATA;
+}
+
+static enum error find_name(const char *host, struct resolved *out, struct reason *why)
+{
+    const struct name *name;
+    enum error error = OK;
+
+    table_lock();
+    name = use_entry(host);
+    if (name != NULL && is_asking(name) &&
+        (!has_usable_answer(name) || name->asked_ms - name->answered_ms >= OLD_MS)) {
+        error = fail(why, ERROR_BUSY, "the name %s is being looked up", host);
+    } else if (name != NULL && has_usable_answer(name)) {
+        *out = name->found;
+    } else {
+        error = explain(name, host, why);
+    }
+    table_unlock();
+    return error;
+}
+
+enum error resolver_find(const char *host, unsigned port, struct resolved *out, struct reason *why)
+{
+    enum error error = OK;
+
+    out->n = 0;
+    if (host[0] == '\0' || strlen(host) >= NAME_MAX_SIZE) {
+        return fail(why, ERROR_UNAVAILABLE, "\"%.60s\" is not a valid host name", host);
+    }
+    if (read_literal(host, &out->all[0])) {
+        out->n = 1;
+    } else {
+        error = find_name(host, out, why);
+    }
+    for (size_t i = 0; i < out->n; i++) {
+        out->all[i].four.sin_port = htons((uint16_t)port); /* Both families have it there. */
+    }
+    return error;
+}
+
+enum error resolver_find_waiting(const char *host, unsigned port, struct resolved *out,
+                                 struct reason *why)
+{
+    enum error error;
+
+    while ((error = resolver_find(host, port, out, why)) == ERROR_BUSY) {
+        usleep(WAIT_STEP_US);
+    }
+    return error;
+}
+
+/* --- one address at a time -------------------------------------------------------------------- */
 
 /* "node-2.example:5100" -> "node-2.example", "5100". False: it has no name. */
 static bool split(const char *address, char host[NAME_MAX_SIZE], const char **port)
@@ -206,16 +334,13 @@ static bool split(const char *address, char host[NAME_MAX_SIZE], const char **po
     return true;
 }
 
-static void print_found(const struct sockaddr_storage *found, const char *port,
-                        char out[RESOLVED_MAX])
+static void print_found(const union ip_address *found, const char *port, char out[RESOLVED_MAX])
 {
     char host[INET6_ADDRSTRLEN] = "";
-    const void *from = found->ss_family == AF_INET
-                           ? (const void *)&((const struct sockaddr_in *)found)->sin_addr
-                           : (const void *)&((const struct sockaddr_in6 *)found)->sin6_addr;
 
-    CHECK(inet_ntop(found->ss_family, from, host, sizeof host) != NULL);
-    snprintf(out, RESOLVED_MAX, found->ss_family == AF_INET ? "%s:%.5s" : "[%s]:%.5s", host, port);
+    CHECK(uv_ip_name(&found->any, host, sizeof host) == 0);
+    snprintf(out, RESOLVED_MAX, found->any.sa_family == AF_INET ? "%s:%.5s" : "[%s]:%.5s", host,
+             port);
 }
 
 enum error resolver_get(const char *address, char out[RESOLVED_MAX], struct reason *why)
@@ -234,37 +359,23 @@ enum error resolver_get(const char *address, char out[RESOLVED_MAX], struct reas
     }
     table_lock();
     name = use_entry(host);
-    if (name == NULL) {
-        error = fail(
-            why, ERROR_UNAVAILABLE,
-            "the name %s cannot be looked up: the resolver of this machine does not respond", host);
-    } else if (name->n_found > 0) {
-        print_found(&name->found[name->chosen], port, out);
-    } else if (!name->is_answered) {
-        error = fail(why, ERROR_BUSY, "the name %s is being looked up", host);
+    if (name != NULL && name->found.n > 0) {
+        print_found(&name->found.all[name->chosen], port, out);
     } else {
-        error = fail(why, ERROR_UNAVAILABLE, "the name %s cannot be looked up: %s", host,
-                     name->error[0] != '\0' ? name->error : "it has no IP address");
+        error = explain(name, host, why);
     }
     table_unlock();
     return error;
 }
 
-enum error resolver_wait(const char *address, uint64_t limit_ms, char out[RESOLVED_MAX],
-                         struct reason *why)
+enum error resolver_wait(const char *address, char out[RESOLVED_MAX], struct reason *why)
 {
-    uint64_t end_ms = clock_monotonic_ms() + limit_ms;
-    enum error error = resolver_get(address, out, why);
+    enum error error;
 
-    while (error == ERROR_BUSY && clock_monotonic_ms() < end_ms) {
+    while ((error = resolver_get(address, out, why)) == ERROR_BUSY) {
         usleep(WAIT_STEP_US);
-        error = resolver_get(address, out, why);
     }
-    return error != ERROR_BUSY
-               ? error
-               : fail(why, ERROR_TIMEOUT,
-                      "%s cannot be looked up: the resolver of this machine does not respond",
-                      address);
+    return error;
 }
 
 void resolver_expire(const char *address)
@@ -278,8 +389,8 @@ void resolver_expire(const char *address)
     }
     table_lock();
     name = find_entry(host);
-    if (name != NULL && name->n_found > 0) {
-        name->chosen = (name->chosen + 1) % name->n_found;
+    if (name != NULL && name->found.n > 0) {
+        name->chosen = (name->chosen + 1) % name->found.n;
     }
     if (name != NULL && name->due_ms > name->answered_ms + AGAIN_MS) {
         name->due_ms = name->answered_ms + AGAIN_MS;
@@ -295,21 +406,20 @@ bool resolver_is_asking(const char *address)
     const struct name *name;
     char host[NAME_MAX_SIZE];
     const char *port;
-    bool is_asking;
+    bool is_so;
 
     if (!split(address, host, &port)) {
         return false;
     }
     table_lock();
     name = find_entry(host);
-    is_asking = name != NULL && name->is_looking &&
-                clock_monotonic_ms() - name->asked_ms < ASKING_MS;
+    is_so = name != NULL && is_asking(name);
     table_unlock();
-    return is_asking;
+    return is_so;
 }
 
 /* Copy an address; ::ffff:10.0.0.1 becomes 10.0.0.1. False: another address family. */
-static bool take_plain(const struct sockaddr *from, struct sockaddr_storage *out, unsigned *port)
+static bool take_plain(const struct sockaddr *from, union ip_address *out, unsigned *port)
 {
     struct sockaddr_in four = {.sin_family = AF_INET};
     struct sockaddr_in6 six;
@@ -336,7 +446,7 @@ static bool take_plain(const struct sockaddr *from, struct sockaddr_storage *out
 
 bool resolver_may_be(const char *address, const struct sockaddr *wanted)
 {
-    struct sockaddr_storage plain;
+    union ip_address plain;
     const struct name *name;
     char host[NAME_MAX_SIZE];
     bool may_be = false;
@@ -352,8 +462,8 @@ bool resolver_may_be(const char *address, const struct sockaddr *wanted)
     if (name == NULL || !name->is_answered) {
         may_be = true;
     }
-    for (size_t i = 0; !may_be && i < name->n_found; i++) {
-        may_be = is_same_host(&name->found[i], &plain);
+    for (size_t i = 0; !may_be && i < name->found.n; i++) {
+        may_be = is_same_host(&name->found.all[i], &plain);
     }
     table_unlock();
     return may_be;

@@ -3,26 +3,49 @@
 
 #include "base/error.h"
 
+#include <netinet/in.h>
 #include <stdbool.h>
-#include <stdint.h>
+#include <stddef.h>
+#include <sys/socket.h>
 
-/* Addresses of host names. Each lookup runs on its own thread, so that a name server that does not
- * answer blocks no loop. The last answer stays in use until there is a newer one, so that a cluster
- * survives the failure of its name server. From any thread. */
+/* The only place that looks up host names. Each lookup runs on its own thread, so that a name
+ * server that does not answer blocks no loop. The last answer stays in use until there is a newer
+ * one, so that a node survives the failure of its name servers. Any thread may call the functions.
+ */
 
-struct sockaddr;
+#define RESOLVED_MAX       64
+#define RESOLVER_FOUND_MAX 16
 
-#define RESOLVED_MAX 64
+union ip_address {
+    struct sockaddr any;
+    struct sockaddr_in four;
+    struct sockaddr_in6 six;
+};
 
-/* "node-2.example:5100" gives "10.0.0.2:5100"; an address without a name is copied. Never waits: it
- * returns an answer that is older than some seconds too, and starts a new lookup. ERROR_BUSY: the
- * first lookup is under way, ask again in some milliseconds. ERROR_UNAVAILABLE: the name has no
- * address. ERROR_INVALID. */
-enum error resolver_get(const char *address, char out[RESOLVED_MAX], struct reason *why) MUST_USE;
-/* The same, but waits for a first answer. For the command line and for starts, not for loops.
- * ERROR_TIMEOUT instead of ERROR_BUSY. */
-enum error resolver_wait(const char *address, uint64_t limit_ms, char out[RESOLVED_MAX],
+struct resolved {
+    union ip_address all[RESOLVER_FOUND_MAX]; /* In the system's order of preference. */
+    size_t n;
+};
+
+socklen_t ip_address_size(const union ip_address *address);
+
+/* All addresses of a name, or a literal address, which may have brackets. This never waits.
+ * ERROR_BUSY: ask again in some milliseconds. That lasts up to 30 seconds for the first lookup of a
+ * name, and up to half a second if its last answer is old. ERROR_UNAVAILABLE, with the cause. */
+enum error resolver_find(const char *host, unsigned port, struct resolved *out,
                          struct reason *why) MUST_USE;
+/* The same, but it waits instead of returning ERROR_BUSY. */
+enum error resolver_find_waiting(const char *host, unsigned port, struct resolved *out,
+                                 struct reason *why) MUST_USE;
+
+/* --- for the links between members, which use one address at a time --------------------------- */
+
+/* "node-2.example:5100" gives "10.0.0.2:5100"; an address without a name is copied. This never
+ * waits, and returns the last address even if the name has vanished since. ERROR_BUSY: the first
+ * lookup is under way. ERROR_UNAVAILABLE: the name has no address. ERROR_INVALID. */
+enum error resolver_get(const char *address, char out[RESOLVED_MAX], struct reason *why) MUST_USE;
+/* The same, but it waits instead of returning ERROR_BUSY. */
+enum error resolver_wait(const char *address, char out[RESOLVED_MAX], struct reason *why) MUST_USE;
 /* Report that the address from resolver_get() does not answer: switches to the name's next address,
  * if it has several, and soon looks the name up again. */
 void resolver_expire(const char *address);

@@ -132,6 +132,7 @@ static void begin(struct blocking *http, const struct cli_client *client,
         .ca_file = client->ca_file,
         .trusts_anybody = is_same_machine(client, call),
         .is_direct = is_same_machine(client, call),
+        .sends_once = strcmp(call->method, "GET") != 0,
         .connect_ms = CONNECT_MS,
         .patience_ms = cli_failover_patience_ms(client->server),
         .timeout_ms = call->timeout_ms > 0 ? call->timeout_ms : TIMEOUT_MS,
@@ -366,12 +367,10 @@ static bool is_outage(const struct blocking *http)
 static bool moves_on(const struct blocking *http, const char *server, const struct cli_call *call,
                      char url[CLI_SERVER_MAX])
 {
-    bool is_unsent = http->code == CURLE_COULDNT_CONNECT ||
-                     http->code == CURLE_COULDNT_RESOLVE_HOST;
     char next[CLI_SERVER_MAX];
 
-    if ((!is_unsent && strcmp(call->method, "GET") != 0) || !cli_failover_target(server, next) ||
-        strcmp(next, url) == 0) {
+    if ((!blocking_is_unsent(http) && strcmp(call->method, "GET") != 0) ||
+        !cli_failover_target(server, next) || strcmp(next, url) == 0) {
         return false;
     }
     memcpy(url, next, sizeof next);
@@ -511,7 +510,7 @@ int cli_request(const struct cli_client *client, const struct cli_call *call,
     struct own_key key;
     bool has_key = client->user == NULL && client->bearer == NULL && !client->ignores_login &&
                    !is_same_machine(client, call) && own_key_find_at(client->server, &key);
-    const struct asking asking = {blocking_new(), has_key};
+    const struct asking asking = {blocking_new_sharing(), has_key};
     int code;
 
     PRE(client->server != NULL && call->path[0] == '/');

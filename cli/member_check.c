@@ -82,7 +82,7 @@ static enum member_state ask_proof(struct blocking *http, const struct member_qu
 
 enum member_state cli_member_check(const struct member_question *question, json_t **facts)
 {
-    struct blocking *http = blocking_new();
+    struct blocking *http = blocking_new_sharing();
     enum member_state state = MEMBER_UNPROVEN;
 
     *facts = NULL;

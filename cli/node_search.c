@@ -1,14 +1,14 @@
 #include "cli/node_search.h"
 
-#include "base/assert.h"
 #include "base/clock.h"
 #include "base/dead_address.h"
-#include "cli/proxy.h"
+#include "base/kept_connection.h"
+#include "base/resolver.h"
 #include "node/core/host.h"
 #include "node/core/peers/dial.h"
+#include "node/core/peers/environment_proxy.h"
 
 #include <errno.h>
-#include <netdb.h>
 #include <poll.h>
 #include <string.h>
 #include <unistd.h>
@@ -19,8 +19,8 @@
 
 struct candidate {
     const char *url;
-    struct sockaddr_storage address;
-    socklen_t size; /* 0: the name has no address here, but a proxy may know it. */
+    union ip_address address;
+    socklen_t size; /* 0: the name has no address, or a proxy resolves it. */
     enum member_state state;
     bool was_avoided, is_avoided; /* Before and after the search. */
     bool has_answered;            /* It was asked, and did not seem dead. */
@@ -38,18 +38,18 @@ struct search {
 };
 
 /* An address that several URLs lead to is a candidate only once. */
-static void add(struct search *search, const char *url, const struct addrinfo *at)
+static void add(struct search *search, const char *url, const union ip_address *at)
 {
     struct candidate new = {.url = url, .state = MEMBER_SILENT};
     bool is_new = search->n < CANDIDATES_MAX;
 
     if (at != NULL) {
-        new.size = at->ai_addrlen;
-        memcpy(&new.address, at->ai_addr, new.size);
-        new.was_avoided = new.is_avoided = dead_address_is_known(at->ai_addr);
+        new.size = ip_address_size(at);
+        new.address = *at;
+        new.was_avoided = new.is_avoided = dead_address_is_known(&at->any);
     }
     for (size_t i = 0; i < search->n; i++) {
-        is_new &= at != NULL ? memcmp(&search->all[i].address, at->ai_addr, new.size) != 0
+        is_new &= at != NULL ? memcmp(&search->all[i].address, at, new.size) != 0
                              : strcmp(search->all[i].url, url) != 0;
     }
     if (is_new) {
@@ -58,60 +58,63 @@ static void add(struct search *search, const char *url, const struct addrinfo *a
     }
 }
 
+/* *found stays empty if the name has no address, or a proxy resolves it. */
+static void look_up(const char *url, bool waits, struct resolved *found)
+{
+    struct url_place server;
+
+    found->n = 0;
+    if (url_place_read(url, &server) && environment_proxy(url, NULL) == NULL) {
+        /* libcurl does not ask the resolver for localhost and the names below it. */
+        const char *host = host_name_is_loopback(bytes_of_string(server.host)) ? "127.0.0.1"
+                                                                               : server.host;
+
+        if ((waits ? resolver_find_waiting : resolver_find)(host, server.port, found, NULL) != OK) {
+            found->n = 0;
+        }
+    }
+}
+
 static void add_addresses(struct search *search, const char *url)
 {
-    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
-    struct addrinfo *found = NULL;
-    char *host = NULL, *port = NULL;
-    CURLU *parts = curl_url();
+    struct resolved found;
     size_t n = search->n;
 
-    CHECK(parts != NULL);
-    if (curl_url_set(parts, CURLUPART_URL, url, 0) == CURLUE_OK &&
-        curl_url_get(parts, CURLUPART_HOST, &host, 0) == CURLUE_OK &&
-        curl_url_get(parts, CURLUPART_PORT, &port, CURLU_DEFAULT_PORT) == CURLUE_OK) {
-        /* libcurl does not ask the resolver for localhost and the names below it. */
-        const char *name = host_name_is_loopback(bytes_of_string(host)) ? "127.0.0.1"
-                                                                        : host + (host[0] == '[');
-
-        host[strcspn(host, "]")] = '\0';
-        found = getaddrinfo(name, port, &hints, &found) == 0 ? found : NULL;
-    }
-    add(search, url, found);
-    for (const struct addrinfo *at = found; at != NULL; at = at->ai_next) {
-        add(search, url, at);
+    look_up(url, true, &found);
+    add(search, url, found.n > 0 ? &found.all[0] : NULL);
+    for (size_t i = 1; i < found.n; i++) {
+        add(search, url, &found.all[i]);
     }
     /* One IPv4 and one IPv6 address are taken for one machine. */
     search->n -= search->n == n + 2 && search->all[n].size != search->all[n + 1].size;
-    if (found != NULL) {
-        freeaddrinfo(found);
-    }
-    curl_free(port);
-    curl_free(host);
-    curl_url_cleanup(parts);
 }
 
 static void avoid(const struct candidate *candidate, bool is_avoided)
 {
     if (candidate->size > 0 && is_avoided) {
-        dead_address_avoid((const struct sockaddr *)&candidate->address);
+        dead_address_avoid(&candidate->address.any);
     } else {
-        dead_address_note((const struct sockaddr *)&candidate->address, false);
+        dead_address_note(&candidate->address.any, false);
     }
 }
 
 /* Returns true if the candidate is usable. */
 static bool try_out(struct search *search, struct candidate *candidate)
 {
+    struct url_place server;
+
     for (const struct candidate *other = search->all; other < search->all + search->n; other++) {
         if (other->url == candidate->url) {
             avoid(other, other != candidate);
         }
     }
     candidate->state = search->ask(candidate->url, search->data);
-    candidate->has_answered = !dead_address_is_known((struct sockaddr *)&candidate->address);
+    candidate->has_answered = !dead_address_is_known(&candidate->address.any);
     candidate->is_avoided = candidate->state != MEMBER_PROVEN;
     avoid(candidate, candidate->is_avoided);
+    if (candidate->is_avoided && url_place_read(candidate->url, &server)) {
+        kept_connections_doubt(server.host, server.port); /* They lead to this address. */
+    }
     search->is_patient &= search->has_asked || candidate->state != MEMBER_NOT_READY;
     search->has_asked = true;
     candidate->is_due = search->is_patient &&
@@ -122,10 +125,12 @@ static bool try_out(struct search *search, struct candidate *candidate)
 /* Returns the URL of the usable candidate, or NULL. Then all urls have their candidates. */
 static const char *ask_in_turn(struct search *search, const json_t *urls)
 {
-    char proxy[CLI_PROXY_HINT_MAX];
     bool has_dead = false;
 
     for (size_t i = 0, next = 0; i < json_array_size(urls); i++) {
+        for (size_t k = 1; i == 1 && k < json_array_size(urls); k++) { /* All at once. */
+            look_up(json_string_value(json_array_get(urls, k)), false, &(struct resolved){0});
+        }
         add_addresses(search, json_string_value(json_array_get(urls, i)));
         if (json_array_size(urls) == 1 && search->n == 1) {
             return search->all[0].url;
@@ -133,12 +138,8 @@ static const char *ask_in_turn(struct search *search, const json_t *urls)
         for (; next < search->n; next++) {
             struct candidate *candidate = &search->all[next];
 
-            /* Once an address seems dead, the search normally connects directly to all remaining
-             * addresses at once. If a proxy is configured, some addresses may need the proxy, and
-             * only libcurl knows which. The search therefore first lets libcurl try every address
-             * in turn. */
-            cli_proxy_hint(candidate->url, proxy);
-            if (candidate->was_avoided || (has_dead && candidate->size > 0 && proxy[0] == '\0')) {
+            /* Once an address seems dead, the search connects to all remaining ones at once. */
+            if (candidate->was_avoided || (has_dead && candidate->size > 0)) {
                 continue;
             }
             if (try_out(search, candidate)) {
@@ -154,10 +155,10 @@ static const char *ask_in_turn(struct search *search, const json_t *urls)
 /* Returns a socket that is connecting to the candidate, or -1 if that has failed already. */
 static int begin_connection(const struct candidate *candidate)
 {
-    int fd = socket(candidate->address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    int fd =
+        socket(candidate->address.any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 
-    if (fd >= 0 &&
-        connect(fd, (const struct sockaddr *)&candidate->address, candidate->size) != 0 &&
+    if (fd >= 0 && connect(fd, &candidate->address.any, candidate->size) != 0 &&
         errno != EINPROGRESS) {
         close(fd);
         return -1;

@@ -14,6 +14,7 @@
 #include "node/core/own_address.h"
 #include "node/core/peers/admin_route.h"
 #include "node/core/peers/blocking.h"
+#include "node/core/peers/environment_proxy.h"
 #include "node/core/peers/node_name.h"
 #include "node/core/secret_file.h"
 
@@ -167,7 +168,7 @@ void own_node_administer(const struct cli_client *client, const struct config *c
 bool own_node_needs_sudo(const char *server)
 {
     if (own_node_url() == NULL) { /* The configuration, or a file that it names, may be private. */
-        return geteuid() != 0 && blocking_is_local(server) && access(INSTALLED_CONFIG, F_OK) == 0;
+        return geteuid() != 0 && url_is_local(server) && access(INSTALLED_CONFIG, F_OK) == 0;
     }
     return is_url_of(server, &installed.config) && access(installed.config.data_dir, X_OK) != 0 &&
            errno == EACCES;
@@ -185,7 +186,7 @@ bool own_node_login_host(const char *server, char out[OWN_NODE_HOST_MAX])
     address = server + 8;
     port = strrchr(url, ':');
     return strcmp(strrchr(server, ':'), port) == 0 &&
-           (blocking_is_local(server) ||
+           (url_is_local(server) ||
             (address_parse(address, &parsed, NULL) == OK && is_own_address(address))) &&
            first_host(&installed.config, "NAME", host) &&
            snprintf(out, OWN_NODE_HOST_MAX, "%s%s", host, strcmp(port, ":443") == 0 ? "" : port) <

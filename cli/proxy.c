@@ -2,31 +2,24 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
-#include "node/core/peers/blocking.h"
+#include "node/core/peers/environment_proxy.h"
 #include "node/core/peers/outbound_proxy.h"
 
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 void cli_proxy_hint(const char *url, char out[CLI_PROXY_HINT_MAX])
 {
-    static const char *const names[] = {"https_proxy", "HTTPS_PROXY", "http_proxy", "all_proxy",
-                                        "ALL_PROXY"};
-    bool is_tls = strncasecmp(url, "https:", 6) == 0;
+    const char *variable = NULL;
+    const struct outbound_proxy proxy = {.url = environment_proxy(url, &variable)};
     char name[OUTBOUND_PROXY_NAME_MAX];
 
     out[0] = '\0';
-    for (size_t i = is_tls ? 0 : 2; i < 5 && !blocking_is_local(url); i++) {
-        struct outbound_proxy proxy = {.url = getenv(names[i])};
-
-        if (proxy.url != NULL && proxy.url[0] != '\0' && !(is_tls && i == 2)) {
-            outbound_proxy_name(&proxy, name);
-            snprintf(out, CLI_PROXY_HINT_MAX, "; %s is %s", names[i], name);
-            return;
-        }
+    if (proxy.url != NULL) {
+        outbound_proxy_name(&proxy, name);
+        snprintf(out, CLI_PROXY_HINT_MAX, "; %s is %s", variable, name);
     }
 }
 

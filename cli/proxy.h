@@ -1,9 +1,7 @@
 #ifndef CLI_PROXY_H
 #define CLI_PROXY_H
 
-/* The proxy of the environment: https_proxy, HTTPS_PROXY, http_proxy (in lower case only, because
- * HTTP_PROXY may come from a request in a CGI program), all_proxy, ALL_PROXY, no_proxy and
- * NO_PROXY, as libcurl reads them. Requests to this machine never use a proxy. */
+/* The proxy of the environment (node/core/peers/environment_proxy.h), for people. */
 
 #define CLI_PROXY_HINT_MAX 400
 

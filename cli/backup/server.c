@@ -236,7 +236,7 @@ enum error server_save_state(struct server *server, int fd, struct saved_state *
         }
         is_again = error == ERROR_UNAVAILABLE && endpoint_pause(saving.http, &tries);
         buffer_release(&saving.refusal);
-        endpoint_give(server->endpoint, saving.http);
+        blocking_free(saving.http);
     }
     return error;
 }

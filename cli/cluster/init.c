@@ -30,8 +30,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LOOKUP_MS 10000
-#define REPEAT    "repeat this command with the right --address"
+#define REPEAT "repeat this command with the right --address"
 
 /* `caisson cluster init`: creates the first node of a cluster in its own data directory, or makes
  * the installed node reachable for others. `caisson node move`: gives the installed node a new
@@ -361,7 +360,7 @@ static void print_relocation(const struct relocation *relocation, bool is_starte
 
     cli_place_note_forwarding(identity, REPEAT);
     if (address_is_name(identity->data_address) &&
-        resolver_wait(identity->data_address, LOOKUP_MS, resolved, &why) != OK) {
+        resolver_wait(identity->data_address, resolved, &why) != OK) {
         cli_note("warning: %s. If the name is mistyped, " REPEAT ".", why.text);
     }
     if (cli_node_print_for_scripts(

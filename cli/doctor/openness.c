@@ -6,6 +6,7 @@
 #include "cli/doctor/findings.h"
 #include "node/core/peers/admin_route.h"
 #include "node/core/peers/blocking.h"
+#include "node/core/peers/environment_proxy.h"
 
 #include <string.h>
 
@@ -47,7 +48,7 @@ void openness_ask(const struct cli_client *client, struct findings *out)
     struct blocking *http;
     bool is_open;
 
-    if (blocking_is_local(client->server) || admin_route_applies(client->server)) {
+    if (url_is_local(client->server) || admin_route_applies(client->server)) {
         return;
     }
     http = blocking_new();

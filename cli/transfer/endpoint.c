@@ -19,7 +19,6 @@
 #include <string.h>
 #include <uv.h>
 
-#define IDLE_MAX      32
 #define ERROR_LIMIT   ((size_t)64 * 1024)
 #define CONNECT_MS    10000
 #define SILENCE_S     60  /* Longest time without a byte of an answer. */
@@ -35,9 +34,6 @@
 struct endpoint {
     struct reader *reader;
     char *user, *password, *ca_file; /* NULL: none. */
-    uv_mutex_t lock;                 /* Guards the idle clients. */
-    struct blocking *idle[IDLE_MAX];
-    size_t n_idle;
 };
 
 static char *copy(const char *text)
@@ -52,7 +48,6 @@ enum error endpoint_open(const struct cli_client *client, struct endpoint **out,
     struct own_key key;
     enum error error;
 
-    CHECK(uv_mutex_init(&endpoint->lock) == 0);
     endpoint->ca_file = copy(client->ca_file);
     snprintf(url, sizeof url, "%s", client->server);
     if (client->user == NULL && own_key_find_at(client->server, &key)) {
@@ -91,11 +86,7 @@ void endpoint_close(struct endpoint *endpoint)
     if (endpoint == NULL) {
         return;
     }
-    for (size_t i = 0; i < endpoint->n_idle; i++) {
-        blocking_free(endpoint->idle[i]);
-    }
     reader_close(endpoint->reader);
-    uv_mutex_destroy(&endpoint->lock);
     if (endpoint->password != NULL) {
         memory_wipe(endpoint->password, strlen(endpoint->password));
     }
@@ -127,29 +118,15 @@ struct blocking *endpoint_take(struct endpoint *endpoint, const char *path, bool
         .connect_ms = CONNECT_MS,
         .silence_s = is_slow ? SLOW_S : SILENCE_S,
     };
-    struct blocking *http;
+    struct blocking *http = blocking_new_sharing();
     struct buffer url;
 
-    uv_mutex_lock(&endpoint->lock);
-    http = endpoint->n_idle > 0 ? endpoint->idle[--endpoint->n_idle] : blocking_new();
-    uv_mutex_unlock(&endpoint->lock);
     buffer_init(&url, LOCATION_MAX);
     buffer_print(&url, "%s%s", path[0] == '/' ? server : "", path);
     request.url = buffer_string(&url);
     blocking_begin(http, &request);
     buffer_release(&url);
     return http;
-}
-
-void endpoint_give(struct endpoint *endpoint, struct blocking *http)
-{
-    uv_mutex_lock(&endpoint->lock);
-    if (endpoint->n_idle < IDLE_MAX) {
-        endpoint->idle[endpoint->n_idle++] = http;
-        http = NULL;
-    }
-    uv_mutex_unlock(&endpoint->lock);
-    blocking_free(http);
 }
 
 bool endpoint_pause(const struct blocking *http, unsigned *tries)
@@ -305,7 +282,7 @@ enum error endpoint_ask(struct endpoint *endpoint, const struct endpoint_ask *as
 
         error = perform(endpoint, http, ask, answer, why);
         is_again = is_trouble(ask, error, answer->status) && endpoint_pause(http, &tries);
-        endpoint_give(endpoint, http);
+        blocking_free(http);
     }
     return error == OK && (answer->status >= 500 || answer->status == 429)
                ? endpoint_refused(endpoint, answer, "the request", why)

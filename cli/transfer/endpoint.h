@@ -58,9 +58,8 @@ enum error endpoint_refused(const struct endpoint *endpoint, const struct endpoi
 /* --- for answers that go to a file ------------------------------------------------------------ */
 
 /* A client that has begun a GET of path. is_slow: the node may work for minutes before it answers.
- * Return it with endpoint_give(). */
+ * Free it with blocking_free(). */
 struct blocking *endpoint_take(struct endpoint *endpoint, const char *path, bool is_slow);
-void endpoint_give(struct endpoint *endpoint, struct blocking *http);
 /* Wait before the next attempt after this answer. False: there were enough attempts. */
 bool endpoint_pause(const struct blocking *http, unsigned *tries);
 

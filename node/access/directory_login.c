@@ -497,6 +497,7 @@ static void found_cb(struct directory_lookup *lookup)
     struct login *login = lookup->data;
     enum person_state state = lookup->person.state;
 
+    login->until_ms += lookup->names_ms;
     /* Only the right password learns that the state is hidden, and so that the name exists. */
     if (lookup->error == OK && person_is_gone(state)) {
         refuse_person(login, person_state_text(state));

@@ -15,8 +15,6 @@
 #include <unistd.h>
 #include <uv.h>
 
-#define LOOKUP_MS 20000
-
 static socklen_t size_of(const struct sockaddr_storage *address)
 {
     return address->ss_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
@@ -162,7 +160,7 @@ enum error own_address_towards(const char *peer, char host[HOST_MAX], struct rea
     struct sockaddr_storage there, here = {0};
     socklen_t size = sizeof here;
     char literal[RESOLVED_MAX];
-    enum error error = resolver_wait(peer, LOOKUP_MS, literal, why);
+    enum error error = resolver_wait(peer, literal, why);
     int fd;
 
     if (error == OK) {

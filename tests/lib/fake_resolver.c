@@ -74,21 +74,6 @@ int getaddrinfo(const char *host, const char *service, const struct addrinfo *hi
     return list != NULL ? 0 : EAI_NONAME;
 }
 
-/* The C library's own would not call the function above. These lookups end at once. */
-int getaddrinfo_a(int mode, struct gaicb *list[], int n, struct sigevent *event)
-{
-    (void)mode, (void)event;
-    for (int i = 0; i < n; i++) {
-        (void)getaddrinfo(list[i]->ar_name, list[i]->ar_service, NULL, &list[i]->ar_result);
-    }
-    return 0;
-}
-
-int gai_error(struct gaicb *request)
-{
-    return request->ar_result != NULL ? 0 : EAI_NONAME;
-}
-
 void freeaddrinfo(struct addrinfo *list)
 {
     while (list != NULL) {

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/mailbox.h"
 #include "base/memory.h"
+#include "base/resolver.h"
 #include "node/access/directory/bind_throttle.h"
 #include "node/access/directory/session.h"
 #include "node/access/directory/settings.h"
@@ -30,6 +31,7 @@
 #define THREADS   4u
 #define LEFT_MS   30000u /* A server that did not answer is asked last for this long. */
 #define SILENT_MS 3000u  /* While all are silent, lookups fail at once for this long. */
+#define NAMES_MS  6000u  /* glibc asks the second name server after five seconds. */
 
 /* The state of a directory's servers, shared by all threads. */
 struct health {
@@ -186,6 +188,30 @@ static void note_times(struct directories *directories, const struct session *se
 
 /* --- one lookup ------------------------------------------------------------------------------- */
 
+/* Looks up the names of all servers at once, until one has an address. Returns the time taken. */
+static uint64_t wait_for_names(struct directories *directories,
+                               const struct directory_settings *settings)
+{
+    uint64_t began_ms = clock_monotonic_ms();
+    const struct deadline deadline = {began_ms + NAMES_MS, &directories->is_over};
+
+    for (;;) {
+        bool is_busy = false, is_found = false;
+
+        for (size_t i = 0; i < settings->n_servers; i++) {
+            enum error error =
+                resolver_find(settings->servers[i].host, 0, &(struct resolved){0}, NULL);
+
+            is_busy |= error == ERROR_BUSY;
+            is_found |= error == OK;
+        }
+        if (is_found || !is_busy || deadline_left_ms(&deadline) == 0) {
+            return clock_monotonic_ms() - began_ms;
+        }
+        uv_sleep(2);
+    }
+}
+
 static enum error ask_servers(struct directories *directories, struct session *session,
                               struct directory_lookup *lookup)
 {
@@ -197,6 +223,8 @@ static enum error ask_servers(struct directories *directories, struct session *s
     if (!order_servers(directories, session, lookup, order)) {
         return ERROR_UNAVAILABLE;
     }
+    lookup->names_ms = wait_for_names(directories, session_settings(session));
+    all.until_ms += lookup->names_ms;
     for (i = 0; i < n && !is_final && deadline_left_ms(&all) > 0; i++) {
         struct deadline part = {clock_monotonic_ms() + deadline_left_ms(&all) / (n - i),
                                 &directories->is_over};
@@ -305,6 +333,7 @@ void directory_ask(struct directories *directories, struct mailbox *mailbox,
     lookup->task.run = answer_run;
     lookup->next = NULL;
     lookup->n_steps = 0;
+    lookup->names_ms = 0;
     lookup->is_unclear = false;
     lookup->why.text[0] = '\0';
     if (lookup->kind != LOOKUP_PASSWORD) {

@@ -85,6 +85,7 @@ struct directory_lookup {
     bool is_account_refused; /* ERROR_UNAUTHORIZED is for the account, not for the password. */
     struct step_record steps[LOOKUP_STEPS];
     size_t n_steps;
+    uint64_t names_ms; /* The wait for name servers, which has extended the deadline. */
     /* Private. */
     struct mailbox *mailbox;
     struct task task;

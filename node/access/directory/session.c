@@ -2,7 +2,7 @@
  *
  *   empty --session_refresh()--> configured --a search--> bound as the search account
  *     ^                           |      ^                  |
- *     `--new or bad settings------'      `--an outage, another server, a test, READER_IDLE_MS
+ *     `--new or bad settings------'      `--an outage, another server, a test, its age
  *
  * New settings also end the connection. Passwords of people never use it: each gets its own. */
 
@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "base/kept_connection.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "node/access/directory/bind_throttle.h"
@@ -34,9 +35,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Firewalls drop connections that are silent for a long time, without telling either end. */
-#define READER_IDLE_MS 60000u
-
 struct session {
     struct bind_throttle *throttle;
     char provider[PROVIDER_NAME_MAX + 1];
@@ -47,8 +45,8 @@ struct session {
     struct mapped_groups groups;
     /* The connection for searches. */
     struct ldap_link *reader;
-    size_t server;    /* Its server, by number in the settings. */
-    uint64_t used_ms; /* The time of its last answer. */
+    size_t server; /* Its server, by number in the settings. */
+    uint64_t opened_ms;
     struct directory_traits traits;
 };
 
@@ -281,6 +279,7 @@ static enum error connect_reader(struct session *session, size_t server,
                                             (at->port == 3268 || at->port == 3269);
     }
     session->server = server;
+    session->opened_ms = since_ns / 1000000;
     if (error != OK) {
         hang_up(session);
         step_end(lookup, STEP_CONNECT, since_ns, "%s:%u: %s", at->host, at->port, lookup->why.text);
@@ -488,6 +487,7 @@ enum error session_ask(struct session *session, size_t server, const struct outb
                        const struct deadline *deadline, struct directory_lookup *lookup,
                        bool *is_final)
 {
+    const struct ldap_server *at = &session->settings.servers[server];
     bool is_sent = false, is_old;
     enum error error = ERROR_UNAVAILABLE;
 
@@ -498,7 +498,8 @@ enum error session_ask(struct session *session, size_t server, const struct outb
         return error;
     }
     if (session->reader != NULL && (session->server != server || lookup->is_test ||
-                                    clock_monotonic_ms() - session->used_ms >= READER_IDLE_MS)) {
+                                    clock_monotonic_ms() - session->opened_ms >=
+                                        kept_connection_age_max_ms(at->host, at->port))) {
         hang_up(session);
     }
     is_old = session->reader != NULL;
@@ -517,7 +518,9 @@ enum error session_ask(struct session *session, size_t server, const struct outb
             hang_up(session);
         }
     }
-    session->used_ms = clock_monotonic_ms();
+    if (error == ERROR_TIMEOUT) {
+        kept_connections_doubt(at->host, at->port);
+    }
     *is_final = !is_silence(error);
     return error;
 }

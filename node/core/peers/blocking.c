@@ -1,28 +1,70 @@
 #include "node/core/peers/blocking.h"
 
-#include "base/address.h"
 #include "base/assert.h"
 #include "base/memory.h"
-#include "node/core/host.h"
+#include "node/core/peers/environment_proxy.h"
 #include "node/core/peers/node_name.h"
 
+#include <pthread.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define REDIRECTS_MAX   6L
+#define REDIRECTS_MAX   6u
 #define CONNECTIONS_MAX 16L
+#define SHARED_MAX      32u
 #define POLL_MS         1000
 
-struct blocking *blocking_new(void)
+/* Only one thread at a time may use a multi handle, so the process has one for each thread that was
+ * sending at the same time. The one that was used last is used next. */
+static pthread_mutex_t shared_lock = PTHREAD_MUTEX_INITIALIZER;
+static CURLM *shared[SHARED_MAX];
+static size_t n_shared;
+
+static CURLM *new_multi(void)
+{
+    CURLM *multi = curl_multi_init();
+
+    CHECK(multi != NULL);
+    curl_multi_setopt(multi, CURLMOPT_MAXCONNECTS, CONNECTIONS_MAX);
+    return multi;
+}
+
+static CURLM *take_shared(void)
+{
+    CURLM *multi;
+
+    CHECK(pthread_mutex_lock(&shared_lock) == 0);
+    multi = n_shared > 0 ? shared[--n_shared] : new_multi();
+    CHECK(pthread_mutex_unlock(&shared_lock) == 0);
+    return multi;
+}
+
+static void give_shared(CURLM *multi)
+{
+    CHECK(pthread_mutex_lock(&shared_lock) == 0);
+    if (n_shared < SHARED_MAX) {
+        shared[n_shared++] = multi;
+    } else {
+        curl_multi_cleanup(multi);
+    }
+    CHECK(pthread_mutex_unlock(&shared_lock) == 0);
+}
+
+struct blocking *blocking_new_sharing(void)
 {
     struct blocking *http = memory_zero(sizeof *http);
 
-    http->easy = curl_easy_init();
-    http->multi = curl_multi_init();
-    CHECK(http->easy != NULL && http->multi != NULL);
-    curl_multi_setopt(http->multi, CURLMOPT_MAXCONNECTS, CONNECTIONS_MAX);
+    http->easy = dial_new_handle();
+    return http;
+}
+
+struct blocking *blocking_new(void)
+{
+    struct blocking *http = blocking_new_sharing();
+
+    http->multi = new_multi();
     return http;
 }
 
@@ -30,53 +72,22 @@ void blocking_free(struct blocking *http)
 {
     if (http != NULL) {
         curl_easy_cleanup(http->easy);
-        curl_multi_cleanup(http->multi);
+        if (http->multi != NULL) {
+            curl_multi_cleanup(http->multi);
+        }
         curl_slist_free_all(http->headers);
         curl_cas_release(&http->cas);
         free(http);
     }
 }
 
-bool blocking_is_local(const char *url)
+static void set_url(struct blocking *http, const char *url)
 {
-    CURLU *parts = curl_url();
-    char *text = NULL, address[300];
-    bool is_local = false;
+    struct dial_options options = http->options;
 
-    CHECK(parts != NULL);
-    if (curl_url_set(parts, CURLUPART_URL, url, 0) == CURLUE_OK &&
-        curl_url_get(parts, CURLUPART_HOST, &text, 0) == CURLUE_OK) {
-        struct host host;
-
-        snprintf(address, sizeof address, "%s:0", text);
-        is_local = (host_read(bytes_of_string(text), &host) && host_is_loopback(&host)) ||
-                   address_is_wildcard(address);
-    }
-    curl_free(text);
-    curl_url_cleanup(parts);
-    return is_local;
-}
-
-/* The way to the server, and whom to trust there. */
-static void set_route(struct blocking *http, const struct blocking_request *request)
-{
-    CURL *easy = http->easy;
-
-    curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
-    if (request->is_direct || blocking_is_local(request->url)) {
-        curl_easy_setopt(easy, CURLOPT_NOPROXY, "*");
-    }
-    if (request->redirects != REDIRECTS_NONE) {
-        curl_easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 1L);
-        curl_easy_setopt(easy, CURLOPT_MAXREDIRS, REDIRECTS_MAX);
-        curl_easy_setopt(easy, CURLOPT_REDIR_PROTOCOLS_STR,
-                         request->redirects == REDIRECTS_TO_HTTPS ? "https" : "http,https");
-    }
-    curl_cas_use_files(&http->cas, easy, request->ca_file);
-    if (request->trusts_anybody) {
-        curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 0L);
-        curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 0L);
-    }
+    options.url = url;
+    options.proxy = http->is_direct ? NULL : environment_proxy(url, NULL);
+    dial_init(&http->dial, http->easy, &options);
 }
 
 void blocking_begin(struct blocking *http, const struct blocking_request *request)
@@ -87,19 +98,21 @@ void blocking_begin(struct blocking *http, const struct blocking_request *reques
     curl_easy_reset(easy);
     curl_slist_free_all(http->headers);
     curl_cas_release(&http->cas);
-    *http = (struct blocking){.easy = easy, .multi = http->multi};
-    dial_init(&http->dial, easy,
-              &(struct dial_options){.url = request->url,
-                                     .connect_ms = request->connect_ms,
-                                     .timeout_ms = request->timeout_ms,
-                                     .patience_ms = request->patience_ms,
-                                     .has_alternative = request->has_alternative});
-    if (http->dial.node != NULL) {
-        blocking_header(http, "%s", node_name_host_header(http->dial.node));
+    *http = (struct blocking){.easy = easy,
+                              .multi = http->multi,
+                              .options = {.connect_ms = request->connect_ms,
+                                          .timeout_ms = request->timeout_ms,
+                                          .patience_ms = request->patience_ms,
+                                          .has_alternative = request->has_alternative,
+                                          .sends_once = request->sends_once},
+                              .redirects = request->redirects,
+                              .is_direct = request->is_direct};
+    set_url(http, request->url);
+    curl_cas_use_files(&http->cas, easy, request->ca_file);
+    if (request->trusts_anybody) {
+        curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 0L);
+        curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 0L);
     }
-    set_route(http, request);
-    curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, http->text);
-    curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(easy, CURLOPT_USERAGENT, request->agent);
     if (request->silence_s > 0) {
         curl_easy_setopt(easy, CURLOPT_LOW_SPEED_LIMIT, 1L);
@@ -130,7 +143,6 @@ void blocking_header(struct blocking *http, const char *format, ...)
     va_end(args);
     http->headers = curl_slist_append(http->headers, line);
     CHECK(http->headers != NULL);
-    curl_easy_setopt(http->easy, CURLOPT_HTTPHEADER, http->headers);
     memory_wipe(line, (size_t)size); /* It may be a login. */
     free(line);
 }
@@ -147,6 +159,7 @@ void blocking_method(struct blocking *http, const char *method, const struct byt
         curl_easy_setopt(http->easy, CURLOPT_NOBODY, 1L);
     } else if (body != NULL || strcmp(method, "GET") != 0) {
         curl_easy_setopt(http->easy, CURLOPT_CUSTOMREQUEST, method);
+        http->redirects = REDIRECTS_NONE;
     }
 }
 
@@ -156,53 +169,67 @@ static size_t collect_cb(char *data, size_t size, size_t n, void *answer)
     return buffer_status(answer) == OK ? size * n : 0;
 }
 
-/* Returns how many of the requests have ended since the last call. */
-static size_t collect_ends(CURLM *multi, struct blocking *const *all, size_t n)
-{
-    const CURLMsg *message;
-    size_t n_ended = 0;
-    int left;
-
-    while ((message = curl_multi_info_read(multi, &left)) != NULL) {
-        CURLcode code = message->data.result;
-        size_t i = 0;
-
-        while (i < n && all[i]->easy != message->easy_handle) {
-            i++;
-        }
-        if (message->msg == CURLMSG_DONE && i < n && !dial_again(&all[i]->dial, code)) {
-            all[i]->code = code;
-            dial_end(&all[i]->dial);
-            n_ended++;
-        }
-    }
-    return n_ended;
-}
-
 void blocking_run_all(struct blocking *const *all, size_t n)
 {
+    CURLM *multi = n > 0 && all[0]->multi != NULL ? all[0]->multi : take_shared();
     struct list connecting;
     size_t n_left = n;
+    struct dial *ended;
     int running;
 
     list_init(&connecting);
     for (size_t i = 0; i < n; i++) {
-        all[i]->code = CURLE_FAILED_INIT; /* Until libcurl reports the end. */
-        dial_start(&all[i]->dial, all[0]->multi, &connecting);
+        dial_set_headers(&all[i]->dial, all[i]->headers);
+        dial_start(&all[i]->dial, multi, &connecting);
     }
-    while (n_left > 0 && curl_multi_perform(all[0]->multi, &running) == CURLM_OK) {
-        n_left -= collect_ends(all[0]->multi, all, n);
+    while (n_left > 0 && curl_multi_perform(multi, &running) == CURLM_OK) {
+        for (; (ended = dial_next_ended(multi)) != NULL; n_left--) {
+            dial_end(ended);
+        }
         dial_step(&connecting);
-        if (n_left > 0 && curl_multi_poll(all[0]->multi, NULL, 0,
-                                          list_is_empty(&connecting) ? POLL_MS : DIAL_STEP_MS,
-                                          NULL) != CURLM_OK) {
+        if (n_left > 0 &&
+            curl_multi_poll(multi, NULL, 0,
+                            list_is_empty(&connecting) ? POLL_MS : (int)dial_step_ms(&connecting),
+                            NULL) != CURLM_OK) {
             break;
         }
     }
     for (size_t i = 0; i < n; i++) {
         dial_end(&all[i]->dial);
+        all[i]->code = all[i]->dial.code;
         curl_easy_getinfo(all[i]->easy, CURLINFO_RESPONSE_CODE, &all[i]->status);
     }
+    if (n == 0 || all[0]->multi == NULL) {
+        give_shared(multi);
+    }
+}
+
+/* Returns true if the answer is a redirect that is allowed, and prepares the next request. */
+static bool follow_redirect(struct blocking *http)
+{
+    struct url_place from, to;
+    const char *location = NULL;
+    char *url, *next;
+    bool is_allowed;
+
+    curl_easy_getinfo(http->easy, CURLINFO_REDIRECT_URL, &location);
+    if (http->code != CURLE_OK || http->redirects == REDIRECTS_NONE || location == NULL) {
+        return false;
+    }
+    url = blocking_answer_url(http);
+    next = node_name_own_url(http->dial.node, location);
+    is_allowed = url_place_read(url, &from) && url_place_read(next, &to) &&
+                 (http->redirects == REDIRECTS_ALL || url_place_has_tls(&to));
+    if (is_allowed && !url_place_is_same(&from, &to)) {
+        curl_easy_setopt(http->easy, CURLOPT_USERNAME, NULL);
+        curl_easy_setopt(http->easy, CURLOPT_PASSWORD, NULL);
+    }
+    if (is_allowed) {
+        set_url(http, next);
+    }
+    free(next);
+    free(url);
+    return is_allowed;
 }
 
 bool blocking_run(struct blocking *http, struct buffer *answer)
@@ -212,17 +239,23 @@ bool blocking_run(struct blocking *http, struct buffer *answer)
         curl_easy_setopt(http->easy, CURLOPT_WRITEDATA, answer);
     }
     blocking_run_all(&http, 1);
+    for (unsigned n = 0; answer != NULL && n < REDIRECTS_MAX && follow_redirect(http); n++) {
+        buffer_clear(answer);
+        blocking_run_all(&http, 1);
+    }
     return http->code == CURLE_OK;
+}
+
+bool blocking_is_unsent(const struct blocking *http)
+{
+    return !http->dial.has_sent;
 }
 
 const char *blocking_error(const struct blocking *http)
 {
     const char *missing = curl_cas_failure(&http->cas, http->code);
 
-    if (missing != NULL) {
-        return missing;
-    }
-    return http->text[0] != '\0' ? http->text : curl_easy_strerror(http->code);
+    return missing != NULL ? missing : dial_error(&http->dial);
 }
 
 const char *blocking_symptom(const struct blocking *http)

@@ -14,12 +14,16 @@
  *
  *   new --> (begin --> header*, method --> run)* --> free
  *
- * Proxies are those of the environment, as libcurl reads it (https_proxy, no_proxy and so on), but
- * requests to this machine never use one. node/core/peers/dial.h says how connections are made. */
+ * node/core/peers/environment_proxy.h chooses the proxy, and node/core/peers/dial.h says how
+ * connections are made. */
 
 /* Nodes know by it that a pull only copies or compares the image (node/registry/pull_use.h). */
 #define COMMAND_AGENT  "caisson-command/"
 #define BLOCKING_AGENT COMMAND_AGENT CAISSON_VERSION
+
+/* Only for GET and HEAD, and only in blocking_run() with an empty buffer. Another server does not
+ * get the user and the password. */
+enum blocking_redirects { REDIRECTS_NONE, REDIRECTS_TO_HTTPS, REDIRECTS_ALL };
 
 struct blocking {
     /* For streams, and for the headers of the answer. Options that a caller sets last until the
@@ -29,14 +33,14 @@ struct blocking {
     CURLcode code;
     long status; /* 0: no answer began. */
     /* Private. */
-    CURLM *multi; /* Keeps the connections. */
+    CURLM *multi; /* Keeps the connections, unless the client shares them. */
     struct dial dial;
+    struct dial_options options; /* Without the URL and the proxy. */
+    enum blocking_redirects redirects;
+    bool is_direct;
     struct curl_slist *headers;
     struct curl_cas cas;
-    char text[CURL_ERROR_SIZE];
 };
-
-enum blocking_redirects { REDIRECTS_NONE, REDIRECTS_TO_HTTPS, REDIRECTS_ALL };
 
 struct blocking_request {
     const char *url;             /* http or https. */
@@ -47,6 +51,7 @@ struct blocking_request {
     bool is_direct;              /* Use no proxy. */
     bool is_http_1;              /* Offer no HTTP/2. */
     bool has_alternative;        /* See struct dial_options. */
+    bool sends_once;             /* See struct dial_options. */
     enum blocking_redirects redirects;
     uint64_t connect_ms;
     uint64_t patience_ms; /* See struct dial_options. */
@@ -55,6 +60,9 @@ struct blocking_request {
 };
 
 struct blocking *blocking_new(void);
+/* A client that uses and leaves the connections of the whole process. Its owner must not set TLS
+ * options of its own, because those would not be applied to a kept connection. */
+struct blocking *blocking_new_sharing(void);
 void blocking_free(struct blocking *http);
 
 /* Forget the last request, and prepare a GET. Copies all of request. */
@@ -71,7 +79,9 @@ bool blocking_run(struct blocking *http, struct buffer *answer);
 /* Send the requests of n clients at the same time. Each must have a write callback. */
 void blocking_run_all(struct blocking *const *all, size_t n);
 
-/* A sentence about why the request failed: libcurl's, unless this machine lacks CAs. */
+/* Is it certain that the server did not get the request? */
+bool blocking_is_unsent(const struct blocking *http);
+/* The cause of a failed request. */
 const char *blocking_error(const struct blocking *http);
 /* The words between the server's name and that sentence, such as "does not respond". */
 const char *blocking_symptom(const struct blocking *http);
@@ -79,7 +89,5 @@ const char *blocking_symptom(const struct blocking *http);
 const char *blocking_answer_header(const struct blocking *http, const char *name, size_t i);
 /* The URL that gave the answer, after any redirects. The caller frees it. */
 char *blocking_answer_url(const struct blocking *http);
-/* Does the URL name this machine, so that no proxy is used for it? */
-bool blocking_is_local(const char *url);
 
 #endif

@@ -28,12 +28,23 @@ static void handle_closed(struct curl_loop *curl)
 
 static void step_cb(uv_timer_t *timer);
 
-static void after_action(struct curl_loop *curl)
+static void plan_step(struct curl_loop *curl)
 {
     if (!list_is_empty(&curl->connecting) && !uv_is_active((uv_handle_t *)&curl->step_timer)) {
-        uv_timer_start(&curl->step_timer, step_cb, DIAL_STEP_MS, 0);
+        uv_timer_start(&curl->step_timer, step_cb, dial_step_ms(&curl->connecting), 0);
     }
+}
+
+static void after_action(struct curl_loop *curl)
+{
+    plan_step(curl);
     curl->moved(curl);
+}
+
+void curl_loop_dial(struct curl_loop *curl, struct dial *dial)
+{
+    dial_start(dial, curl->multi, &curl->connecting);
+    plan_step(curl);
 }
 
 static void step_cb(uv_timer_t *timer)

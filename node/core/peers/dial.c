@@ -1,18 +1,97 @@
 #include "node/core/peers/dial.h"
 
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "base/clock.h"
 #include "base/dead_address.h"
+#include "base/kept_connection.h"
 #include "base/memory.h"
+#include "base/resolver.h"
 #include "node/core/peers/admin_route.h"
 #include "node/core/peers/node_name.h"
 
+#include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <uv.h>
 
 #define FRESH_STARTS_MAX 8u
+#define STEP_MS          25u /* libcurl 7.88 sets no timer for the address after a failed one. */
+#define QUICK_STEP_MS    1u  /* For the first STEP_MS of a lookup, in which most of them end. */
+#define IDLE_S           50L /* Many servers close a connection that is idle for a minute. */
+#define JUST_WORKED_S    1L
 
 static _Atomic uint64_t slowness_ms;
+
+/* --- names ------------------------------------------------------------------------------------ */
+
+/* Tells libcurl the addresses of a host. It knows those of localhost and of literals itself. */
+static enum error find_addresses(struct dial *dial, const struct url_place *place)
+{
+    struct resolved found;
+    struct buffer entry;
+    enum error error;
+
+    if (place->host[0] == '\0' || place->host[0] == '[' || url_place_is_loopback(place)) {
+        return OK;
+    }
+    error = resolver_find(place->host, place->port, &found, &dial->failure);
+    if (error != OK) {
+        return error;
+    }
+    buffer_init(&entry, sizeof *place + (size_t)RESOLVER_FOUND_MAX * RESOLVED_MAX);
+    buffer_print(&entry, "+%s:%u", place->host, place->port); /* "+": libcurl may forget it. */
+    for (size_t i = 0; i < found.n; i++) {
+        char text[RESOLVED_MAX];
+
+        CHECK(uv_ip_name(&found.all[i].any, text, sizeof text) == 0);
+        buffer_print(&entry, found.all[i].any.sa_family == AF_INET ? "%c%s" : "%c[%s]",
+                     i == 0 ? ':' : ',', text);
+    }
+    dial->addresses = curl_slist_append(dial->addresses, buffer_string(&entry));
+    CHECK(dial->addresses != NULL);
+    buffer_release(&entry);
+    return OK;
+}
+
+/* Of all proxies, only these two kinds of SOCKS need the address of the server. */
+static bool needs_server_address(const struct dial *dial)
+{
+    return dial->proxy.host[0] == '\0' || strcmp(dial->proxy.scheme, "socks4") == 0 ||
+           strcmp(dial->proxy.scheme, "socks5") == 0;
+}
+
+static void forget_addresses(struct dial *dial)
+{
+    curl_easy_setopt(dial->easy, CURLOPT_RESOLVE, NULL);
+    curl_slist_free_all(dial->addresses);
+    dial->addresses = NULL;
+}
+
+static int refuse_lookup_cb(void *resolver, void *reserved, void *data)
+{
+    (void)resolver, (void)reserved, (void)data;
+    return 1;
+}
+
+/* Returns false while a lookup is under way. After a failure, libcurl reports the end. */
+static bool look_up(struct dial *dial)
+{
+    enum error error;
+
+    forget_addresses(dial);
+    error = find_addresses(dial, &dial->proxy);
+    if (error == OK && needs_server_address(dial)) {
+        error = find_addresses(dial, &dial->server);
+    }
+    curl_easy_setopt(dial->easy, CURLOPT_RESOLVE, dial->addresses);
+    curl_easy_setopt(dial->easy, CURLOPT_RESOLVER_START_FUNCTION,
+                     error == OK ? NULL : refuse_lookup_cb);
+    if (error == OK) {
+        dial->failure.text[0] = '\0';
+    }
+    return error != ERROR_BUSY;
+}
 
 /* --- attempts --------------------------------------------------------------------------------- */
 
@@ -23,10 +102,10 @@ static ino_t inode_of(int fd)
     return fstat(fd, &status) == 0 && S_ISSOCK(status.st_mode) ? status.st_ino : 0;
 }
 
-/* A transfer that has sent a change cannot start again, so its addresses get only one try. */
+/* A transfer that has sent its request cannot start again, so its addresses get only one try. */
 static bool may_pass_over(const struct dial *dial)
 {
-    return !dial->is_patient && !dial->has_sent_change;
+    return !dial->is_patient && !dial->has_sent;
 }
 
 /* With a short limit, libcurl would give the next address less than DEAD_ADDRESS_MS. */
@@ -62,6 +141,7 @@ curl_socket_t dial_socket(struct dial *dial, const struct curl_sockaddr *address
         return CURL_SOCKET_BAD;
     }
     fd = socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
+    kept_connection_watch(fd);
     CHECK(address->addrlen <= sizeof attempt->address);
     *attempt =
         (struct dial_attempt){.fd = fd, .inode = inode_of(fd), .began_ms = clock_monotonic_ms()};
@@ -92,6 +172,7 @@ static bool notice_connection(struct dial *dial)
             dead_address_note((const struct sockaddr *)&attempt->address, false);
             stop_stepping(dial);
             dial->patient_until_ms = 0;
+            dial->is_accepted = true;
             return true;
         }
     }
@@ -115,26 +196,6 @@ static void end_late_attempts(struct dial *dial)
     }
 }
 
-void dial_step(struct list *connecting)
-{
-    for (struct list *item = connecting->next, *next; item != connecting; item = next) {
-        struct dial *dial = container_of(item, struct dial, link);
-
-        next = item->next;
-        if (!notice_connection(dial)) {
-            end_late_attempts(dial);
-        }
-    }
-}
-
-static bool is_read(CURL *easy)
-{
-    const char *method = NULL;
-
-    curl_easy_getinfo(easy, CURLINFO_EFFECTIVE_METHOD, &method);
-    return method != NULL && (strcmp(method, "GET") == 0 || strcmp(method, "HEAD") == 0);
-}
-
 /* The connection is made and verified, or an earlier one is used. */
 static int request_cb(void *data, char *ip, char *local_ip, int port, int local_port)
 {
@@ -143,16 +204,25 @@ static int request_cb(void *data, char *ip, char *local_ip, int port, int local_
     (void)ip, (void)local_ip, (void)port, (void)local_port;
     (void)notice_connection(dial);
     stop_stepping(dial);
+    if (dial->has_sent && dial->sends_once) {
+        return CURL_PREREQFUNC_ABORT;
+    }
     if (dial->node != NULL) {
         node_name_note(dial->node, dial->uses_login_name);
     }
     dial->has_sent = true;
-    dial->has_sent_change |= !is_read(dial->easy);
-    dial->has_passed_over = dial->has_found_dead = false; /* A redirect leads to other addresses. */
     return CURL_PREREQFUNC_OK;
 }
 
 /* --- the transfer ----------------------------------------------------------------------------- */
+
+CURL *dial_new_handle(void)
+{
+    CURL *easy = curl_easy_init();
+
+    CHECK(easy != NULL);
+    return easy;
+}
 
 void dial_note_slowness(uint64_t connect_ms)
 {
@@ -171,26 +241,81 @@ void dial_init(struct dial *dial, CURL *easy, const struct dial_options *options
     bool is_admin = admin_route_applies(options->url);
 
     *dial = (struct dial){.node = is_admin ? NULL : node_name_find(options->url),
+                          .code = CURLE_FAILED_INIT,
                           .easy = easy,
                           .attempts = {{.fd = -1}, {.fd = -1}},
                           .connect_ms = stretched(options->connect_ms),
                           .timeout_ms = stretched(options->timeout_ms),
                           .patience_ms = options->patience_ms,
+                          .sends_once = options->sends_once,
                           .has_alternative = options->has_alternative};
     list_init(&dial->link);
     curl_easy_setopt(easy, CURLOPT_URL, options->url);
+    curl_easy_setopt(easy, CURLOPT_UNIX_SOCKET_PATH, NULL); /* The handle may follow a redirect. */
+    curl_easy_setopt(easy, CURLOPT_CONNECT_TO, NULL);
     if (is_admin) {
         admin_route_use(easy, options->url);
-    } else if (dial->node != NULL && node_name_is_of_login(dial->node)) {
+    } else {
+        (void)url_place_read(options->url, &dial->server); /* libcurl reports a bad URL. */
+        (void)(options->proxy != NULL && url_place_read_proxy(options->proxy, &dial->proxy));
+    }
+    if (dial->node != NULL && node_name_is_of_login(dial->node)) {
         dial->uses_login_name = true;
         node_name_use(dial->node, easy, options->url, true);
     }
+    curl_easy_setopt(easy, CURLOPT_PRIVATE, dial);
+    curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, dial->detail);
+    curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
+    curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
+    curl_easy_setopt(easy, CURLOPT_PROXY, options->proxy != NULL ? options->proxy : "");
+    curl_easy_setopt(easy, CURLOPT_NOPROXY, ""); /* With that, it ignores the environment. */
     curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)dial->connect_ms);
     curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)dial->timeout_ms);
+    curl_easy_setopt(easy, CURLOPT_MAXAGE_CONN, dial->sends_once ? JUST_WORKED_S : IDLE_S);
     curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, open_cb);
     curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, dial);
     curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, request_cb);
     curl_easy_setopt(easy, CURLOPT_PREREQDATA, dial);
+}
+
+void dial_set_headers(struct dial *dial, struct curl_slist *headers)
+{
+    if (dial->node != NULL) {
+        dial->host_header = (struct curl_slist){node_name_host_header(dial->node), headers};
+        headers = &dial->host_header;
+    }
+    curl_easy_setopt(dial->easy, CURLOPT_HTTPHEADER, headers);
+}
+
+void dial_forbid(struct dial *dial)
+{
+    dial->server.host[0] = dial->proxy.host[0] = '\0';
+    curl_easy_setopt(dial->easy, CURLOPT_URL, "refused://host");
+}
+
+/* libcurl counts whole seconds, keeps a connection that is exactly as old as the limit, and takes 0
+ * for no limit. */
+static void limit_age(const struct dial *dial)
+{
+    long most_s = (long)(kept_connection_age_max_ms(dial->server.host, dial->server.port) / 1000) -
+                  1;
+
+    if (most_s > 0) {
+        curl_easy_setopt(dial->easy, CURLOPT_MAXLIFETIME_CONN, most_s);
+    } else {
+        curl_easy_setopt(dial->easy, CURLOPT_FRESH_CONNECT, 1L);
+    }
+}
+
+static void start_after_lookup(struct dial *dial)
+{
+    dial->is_looking = !look_up(dial);
+    if (!dial->is_looking) {
+        stop_stepping(dial);
+        limit_age(dial);
+        dial->began_ms = clock_monotonic_ms();
+        CHECK(curl_multi_add_handle(dial->multi, dial->easy) == CURLM_OK);
+    }
 }
 
 void dial_start(struct dial *dial, CURLM *multi, struct list *connecting)
@@ -198,7 +323,41 @@ void dial_start(struct dial *dial, CURLM *multi, struct list *connecting)
     dial->multi = multi;
     dial->connecting = connecting;
     dial->began_ms = clock_monotonic_ms();
-    CHECK(curl_multi_add_handle(multi, dial->easy) == CURLM_OK);
+    list_append(connecting, &dial->link);
+    start_after_lookup(dial);
+}
+
+unsigned dial_step_ms(const struct list *connecting)
+{
+    const struct dial *newest = container_of(connecting->previous, struct dial, link);
+
+    PRE(!list_is_empty(connecting));
+    return newest->is_looking && clock_monotonic_ms() - newest->began_ms < STEP_MS ? QUICK_STEP_MS
+                                                                                   : STEP_MS;
+}
+
+void dial_step(struct list *connecting)
+{
+    for (struct list *item = connecting->next, *next; item != connecting; item = next) {
+        struct dial *dial = container_of(item, struct dial, link);
+
+        next = item->next;
+        if (dial->is_looking) {
+            start_after_lookup(dial);
+        } else if (!notice_connection(dial)) {
+            end_late_attempts(dial);
+        }
+    }
+}
+
+bool dial_is_looking(const struct dial *dial)
+{
+    return dial->is_looking;
+}
+
+void dial_note_timeout(const struct dial *dial)
+{
+    kept_connections_doubt(dial->server.host, dial->server.port);
 }
 
 void dial_end(struct dial *dial)
@@ -206,9 +365,13 @@ void dial_end(struct dial *dial)
     if (dial->multi != NULL) {
         curl_multi_remove_handle(dial->multi, dial->easy);
         stop_stepping(dial);
+        forget_addresses(dial);
         dial->multi = NULL;
+        dial->is_looking = false;
     }
 }
+
+/* --- the end ---------------------------------------------------------------------------------- */
 
 static bool is_within(uint64_t limit_ms, uint64_t used_ms)
 {
@@ -232,7 +395,8 @@ static void change_name(struct dial *dial)
     node_name_use(dial->node, dial->easy, url, dial->uses_login_name);
 }
 
-bool dial_again(struct dial *dial, CURLcode code)
+/* Returns true if the transfer has started again. */
+static bool try_again(struct dial *dial, CURLcode code)
 {
     uint64_t now_ms = clock_monotonic_ms();
     bool is_unconnected = code == CURLE_COULDNT_CONNECT && may_pass_over(dial);
@@ -241,11 +405,9 @@ bool dial_again(struct dial *dial, CURLcode code)
     bool needs_other_name = code == CURLE_PEER_FAILED_VERIFICATION && dial->node != NULL &&
                             !dial->has_changed_name && !dial->has_sent;
     uint64_t used_ms = starts_afresh ? 0 : now_ms - dial->began_ms;
-    /* As in libcurl, the target of a redirect has a connection timeout of its own. */
-    uint64_t connecting_ms = dial->has_sent ? 0 : used_ms;
 
     if ((!starts_afresh && !needs_patience && !needs_other_name) ||
-        !is_within(dial->connect_ms, connecting_ms) || !is_within(dial->timeout_ms, used_ms)) {
+        !is_within(dial->connect_ms, used_ms) || !is_within(dial->timeout_ms, used_ms)) {
         return false;
     }
     curl_multi_remove_handle(dial->multi, dial->easy);
@@ -260,8 +422,69 @@ bool dial_again(struct dial *dial, CURLcode code)
     } else {
         change_name(dial);
     }
-    shorten(dial->easy, CURLOPT_CONNECTTIMEOUT_MS, dial->connect_ms, connecting_ms);
+    shorten(dial->easy, CURLOPT_CONNECTTIMEOUT_MS, dial->connect_ms, used_ms);
     shorten(dial->easy, CURLOPT_TIMEOUT_MS, dial->timeout_ms, used_ms);
     CHECK(curl_multi_add_handle(dial->multi, dial->easy) == CURLM_OK);
     return true;
+}
+
+/* libcurl names no cause for a failed connect(), and nothing helpful for a silent TLS handshake. */
+static void explain(struct dial *dial)
+{
+    const struct url_place *next = dial->proxy.host[0] != '\0' ? &dial->proxy : &dial->server;
+    bool is_late = dial->code == CURLE_OPERATION_TIMEDOUT;
+    struct reason *why = &dial->failure;
+    long system_error = 0;
+
+    curl_easy_getinfo(dial->easy, CURLINFO_OS_ERRNO, &system_error);
+    if (dial->code == CURLE_COULDNT_RESOLVE_HOST || dial->code == CURLE_COULDNT_RESOLVE_PROXY) {
+        return; /* The resolver has given the reason. */
+    }
+    why->text[0] = '\0';
+    if (dial->has_sent || next->host[0] == '\0') {
+        if (dial->code == CURLE_ABORTED_BY_CALLBACK && dial->sends_once) {
+            (void)fail(why, ERROR_UNAVAILABLE, "the connection was closed without a response");
+        }
+    } else if (is_late && dial->is_accepted && url_place_has_tls(next)) {
+        (void)fail(why, ERROR_TIMEOUT,
+                   "%s:%u accepted the connection, but the TLS handshake timed out: the server "
+                   "hangs, or the network drops large packets (check its MTU)",
+                   next->host, next->port);
+    } else if (dial->code == CURLE_COULDNT_CONNECT || (is_late && !dial->is_accepted)) {
+        bool is_silent = is_late || system_error == 0 || system_error == ECONNRESET;
+
+        (void)fail_errno(why, is_silent ? ETIMEDOUT : (int)system_error,
+                         "could not connect to %s:%u", next->host, next->port);
+    }
+}
+
+struct dial *dial_next_ended(CURLM *multi)
+{
+    const CURLMsg *message;
+    int left;
+
+    while ((message = curl_multi_info_read(multi, &left)) != NULL) {
+        CURLcode code = message->data.result;
+        char *data = NULL;
+        struct dial *dial;
+
+        curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &data);
+        dial = (void *)data;
+        if (message->msg == CURLMSG_DONE && !try_again(dial, code)) {
+            dial->code = code;
+            explain(dial);
+            if (code == CURLE_OPERATION_TIMEDOUT) {
+                dial_note_timeout(dial);
+            }
+            return dial;
+        }
+    }
+    return NULL;
+}
+
+const char *dial_error(const struct dial *dial)
+{
+    return dial->failure.text[0] != '\0' ? dial->failure.text
+           : dial->detail[0] != '\0'     ? dial->detail
+                                         : curl_easy_strerror(dial->code);
 }

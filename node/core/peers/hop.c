@@ -10,7 +10,6 @@
 #include "base/list.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "node/core/peers/node_name.h"
 #include "node/core/peers/outbound.h"
 #include "node/core/peers/retry_after.h"
 
@@ -18,8 +17,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define BUFFER_SIZE   (128L * 1024)
-#define KEEP_CONN_SEC 60L
+#define BUFFER_SIZE (128L * 1024)
 
 struct hop {
     struct list link;
@@ -152,19 +150,10 @@ static void hop_finish(struct hop *hop, CURLcode code)
 
 static void collect(struct curl_loop *curl)
 {
-    CURLMsg *message;
-    int left;
+    struct dial *dial;
 
-    while ((message = curl_multi_info_read(curl->multi, &left)) != NULL) {
-        CURLcode code = message->data.result;
-        char *data = NULL;
-        struct hop *hop;
-
-        curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &data);
-        hop = (void *)data;
-        if (message->msg == CURLMSG_DONE && !dial_again(&hop->way.dial, code)) {
-            hop_finish(hop, code);
-        }
+    while ((dial = dial_next_ended(curl->multi)) != NULL) {
+        hop_finish(container_of(dial, struct hop, way.dial), dial->code);
     }
 }
 
@@ -189,10 +178,6 @@ static void set_up(struct hop *hop, const struct hop_ask *ask)
     CURL *easy = hop->easy;
 
     outbound_way_choose(&hop->way, hop->hops->rules, easy, ask->url, 0);
-    if (hop->way.dial.node != NULL) {
-        hop->headers = curl_slist_append(NULL, node_name_host_header(hop->way.dial.node));
-        CHECK(hop->headers != NULL);
-    }
     if (hop->way.has_proxy && hop->way.refused == OK && ask->no_proxy != NULL) {
         outbound_way_refuse(&hop->way, ask->no_proxy);
     }
@@ -200,15 +185,13 @@ static void set_up(struct hop *hop, const struct hop_ask *ask)
         hop->headers = curl_slist_append(hop->headers, *header);
         CHECK(hop->headers != NULL);
     }
-    curl_easy_setopt(easy, CURLOPT_PRIVATE, hop);
     curl_easy_setopt(easy, CURLOPT_NOBODY, ask->is_head ? 1L : 0L);
     curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, ask->method);
     if (ask->has_body) {
         set_up_body(hop, ask->body_size);
     }
-    curl_easy_setopt(easy, CURLOPT_HTTPHEADER, hop->headers);
+    dial_set_headers(&hop->way.dial, hop->headers);
     curl_easy_setopt(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
-    curl_easy_setopt(easy, CURLOPT_MAXAGE_CONN, KEEP_CONN_SEC);
     curl_easy_setopt(easy, CURLOPT_BUFFERSIZE, BUFFER_SIZE);
     curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, header_cb);
     curl_easy_setopt(easy, CURLOPT_HEADERDATA, hop);
@@ -226,8 +209,7 @@ struct hop *hop_start(struct hops *hops, const struct hop_ask *ask, const struct
     hop->events = events;
     hop->data = data;
     hop->origin = log_origin();
-    hop->easy = curl_easy_init();
-    CHECK(hop->easy != NULL);
+    hop->easy = dial_new_handle();
     hop->progress_ms = clock_monotonic_ms();
     set_up(hop, ask);
     list_append(&hops->all, &hop->link);
@@ -351,10 +333,11 @@ void hops_tick(struct hops *hops)
         struct hop *hop = container_of(item, struct hop, link);
         uint64_t most = hop->has_header ? hops->idle_ms : hop->header_ms;
 
-        if (hop->is_held && hop->is_paused) {
+        if ((hop->is_held && hop->is_paused) || dial_is_looking(&hop->way.dial)) {
             hop->progress_ms = now;
         } else if (hop->is_started && now - hop->progress_ms > most) {
             hop->is_late = true;
+            dial_note_timeout(&hop->way.dial);
             hops->wake(hops);
         }
     }

@@ -27,7 +27,7 @@ void node_name_accept(const char *node_url, const char *login_url);
 /* Returns the node that the URL leads to, or NULL. It lasts as long as the process. */
 struct node_name *node_name_find(const char *url);
 /* Returns the header line "Host: ..." for requests to the node. */
-const char *node_name_host_header(const struct node_name *node);
+char *node_name_host_header(struct node_name *node);
 /* Sets the URL of a transfer that is not running, so that it connects to the node and verifies the
  * name of the login, or else the node's own. url may have either name. */
 void node_name_use(const struct node_name *node, CURL *easy, const char *url, bool is_of_login);

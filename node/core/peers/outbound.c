@@ -11,6 +11,7 @@
 #include "node/core/network.h"
 #include "node/core/peers/blocking.h"
 #include "node/core/peers/curl_loop.h"
+#include "node/core/peers/environment_proxy.h"
 #include "node/core/peers/outbound_proxy.h"
 
 #include <openssl/x509_vfy.h>
@@ -28,12 +29,9 @@
  * only end without a callback. finish() frees libcurl's handle before the callback, which may use
  * the request again, and the response after it. */
 
-#define CONNECT_MS 5000u
-#define KEPT_MAX   ((size_t)8 * 1024) /* Headers kept from a response. */
-/* Connections that messages keep: their number, and how long one is used. A new address of the
- * name counts from the next connection on. */
-#define CONNECTIONS_MAX   64L
-#define CONNECTION_LIFE_S 300L
+#define CONNECT_MS      5000u
+#define KEPT_MAX        ((size_t)8 * 1024) /* Headers kept from a response. */
+#define CONNECTIONS_MAX 64L                /* That messages keep. */
 
 struct outbound {
     struct outbound_rules rules;
@@ -69,7 +67,7 @@ enum error outbound_way_judge(const struct outbound_way *way, CURL *easy, struct
 
     curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
     if (status == 407 && may_be_proxy(way, easy)) {
-        outbound_proxy_explain(&way->rules->proxy, easy, CURLE_OK, why);
+        outbound_proxy_explain(&way->rules->proxy, &way->dial, easy, why);
         return ERROR_UNAVAILABLE;
     }
     return OK;
@@ -100,13 +98,12 @@ enum error outbound_way_explain(const struct outbound_way *way, CURL *easy, CURL
                    "its certificate is not from a trusted CA: put that CA into the file of %s",
                    way->ca_setting);
     } else if (way->has_proxy) {
-        outbound_proxy_explain(&way->rules->proxy, easy, code, why);
+        outbound_proxy_explain(&way->rules->proxy, &way->dial, easy, why);
     } else if (lacks_ca(easy, code)) {
         (void)fail(why, ERROR_UNAVAILABLE,
                    "its certificate is not from a trusted CA: check the CA in its settings");
     } else {
-        (void)fail(why, ERROR_UNAVAILABLE, "%s",
-                   way->detail[0] != '\0' ? way->detail : curl_easy_strerror(code));
+        (void)fail(why, ERROR_UNAVAILABLE, "%s", dial_error(&way->dial));
     }
     return code == CURLE_OPERATION_TIMEDOUT ? ERROR_TIMEOUT : ERROR_UNAVAILABLE;
 }
@@ -191,19 +188,10 @@ static void finish(struct outbound_request *request, CURLcode code)
 /* Callbacks may send new requests, so run them outside libcurl's own. */
 static void moved(struct curl_loop *curl)
 {
-    CURLMsg *message;
-    int left;
+    struct dial *dial;
 
-    while ((message = curl_multi_info_read(curl->multi, &left)) != NULL) {
-        CURLcode code = message->data.result;
-        struct outbound_request *request;
-        char *data = NULL;
-
-        curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &data);
-        request = (void *)data;
-        if (message->msg == CURLMSG_DONE && !dial_again(&request->way.dial, code)) {
-            finish(request, code);
-        }
+    while ((dial = dial_next_ended(curl->multi)) != NULL) {
+        finish(container_of(dial, struct outbound_request, way.dial), dial->code);
     }
 }
 
@@ -282,29 +270,13 @@ static bool ends_with_number(const char *host)
            (last[strspn(last, "0123456789")] == '\0' || strncasecmp(last, "0x", 2) == 0);
 }
 
-static bool is_direct(const char *list, const char *host)
-{
-    size_t size = strlen(host);
-
-    while (*list != '\0') {
-        size_t n = strcspn(list, " ");
-
-        if (n > 0 && n <= size && strncasecmp(host + size - n, list, n) == 0 &&
-            (n == size || host[size - n - 1] == '.')) {
-            return true;
-        }
-        list += n + (list[n] == ' ');
-    }
-    return false;
-}
-
-static enum error judge_host(const struct outbound_rules *rules, const char *host, const char *port,
+static enum error judge_host(const struct outbound_rules *rules, const char *host, unsigned port,
                              struct reason *why)
 {
     char text[300];
     struct sockaddr_storage address;
 
-    snprintf(text, sizeof text, "%s:%s", is_local_name(host) ? "127.0.0.1" : host, port);
+    snprintf(text, sizeof text, "%s:%u", is_local_name(host) ? "127.0.0.1" : host, port);
     if (address_parse(text, &address, NULL) == OK) {
         return is_listed(rules, (const struct sockaddr *)&address)
                    ? outbound_judge(rules, (const struct sockaddr *)&address, why)
@@ -316,7 +288,7 @@ static enum error judge_host(const struct outbound_rules *rules, const char *hos
     if (host[0] == '\0' || ends_with_number(host)) {
         return fail(why, ERROR_DENIED, "'%.100s' is not a valid host name", host);
     }
-    return rules->is_own_name(rules->data, bytes_of_string(host), (unsigned)strtoul(port, NULL, 10))
+    return rules->is_own_name(rules->data, bytes_of_string(host), port)
                ? fail(why, ERROR_DENIED, "this is a port of the cluster itself")
                : OK;
 }
@@ -325,50 +297,16 @@ static enum error judge_host(const struct outbound_rules *rules, const char *hos
 static enum error judge_name(const struct outbound_rules *rules, const char *url, bool *has_proxy,
                              struct reason *why)
 {
-    CURLU *parts = curl_url();
-    char *host = NULL, *port = NULL;
-    enum error error;
+    struct url_place server;
 
-    CHECK(parts != NULL);
-    if (curl_url_set(parts, CURLUPART_URL, url, 0) == CURLUE_OK &&
-        curl_url_get(parts, CURLUPART_HOST, &host, CURLU_PUNYCODE) == CURLUE_OK &&
-        curl_url_get(parts, CURLUPART_PORT, &port, CURLU_DEFAULT_PORT) == CURLUE_OK) {
-        size_t size = strlen(host);
-
-        while (size > 0 && host[size - 1] == '.') {
-            host[--size] = '\0';
-        }
-        *has_proxy = !is_direct(rules->direct, host);
-        error = *has_proxy ? judge_host(rules, host, port, why) : OK;
-    } else {
-        error = fail(why, ERROR_DENIED, "its URL has no host name");
+    if (!url_place_read(url, &server)) {
+        return fail(why, ERROR_DENIED, "its URL has no host name");
     }
-    curl_free(host);
-    curl_free(port);
-    curl_url_cleanup(parts);
-    return error;
-}
-
-static void set_manners(CURL *easy)
-{
-    curl_easy_setopt(easy, CURLOPT_USERAGENT, "caisson/" CAISSON_VERSION);
-    curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
-    curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
-    curl_easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 0L);
-    curl_easy_setopt(easy, CURLOPT_NOPROXY, "*");
-    curl_easy_setopt(easy, CURLOPT_NETRC, (long)CURL_NETRC_IGNORED);
-    curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
-    /* Otherwise a timeout would wait for the thread that resolves the name, and block the worker's
-     * loop. The thread ends by itself. */
-    curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
-}
-
-static void choose_for_command(struct outbound_way *way, CURL *easy, const char *url)
-{
-    curl_easy_setopt(easy, CURLOPT_USERAGENT, BLOCKING_AGENT);
-    curl_easy_setopt(easy, CURLOPT_NOPROXY, blocking_is_local(url) ? "*" : NULL);
-    curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, way->detail);
-    curl_cas_use_files(&way->cas, easy, way->ca_file);
+    for (size_t size = strlen(server.host); size > 0 && server.host[size - 1] == '.'; size--) {
+        server.host[size - 1] = '\0';
+    }
+    *has_proxy = !no_proxy_lists(rules->direct, &server);
+    return *has_proxy ? judge_host(rules, server.host, server.port, why) : OK;
 }
 
 /* libcurl guesses http for a URL without a scheme. */
@@ -380,33 +318,33 @@ static bool has_tls(const char *url)
 void outbound_way_choose(struct outbound_way *way, const struct outbound_rules *rules, CURL *easy,
                          const char *url, uint64_t timeout_ms)
 {
-    const struct dial_options options = {.url = url,
-                                         .connect_ms = rules->is_command ? 2 * CONNECT_MS
-                                                                         : CONNECT_MS,
-                                         .timeout_ms = timeout_ms};
+    struct dial_options options = {.url = url, .connect_ms = CONNECT_MS, .timeout_ms = timeout_ms};
 
     *way = (struct outbound_way){.rules = rules,
                                  .has_proxy = rules->proxy.url != NULL,
                                  .easy = easy,
                                  .ca_file = rules->ca_file,
                                  .ca_setting = rules->ca_setting};
-    dial_init(&way->dial, easy, &options);
-    set_manners(easy);
+    curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     if (rules->is_command) {
-        choose_for_command(way, easy, url);
+        options.proxy = environment_proxy(url, NULL);
+        options.connect_ms *= 2;
+        dial_init(&way->dial, easy, &options);
+        curl_easy_setopt(easy, CURLOPT_USERAGENT, BLOCKING_AGENT);
+        curl_cas_use_files(&way->cas, easy, way->ca_file);
         return;
     }
-    way->lacks_cas = has_tls(url);
-    curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, open_cb);
-    curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, way);
     if (way->has_proxy) {
         way->refused = judge_name(rules, url, &way->has_proxy, &way->refusal);
-        if (way->refused == OK && way->has_proxy) {
-            outbound_proxy_use(&rules->proxy, easy);
-            way->lacks_proxy_cas = has_tls(rules->proxy.url);
-            way->lacks_proxy_login = rules->proxy.login_file != NULL;
-        }
     }
+    options.proxy = way->has_proxy ? rules->proxy.url : NULL;
+    way->lacks_cas = has_tls(url);
+    way->lacks_proxy_cas = way->has_proxy && has_tls(rules->proxy.url);
+    way->lacks_proxy_login = way->has_proxy && rules->proxy.login_file != NULL;
+    dial_init(&way->dial, easy, &options);
+    curl_easy_setopt(easy, CURLOPT_USERAGENT, "caisson/" CAISSON_VERSION);
+    curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, open_cb);
+    curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, way);
 }
 
 void outbound_way_refuse(struct outbound_way *way, const struct reason *why)
@@ -416,9 +354,6 @@ void outbound_way_refuse(struct outbound_way *way, const struct reason *why)
 }
 
 /* --- the files of a transfer ------------------------------------------------------------------ */
-
-/* A refused request gets a URL that leads nowhere, so that it fails later, like any other. */
-#define NOWHERE "refused://host"
 
 /* Goes on after a file was read. setting names the file for people, and may be NULL. */
 static void after_file(struct outbound_way *way, const struct file_copy *copy, const char *setting)
@@ -489,13 +424,13 @@ void outbound_way_start(struct outbound_way *way, struct curl_loop *curl)
 {
     way->curl = curl;
     if (way->refused != OK) {
-        curl_easy_setopt(way->easy, CURLOPT_URL, NOWHERE);
+        dial_forbid(&way->dial);
     } else if (read_next_file(way)) {
         return;
     } else if (!way->rules->is_command) {
         curl_cas_use_stores(&way->cas, way->easy);
     }
-    dial_start(&way->dial, curl->multi, &curl->connecting);
+    curl_loop_dial(curl, &way->dial);
 }
 
 void outbound_way_end(struct outbound_way *way)
@@ -530,9 +465,8 @@ static struct curl_slist *copy_headers(const char *const *headers)
 void outbound_send(struct outbound *outbound, struct outbound_request *request,
                    const struct outbound_message *message, outbound_cb cb)
 {
-    CURL *easy = curl_easy_init();
+    CURL *easy = dial_new_handle();
 
-    CHECK(easy != NULL);
     request->outbound = outbound;
     request->easy = easy;
     request->headers = copy_headers(message->headers);
@@ -556,9 +490,7 @@ void outbound_send(struct outbound *outbound, struct outbound_request *request,
     /* A kept connection was checked for an earlier request, by the same rules. */
     curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, (long)!message->keeps_connection);
     curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, (long)!message->keeps_connection);
-    curl_easy_setopt(easy, CURLOPT_MAXLIFETIME_CONN, CONNECTION_LIFE_S);
-    curl_easy_setopt(easy, CURLOPT_PRIVATE, request);
-    curl_easy_setopt(easy, CURLOPT_HTTPHEADER, request->headers);
+    dial_set_headers(&request->way.dial, request->headers);
     if (message->body != NULL) {
         curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)message->body->size);
         curl_easy_setopt(easy, CURLOPT_POSTFIELDS, (const char *)message->body->data);
@@ -604,8 +536,12 @@ const struct outbound_rules *outbound_rules(const struct outbound *outbound)
 void outbound_fail_all(struct outbound *outbound)
 {
     while (!list_is_empty(&outbound->requests)) {
-        finish(container_of(outbound->requests.next, struct outbound_request, link),
-               CURLE_ABORTED_BY_CALLBACK);
+        struct outbound_request *request =
+            container_of(outbound->requests.next, struct outbound_request, link);
+
+        request->way.refused =
+            fail(&request->way.refusal, ERROR_UNAVAILABLE, "the request was cancelled");
+        finish(request, CURLE_ABORTED_BY_CALLBACK);
     }
 }
 

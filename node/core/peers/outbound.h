@@ -31,7 +31,7 @@ struct outbound_request;
 
 struct outbound_rules {
     /* For a command, which runs with its user's own rights: any address is allowed, and proxies are
-     * those of the environment (blocking.h). Of the other members, only the CAs count. */
+     * those of the environment. Of the other members, only the CAs count. */
     bool is_command;
     const struct network *networks; /* Allowed, although not public; borrowed. */
     size_t n_networks;
@@ -40,7 +40,7 @@ struct outbound_rules {
     const char *ca_file;    /* Trusted CAs; NULL: the system's. */
     const char *ca_setting; /* The key or option that sets ca_file, for messages; NULL: none. */
     struct outbound_proxy proxy;
-    const char *direct; /* "a.example b.example": these and all names below them need no proxy. */
+    const char *direct; /* The hosts that need no proxy, as for no_proxy_lists(). */
     /* True if this is a port of this cluster. */
     bool (*is_own)(void *data, const struct sockaddr *address);
     /* True if this name and port would be one. Called only if there is a proxy. */
@@ -75,7 +75,6 @@ struct outbound_way {
     enum error refused; /* The reason why nothing was sent; OK: it was. */
     struct reason refusal;
     const struct outbound_rules *rules;
-    char detail[CURL_ERROR_SIZE]; /* For commands: libcurl's sentence about a failure. */
     /* Private. */
     CURL *easy;
     struct curl_loop *curl;
@@ -130,7 +129,7 @@ struct outbound_message {
     const char *const *wanted;  /* Response headers to keep, ends with NULL; NULL: none. */
     size_t answer_max;          /* Bytes. */
     uint64_t timeout_ms;
-    /* Share a connection with other such messages, for some minutes at most. */
+    /* Share a connection with other such messages, for a minute at most. */
     bool keeps_connection;
 };
 

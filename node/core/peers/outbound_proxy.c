@@ -1,7 +1,7 @@
 #include "node/core/peers/outbound_proxy.h"
 
-#include "base/assert.h"
 #include "base/bytes.h"
+#include "node/core/peers/dial.h"
 #include "node/core/secret_file.h"
 
 #include <stdio.h>
@@ -37,13 +37,6 @@ enum error outbound_proxy_log_in(const struct outbound_proxy *proxy, CURL *easy,
     return OK;
 }
 
-void outbound_proxy_use(const struct outbound_proxy *proxy, CURL *easy)
-{
-    PRE(proxy->url != NULL);
-    curl_easy_setopt(easy, CURLOPT_PROXY, proxy->url);
-    curl_easy_setopt(easy, CURLOPT_NOPROXY, ""); /* No exceptions from the environment. */
-}
-
 void outbound_proxy_name(const struct outbound_proxy *proxy, char out[OUTBOUND_PROXY_NAME_MAX])
 {
     const char *scheme = strstr(proxy->url, "://");
@@ -54,9 +47,10 @@ void outbound_proxy_name(const struct outbound_proxy *proxy, char out[OUTBOUND_P
              at != NULL ? at + 1 : host);
 }
 
-void outbound_proxy_explain(const struct outbound_proxy *proxy, CURL *easy, CURLcode code,
+void outbound_proxy_explain(const struct outbound_proxy *proxy, const struct dial *dial, CURL *easy,
                             struct reason *why)
 {
+    CURLcode code = dial->code;
     char name[OUTBOUND_PROXY_NAME_MAX];
     long answered = 0, is_untrusted = 0;
 
@@ -78,9 +72,8 @@ void outbound_proxy_explain(const struct outbound_proxy *proxy, CURL *easy, CURL
     } else if (answered == 0 &&
                (code == CURLE_COULDNT_RESOLVE_PROXY || code == CURLE_COULDNT_CONNECT)) {
         (void)fail(why, ERROR_UNAVAILABLE, "the proxy %s cannot be reached: %s", name,
-                   curl_easy_strerror(code));
+                   dial_error(dial));
     } else {
-        (void)fail(why, ERROR_UNAVAILABLE, "%s (through the proxy %s)", curl_easy_strerror(code),
-                   name);
+        (void)fail(why, ERROR_UNAVAILABLE, "%s (through the proxy %s)", dial_error(dial), name);
     }
 }

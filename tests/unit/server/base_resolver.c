@@ -10,7 +10,7 @@ static void expect(const char *address, const char *wanted)
     char out[RESOLVED_MAX] = "";
     struct reason why = {""};
 
-    if (resolver_wait(address, WAIT_MS, out, &why) != OK || strcmp(out, wanted) != 0) {
+    if (resolver_wait(address, out, &why) != OK || strcmp(out, wanted) != 0) {
         fail_msg("%s gives '%s', not '%s': %s", address, out, wanted, why.text);
     }
 }
@@ -76,7 +76,7 @@ static void test_resolver__a_lookup_makes_nobody_wait(void **state)
     for (int i = 0; i < 3; i++) {
         assert_int_equal(resolver_get("slow.test:5100", out, &why), ERROR_BUSY);
     }
-    assert_int_equal(resolver_wait("slow.test:5100", 20, out, &why), ERROR_TIMEOUT);
+    assert_int_equal(resolver_find("slow.test", 1, &(struct resolved){0}, &why), ERROR_BUSY);
     assert_true(fake_times_asked() <= 1); /* One thread, however often it is asked for. */
     fake_set_hanging(false);
     expect("slow.test:5100", "10.0.0.1:5100");
@@ -90,7 +90,7 @@ static void test_resolver__a_name_that_leads_nowhere(void **state)
 
     (void)state;
     fake_names_lead_to("", "");
-    assert_int_equal(resolver_wait("gone.test:1", WAIT_MS, out, &why), ERROR_UNAVAILABLE);
+    assert_int_equal(resolver_wait("gone.test:1", out, &why), ERROR_UNAVAILABLE);
     assert_non_null(strstr(why.text, "gone.test"));
     fake_names_lead_to("10.0.0.9", "");
     for (int i = 0; i < WAIT_MS && resolver_get("gone.test:1", out, &why) != OK; i++) {

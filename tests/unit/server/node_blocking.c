@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/pool.h"
 #include "node/core/peers/blocking.h"
+#include "node/core/peers/environment_proxy.h"
 #include "tests/lib/small_server.h"
 #include "tests/lib/test.h"
 
@@ -115,7 +116,7 @@ static void test_blocking__fails_on_a_body_over_the_limit(void **state)
 static void test_blocking__follows_only_the_redirects_that_are_allowed(void **state)
 {
     static const long statuses[] = {
-        [REDIRECTS_NONE] = 302, [REDIRECTS_TO_HTTPS] = 0, [REDIRECTS_ALL] = 200};
+        [REDIRECTS_NONE] = 302, [REDIRECTS_TO_HTTPS] = 302, [REDIRECTS_ALL] = 200};
 
     for (enum blocking_redirects kind = REDIRECTS_NONE; kind <= REDIRECTS_ALL; kind++) {
         begin(*state, "/moved", (struct blocking_request){.redirects = kind});
@@ -134,8 +135,8 @@ static void test_blocking__uses_no_proxy_for_this_machine(void **state)
     assert_int_equal(setenv("no_proxy", "example.org", 1), 0);
     begin(fixture, "/text", (struct blocking_request){0});
     assert_int_equal(run(fixture, 100), 200);
-    assert_true(blocking_is_local("https://localhost:5000/v2/"));
-    assert_false(blocking_is_local("https://localhost.example.com/"));
+    assert_true(url_is_local("https://localhost:5000/v2/"));
+    assert_false(url_is_local("https://localhost.example.com/"));
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)

@@ -270,7 +270,7 @@ static void test_dial__a_single_dead_address_keeps_the_limits(void **state)
                     2 * DEAD_ADDRESS_MS - 1);
 }
 
-static void test_dial__a_redirect_repeats_a_read_but_no_change(void **state)
+static void test_dial__a_redirect_repeats_no_request(void **state)
 {
     (void)state;
     start("", 0);
@@ -278,7 +278,7 @@ static void test_dial__a_redirect_repeats_a_read_but_no_change(void **state)
     assert_false(send_redirected("DELETE", 200));
     assert_int_equal(trial.n_requests, 1);
     assert_false(send_redirected("GET", 200));
-    assert_int_equal(trial.n_requests, 3);
+    assert_int_equal(trial.n_requests, 2);
 }
 
 static void test_dial__a_single_address_that_is_back_is_used(void **state)
@@ -379,7 +379,7 @@ int main(void)
         TEST(test_dial__a_dead_address_delays_only_the_first_connection),
         TEST(test_dial__a_slow_single_address_gets_a_second_try),
         TEST(test_dial__a_single_dead_address_keeps_the_limits),
-        TEST(test_dial__a_redirect_repeats_a_read_but_no_change),
+        TEST(test_dial__a_redirect_repeats_no_request),
         TEST(test_dial__a_single_address_that_is_back_is_used),
         TEST(test_dial__a_command_uses_an_address_that_is_ready),
         TEST(test_dial__a_command_uses_a_slow_address_if_there_is_no_other),
