@@ -1,5 +1,5 @@
 /* Connections to a name with addresses that drop all packets, by each kind of client. Every test
- * has a port of its own, because the process remembers dead addresses. */
+ * has a name and a port of its own, because the process remembers answers and dead addresses. */
 
 #include "base/clock.h"
 #include "base/dead_address.h"
@@ -22,6 +22,7 @@
 static struct {
     int deaf, filler, living;
     unsigned port;
+    char name[32], url[64];
     pthread_t server;
     unsigned sleep_ms; /* Until the deaf listener begins to answer; 0: never. */
     atomic_uint n_requests;
@@ -46,8 +47,8 @@ static int listen_at(const char *host, int backlog, struct sockaddr_in *address)
 /* "/moved" redirects from the living address to the name. */
 static void answer(int fd, const char *request)
 {
-    dprintf(fd, "HTTP/1.1 %s\r\nLocation: http://registry.test:%u/\r\nConnection: close\r\n\r\n",
-            strstr(request, " /moved ") != NULL ? "307 Moved" : "204 No Content", trial.port);
+    dprintf(fd, "HTTP/1.1 %s\r\nLocation: %s\r\nConnection: close\r\n\r\n",
+            strstr(request, " /moved ") != NULL ? "307 Moved" : "204 No Content", trial.url);
 }
 
 static void *serve(void *data)
@@ -82,6 +83,7 @@ static bool is_never_own(void *data, const struct sockaddr *address)
 /* The kernel drops new connections while the queue of a listener is full, so fill it. */
 static void start(const char *second, unsigned sleep_ms)
 {
+    static unsigned n_trials;
     struct sockaddr_in address;
 
     trial.port = trial.n_requests = 0;
@@ -93,6 +95,8 @@ static void start(const char *second, unsigned sleep_ms)
     assert_int_equal(poll(&(struct pollfd){.fd = trial.deaf, .events = POLLIN}, 1, 60000), 1);
     dead_address_note((struct sockaddr *)&address, false);
     fake_names_lead_to(DEAD, second);
+    snprintf(trial.name, sizeof trial.name, "registry-%u.test", ++n_trials);
+    snprintf(trial.url, sizeof trial.url, "http://%s:%u/", trial.name, trial.port);
     assert_int_equal(network_parse("127.0.0.0/8", &trial.network, NULL), OK);
     trial.rules = (struct outbound_rules){
         .networks = &trial.network, .n_networks = 1, .is_own = is_never_own};
@@ -110,21 +114,13 @@ static int stop(void **state)
 
 /* --- the clients ------------------------------------------------------------------------------ */
 
-static const char *url(void)
-{
-    static char text[64];
-
-    snprintf(text, sizeof text, "http://registry.test:%u/", trial.port);
-    return text;
-}
-
 static bool send_blocking(const char *method, struct blocking_request request)
 {
-    struct blocking *http = blocking_new();
+    struct blocking *http = blocking_new_sharing();
     struct buffer answer;
     bool is_answered;
 
-    request.url = request.url != NULL ? request.url : url();
+    request.url = request.url != NULL ? request.url : trial.url;
     request.is_direct = true;
     buffer_init(&answer, 100);
     blocking_begin(http, &request);
@@ -181,7 +177,7 @@ static void answered_cb(struct outbound_request *request, enum error error,
 static bool ask_on_loop(void)
 {
     const struct outbound_message message = {
-        .url = url(), .answer_max = 100, .timeout_ms = CONNECT_MS};
+        .url = trial.url, .answer_max = 100, .timeout_ms = CONNECT_MS};
     bool is_done = false;
     struct outbound_request request = {.data = &is_done};
     struct outbound *outbound;
@@ -206,8 +202,7 @@ static bool ask_directory(void)
     struct reason why;
     int fd;
 
-    return socket_connect("registry.test", trial.port, &trial.rules, true, &deadline, &fd, &why) ==
-               OK &&
+    return socket_connect(trial.name, trial.port, &trial.rules, true, &deadline, &fd, &why) == OK &&
            close(fd) == 0;
 }
 
@@ -301,20 +296,32 @@ struct unwell {
     atomic_uint n_requests;
 };
 
+/* It keeps its connections open, so a client could use them again. */
 static void *serve_unwell(void *data)
 {
+    struct pollfd all[8] = {{.fd = trial.deaf, .events = POLLIN}};
     struct unwell *node = data;
     char request[1024];
-    int fd;
+    size_t n = 1;
 
-    while ((fd = accept(trial.deaf, NULL, NULL)) >= 0) {
-        while (read(fd, request, sizeof request) > 0) {
-            node->n_requests++;
-            if (node->status != NULL) {
-                dprintf(fd, "HTTP/1.1 %s\r\nContent-Length: 0\r\n\r\n", node->status);
+    while (poll(all, n, -1) > 0 && !(all[0].revents & POLLHUP)) {
+        for (size_t i = 1; i < n; i++) {
+            if (all[i].revents != 0 && read(all[i].fd, request, sizeof request) <= 0) {
+                close(all[i].fd);
+                all[i].fd = -1;
+            } else if (all[i].revents != 0) {
+                node->n_requests++;
+                if (node->status != NULL) {
+                    dprintf(all[i].fd, "HTTP/1.1 %s\r\nContent-Length: 0\r\n\r\n", node->status);
+                }
             }
         }
-        close(fd);
+        if (all[0].revents != 0 && n < 8) {
+            all[n++] = (struct pollfd){.fd = accept(trial.deaf, NULL, NULL), .events = POLLIN};
+        }
+    }
+    while (--n > 0) {
+        close(all[n].fd);
     }
     return NULL;
 }
@@ -340,8 +347,8 @@ static void test_dial__a_command_uses_an_address_that_is_ready(void **state)
         assert_int_equal(listen(trial.deaf, 8), 0);
         assert_int_equal(shutdown(trial.filler, SHUT_RDWR), 0);
         assert_int_equal(pthread_create(&thread, NULL, serve_unwell, &node), 0);
-        cli_failover_address(url(), NULL);
-        cli_failover_address(url(), NULL);
+        cli_failover_address(trial.url, NULL);
+        cli_failover_address(trial.url, NULL);
         (void)ask_blocking_with((struct blocking_request){.timeout_ms = CONNECT_MS});
         shutdown(trial.deaf, SHUT_RDWR);
         pthread_join(thread, NULL);
@@ -363,9 +370,9 @@ static void test_dial__a_command_uses_a_slow_address_if_there_is_no_other(void *
     assert_int_equal(connect(filler, (struct sockaddr *)&address, sizeof address), 0);
     assert_int_equal(poll(&(struct pollfd){.fd = dead, .events = POLLIN}, 1, 60000), 1);
     fake_names_lead_to("127.0.0.3", DEAD);
-    cli_failover_address(url(), NULL);
+    cli_failover_address(trial.url, NULL);
     assert_int_equal(trial.n_requests, 1);
-    assert_int_equal(cli_failover_patience_ms(url()), 0);
+    assert_int_equal(cli_failover_patience_ms(trial.url), 0);
     assert_true(ask_with_alternative());
     dial_note_slowness(0);
     assert_int_equal(close(dead) | close(filler), 0);
