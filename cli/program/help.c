@@ -44,7 +44,7 @@ const struct cli_variable_help cli_variables_help[] = {
     {"CAISSON_CHECK_PODS",
      "Used by the Helm chart to run `cluster check-pods` instead of the given command."},
     {"HTTPS_PROXY, http_proxy, ALL_PROXY, NO_PROXY",
-     "Proxies, as for curl. Connections to this machine never use one."},
+     "Proxies, as for curl or Go programs. Local connections never use one."},
     {"SSL_CERT_FILE, SSL_CERT_DIR",
      "Override the system's CA bundle and CA directory, as in OpenSSL."},
     {"BROWSER", "The program that opens the page for single sign-on."},

@@ -228,10 +228,12 @@ class Cluster:
     signal(), or expects it with expect_exit() or wait_exit()."""
 
     environment = {}  # More variables for the nodes.
+    before = ()
 
     def __init__(self, nodes=3, extra="", is_open=False, witness=False, environment=None, zones="", weights="",
-                 voters=0, standby=0):
-        """standby: so many further nodes are in the site `standby`."""
+                 voters=0, standby=0, before=()):
+        """standby: so many further nodes are in the site `standby`. before: a command that runs scripts/cluster."""
+        self.before = before
         self.nodes = nodes + standby
         self.environment = environment or {}
         self.dir = pathlib.Path(tempfile.mkdtemp(prefix="caisson-test.", dir=CLUSTERS))
@@ -258,7 +260,7 @@ class Cluster:
         if crashes.interrupted.is_set():
             return ""  # Fixtures and threads must not start the nodes again.
         open_clusters.add(self)
-        done = subprocess.run([str(ROOT / "scripts" / "cluster"), *arguments, "--dir",
+        done = subprocess.run([*self.before, str(ROOT / "scripts" / "cluster"), *arguments, "--dir",
                                str(self.dir)], capture_output=True, text=True, timeout=timeout,
                               env={**os.environ, **self.environment})
         if done.returncode != 0:

@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "base/resolver.h"
 #include "node/access/directory/bind_throttle.h"
+#include "node/access/directory/library.h"
 #include "node/access/directory/session.h"
 #include "node/access/directory/settings.h"
 #include "node/core/peers/outbound.h"
@@ -188,28 +189,33 @@ static void note_times(struct directories *directories, const struct session *se
 
 /* --- one lookup ------------------------------------------------------------------------------- */
 
-/* Looks up the names of all servers at once, until one has an address. Returns the time taken. */
+/* Looks up the names of all servers at once. True: none has an address, but one may get it soon. */
+static bool lacks_names(const struct directory_settings *settings)
+{
+    bool is_busy = false, is_found = false;
+
+    for (size_t i = 0; i < settings->n_servers; i++) {
+        enum error error = resolver_find(settings->servers[i].host, 0, &(struct resolved){0}, NULL);
+
+        is_busy |= error == ERROR_BUSY;
+        is_found |= error == OK;
+    }
+    return is_busy && !is_found;
+}
+
+/* Returns the time that the name servers took. */
 static uint64_t wait_for_names(struct directories *directories,
                                const struct directory_settings *settings)
 {
     uint64_t began_ms = clock_monotonic_ms();
     const struct deadline deadline = {began_ms + NAMES_MS, &directories->is_over};
 
-    for (;;) {
-        bool is_busy = false, is_found = false;
-
-        for (size_t i = 0; i < settings->n_servers; i++) {
-            enum error error =
-                resolver_find(settings->servers[i].host, 0, &(struct resolved){0}, NULL);
-
-            is_busy |= error == ERROR_BUSY;
-            is_found |= error == OK;
-        }
-        if (is_found || !is_busy || deadline_left_ms(&deadline) == 0) {
-            return clock_monotonic_ms() - began_ms;
-        }
+    (void)lacks_names(settings);
+    (void)ldap_library(NULL); /* Loading it makes a lookup too. */
+    while (lacks_names(settings) && deadline_left_ms(&deadline) > 0) {
         uv_sleep(2);
     }
+    return clock_monotonic_ms() - began_ms;
 }
 
 static enum error ask_servers(struct directories *directories, struct session *session,

@@ -63,6 +63,8 @@ static void load(void)
         }
         memcpy((char *)&table + functions[i].offset, &function, sizeof function);
     }
+    /* The first call initializes the library, which looks up the name of this machine. */
+    (void)table.ldap_get_option(NULL, LDAP_OPT_PROTOCOL_VERSION, &(int){0});
     is_loaded = true;
 }
 

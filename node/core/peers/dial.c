@@ -54,7 +54,7 @@ static enum error find_addresses(struct dial *dial, const struct url_place *plac
     return OK;
 }
 
-/* Of all proxies, only these two kinds of SOCKS need the address of the server. */
+/* These two kinds of SOCKS are the only proxies that do not resolve names. */
 static bool needs_server_address(const struct dial *dial)
 {
     return dial->proxy.host[0] == '\0' || strcmp(dial->proxy.scheme, "socks4") == 0 ||

@@ -1,6 +1,7 @@
 #include "node/core/peers/outbound_proxy.h"
 
 #include "base/bytes.h"
+#include "base/tls/tls_chain.h"
 #include "node/core/peers/dial.h"
 #include "node/core/secret_file.h"
 
@@ -52,25 +53,26 @@ void outbound_proxy_explain(const struct outbound_proxy *proxy, const struct dia
 {
     CURLcode code = dial->code;
     char name[OUTBOUND_PROXY_NAME_MAX];
-    long answered = 0, is_untrusted = 0;
+    long answered = 0, verified = 0;
 
     outbound_proxy_name(proxy, name);
     curl_easy_getinfo(easy, CURLINFO_HTTP_CONNECTCODE, &answered);
     if (answered == 0 && code == CURLE_OK) {
         curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &answered);
     }
-    curl_easy_getinfo(easy, CURLINFO_PROXY_SSL_VERIFYRESULT, &is_untrusted);
+    curl_easy_getinfo(easy, CURLINFO_PROXY_SSL_VERIFYRESULT, &verified);
     if (answered == 407) {
         (void)fail(why, ERROR_UNAVAILABLE,
                    "the proxy %s requires valid credentials (407): see outbound_proxy_login", name);
     } else if (answered != 0 && answered / 100 != 2) {
         (void)fail(why, ERROR_UNAVAILABLE, "the proxy %s rejected the request with status %ld",
                    name, answered);
-    } else if (code == CURLE_PEER_FAILED_VERIFICATION && is_untrusted != 0) {
+    } else if (code == CURLE_PEER_FAILED_VERIFICATION && tls_is_of_another_ca(verified)) {
         (void)fail(why, ERROR_UNAVAILABLE,
                    "the certificate of the proxy %s is not trusted: see outbound_proxy_ca", name);
     } else if (answered == 0 &&
-               (code == CURLE_COULDNT_RESOLVE_PROXY || code == CURLE_COULDNT_CONNECT)) {
+               (code == CURLE_COULDNT_RESOLVE_PROXY || code == CURLE_COULDNT_CONNECT ||
+                code == CURLE_PEER_FAILED_VERIFICATION)) {
         (void)fail(why, ERROR_UNAVAILABLE, "the proxy %s cannot be reached: %s", name,
                    dial_error(dial));
     } else {

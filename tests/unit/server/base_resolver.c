@@ -147,6 +147,28 @@ static void test_resolver__a_name_with_two_addresses(void **state)
     expect("two.test:1", "10.0.0.1:1");
 }
 
+/* Members keep the address of a name that was deleted, because Kubernetes deletes that of a pod. */
+static void test_resolver__others_get_all_addresses_while_the_name_exists(void **state)
+{
+    struct resolved found;
+    struct reason why;
+
+    (void)state;
+    fake_names_lead_to("10.0.0.1", "10.0.0.2");
+    assert_int_equal(resolver_find_waiting("all.test", 443, &found, &why), OK);
+    assert_int_equal(found.n, 2);
+    assert_int_equal(ntohs(found.all[1].four.sin_port), 443);
+    assert_int_equal(resolver_find("[fd00::1]", 80, &found, &why), OK);
+    assert_int_equal(ntohs(found.all[0].six.sin6_port), 80);
+    fake_names_lead_to("", "");
+    for (int i = 0; i < WAIT_MS && resolver_find_waiting("all.test", 1, &found, &why) == OK; i++) {
+        resolver_expire("all.test:1");
+        usleep(1000);
+    }
+    assert_non_null(strstr(why.text, "all.test cannot be looked up"));
+    assert_int_equal(resolver_get("all.test:1", (char[RESOLVED_MAX]){""}, &why), OK);
+}
+
 static bool may_be(const char *address, const char *literal)
 {
     struct sockaddr_storage wanted;
@@ -182,6 +204,7 @@ int main(void)
         cmocka_unit_test(test_resolver__the_newest_answer_counts_and_the_last_one_stays),
         cmocka_unit_test(test_resolver__a_newer_answer_is_worth_a_moment),
         cmocka_unit_test(test_resolver__a_name_with_two_addresses),
+        cmocka_unit_test(test_resolver__others_get_all_addresses_while_the_name_exists),
         cmocka_unit_test(test_resolver__guards_know_what_is_behind_a_name),
     };
 

@@ -139,6 +139,48 @@ static void test_blocking__uses_no_proxy_for_this_machine(void **state)
     assert_false(url_is_local("https://localhost.example.com/"));
 }
 
+/* The rows follow httpproxy of golang.org/x/net, and CURLOPT_NOPROXY where that accepts more. */
+static void test_no_proxy__accepts_the_forms_of_go_and_curl(void **state)
+{
+    static const struct {
+        const char *list, *url;
+        bool is_listed;
+    } rows[] = {
+        {"*", "https://a.example", true},
+        {"b.example, *", "https://a.example", true},
+        {"corp.example", "https://A.Corp.Example.", true},
+        {"corp.example", "https://corp.example", true},
+        {"corp.example", "https://acorp.example", false},
+        {".corp.example", "https://corp.example", true},
+        {"*.corp.example", "https://a.b.corp.example", true},
+        {"*.corp.example", "https://corp.example", false},
+        {"a.example:5000", "https://a.example:5000/v2/", true},
+        {"a.example:5000", "https://a.example", false},
+        {"*.example:443", "https://a.example", true},
+        {"x,,y a.example:80", "http://a.example", true},
+        {"10.0.0.0/8", "http://10.1.2.3:5000", true},
+        {"10.0.0.0/8", "http://11.1.2.3", false},
+        {"::/0", "http://a.example", false},
+        {"10.1.2.3:5000", "http://10.1.2.3:5000", true},
+        {"2.3", "http://10.1.2.3", false},
+        {"fd00::1", "http://[fd00:0::1]:5000", true},
+        {"[fd00::1]:5000", "http://[fd00::1]:5000", true},
+        {"[fd00::1]:5000", "http://[fd00::1]", false},
+        {"fd00::/8", "http://[fd00::1]", true},
+        {". *. :5000 [ /", "http://a.example:5000", false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct url_place server;
+
+        assert_true(url_place_read(rows[i].url, &server));
+        if (no_proxy_lists(rows[i].list, &server) != rows[i].is_listed) {
+            fail_msg("\"%s\" is wrong about %s", rows[i].list, rows[i].url);
+        }
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -148,6 +190,7 @@ int main(void)
         TEST(test_blocking__fails_on_a_body_over_the_limit),
         TEST(test_blocking__follows_only_the_redirects_that_are_allowed),
         TEST(test_blocking__uses_no_proxy_for_this_machine),
+        cmocka_unit_test(test_no_proxy__accepts_the_forms_of_go_and_curl),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

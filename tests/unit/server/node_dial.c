@@ -290,6 +290,41 @@ static void test_dial__a_single_address_that_is_back_is_used(void **state)
     assert_false(dead_address_is_known((struct sockaddr *)&address));
 }
 
+/* Responds to every other request, and closes the connection at the rest. */
+static void *serve_once(void *data)
+{
+    char request[1024];
+    int fd;
+
+    (void)data;
+    while ((fd = accept(trial.deaf, NULL, NULL)) >= 0) {
+        while (read(fd, request, sizeof request) > 0 && ++trial.n_requests % 2 == 1) {
+            dprintf(fd, "HTTP/1.1 204 No Content\r\n%s\r\n",
+                    trial.n_requests == 5 ? "Connection: close\r\n" : "");
+        }
+        close(fd);
+    }
+    return NULL;
+}
+
+static void test_dial__a_change_is_not_sent_again_after_a_kept_connection_closes(void **state)
+{
+    const struct blocking_request once = {.timeout_ms = CONNECT_MS, .sends_once = true};
+    pthread_t thread;
+
+    (void)state;
+    start("", 0);
+    assert_int_equal(listen(trial.deaf, 8) | shutdown(trial.filler, SHUT_RDWR), 0);
+    assert_int_equal(pthread_create(&thread, NULL, serve_once, NULL), 0);
+    assert_true(ask_blocking());
+    assert_false(send_blocking("POST", once));
+    assert_int_equal(trial.n_requests, 2);
+    assert_true(ask_blocking() && ask_blocking());
+    assert_int_equal(trial.n_requests, 5); /* A read is repeated. */
+    shutdown(trial.deaf, SHUT_RDWR);
+    pthread_join(thread, NULL);
+}
+
 /* A node at DEAD that accepts connections. */
 struct unwell {
     const char *status; /* NULL: it never answers. */
@@ -388,6 +423,7 @@ int main(void)
         TEST(test_dial__a_single_dead_address_keeps_the_limits),
         TEST(test_dial__a_redirect_repeats_no_request),
         TEST(test_dial__a_single_address_that_is_back_is_used),
+        TEST(test_dial__a_change_is_not_sent_again_after_a_kept_connection_closes),
         TEST(test_dial__a_command_uses_an_address_that_is_ready),
         TEST(test_dial__a_command_uses_a_slow_address_if_there_is_no_other),
     };
