@@ -238,6 +238,7 @@ def follow(cluster, heading, tmp_path, name="alice"):
     variables = command.environment(cluster, node=1)
     variables["PATH"] = f"{caisson.BINARY.parent}:{variables['PATH']}"
     (tmp_path / "new-password").write_text("another long password\n")
+    (tmp_path / "own-password").write_text("the new password of the admin\n")
     assert blocks
     for block in blocks:
         if "ca forget" in block:
@@ -246,6 +247,9 @@ def follow(cluster, heading, tmp_path, name="alice"):
         done = subprocess.run(["bash", "-euo", "pipefail", "-c", block.replace("alice", name)], env=variables,
                               cwd=tmp_path, capture_output=True, text=True, timeout=120, check=False)
         assert done.returncode == 0 and "version 0.9" not in done.stderr, done
+        if "own-password" in block:
+            cluster.admin = ("admin", "the new password of the admin")
+            variables["CAISSON_PASSWORD"] = cluster.admin[1]
 
 
 @pytest.mark.slow
