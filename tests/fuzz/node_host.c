@@ -1,10 +1,14 @@
-/* Fuzz target: the headers Host and Origin. Input: a host, a line feed, an origin. */
+/* Fuzz target: the headers Host and Origin, and NO_PROXY. Input: a host, a line feed, and an origin
+ * or a list. */
 
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "node/core/host.h"
+#include "node/core/peers/environment_proxy.h"
+#include "node/core/peers/url_place.h"
 
 #include <arpa/inet.h>
+#include <stdio.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -47,6 +51,24 @@ static void check_host(const struct host *host, struct bytes text)
     buffer_release(&origin);
 }
 
+/* No other entry of a list keeps a host's own entry from counting. */
+static void check_no_proxy(const struct host *host, struct bytes others)
+{
+    struct url_place server = {.port = host->port};
+    struct host bare = *host;
+    struct buffer list;
+
+    bare.port = 0;
+    buffer_init(&list, others.size + 1000);
+    write_host(&bare, &list);
+    snprintf(server.host, sizeof server.host, "%s", buffer_string(&list));
+    buffer_clear(&list);
+    buffer_print(&list, BYTES_FMT ",", BYTES_ARG(others));
+    write_host(host, &list);
+    CHECK(no_proxy_lists(buffer_string(&list), &server) || server.host[0] == '.');
+    buffer_release(&list);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct bytes all = bytes_of(data, size), text, origin;
@@ -59,6 +81,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     is_host = host_read(text, &host);
     if (is_host) {
         check_host(&host, text);
+        check_no_proxy(&host, origin);
     }
     if (host_has_origin(text, origin)) {
         CHECK(is_host && bytes_find(origin, ' ') < 0 && bytes_find(origin, '@') < 0);

@@ -190,7 +190,7 @@ def test_no_proxy_and_upper_case(border, binary):
     for variables in ({"http_proxy": proxy, "NO_PROXY": "other.example,.example"},
                       {"HTTP_PROXY": proxy}):
         done = status(binary, "http://registry.example:5000", ("unshare", "--net"), **variables)
-        assert "resolve host" in done.stderr.lower(), done
+        assert "cannot be looked up" in done.stderr, done
     done = status(binary, "http://registry.example:5000", ("unshare", "--net"), http_proxy=proxy)
-    assert "resolve host" not in done.stderr.lower() and done.returncode != 0, done
+    assert "cannot be looked up" not in done.stderr and done.returncode != 0, done
     assert border.seen == []
