@@ -291,6 +291,27 @@ static bool is_too_much(const struct guard *guard, const struct raft_append_entr
            (guard->is_machine_full || ((guard->is_log_full || guard->is_log_stalled) && is_long));
 }
 
+/* Does the request bring back an entry that was cut from the log, but that a write or a send still
+ * holds? libraft counts references by index and term, in a hash table. It would mix up the two
+ * copies, free the new one, and count the old write for it. */
+static bool has_returning_entry(struct raft *raft, const struct raft_append_entries *request)
+{
+    for (unsigned i = 0; i < request->n_entries && raft->log.refs_size > 0; i++) {
+        raft_index index = request->prev_log_index + 1 + i;
+        raft_term term = request->entries[i].term;
+        const struct raft_entry *own = guard_entry_at(raft, index);
+        const struct raft_entry_ref *ref = &raft->log.refs[(index - 1) % raft->log.refs_size];
+
+        while (ref != NULL && !(ref->count > 0 && ref->index == index && ref->term == term)) {
+            ref = ref->next;
+        }
+        if (ref != NULL && (own == NULL || own->term != term)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void drop_entries(struct raft_append_entries *request)
 {
     raft_free(request->entries[0].batch);
@@ -375,6 +396,9 @@ static void recv_append_entries(struct guard *guard, struct raft_message *messag
         drop_entries(request);
     }
     skip_compacted(guard, request);
+    if (has_returning_entry(guard_raft(guard), request)) {
+        drop_entries(request);
+    }
     end = request->prev_log_index + request->n_entries;
     if (request->leader_commit > end) {
         request->leader_commit = end;

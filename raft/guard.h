@@ -43,6 +43,8 @@
  *   disk           a failed write stops the process (fail_stop)
  *   full disk      entries that cannot be stored or applied are left out of requests, which are
  *                  answered as heartbeats
+ *   returns        an entry that was cut from the log is left out in the same way until libraft
+ *                  has released it; 0.15 would apply freed memory
  *   lengths        entries are whole 8-byte words; others never enter the log */
 
 struct guard_put;

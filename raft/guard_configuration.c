@@ -31,17 +31,6 @@ static void copy(struct raft_configuration *to, const struct raft_configuration 
     }
 }
 
-/* In libraft's log, a ring whose first entry is offset + 1. NULL: not in the log (any more). */
-static const struct raft_entry *entry_at(struct raft *raft, raft_index index)
-{
-    const struct raft_log *log = &raft->log;
-
-    if (index <= log->offset || index > raft_last_index(raft)) {
-        return NULL;
-    }
-    return &log->entries[(log->front + (size_t)(index - 1 - log->offset)) % log->size];
-}
-
 void guard_configuration_keep(struct guard *guard, const struct raft_snapshot *snapshot)
 {
     copy(&guard->configuration, &snapshot->configuration);
@@ -59,7 +48,7 @@ static bool cuts_at_or_below(struct raft *raft, const struct raft_append_entries
 {
     for (unsigned i = 0; i < request->n_entries; i++) {
         raft_index at = request->prev_log_index + 1 + i;
-        const struct raft_entry *entry = entry_at(raft, at);
+        const struct raft_entry *entry = guard_entry_at(raft, at);
 
         if (entry != NULL && entry->term != request->entries[i].term) {
             return at <= index;
@@ -74,7 +63,7 @@ struct guard_hidden guard_configuration_hide(struct guard *guard,
     struct raft *raft = guard_raft(guard);
     struct guard_hidden hidden = {raft->configuration_index, raft->configuration_uncommitted_index};
 
-    if (hidden.uncommitted == 0 || entry_at(raft, hidden.committed) != NULL ||
+    if (hidden.uncommitted == 0 || guard_entry_at(raft, hidden.committed) != NULL ||
         !cuts_at_or_below(raft, request, hidden.uncommitted)) {
         return (struct guard_hidden){0};
     }
@@ -96,7 +85,7 @@ void guard_configuration_show(struct guard *guard, struct guard_hidden hidden)
 bool guard_configuration_follows(struct raft *raft, raft_index index)
 {
     for (raft_index at = index; at <= raft_last_index(raft); at++) {
-        const struct raft_entry *entry = entry_at(raft, at);
+        const struct raft_entry *entry = guard_entry_at(raft, at);
 
         if (entry != NULL && entry->type == RAFT_CHANGE) {
             return true;
@@ -115,7 +104,7 @@ void guard_configuration_cut(struct guard *guard, raft_index index)
         return;
     }
     for (at = index - 1; at > raft->log.offset; at--) {
-        const struct raft_entry *entry = entry_at(raft, at);
+        const struct raft_entry *entry = guard_entry_at(raft, at);
         struct reason why;
 
         CHECK(entry != NULL);

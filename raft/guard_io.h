@@ -44,6 +44,17 @@ static inline struct raft *guard_raft(const struct guard *guard)
     return guard->io.data;
 }
 
+/* In libraft's log, a ring whose first entry is offset + 1. NULL: not in the log (any more). */
+static inline const struct raft_entry *guard_entry_at(struct raft *raft, raft_index index)
+{
+    const struct raft_log *log = &raft->log;
+
+    if (index <= log->offset || index > raft_last_index(raft)) {
+        return NULL;
+    }
+    return &log->entries[(log->front + (size_t)(index - 1 - log->offset)) % log->size];
+}
+
 /* The original indexes of the configuration that guard_configuration_hide() has hidden. */
 struct guard_hidden {
     raft_index committed, uncommitted; /* uncommitted 0: nothing is hidden. */

@@ -7,10 +7,11 @@
 #include <raft.h>
 #include <stdlib.h>
 
+/* libraft never fills the one word of a barrier, which goes to the disk and to other members. */
 static void *heap_malloc(void *data, size_t size)
 {
     (void)data;
-    return memory_alloc(size);
+    return size <= sizeof(uint64_t) ? memory_zero(size) : memory_alloc(size);
 }
 
 static void heap_free(void *data, void *memory)

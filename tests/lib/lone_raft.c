@@ -257,10 +257,11 @@ void lone_receive(struct lone *lone, raft_term term, raft_index previous, raft_t
     request->n_entries = n;
     request->entries = n > 0 ? raft_calloc(n, sizeof *request->entries) : NULL;
     for (unsigned i = 0; i < n; i++) {
-        request->entries[i] = (struct raft_entry){.term = term,
-                                                  .type = RAFT_COMMAND,
-                                                  .buf = {batch + i * length, length},
-                                                  .batch = batch};
+        request->entries[i] =
+            (struct raft_entry){.term = lone->entry_term != 0 ? lone->entry_term : term,
+                                .type = RAFT_COMMAND,
+                                .buf = {batch + i * length, length},
+                                .batch = batch};
     }
     lone->recorder.recv(&lone->recorder.io, &message);
 }

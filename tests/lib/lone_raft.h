@@ -49,6 +49,7 @@ struct lone {
     struct guard guard;
     struct raft raft;
     struct raft_fsm machine;
+    raft_term entry_term; /* The term of lone_receive()'s entries; 0: that of their leader. */
 };
 
 /* Start the server. The arguments choose what the recorder loads: see its members. */

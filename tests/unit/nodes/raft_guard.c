@@ -3,6 +3,7 @@
 
 #include "raft/guard.h"
 #include "raft/guard_io.h"
+#include "raft/heap.h"
 #include "tests/lib/lone_raft.h"
 
 #include <raft/fixture.h>
@@ -189,6 +190,50 @@ static void test_guard__answers_wait_for_the_disk_after_a_truncation(void **stat
     lone_stored(&lone);
     assert_int_equal(last_result(&lone)->last_log_index, 3);
     lone_close(&lone);
+}
+
+/* libraft would free the entry's new copy when its writes end, and count it as stored twice. */
+static void test_guard__a_replaced_entry_returns_only_after_its_first_write(void **state)
+{
+    struct lone lone;
+
+    (void)state;
+    lone_open(&lone);
+    lone_receive(&lone, 2, 1, 1, 1, 8, 1); /* On its way to the disk, */
+    lone_receive(&lone, 2, 1, 1, 2, 8, 1); /* repeated, which is no return, */
+    assert_int_equal(raft_last_index(&lone.raft), 3);
+    lone_receive(&lone, 3, 1, 1, 1, 8, 1); /* replaced, */
+    lone.entry_term = 2;
+    lone_receive(&lone, 4, 1, 1, 1, 8, 1); /* and brought back. */
+    assert_int_equal(lone.recorder.n_appends, 3);
+    assert_int_equal(last_result(&lone)->rejected, 0);
+    assert_int_equal(last_result(&lone)->last_log_index, 1);
+    lone_stored(&lone);
+    lone_receive(&lone, 4, 1, 1, 1, 8, 1);
+    assert_int_equal(lone.recorder.n_appends, 3);
+    while (lone.recorder.n_appends > 0) {
+        lone_stored(&lone);
+    }
+    assert_int_equal(last_result(&lone)->last_log_index, 2);
+    assert_int_equal(lone.raft.last_stored, 2);
+    lone_close(&lone);
+}
+
+static void test_guard__a_barrier_holds_no_old_memory(void **state)
+{
+    const struct raft_log *log;
+    struct cluster cluster;
+
+    (void)state;
+    heap_install();
+    cluster_open(&cluster, true);
+    assert_int_equal(raft_fixture_start(&cluster.fixture), 0);
+    assert_true(raft_fixture_step_until_state_is(&cluster.fixture, 0, RAFT_LEADER, 8000));
+    log = &server(&cluster, 0)->log;
+    assert_int_equal(log->entries[1].type, RAFT_BARRIER);
+    assert_memory_equal(log->entries[1].buf.base, (char[8]){0}, 8);
+    cluster_close(&cluster);
+    raft_heap_set_default();
 }
 
 static void test_guard__entries_that_are_not_whole_words_are_dropped(void **state)
@@ -465,6 +510,8 @@ int main(void)
         cmocka_unit_test(test_guard__commit_counts_up_to_what_the_request_proved),
         cmocka_unit_test(test_guard__answer_of_an_older_term_is_not_sent),
         cmocka_unit_test(test_guard__answers_wait_for_the_disk_after_a_truncation),
+        cmocka_unit_test(test_guard__a_replaced_entry_returns_only_after_its_first_write),
+        cmocka_unit_test(test_guard__a_barrier_holds_no_old_memory),
         cmocka_unit_test(test_guard__entries_that_are_not_whole_words_are_dropped),
         cmocka_unit_test(test_guard__long_entries_do_not_pile_up_for_a_full_disk),
         cmocka_unit_test(test_guard__no_candidacy_while_the_disk_is_behind),
