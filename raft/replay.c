@@ -18,8 +18,8 @@
 #define BEHIND_ENTRIES 512u
 #define NOTE_MS        1000u
 
-/* A function of libraft that its header does not declare: apply up to the commit index. Works in
- * every role, and returns 0 or an error of the state machine. */
+/* A function of libraft that its header does not declare: apply up to the commit index. It is for
+ * leaders and followers, and returns 0 or an error of the state machine. */
 int replicationApply(struct raft *raft);
 
 uint64_t replay_committed(const struct consensus *consensus)
@@ -122,18 +122,26 @@ static void repeat_commit_index(struct consensus *consensus)
     }
 }
 
-/* Without a leader: committed entries remain committed under the next one. */
+/* Without a leader: committed entries remain committed under the next one. A candidate applies them
+ * as a follower of nobody. The two roles share a union, so its votes must be restored. */
 static void apply_known(struct consensus *consensus)
 {
     struct raft *raft = &consensus->raft;
+    const struct raft before = *raft;
 
     if (consensus->replay.committed > raft_last_index(raft)) {
         return; /* A leader's snapshot is on its way to the disk. */
     }
     raft->commit_index = consensus->replay.committed;
+    raft->state = RAFT_FOLLOWER;
+    raft->follower_state.current_leader.id = 0;
+    raft->follower_state.current_leader.address = NULL;
     if (replicationApply(raft) != 0) {
         fail_stop("the log cannot be applied: %s", raft_errmsg(raft));
     }
+    CHECK(raft->state == RAFT_FOLLOWER);
+    raft->state = before.state;
+    raft->follower_state = before.follower_state;
 }
 
 void replay_begin(struct consensus *consensus)

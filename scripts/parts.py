@@ -203,8 +203,13 @@ LONG_PARTS = {
     **{f"long-{group}": Part(f"the slow and long tests of: {features}", "--long", [
         *PROGRAMS, *TOOLS, Pytest(files_of(features), LONG)]) for group, features in GROUPS.items()},
     "alone": Part("the tests with tight time limits", "--long", [*PROGRAMS, Pytest(END_TO_END, ALONE, workers=1)]),
-    "simulator": Part("all seeds of the simulator, and the seeded bugs", "--tests", [
+    "simulator": Part("all seeds of the simulator, also with a sanitized libraft, and the seeded bugs", "--tests", [
         Build("release"), Ctest("release", "^sim/"),
+        Check("the source of libraft", "scripts/unpack-libraft --source"),
+        Build("release", ["sim_world_checked"]),
+        Together([Check(f"the simulator with libraft's assertions and sanitizers: {seeds}",
+                        f"build/tests/sim_world_checked {seeds}")
+                  for seeds in ("--pinned", "--seeds 1 250", "--seeds 251 250")]),
         Check("seeded bugs are caught", f"scripts/in-memory scripts/seeded-bugs --jobs {CORES}")]),
     "sanitized-units": Part("the unit tests with sanitizers", "--clang", [Build("asan"), Ctest("asan", ".")]),
     "fuzz": Part("every fuzz target", "--clang", [

@@ -163,8 +163,6 @@ endforeach()
 # network. It defines libuv's functions and base/stream/stream.h itself; the rest that the product calls comes by
 # --wrap.
 file(GLOB files CONFIGURE_DEPENDS sim/world/*.c)
-add_executable(sim_world ${files})
-target_link_libraries(sim_world PRIVATE caisson_warnings caisson_node)
 # longjmp between stacks is what fibers do.
 set_source_files_properties(sim/world/engine.c PROPERTIES COMPILE_OPTIONS "-U_FORTIFY_SOURCE")
 set(wrapped open close pread pwrite fdatasync fsync fallocate fstat stat rename unlink unlinkat mkdir
@@ -173,7 +171,26 @@ set(wrapped open close pread pwrite fdatasync fsync fallocate fstat stat rename 
     random_bytes random_u64 stream_listen storage_open
     storage_set_vote guard_stored_end guard_recv fail_stop assert_failed log_line log_enabled)
 list(TRANSFORM wrapped PREPEND "-Wl,--wrap=")
-target_link_options(sim_world PRIVATE ${wrapped})
+function(add_simulator name)
+    add_executable(${name} ${ARGN})
+    target_link_libraries(${name} PRIVATE caisson_warnings caisson_node)
+    target_link_options(${name} PRIVATE ${wrapped})
+endfunction()
+add_simulator(sim_world ${files})
+
+# The same with a libraft that has assertions and sanitizers, which Debian's binary lacks. The linker prefers these
+# objects to that archive. The sources come from `scripts/unpack-libraft --source`.
+file(GLOB raft_sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/build/libraft-source/src/*.c)
+list(FILTER raft_sources EXCLUDE REGEX "/(uv[a-z_]*|fixture|compress|syscall)\\.c$")
+if(raft_sources)
+    set(sanitizers -fsanitize=address,undefined -fno-sanitize-recover=all)
+    add_library(raft_checked OBJECT EXCLUDE_FROM_ALL ${raft_sources})
+    target_compile_options(raft_checked PRIVATE ${sanitizers} -UNDEBUG -D_GNU_SOURCE -fno-omit-frame-pointer -w)
+    add_simulator(sim_world_checked EXCLUDE_FROM_ALL ${files})
+    target_compile_definitions(sim_world_checked PRIVATE CAISSON_ASAN) # It must tell the sanitizer of its fibers.
+    target_link_libraries(sim_world_checked PRIVATE raft_checked ${sanitizers})
+endif()
+
 # 500 seeds in four shards (scripts/soak draws fresh ones); seeds that found mistakes; mistakes on purpose, that
 # must be found.
 # The rarest of these mistakes get only the faults that reveal them (sim/world/faults.c), which keeps their search short.

@@ -28,8 +28,13 @@
 #include <unistd.h>
 
 #define SEEDS_PER_CHILD 25u
-#define SECONDS_MAX     60 /* That a child may compute: on a busy machine it may take much longer. */
 #define SHARED_MEMORY   "/dev/shm"
+/* The time that a child may compute: on a busy machine it may take much longer. */
+#ifdef CAISSON_ASAN
+#define SECONDS_MAX 600
+#else
+#define SECONDS_MAX 60
+#endif
 
 static const char *const bug_names[] = {
 #define X(id, name) name,
@@ -38,7 +43,7 @@ static const char *const bug_names[] = {
 };
 
 /* Seeds that found a mistake of the product's once, before it was fixed. */
-static const uint64_t pinned[] = {20, 50, 52, 177, 231, 261, 331, 384, 501, 615, 1442, 3655};
+static const uint64_t pinned[] = {20, 50, 52, 70, 177, 231, 261, 331, 384, 501, 615, 1442, 3655};
 
 struct arguments {
     uint64_t from, count;
@@ -56,8 +61,8 @@ struct tally {
 
 static void tell_failure(const struct arguments *arguments, uint64_t seed, const char *text)
 {
-    printf("seed %llu FAILED: %s\n  replay: sim_world --replay %llu%s%s --trace\n",
-           (unsigned long long)seed, text, (unsigned long long)seed,
+    printf("seed %llu FAILED: %s\n  replay: %s --replay %llu%s%s --trace\n",
+           (unsigned long long)seed, text, program_invocation_short_name, (unsigned long long)seed,
            arguments->bug != BUG_NONE ? " --bug " : "",
            arguments->bug != BUG_NONE ? bug_names[arguments->bug] : "");
     fflush(stdout);
