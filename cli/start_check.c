@@ -2,6 +2,7 @@
 
 #include "base/address.h"
 #include "base/memory.h"
+#include "base/tls/algorithms.h"
 #include "cli/service_user.h"
 #include "node/cluster/shared_secret.h"
 #include "node/cluster/standing.h"
@@ -112,6 +113,9 @@ static enum error check_files(const struct config *config, struct start_check *c
 {
     data_verdict_read(config->data_dir, &check->verdict);
     *identity = check->verdict.identity;
+    if (algorithms_check(why) != OK) {
+        return ERROR_UNSUPPORTED;
+    }
     if (config->file[0] != '\0' && faccessat(AT_FDCWD, config->file, R_OK, AT_EACCESS) != 0 &&
         errno == EACCES) {
         return fail(why, ERROR_DENIED,

@@ -8,6 +8,7 @@
 #include "base/pack.h"
 #include "base/password.h"
 #include "base/random.h"
+#include "base/tls/algorithms.h"
 #include "base/tls/tls_authority.h"
 #include "base/tls/tls_names.h"
 #include "node/cluster/files.h"
@@ -156,12 +157,13 @@ enum error cluster_make_identity(struct cluster_files *files, struct buffer *ca_
                                  struct reason *why)
 {
     struct node_identity *identity = &files->identity;
+    enum error error = algorithms_check(why);
 
     random_hex(identity->cluster, 16);
     do {
         identity->member = random_u64();
     } while (identity->member == 0);
-    return cluster_make_certificates(files, ca_key, why);
+    return error == OK ? cluster_make_certificates(files, ca_key, why) : error;
 }
 
 enum error cluster_make_token(const struct cluster_files *files, struct join_token *out,

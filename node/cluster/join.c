@@ -9,6 +9,7 @@
 #include "base/json.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/tls/algorithms.h"
 #include "base/tls/tls.h"
 #include "base/tls/tls_chain.h"
 #include "base/tls/tls_context.h"
@@ -401,9 +402,12 @@ enum error join_cluster(struct cluster_files *files, const struct join_options *
 {
     struct join join = {.files = files, .options = options};
     struct reason reason = {""};
-    enum error error = take_invitation(&join, &reason);
+    enum error error = algorithms_check(&reason);
 
     PRE(options->n_peers > 0 && files->identity.name[0] != '\0');
+    if (error == OK) {
+        error = take_invitation(&join, &reason);
+    }
     if (error == OK) {
         error = cluster_files_check_place(files, &reason);
     }

@@ -8,6 +8,7 @@
 #include "base/log_writer.h"
 #include "base/mailbox.h"
 #include "base/memory.h"
+#include "base/tls/algorithms.h"
 #include "base/turn.h"
 #include "node/access/directory/directories.h"
 #include "node/access/directory/library.h"
@@ -314,8 +315,9 @@ static void signals_setup(struct node *node)
 
 static enum error node_open(struct node *node, struct reason *why)
 {
-    enum error error = take_over_at_start(node, why);
+    enum error error = algorithms_check(why);
 
+    error = error != OK ? error : take_over_at_start(node, why);
     error = error != OK ? error : node_state_open(node, why);
     return error == OK ? node_workers_open(node, why) : error;
 }

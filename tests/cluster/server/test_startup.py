@@ -256,3 +256,16 @@ def test_a_node_says_where_its_clients_reach_it(tmp_path, binary):
                 assert process.wait(60) == 0
         finally:
             process.kill()
+
+
+def test_fips_mode_is_refused_in_one_sentence(run, tmp_path):
+    (tmp_path / "fips.cnf").write_text("openssl_conf=a\n[a]\nalg_section=b\n[b]\ndefault_properties=fips=yes\n")
+    fips = {"OPENSSL_CONF": str(tmp_path / "fips.cnf")}
+    old, new = (("--data-dir", tmp_path / name, "--name", name) for name in ("old", "new"))
+    (tmp_path / "token").write_text(json.loads(run("cluster", "init", *old, "-o", "json").stdout)["token"])
+    for words in (("cluster", "init", *new), ("serve", *old), ("serve", "--check", *old),
+                  ("cluster", "join", *new, "--peer", "127.0.0.1:1", "--token-file", tmp_path / "token")):
+        done = run(*words, env=fips)
+        assert done.returncode == 1 and "FIPS mode is not supported" in done.stderr.splitlines()[-1], done
+    assert not (tmp_path / "new").exists()
+    assert run("version", env=fips).returncode == 0
