@@ -409,7 +409,7 @@ static enum error read_and_check(struct bytes certificate, struct bytes key, str
     if (leaf == NULL) {
         goto done;
     }
-    cas = tls_read_cas(ca, why);
+    cas = tls_read_whole(ca, "CA certificate", why);
     if (cas == NULL) {
         goto done;
     }

@@ -45,31 +45,23 @@ STACK_OF(X509) * tls_read_all(struct bytes pem, bool *is_whole)
     return all;
 }
 
-bool tls_chain_is_whole(struct bytes pem)
+STACK_OF(X509) * tls_read_whole(struct bytes pem, const char *what, struct reason *why)
 {
     bool is_whole;
+    STACK_OF(X509) *all = tls_read_all(pem, &is_whole);
 
-    sk_X509_pop_free(tls_read_all(pem, &is_whole), X509_free);
-    return is_whole;
-}
-
-STACK_OF(X509) * tls_read_cas(struct bytes pem, struct reason *why)
-{
-    X509 *first = tls_read_certificate(pem, "CA certificate", why);
-    STACK_OF(X509) * all;
-    bool is_whole;
-
-    if (first == NULL) {
-        return NULL;
+    if (sk_X509_num(all) == 0) {
+        X509_free(tls_read_certificate(pem, what, why)); /* It names the cause. */
+    } else if (!is_whole) {
+        (void)fail(
+            why, ERROR_INVALID,
+            "%s: the certificate chain is damaged or incomplete, or has over %u certificates", what,
+            TLS_AUTHORITIES_MAX);
+    } else {
+        return all;
     }
-    X509_free(first);
-    all = tls_read_all(pem, &is_whole);
-    if (!is_whole) {
-        (void)fail(why, ERROR_INVALID, "CA certificate: one of the certificates is damaged");
-        sk_X509_pop_free(all, X509_free);
-        all = NULL;
-    }
-    return all;
+    sk_X509_pop_free(all, X509_free);
+    return NULL;
 }
 
 bool tls_authorities_have(struct bytes authorities, const uint8_t sha256[32])

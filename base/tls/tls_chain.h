@@ -41,7 +41,4 @@ bool tls_chain_covers(struct bytes name, struct bytes host);
  * certificate? That is false for one that has expired, or that has another name. */
 bool tls_is_of_another_ca(long verify_result);
 
-/* False: a certificate in the text is damaged or cut off. Other text between them is fine. */
-bool tls_chain_is_whole(struct bytes pem);
-
 #endif

@@ -7,7 +7,6 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "base/plain_text.h"
 #include "base/tls/tls.h"
 #include "base/tls/tls_chain.h"
 #include "base/tls/tls_names.h"
@@ -15,13 +14,11 @@
 #include "base/tls/tls_verify.h"
 
 #include <openssl/err.h>
-#include <openssl/pem.h>
 #include <openssl/x509v3.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #define CIPHERS_CLIENTS "ECDHE+AESGCM:ECDHE+CHACHA20"
-#define CHAIN_MAX       8
 /* Intermediates between a node's certificate and a trusted CA: each replaced CA adds one. */
 #define DEPTH_MAX 8
 
@@ -108,38 +105,18 @@ static int choose_protocol(SSL *ssl, const unsigned char **out, unsigned char *o
 /* The leaf, then the rest of the chain from the same PEM text. */
 static enum error use_chain(SSL_CTX *ssl, struct bytes pem, struct reason *why)
 {
-    X509 *leaf = tls_read_certificate(pem, "certificate", why);
-    BIO *bio;
-    int used;
+    STACK_OF(X509) *chain = tls_read_whole(pem, "certificate", why);
+    X509 *leaf;
+    bool used;
 
-    if (leaf == NULL) {
+    if (chain == NULL) {
         return ERROR_INVALID;
     }
-    used = SSL_CTX_use_certificate(ssl, leaf);
+    leaf = sk_X509_shift(chain);
+    used = SSL_CTX_use_certificate(ssl, leaf) == 1 && SSL_CTX_set1_chain(ssl, chain) == 1;
     X509_free(leaf);
-    if (used != 1) {
-        return tls_fail(why, ERROR_INVALID, "certificate");
-    }
-    CHECK(plain_text(&pem, why) == OK); /* As it was for the leaf. */
-    bio = BIO_new_mem_buf(pem.data, (int)pem.size);
-    CHECK(bio != NULL);
-    for (int i = 0; i < CHAIN_MAX; i++) {
-        X509 *next = PEM_read_bio_X509(bio, NULL, tls_no_passphrase, NULL);
-
-        if (next == NULL) {
-            break;
-        }
-        if (i > 0 && SSL_CTX_add1_chain_cert(ssl, next) != 1) {
-            used = 0;
-        }
-        X509_free(next);
-    }
-    BIO_free(bio);
-    if (used != 1) {
-        return tls_fail(why, ERROR_INVALID, "certificate chain");
-    }
-    ERR_clear_error();
-    return OK;
+    sk_X509_pop_free(chain, X509_free);
+    return used ? OK : tls_fail(why, ERROR_INVALID, "certificate");
 }
 
 static enum error use_identity(SSL_CTX *ssl, const struct tls_options *options, struct reason *why)
@@ -174,7 +151,7 @@ static enum error use_identity(SSL_CTX *ssl, const struct tls_options *options, 
  * only the digest of one. All have the same name. */
 static enum error use_cas(SSL_CTX *ssl, struct bytes pem, struct reason *why)
 {
-    STACK_OF(X509) *all = tls_read_cas(pem, why);
+    STACK_OF(X509) *all = tls_read_whole(pem, "CA certificate", why);
     bool used;
 
     if (all == NULL) {
@@ -332,10 +309,25 @@ void tls_context_share(struct tls_context *context, void *native_context)
     CHECK(pthread_mutex_unlock(&context->lock) == 0);
 }
 
+/* Members ignore the dates of their CAs, but clients reject a chain with any expired issuer. */
 void tls_context_period(struct tls_context *context, struct tls_period *out)
 {
+    STACK_OF(X509) *chain = NULL;
+    X509 *subject;
+
     CHECK(pthread_mutex_lock(&context->lock) == 0);
-    tls_read_period(SSL_CTX_get0_certificate(context->ssl), out);
+    subject = SSL_CTX_get0_certificate(context->ssl);
+    tls_read_period(subject, out);
+    CHECK(SSL_CTX_get0_chain_certs(context->ssl, &chain) == 1);
+    for (int i = 0; context->role == TLS_CLIENTS && i < sk_X509_num(chain); i++) {
+        struct tls_period period;
+
+        if (X509_check_issued(sk_X509_value(chain, i), subject) == X509_V_OK) {
+            subject = sk_X509_value(chain, i);
+            tls_read_period(subject, &period);
+            *out = period.ends_s < out->ends_s ? period : *out;
+        }
+    }
     CHECK(pthread_mutex_unlock(&context->lock) == 0);
 }
 

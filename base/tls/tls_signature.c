@@ -83,7 +83,7 @@ bool tls_text_is_signed(struct bytes cas, struct bytes bridges, struct bytes tex
                         struct bytes signature)
 {
     struct reason why;
-    STACK_OF(X509) *list = tls_read_cas(cas, &why);
+    STACK_OF(X509) *list = tls_read_whole(cas, "CA certificate", &why);
     bool is_signed = false;
 
     if (list != NULL) {

@@ -6,7 +6,6 @@
 #include "base/plain_text.h"
 #include "base/sha256.h"
 #include "base/tls/tls.h"
-#include "base/tls/tls_chain.h"
 #include "base/tls/tls_clock.h"
 #include "base/tls/tls_context.h"
 #include "node/core/config.h"
@@ -108,9 +107,6 @@ enum error client_tls_take(const struct config *config, const struct client_tls_
         error = OK;
     } else if (pair->error != OK) {
         error = fail(why, pair->error, "%s", pair->why.text);
-    } else if (when == CLIENT_TLS_SETTLED && !tls_chain_is_whole(texts[0])) {
-        error = fail(why, ERROR_INVALID, "the certificate chain in %s is damaged or incomplete",
-                     config->tls_certificate);
     } else {
         error = open_pair(config, pair, present, out, why);
     }

@@ -1,6 +1,7 @@
 """TLS for clients over real sockets: versions, a certificate whose files change, the wrong protocol on
 either kind of port, and clients that stall."""
 import json
+import re
 import signal
 import ssl
 import subprocess
@@ -129,10 +130,32 @@ def test_changed_files_need_no_signal(tmp_path, binary):
         assert shown() == made["second"]
         (tmp_path / "third" / "certificate.pem").write_text(leaf + issuer + "Ordered by the web team.\n")
         caisson.wait_until(lambda: shown() == made["third"], 60, "the third certificate")
-        # Whoever sends the signal, or starts a node, gets as much of a chain as there is.
+        # A signal does not force a damaged chain on the node.
         (tmp_path / "third" / "certificate.pem").write_text(leaf + issuer[:200])
         node.process.send_signal(signal.SIGHUP)
-        node.wait_for_log("SIGHUP: new client connections now use the certificate in")
+        node.wait_for_log("the old TLS certificate remains in use")
+
+
+def test_an_intermediate_certificate_that_expires_first_is_reported(tmp_path, binary):
+    issuer = tmp_path / "issuer"
+    issuer.mkdir()
+    make_expired(issuer)
+    with running(tmp_path, binary) as node:
+        node.process.terminate()
+        assert node.process.wait(60) == 0
+        leaf = subprocess.check_output(["openssl", "req", "-x509", "-key", tmp_path / "key.pem", "-subj", "/CN=leaf",
+                                        "-config", "/dev/null",
+                                        "-CA", issuer / "certificate.pem", "-CAkey", issuer / "key.pem"])
+        (tmp_path / "certificate.pem").write_bytes(leaf + (issuer / "certificate.pem").read_bytes())
+        node.launch(binary)
+
+        def is_reported():
+            with node.connect() as connection:
+                return re.search(rb'certificate_expiry_seconds{.*kind="clients".*} -', get(connection, "/metrics")[1])
+        caisson.wait_until(is_reported, 30, "the metric is negative")
+        done = subprocess.run([binary, "doctor", "--config", tmp_path / "node.yaml"], check=False,
+                              capture_output=True, text=True, timeout=60)
+        assert "expired at 2020-02-01" in done.stdout, done
 
 
 @pytest.mark.long

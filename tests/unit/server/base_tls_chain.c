@@ -404,6 +404,77 @@ static void test_tls_chain__clients_show_what_they_are_asked_for(void **state)
     test_ca_release(&other);
 }
 
+/* --- the chain of a server -------------------------------------------------------------------- */
+
+/* letters: the certificates in the file. 'l' is the leaf, which lasts 5 days, and 'm' its issuer.
+ * 'r' is the root, and 'o' belongs to another chain. '-' removes the previous line end. */
+static enum error serve(const char *letters, int middle_days, int root_days, int64_t *days)
+{
+    struct pair root = make("root", &(struct spec){NULL, NULL, true, -9, root_days}, NULL);
+    struct pair middle = make("middle", &(struct spec){NULL, NULL, true, -9, middle_days}, &root);
+    struct pair leaf = make("leaf", &(struct spec){"DNS:a.example", NULL, false, 0, 5}, &middle);
+    struct pair other = make("other", &(struct spec){NULL, NULL, true, -9, -1}, NULL);
+    struct pair *const pairs[] = {&leaf, &middle, &root, &other};
+    static const char names[] = "lmro";
+    struct tls_options options = {.role = TLS_CLIENTS};
+    BIO *key = BIO_new(BIO_s_mem());
+    struct tls_context *context;
+    struct tls_period period;
+    struct buffer chain;
+    enum error error;
+    char *text = NULL;
+    long size;
+
+    buffer_init(&chain, 65536);
+    for (; *letters != '\0'; letters++) {
+        if (*letters == '-') {
+            chain.size--;
+        } else {
+            append(pairs[strchr(names, *letters) - names], &chain);
+        }
+    }
+    assert_int_equal(PEM_write_bio_PrivateKey(key, leaf.key, NULL, NULL, 0, NULL, NULL), 1);
+    size = BIO_get_mem_data(key, &text);
+    options.certificate = buffer_view(&chain);
+    options.key = bytes_of(text, (size_t)size);
+    error = tls_context_open(&options, &context, NULL);
+    *days = 0;
+    if (error == OK) {
+        tls_context_period(context, &period);
+        *days = (period.ends_s - (int64_t)now_s() + 43200) / 86400;
+    }
+    tls_context_release(context);
+    BIO_free(key);
+    buffer_release(&chain);
+    for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++) {
+        release(pairs[i]);
+    }
+    return error;
+}
+
+static void test_tls_chain__of_a_server_is_whole_and_ends_with_its_first_expiry(void **state)
+{
+    static const struct {
+        const char *letters;
+        int middle_days, root_days;
+        int days; /* 0: the chain is refused. */
+    } cases[] = {
+        {"l", 1, 1, 5},    {"lmr", 9, 9, 5},  {"lmr-", 9, 9, 5},
+        {"lm-r", 9, 9, 0}, {"l-mr", 9, 9, 0}, {"lrrrrrrrrrrrrrrrm", 9, 9, 0},
+        {"lm", 1, 9, 1},   {"lmr", 3, 2, 2},  {"lomr", 4, 9, 4},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        int64_t days;
+        enum error error = serve(cases[i].letters, cases[i].middle_days, cases[i].root_days, &days);
+
+        if (error != (cases[i].days == 0 ? ERROR_INVALID : OK) || days != cases[i].days) {
+            fail_msg("%s: %s, %d days", cases[i].letters, error_text(error), (int)days);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -412,6 +483,7 @@ int main(void)
         cmocka_unit_test(test_tls_chain__authorities_are_checked_when_they_are_set),
         cmocka_unit_test(test_tls_chain__clients_show_what_they_are_asked_for),
         cmocka_unit_test(test_tls_chain__who_shows_none_connects_as_quickly_again),
+        cmocka_unit_test(test_tls_chain__of_a_server_is_whole_and_ends_with_its_first_expiry),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
