@@ -40,7 +40,7 @@ COPY --from=build /image /
 USER 10001:10001
 ENV PATH=/usr/bin
 ENTRYPOINT ["/usr/bin/caisson"]
-CMD ["serve", "--data-dir", "/var/lib/caisson", "--listen", "0.0.0.0:5000"]
+CMD ["serve", "--data-dir", "/var/lib/caisson", "--listen", "[::]:5000"]
 WORKDIR /var/lib/caisson
 VOLUME ["/var/lib/caisson"]
 EXPOSE 5000/tcp

@@ -7,10 +7,12 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <limits.h>
 #include <netinet/in.h>
 #include <poll.h>
+#include <stdio.h>
 #include <sys/socket.h>
 #include <unistd.h>
 #include <uv.h>
@@ -53,6 +55,25 @@ enum error address_parse(const char *text, struct sockaddr_storage *out, struct 
                     host);
     }
     return OK;
+}
+
+void address_format(const struct sockaddr_storage *address, char text[64])
+{
+    const struct sockaddr_in *four = (const struct sockaddr_in *)address;
+    const struct sockaddr_in6 *six = (const struct sockaddr_in6 *)address;
+    char host[HOST_MAX];
+
+    if (address->ss_family == AF_INET) {
+        snprintf(text, 64, "%s:%u", inet_ntop(AF_INET, &four->sin_addr, host, sizeof host),
+                 ntohs(four->sin_port));
+    } else if (IN6_IS_ADDR_V4MAPPED(&six->sin6_addr)) {
+        snprintf(text, 64, "%s:%u",
+                 inet_ntop(AF_INET, six->sin6_addr.s6_addr + 12, host, sizeof host),
+                 ntohs(six->sin6_port));
+    } else {
+        snprintf(text, 64, "[%s]:%u", inet_ntop(AF_INET6, &six->sin6_addr, host, sizeof host),
+                 ntohs(six->sin6_port));
+    }
 }
 
 /* Labels of letters, digits, '-' and '_'. The last one must not be a number: "10.0.0.300" is a
@@ -132,9 +153,12 @@ static int bind_socket(int fd, const struct sockaddr_storage *address, bool shar
 {
     socklen_t size = address->ss_family == AF_INET6 ? sizeof(struct sockaddr_in6)
                                                     : sizeof(struct sockaddr_in);
-    int on = 1;
+    int on = 1, off = 0;
 
+    /* The default of IPV6_V6ONLY differs from machine to machine. */
     if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
+        (address->ss_family == AF_INET6 &&
+         setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off) != 0) ||
         (shared && setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &on, sizeof on) != 0) ||
         bind(fd, (const struct sockaddr *)address, size) != 0) {
         return errno;
@@ -145,12 +169,19 @@ static int bind_socket(int fd, const struct sockaddr_storage *address, bool shar
 static enum error open_socket(const char *address, struct sockaddr_storage *parsed, int *fd,
                               struct reason *why)
 {
+    const int type = SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK;
     enum error error = address_parse(address, parsed, why);
 
     if (error != OK) {
         return error;
     }
-    *fd = socket(parsed->ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    *fd = socket(parsed->ss_family, type, 0);
+    if (*fd < 0 && errno == EAFNOSUPPORT && address_is_wildcard(address)) {
+        in_port_t port = ((const struct sockaddr_in6 *)parsed)->sin6_port;
+
+        CHECK(uv_ip4_addr("0.0.0.0", ntohs(port), (struct sockaddr_in *)parsed) == 0);
+        *fd = socket(AF_INET, type, 0);
+    }
     if (*fd < 0) {
         return fail_errno(why, errno, "cannot create a socket to listen on %s", address);
     }

@@ -8,9 +8,15 @@
 
 struct sockaddr_storage;
 
+/* The host that means all addresses of the machine. A listener there accepts both families, or only
+ * IPv4 if the machine has no IPv6. One at 0.0.0.0 accepts only IPv4. */
+#define ADDRESS_ALL "[::]"
+
 /* Parse "host:port" with a literal IPv4 or [IPv6] host; "0.0.0.0:0" is fine. ERROR_INVALID. */
 enum error address_parse(const char *text, struct sockaddr_storage *out,
                          struct reason *why) MUST_USE;
+/* The reverse. An IPv4 client of a listener for both families appears as IPv4. */
+void address_format(const struct sockaddr_storage *address, char text[64]);
 /* Check "host:port" whose host may also be a name ("node-2.example:5100"). Resolves nothing (see
  * base/resolver.h). ERROR_INVALID. */
 enum error address_check(const char *text, struct reason *why) MUST_USE;

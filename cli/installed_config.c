@@ -94,7 +94,7 @@ static enum error open_listener(struct draft *draft, const struct places *places
     if (draft->config.open) {
         error = set(draft, "open", "loopback", why);
     }
-    address_at(places->new[0] == '[' ? "[::]" : "0.0.0.0", draft->config.listen, address);
+    address_at(ADDRESS_ALL, draft->config.listen, address);
     return error == OK ? set(draft, "listen", address, why) : error;
 }
 

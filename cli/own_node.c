@@ -142,14 +142,16 @@ void own_node_trust_installed(struct cli_client *client)
 static bool is_url_of(const char *server, const struct config *config)
 {
     char url[LOCAL_URL_MAX], *host = own_key_host(server);
-    const char *own;
+    const char *own, *port = strrchr(config->listen, ':');
     bool is_own;
 
     local_url(config, url);
     own = strstr(url, "://") + 3;
     is_own = strcmp(host, own) == 0 ||
+             (strcmp(config->listen, CLI_PATH(ADDRESS_ALL "%s", port)) == 0 &&
+              strcmp(host, CLI_PATH("[::1]%s", port)) == 0) ||
              ((strncmp(own, "127.0.0.1:", 10) == 0 || strncmp(own, "[::1]:", 6) == 0) &&
-              strcmp(host, CLI_PATH("localhost%s", strrchr(own, ':'))) == 0);
+              strcmp(host, CLI_PATH("localhost%s", port)) == 0);
     free(host);
     return is_own;
 }

@@ -46,19 +46,17 @@ enum error cli_place_towards(struct cli_place *place, const char *peer, char hos
 }
 
 /* A node with an address listens there, unless an option says otherwise. If it listens for clients
- * on all addresses, as behind NAT, it does so for other nodes, too. 0.0.0.0 does not include an
- * IPv6 address. */
+ * on all addresses, as behind NAT, it does so for other nodes, too. */
 static void listen_at_address(const struct cli_place *place, struct config *config)
 {
-    char host[HOST_MAX], listen[ADDRESS_MAX];
+    const char *host = address_listen_host(config->address);
+    char listen[ADDRESS_MAX];
 
-    snprintf(host, sizeof host, "%s", address_listen_host(config->address));
     if (place->listen == NULL) {
         address_at(host, config->listen, listen);
         snprintf(config->listen, sizeof config->listen, "%s", listen);
-    } else if (address_is_wildcard(config->listen) &&
-               (config->listen[0] == '[' || host[0] != '[')) {
-        address_host(config->listen, host);
+    } else if (address_is_wildcard(config->listen)) {
+        host = ADDRESS_ALL;
     }
     if (place->raft_listen == NULL) {
         address_at(host, RAFT_DEFAULT, config->raft_listen);

@@ -45,7 +45,7 @@ static const char *const usage =
     "Examples:\n"
     "  caisson serve\n"
     "  caisson serve --config /etc/caisson/caisson.yaml\n"
-    "  caisson serve --init --data-dir /srv/caisson --listen 0.0.0.0:5000\n";
+    "  caisson serve --init --data-dir /srv/caisson --listen '[::]:5000'\n";
 
 static struct {
     const char *config, *data_dir, *name, *address, *listen, *advertise, *workers, *log_level;

@@ -395,22 +395,13 @@ static void remember_peer(struct stream *stream)
 {
     struct sockaddr_storage address;
     int size = sizeof address;
-    char host[INET6_ADDRSTRLEN] = "?";
 
     if (uv_tcp_getpeername(&stream->tcp, (struct sockaddr *)&address, &size) != 0) {
         snprintf(stream->address, sizeof stream->address, "(gone)");
     } else if (address.ss_family == AF_UNIX) {
         snprintf(stream->address, sizeof stream->address, "(local)");
-    } else if (address.ss_family == AF_INET6) {
-        const struct sockaddr_in6 *v6 = (const struct sockaddr_in6 *)&address;
-
-        (void)uv_ip6_name(v6, host, sizeof host);
-        snprintf(stream->address, sizeof stream->address, "[%s]:%u", host, ntohs(v6->sin6_port));
     } else {
-        const struct sockaddr_in *v4 = (const struct sockaddr_in *)&address;
-
-        (void)uv_ip4_name(v4, host, sizeof host);
-        snprintf(stream->address, sizeof stream->address, "%s:%u", host, ntohs(v4->sin_port));
+        address_format(&address, stream->address);
     }
 }
 

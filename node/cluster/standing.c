@@ -70,7 +70,7 @@ static void ask_own_process(const struct data_verdict *verdict, struct member_ca
     const char *listener = listener_of(&verdict->identity);
     char loopback[ADDRESS_MAX];
 
-    address_at(listener[0] == '[' ? "[::1]" : "127.0.0.1", listener, loopback);
+    address_at("127.0.0.1", listener, loopback);
     ask(verdict, verdict->identity.member, address_is_wildcard(listener) ? loopback : listener,
         out);
 }

@@ -64,7 +64,7 @@ const char *address_listen_host(const char *host)
     char address[ADDRESS_MAX];
 
     address_at(host, ":1", address);
-    return own_address_is_local(address) ? host : host[0] == '[' ? "[::]" : "0.0.0.0";
+    return own_address_is_local(address) ? host : ADDRESS_ALL;
 }
 
 bool own_address_is_forwarded(const char *host)

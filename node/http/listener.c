@@ -385,23 +385,10 @@ enum error http_listener_add_admin_socket(struct http_listener *listener, const 
 void http_listener_address(const struct http_listener *listener, char text[64])
 {
     struct sockaddr_storage address;
-    char host[46] = "";
     int size = sizeof address;
-    unsigned port = 0;
 
     CHECK(uv_tcp_getsockname(&listener->tcp, (struct sockaddr *)&address, &size) == 0);
-    if (address.ss_family == AF_INET6) {
-        const struct sockaddr_in6 *in6 = (const struct sockaddr_in6 *)&address;
-
-        CHECK(uv_ip6_name(in6, host, sizeof host) == 0);
-        port = ntohs(in6->sin6_port);
-    } else {
-        const struct sockaddr_in *in = (const struct sockaddr_in *)&address;
-
-        CHECK(uv_ip4_name(in, host, sizeof host) == 0);
-        port = ntohs(in->sin_port);
-    }
-    snprintf(text, 64, address.ss_family == AF_INET6 ? "[%s]:%u" : "%s:%u", host, port);
+    address_format(&address, text);
 }
 
 /* Repeats until the loop has accepted all queued connections. */

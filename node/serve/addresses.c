@@ -3,6 +3,7 @@
 #include "base/address.h"
 #include "node/cluster/files.h"
 #include "node/core/config.h"
+#include "node/core/own_address.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -59,6 +60,7 @@ static void settle(const char *host, const char *given, char listen[TEXT_MAX],
                    char address[TEXT_MAX])
 {
     bool is_known = listen[0] != '\0', has_moved;
+    bool follows = given[0] == '\0' && strcmp(listen, address) == 0 && !address_is_loopback(listen);
 
     if (!is_known) {
         memcpy(listen, address, TEXT_MAX);
@@ -69,6 +71,9 @@ static void settle(const char *host, const char *given, char listen[TEXT_MAX],
     }
     if (host[0] != '\0') {
         put_host(host, listen, address);
+        if (follows && strcmp(listen, address) != 0) {
+            address_listener(address, listen);
+        }
     } else if (has_moved && is_known && !is_private(listen, address)) {
         memcpy(address, listen, TEXT_MAX);
     }

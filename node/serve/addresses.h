@@ -5,8 +5,8 @@
 
 /* The addresses where this node listens for other nodes, and where they reach it.
  *
- * It listens where the configuration says, otherwise where it did at its last start. Other nodes
- * reach it
+ * It listens where the configuration says, otherwise where it did at its last start. If that was
+ * at its own network address, the listeners follow a new one. Other nodes reach it
  *   at the host in the configuration (address), with the ports of its listeners;
  *   otherwise, if a listener's address has changed since the last start, there: the node has moved;
  *   otherwise at the same address as before. A listener may have had a different address from the

@@ -7,9 +7,9 @@ metadata:
 data:
   caisson.yaml: |
     data_dir: /var/lib/caisson
-    listen: 0.0.0.0:5000
-    raft_listen: 0.0.0.0:5100
-    data_listen: 0.0.0.0:5200
+    listen: "[::]:5000"
+    raft_listen: "[::]:5100"
+    data_listen: "[::]:5200"
     join:
       token_file: /run/secrets/caisson/token
       peers: [caisson-0-node:5200, caisson-1-node:5200, caisson-2-node:5200]

@@ -25,7 +25,7 @@ spec:
     - name: init
       image: registry.example/caisson:0.10.0
       args: [cluster, init, --data-dir, /var/lib/caisson, --name, caisson-0, --address, caisson-0-node,
-             --listen, "0.0.0.0:5000", --raft-listen, "0.0.0.0:5100", --data-listen, "0.0.0.0:5200"]
+             --listen, "[::]:5000", --raft-listen, "[::]:5100", --data-listen, "[::]:5200"]
       securityContext:
         allowPrivilegeEscalation: false
         readOnlyRootFilesystem: true

@@ -52,7 +52,7 @@ def test_chart__the_node_takes_its_configuration(values, tmp_path, run):
     base = caisson.free_base_port()
     try:
         for port in (0, 100, 200):
-            text = text.replace(f"0.0.0.0:{5000 + port}", f"127.0.0.1:{base + port + 1}")
+            text = text.replace(f"[::]:{5000 + port}", f"127.0.0.1:{base + port + 1}")
         (tmp_path / "caisson.yaml").write_text(text)
         (tmp_path / "join-secret").write_text("s" * 32)
         (tmp_path / "data").mkdir()

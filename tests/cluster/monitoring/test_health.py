@@ -36,13 +36,13 @@ def test_a_node_is_ready_until_it_has_no_quorum(cluster, run, tmp_path):
 
 
 @pytest.mark.parametrize("host, tls", [
-    ("127.0.0.1", False), ("0.0.0.0", False), ("127.0.0.1", True)])
+    ("127.0.0.1", False), ("0.0.0.0", False), ("[::]", False), ("127.0.0.1", True)])
 def test_the_configuration_says_where_the_node_is(binary, run, tmp_path, host, tls):
     """Also with a certificate for another name."""
     base = caisson.free_base_port(1)
     config, data = tmp_path / "caisson.yaml", tmp_path / "data"
     data.mkdir()
-    text = f"data_dir: {data}\nlisten: {host}:{base + 1}\nadvertise: 127.0.0.1:{base + 1}\n"
+    text = f"data_dir: {data}\nlisten: '{host}:{base + 1}'\nadvertise: 127.0.0.1:{base + 1}\n"
     if tls:
         key, certificate = tmp_path / "key.pem", tmp_path / "crt.pem"
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",

@@ -97,7 +97,7 @@ def test_a_rotated_ca_counts_until_it_is_forgotten(single):
     ("--listen [::]:6000 --address 192.0.2.1", "[::]:6000", "192.0.2.1:6000"),
     ("--listen 127.0.0.1:6000 --advertise registry.example:443", "127.0.0.1:6000", "registry.example:443"),
     ("--address 127.0.0.9 --advertise registry.example:443", "127.0.0.9:5000", "registry.example:443"),
-    ("--address 192.0.2.1 --advertise registry.example:443", "0.0.0.0:5000", "registry.example:443"),
+    ("--address 192.0.2.1 --advertise registry.example:443", "[::]:5000", "registry.example:443"),
     ("--advertise 192.0.2.9:443", "127.0.0.1:5000", "192.0.2.9:443"),
 ])
 def test_init_suggests_a_start_command_with_the_requested_addresses(run, tmp_path, options, listen, advertise):

@@ -78,7 +78,7 @@ def test_growth__one_machine_becomes_three(made):
         assert owners(them.data_dir(node)) == {machines.USER}
         config = them.config(node).read_text()
         assert "open: true" not in config
-        assert "# a disk of its own\n" in config and "# Where clients connect.\nlisten: 0.0.0.0:5000\n" in config
+        assert "# a disk of its own\n" in config and '# Where clients connect.\nlisten: "[::]:5000"\n' in config
 
     caisson.wait_until(lambda: them.status()["can_lose_a_node"]["yes"], 60, f"copies of all\n{them.logs()}")
     them.wait_copies(seconds=60)
@@ -145,7 +145,7 @@ def test_growth__with_a_certificate(made):
     assert not open_steps(them, 2) & {"tls", "metrics", "nodes"}
 
     # Commands find the node of their machine, also at another port, and know it by its certificate file.
-    them.run(1, "sed -i 's/0.0.0.0:5000/0.0.0.0:8443/' /etc/caisson/caisson.yaml && systemctl stop && systemctl start")
+    them.run(1, "sed -i '/^listen:/s/:5000/:8443/' /etc/caisson/caisson.yaml && systemctl stop && systemctl start")
     them.run(1, "caisson health --wait 60s")
     assert f"clients reach this node as {them.host(1)}:8443" in them.run(1, "caisson doctor", check=False).stdout
     login = "--user admin --password-file /etc/caisson/admin-password"
@@ -193,7 +193,7 @@ def test_growth__machines_that_are_known_by_name(made):
     caisson.wait_until(them.is_whole, 60, f"three voters\n{them.logs()}")
     for node in them.all():
         config = them.config(node).read_text()
-        assert f"address: host-{node}.test\n" in config and "listen: 0.0.0.0:5000\n" in config, config
+        assert f"address: host-{node}.test\n" in config and 'listen: "[::]:5000"\n' in config, config
 
     # All get new ones while the nodes run, one of them twice.
     for node, number in ((1, 101), (2, 102), (3, 103), (2, 104)):

@@ -23,11 +23,11 @@ static void test_own_address__takes_addresses_with_and_without_brackets(void **s
     assert_string_equal(host, "[2001:db8::1]");
     /* No machine has an address that is reserved for documentation. */
     assert_string_equal(address_listen_host(host), "[::]");
-    assert_string_equal(address_listen_host("192.0.2.1"), "0.0.0.0");
+    assert_string_equal(address_listen_host("192.0.2.1"), "[::]");
     assert_string_equal(address_listen_host("127.0.0.2"), "127.0.0.2");
     assert_int_equal(own_address_parse("node-1.example", host, &why), OK);
     assert_string_equal(host, "node-1.example");
-    assert_string_equal(address_listen_host(host), "0.0.0.0");
+    assert_string_equal(address_listen_host(host), "[::]");
     for (size_t i = 0; i < sizeof refused / sizeof refused[0]; i++) {
         if (own_address_parse(refused[i], host, &why) != ERROR_INVALID) {
             fail_msg("'%s' is taken for %s", refused[i], host);

@@ -94,6 +94,23 @@ static void test_addresses__the_name_wins_over_the_listener(void **state)
     expect(&fixture, "[2001:db8::3]:5100", "[2001:db8::3]:5200", "0.0.0.0:5100", "0.0.0.0:5200");
 }
 
+static void test_addresses__listeners_follow_a_new_address(void **state)
+{
+    struct fixture fixture;
+
+    (void)state;
+    made(&fixture, "", "10.0.0.3:7100", "10.0.0.3:7200");
+    assert_false(starts(&fixture, "10.0.0.3", "", ""));
+    assert_true(starts(&fixture, "node-3", "", "10.0.0.3:7200"));
+    expect(&fixture, "node-3:7100", "node-3:7200", "[::]:7100", "10.0.0.3:7200");
+    assert_false(starts(&fixture, "node-3", "", ""));
+
+    /* A node that is closed to other machines stays so. */
+    made(&fixture, "", "", "");
+    assert_true(starts(&fixture, "node-3", "", ""));
+    expect(&fixture, "node-3:5100", "node-3:5200", "127.0.0.1:5100", "127.0.0.1:5200");
+}
+
 /* Its file does not say where it listened: a listener with an address of its own may always have
  * been so. */
 static void test_addresses__of_a_node_from_an_earlier_version(void **state)
@@ -116,6 +133,7 @@ int main(void)
         cmocka_unit_test(test_addresses__of_a_new_node),
         cmocka_unit_test(test_addresses__a_listener_that_changed_is_a_move),
         cmocka_unit_test(test_addresses__the_name_wins_over_the_listener),
+        cmocka_unit_test(test_addresses__listeners_follow_a_new_address),
         cmocka_unit_test(test_addresses__of_a_node_from_an_earlier_version),
     };
 

@@ -9,9 +9,9 @@ pods' checksum leaves them out, and a change of replicaCount restarts no node.
 
 {{- define "caisson.ownConfig" -}}
 data_dir: /var/lib/caisson/data
-listen: 0.0.0.0:5000
-raft_listen: 0.0.0.0:5100
-data_listen: 0.0.0.0:5200
+listen: "[::]:5000"
+raft_listen: "[::]:5100"
+data_listen: "[::]:5200"
 join:
   {{- if .Values.identity.existingSecret }}
   secret_file: /run/secrets/caisson/identity/join-secret
