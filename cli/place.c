@@ -46,7 +46,8 @@ enum error cli_place_towards(struct cli_place *place, const char *peer, char hos
 }
 
 /* A node with an address listens there, unless an option says otherwise. If it listens for clients
- * on all addresses, as behind NAT, it does so for other nodes, too. */
+ * on all addresses, as behind NAT, it does so for other nodes, too. 0.0.0.0 keeps all ports
+ * on IPv4, unless the address is an IPv6 one. */
 static void listen_at_address(const struct cli_place *place, struct config *config)
 {
     const char *host = address_listen_host(config->address);
@@ -56,7 +57,7 @@ static void listen_at_address(const struct cli_place *place, struct config *conf
         address_at(host, config->listen, listen);
         snprintf(config->listen, sizeof config->listen, "%s", listen);
     } else if (address_is_wildcard(config->listen)) {
-        host = ADDRESS_ALL;
+        host = config->listen[0] == '[' || config->address[0] == '[' ? ADDRESS_ALL : "0.0.0.0";
     }
     if (place->raft_listen == NULL) {
         address_at(host, RAFT_DEFAULT, config->raft_listen);

@@ -53,7 +53,7 @@ static void test_place__the_cluster_ports_cover_the_address(void **state)
     static const struct {
         const char *address, *listen, *raft_listen;
     } cases[] = {
-        {"192.0.2.1", "0.0.0.0:6000", "[::]:5100"},
+        {"192.0.2.1", "0.0.0.0:6000", "0.0.0.0:5100"},
         {"192.0.2.1", "[::]:6000", "[::]:5100"},
         {"127.0.0.2", "127.0.0.1:6000", "127.0.0.2:5100"},
         {"192.0.2.1", "127.0.0.1:6000", "[::]:5100"}, /* Behind NAT. */
