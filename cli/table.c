@@ -5,6 +5,7 @@
 #include "base/controls.h"
 #include "base/memory.h"
 #include "cli/answers.h"
+#include "cli/grow.h"
 #include "cli/output.h"
 #include "cli/quantity.h"
 #include "cli/table_layout.h"
@@ -43,10 +44,7 @@ void cli_table_cell(struct cli_table *table, const char *format, ...)
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
     controls_hide(text);
-    if (table->n_cells == table->capacity) {
-        table->capacity = table->capacity == 0 ? 64 : table->capacity * 2;
-        table->cells = memory_resize(table->cells, table->capacity * sizeof *table->cells);
-    }
+    table->cells = cli_grow(table->cells, table->n_cells, &table->capacity, sizeof *table->cells);
     table->cells[table->n_cells++] = memory_string(text);
 }
 

@@ -3,7 +3,8 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/memory.h"
-#include "cli/backup/parallel.h"
+#include "cli/grow.h"
+#include "cli/parallel.h"
 #include "cli/progress.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/machine/inventory.h"
@@ -50,10 +51,7 @@ static void gather_item(void *data, const struct inventory_item *item)
         out->bytes_in_bucket += item->size;
         return;
     }
-    if (out->n == gathering->capacity) {
-        gathering->capacity = out->n == 0 ? 1024 : 2 * out->n;
-        out->items = memory_resize(out->items, gathering->capacity * sizeof *out->items);
-    }
+    out->items = cli_grow(out->items, out->n, &gathering->capacity, sizeof *out->items);
     out->items[out->n++] = (struct content_item){item->digest, item->size, item->is_replaceable};
     out->bytes += item->size;
 }
@@ -255,9 +253,11 @@ static enum error read_batch(struct reading *reading, size_t from, size_t to, st
     return error;
 }
 
-static enum error read_range(void *data, size_t from, size_t to, struct reason *why)
+static enum error read_range(void *data, size_t range, struct reason *why)
 {
     struct reading *reading = data;
+    size_t from = range * BATCH_FILES, n = reading->contents->n;
+    size_t to = n - from < BATCH_FILES ? n : from + BATCH_FILES;
     enum error error = OK;
 
     while (from < to && error == OK) {
@@ -280,7 +280,7 @@ enum error contents_read(const struct contents *contents, struct backup_store *s
     enum error error;
 
     progress_begin(&reading.progress, what, contents->bytes);
-    error = parallel_run(contents->n, BATCH_FILES, read_range, &reading, why);
+    error = parallel_run((contents->n + BATCH_FILES - 1) / BATCH_FILES, read_range, &reading, why);
     progress_end(&reading.progress);
     return error;
 }

@@ -16,7 +16,6 @@
 #include "cli/backup/blob_list.h"
 #include "cli/backup/contents.h"
 #include "cli/backup/notes.h"
-#include "cli/backup/parallel.h"
 #include "cli/backup/preview.h"
 #include "cli/backup/prune.h"
 #include "cli/backup/restore_point.h"
@@ -26,6 +25,7 @@
 #include "cli/client.h"
 #include "cli/options.h"
 #include "cli/output.h"
+#include "cli/parallel.h"
 #include "cli/progress.h"
 #include "cli/quantity.h"
 #include "cli/recovery/lost.h"
@@ -317,30 +317,26 @@ static void note_missing(struct creation *creation, const struct content_item *i
     uv_mutex_unlock(&creation->lock);
 }
 
-static enum error copy_some(void *data, size_t from, size_t to, struct reason *why)
+static enum error copy_one(void *data, size_t i, struct reason *why)
 {
     struct creation *creation = data;
-    enum error error = OK;
+    const struct content_item *item = &creation->inventory.contents.items[creation->needed[i]];
+    char text[DIGEST_TEXT_MAX];
+    enum error error = server_go_on(creation->server, why);
 
-    for (size_t i = from; i < to && error == OK; i++) {
-        const struct content_item *item = &creation->inventory.contents.items[creation->needed[i]];
-        char text[DIGEST_TEXT_MAX];
-
-        error = server_go_on(creation->server, why);
-        if (error != OK) {
-            return error;
-        }
-        error = copy_content(creation, item, why);
-        if (is_lost(error)) {
-            note_missing(creation, item, false);
-            error = OK;
-        } else if (is_unreachable(creation, error)) {
-            put_off(creation, creation->needed[i]);
-            error = OK;
-        } else if (error != OK) {
-            digest_format(&item->digest, text);
-            reason_prefix(why, "%s", text);
-        }
+    if (error != OK) {
+        return error;
+    }
+    error = copy_content(creation, item, why);
+    if (is_lost(error)) {
+        note_missing(creation, item, false);
+        error = OK;
+    } else if (is_unreachable(creation, error)) {
+        put_off(creation, creation->needed[i]);
+        error = OK;
+    } else if (error != OK) {
+        digest_format(&item->digest, text);
+        reason_prefix(why, "%s", text);
     }
     return error;
 }
@@ -358,7 +354,7 @@ static enum error copy_all(struct creation *creation, struct reason *why)
             uv_sleep(FAILPOINT_FAILS("backup.no_waits") ? 0 : FIRST_WAIT_MS << (i - 1));
         }
         creation->n_late = 0;
-        error = parallel_run(n, 1, copy_some, creation, why);
+        error = parallel_run(n, copy_one, creation, why);
         n = creation->n_late;
         creation->needed = creation->late;
         creation->late = done;

@@ -1,12 +1,12 @@
 #include "cli/backup/prune.h"
 
 #include "base/digest_set.h"
-#include "base/memory.h"
 #include "cli/backup/backup_store.h"
 #include "cli/backup/blob_list.h"
 #include "cli/backup/contents.h"
 #include "cli/backup/notes.h"
 #include "cli/backup/restore_point.h"
+#include "cli/grow.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,10 +25,8 @@ struct pruning {
 
 static void add_path(struct pruning *pruning, const char *path)
 {
-    if (pruning->n == pruning->capacity) {
-        pruning->capacity = pruning->n == 0 ? 64 : 2 * pruning->n;
-        pruning->paths = memory_resize(pruning->paths, pruning->capacity * sizeof *pruning->paths);
-    }
+    pruning->paths =
+        cli_grow(pruning->paths, pruning->n, &pruning->capacity, sizeof *pruning->paths);
     snprintf(pruning->paths[pruning->n++], BACKUP_STORE_PATH_MAX, "%s", path);
 }
 

@@ -2,12 +2,12 @@
 
 #include "base/memory.h"
 #include "cli/answers.h"
-#include "cli/backup/parallel.h"
 #include "cli/bucket/checks.h"
 #include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/output.h"
+#include "cli/parallel.h"
 #include "cli/report.h"
 #include "cli/table.h"
 
@@ -49,14 +49,12 @@ struct node_test {
     int code;
 };
 
-static enum error test_some(void *data, size_t from, size_t to, struct reason *why)
+static enum error test_node_cb(void *tests, size_t i, struct reason *why)
 {
-    struct node_test *tests = data;
+    struct node_test *test = (struct node_test *)tests + i;
 
     (void)why;
-    for (struct node_test *test = tests + from; test < tests + to; test++) {
-        test->code = test_node(test->client, test->member, test->settings, test->results);
-    }
+    test->code = test_node(test->client, test->member, test->settings, test->results);
     return OK;
 }
 
@@ -76,7 +74,7 @@ static int test_nodes(const struct cli_client *client, json_t *settings, json_t 
         tests[i] = (struct node_test){client, json_array_get(members, i), json_deep_copy(settings),
                                       json_array(), CLI_OK};
     }
-    if (parallel_run(n, 1, test_some, tests, &why) != OK) {
+    if (parallel_run(n, test_node_cb, tests, &why) != OK) {
         code = cli_fail(CLI_FAILED, "%s", why.text);
     }
     for (size_t i = 0; i < n; i++) {

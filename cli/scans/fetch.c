@@ -71,31 +71,11 @@ static enum error take_blob(const struct fetch *fetch, const struct reference *b
     return error;
 }
 
-struct bytes_stream {
-    struct source_stream stream;
-    struct bytes left;
-};
-
-static enum error read_bytes(struct source_stream *stream, void *data, size_t size, size_t *n,
-                             struct reason *why)
-{
-    struct bytes *left = &((struct bytes_stream *)stream)->left;
-
-    (void)why;
-    *n = size < left->size ? size : left->size;
-    if (*n > 0) {
-        memcpy(data, left->data, *n);
-        *left = bytes_slice(*left, *n, left->size);
-    }
-    return OK;
-}
-
 static enum error take_manifest(const struct fetch *fetch, const struct digest *digest,
                                 struct reason *why)
 {
     struct bytes body = fetch->answer.is.body, files[LAYOUT_NAMES] = {{0}};
-    struct bytes_stream content = {{.read = read_bytes}, body};
-    enum error error = layout_writer_take(fetch->writer, digest, body.size, &content.stream, why);
+    enum error error = layout_writer_put(fetch->writer, digest, body, why);
     char index[INDEX_MAX];
 
     /* manifest_parse() has let only known media types pass. */

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/memory.h"
+#include "cli/grow.h"
 #include "cli/transfer/spool.h"
 #include "cli/transfer/tar.h"
 
@@ -52,11 +53,8 @@ static enum error take_entry(void *data, const struct tar_entry *entry, struct r
     if (conversion->n == ENTRIES_MAX) {
         return fail(why, ERROR_TOO_LARGE, "it has more than %u files", ENTRIES_MAX);
     }
-    if (conversion->n == conversion->capacity) {
-        conversion->capacity = conversion->capacity == 0 ? 64 : conversion->capacity * 2;
-        conversion->entries =
-            memory_resize(conversion->entries, conversion->capacity * sizeof *conversion->entries);
-    }
+    conversion->entries = cli_grow(conversion->entries, conversion->n, &conversion->capacity,
+                                   sizeof *conversion->entries);
     conversion->entries[conversion->n++] =
         (struct entry){.path = memory_string(entry->path),
                        .link = entry->kind == TAR_LINK ? memory_string(entry->link) : NULL,
@@ -134,11 +132,7 @@ static void add_blob(struct conversion *conversion, const struct docker_blob *bl
 {
     struct docker_archive *out = conversion->out;
 
-    if (out->n == conversion->blobs_capacity) {
-        conversion->blobs_capacity = conversion->blobs_capacity == 0 ? 64 : out->n * 2;
-        out->blobs =
-            memory_resize(out->blobs, conversion->blobs_capacity * sizeof *conversion->out->blobs);
-    }
+    out->blobs = cli_grow(out->blobs, out->n, &conversion->blobs_capacity, sizeof *out->blobs);
     out->blobs[out->n++] = *blob;
 }
 

@@ -1,6 +1,5 @@
 /* `caisson image export`: images as a file, for air-gapped networks. */
 
-#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/digest_set.h"
@@ -13,6 +12,7 @@
 #include "cli/image_argument.h"
 #include "cli/options.h"
 #include "cli/output.h"
+#include "cli/parallel.h"
 #include "cli/progress.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
@@ -32,6 +32,8 @@
 #define SIGNED_AT_ONCE 400 /* Images: EXPORT_IMAGES_MAX in node/api/exports/exports.h. */
 #define ATTEMPTS       5   /* To get a list whose tags do not change before it is signed. */
 #define ROOM_KEPT      ((uint64_t)1 << 20) /* Space for headers and lists. */
+/* A larger blob is requested only in its turn, so that the node does not wait for us to read it. */
+#define AHEAD_MAX ((uint64_t)4 << 20)
 
 static struct {
     const char *to, *base;
@@ -186,40 +188,20 @@ static int plan(struct export *export, const struct cli_args *args)
 
 /* --- copying ---------------------------------------------------------------------------------- */
 
-/* A manifest as a stream. */
-struct memory_stream {
-    struct source_stream stream;
-    struct bytes rest;
-};
-
-static enum error read_memory(struct source_stream *stream, void *data, size_t size, size_t *n,
-                              struct reason *why)
-{
-    struct memory_stream *memory = container_of(stream, struct memory_stream, stream);
-
-    (void)why;
-    *n = size < memory->rest.size ? size : memory->rest.size;
-    if (*n > 0) {
-        memcpy(data, memory->rest.data, *n);
-    }
-    memory->rest = bytes_slice(memory->rest, *n, memory->rest.size);
-    return OK;
-}
+/* Items are requested in parallel, but written in turn, so that the file is always the same. */
 
 static enum error copy_manifest(struct export *export, const struct export_item *item,
                                 struct reason *why)
 {
-    const char *repository = export->plan.repositories[item->repository];
     struct source_manifest manifest = {.media_type = ""};
-    struct memory_stream memory = {.stream = {.read = read_memory}};
     char text[DIGEST_TEXT_MAX];
     enum error error;
 
     digest_format(&item->digest, text);
-    error = export->source->kind->manifest(export->source, repository, text, &manifest, why);
+    error = export->source->kind->manifest(export->source, item->repository, text, &manifest, why);
+    error = error != OK ? error : parallel_await_turn();
     if (error == OK) {
-        memory.rest = buffer_view(&manifest.body);
-        error = layout_writer_take(export->writer, &item->digest, item->size, &memory.stream, why);
+        error = layout_writer_put(export->writer, &item->digest, buffer_view(&manifest.body), why);
     }
     buffer_release(&manifest.body);
     return error;
@@ -228,28 +210,34 @@ static enum error copy_manifest(struct export *export, const struct export_item 
 static enum error copy_blob(struct export *export, const struct export_item *item,
                             struct progress_item *progress, struct reason *why)
 {
-    const char *repository = export->plan.repositories[item->repository];
     struct source_stream *stream = NULL;
-    enum error error = export->source->kind->blob(export->source, repository, &item->digest,
-                                                  item->size, 0, &stream, why);
+    enum error error = item->size > AHEAD_MAX ? parallel_await_turn() : OK;
 
     if (error == OK) {
+        error = export->source->kind->blob(export->source, item->repository, &item->digest,
+                                           item->size, 0, &stream, why);
+    }
+    if (error == OK) {
         stream = counted_stream(stream, 0, progress);
-        error = layout_writer_take(export->writer, &item->digest, item->size, stream, why);
+        error = parallel_await_turn();
+        error = error != OK
+                    ? error
+                    : layout_writer_take(export->writer, &item->digest, item->size, stream, why);
         stream->close(stream);
     }
     return error == ERROR_NOT_FOUND && item->is_external ? OK : error;
 }
 
-/* Files of an earlier attempt need no further space. */
-static enum error check_room(const struct export *export, struct reason *why)
+/* Marks the files of an earlier attempt, which need no further space. */
+static enum error check_room(struct export *export, struct reason *why)
 {
     uint64_t needed = ROOM_KEPT, room = layout_writer_room(export->writer);
 
     for (size_t i = 0; i < export->plan.n; i++) {
-        const struct export_item *item = &export->plan.items[i];
+        struct export_item *item = &export->plan.items[i];
 
-        needed += layout_writer_has(export->writer, &item->digest, item->size) ? 0 : item->size;
+        item->is_written = layout_writer_has(export->writer, &item->digest, item->size);
+        needed += item->is_written ? 0 : item->size;
     }
     return needed <= room
                ? OK
@@ -257,26 +245,32 @@ static enum error check_room(const struct export *export, struct reason *why)
                       CLI_SIZE(needed), CLI_SIZE(room));
 }
 
+static enum error copy_item_cb(void *data, size_t i, struct reason *why)
+{
+    struct export *export = data;
+    const struct export_item *item = &export->plan.items[i];
+    struct progress_item progress = {.progress = &export->progress};
+    char text[DIGEST_TEXT_MAX];
+    enum error error = OK;
+
+    if (!item->is_written) {
+        error = item->is_manifest ? copy_manifest(export, item, why)
+                                  : copy_blob(export, item, &progress, why);
+    }
+    if (error != OK) {
+        digest_format(&item->digest, text);
+        reason_prefix(why, "%s@%s", item->repository, text);
+    }
+    progress_item_seek(&progress, item->size);
+    return error;
+}
+
 static enum error copy_all(struct export *export, struct reason *why)
 {
     enum error error = check_room(export, why);
 
     progress_begin(&export->progress, "Exporting", export->plan.bytes);
-    for (size_t i = 0; i < export->plan.n && error == OK; i++) {
-        const struct export_item *item = &export->plan.items[i];
-        struct progress_item progress = {.progress = &export->progress};
-        char text[DIGEST_TEXT_MAX];
-
-        if (!layout_writer_has(export->writer, &item->digest, item->size)) {
-            error = item->is_manifest ? copy_manifest(export, item, why)
-                                      : copy_blob(export, item, &progress, why);
-        }
-        if (error != OK) {
-            digest_format(&item->digest, text);
-            reason_prefix(why, "%s@%s", export->plan.repositories[item->repository], text);
-        }
-        progress_item_seek(&progress, item->size);
-    }
+    error = error != OK ? error : parallel_run(export->plan.n, copy_item_cb, export, why);
     progress_end(&export->progress);
     return error;
 }

@@ -4,6 +4,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "cli/grow.h"
 #include "cli/transfer/source.h"
 #include "store/catalog/name.h"
 
@@ -28,10 +29,8 @@ static bool add_choice(void *data, const char *name)
         !repository_glob_match(bytes_of_string(reading->repository), bytes_of_string(name))) {
         return true;
     }
-    if (choices->n == choices->capacity) {
-        choices->capacity = choices->capacity * 2 + 16;
-        choices->items = memory_resize(choices->items, choices->capacity * sizeof *choices->items);
-    }
+    choices->items =
+        cli_grow(choices->items, choices->n, &choices->capacity, sizeof *choices->items);
     choices->items[choices->n++] = (struct export_choice){
         .repository = memory_string(name),
         .reference = reading->reference != NULL ? memory_string(reading->reference) : NULL,

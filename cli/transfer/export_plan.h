@@ -5,6 +5,7 @@
 #include "base/digest.h"
 #include "base/digest_set.h"
 #include "base/error.h"
+#include "cli/transfer/export_choice.h"
 
 #include <jansson.h>
 #include <stdbool.h>
@@ -29,15 +30,15 @@ struct export_request {
 struct export_item {
     struct digest digest;
     uint64_t size;
-    size_t repository; /* The index of its repository in the plan. */
+    const char *repository; /* Owned by the plan. */
     bool is_manifest;
     bool is_external; /* A layer that the registry may lack. */
+    bool is_written;  /* By an earlier attempt. For the caller. */
 };
 
 struct export_plan {
     struct export_request request;
-    char **repositories;
-    size_t n_repositories;
+    struct export_choices choices;
     struct export_item *items; /* In the order of copying. */
     size_t n, capacity;
     uint64_t bytes;           /* The size of all items. */

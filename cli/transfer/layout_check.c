@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/memory.h"
+#include "cli/grow.h"
 #include "cli/progress.h"
 #include "cli/report.h"
 #include "cli/transfer/layout.h"
@@ -132,10 +133,7 @@ static void wait_for(struct walk *walk, const struct digest *digest)
     if (!digest_set_add(&walk->seen, digest)) {
         return;
     }
-    if (walk->n == walk->capacity) {
-        walk->capacity = walk->capacity == 0 ? 64 : walk->capacity * 2;
-        walk->waiting = memory_resize(walk->waiting, walk->capacity * sizeof *walk->waiting);
-    }
+    walk->waiting = cli_grow(walk->waiting, walk->n, &walk->capacity, sizeof *walk->waiting);
     walk->waiting[walk->n++] = *digest;
 }
 

@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/memory.h"
+#include "cli/grow.h"
 #include "cli/transfer/docker_archive.h"
 #include "cli/transfer/spool.h"
 #include "cli/transfer/tar.h"
@@ -101,10 +102,7 @@ static enum error take_entry(void *data, const struct tar_entry *entry, struct r
             return fail(why, ERROR_TOO_LARGE, "it has more than %zu blobs: export fewer at a time",
                         BLOBS_MAX);
         }
-        if (files->n == files->capacity) {
-            files->capacity = files->capacity == 0 ? 64 : files->capacity * 2;
-            files->blobs = memory_resize(files->blobs, files->capacity * sizeof *files->blobs);
-        }
+        files->blobs = cli_grow(files->blobs, files->n, &files->capacity, sizeof *files->blobs);
         files->blobs[files->n++] = blob;
     }
     return OK;

@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/memory.h"
+#include "cli/grow.h"
 #include "cli/transfer/layout.h"
 #include "cli/transfer/layout_files.h"
 #include "cli/transfer/layout_private.h"
@@ -103,10 +104,7 @@ static void take_notes(const json_t *notes, struct layout_image *image)
 
 static void add_image(struct layout *layout, const struct layout_image *image)
 {
-    if (layout->n == layout->capacity) {
-        layout->capacity = layout->capacity * 2 + 16;
-        layout->images = memory_resize(layout->images, layout->capacity * sizeof *layout->images);
-    }
+    layout->images = cli_grow(layout->images, layout->n, &layout->capacity, sizeof *layout->images);
     layout->images[layout->n++] = *image;
 }
 

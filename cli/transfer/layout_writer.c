@@ -361,6 +361,33 @@ enum error layout_writer_take(struct layout_writer *writer, const struct digest 
                               : take_file(writer, digest, size, stream, why);
 }
 
+struct memory_stream {
+    struct source_stream stream;
+    struct bytes rest;
+};
+
+static enum error read_memory(struct source_stream *stream, void *data, size_t size, size_t *n,
+                              struct reason *why)
+{
+    struct bytes *rest = &container_of(stream, struct memory_stream, stream)->rest;
+
+    (void)why;
+    *n = size < rest->size ? size : rest->size;
+    if (*n > 0) {
+        memcpy(data, rest->data, *n);
+        *rest = bytes_slice(*rest, *n, rest->size);
+    }
+    return OK;
+}
+
+enum error layout_writer_put(struct layout_writer *writer, const struct digest *digest,
+                             struct bytes content, struct reason *why)
+{
+    struct memory_stream memory = {{.read = read_memory}, content};
+
+    return layout_writer_take(writer, digest, content.size, &memory.stream, why);
+}
+
 /* --- the end ---------------------------------------------------------------------------------- */
 
 static enum error sync_parent(const char *path, struct reason *why)

@@ -34,6 +34,9 @@ uint64_t layout_writer_room(const struct layout_writer *writer);
 enum error layout_writer_take(struct layout_writer *writer, const struct digest *digest,
                               uint64_t size, struct source_stream *stream,
                               struct reason *why) MUST_USE;
+/* Like layout_writer_take(), for content that is in memory. */
+enum error layout_writer_put(struct layout_writer *writer, const struct digest *digest,
+                             struct bytes content, struct reason *why) MUST_USE;
 /* Add the other files, except empty ones, then make the layout durable and visible. */
 enum error layout_writer_finish(struct layout_writer *writer,
                                 const struct bytes files[LAYOUT_NAMES],

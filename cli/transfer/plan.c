@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "cli/grow.h"
 #include "store/catalog/name.h"
 
 #include <stdio.h>
@@ -64,10 +65,7 @@ static bool add_repository(void *data, const char *name)
         plan_remark(plan, name, why.text, true);
         return true;
     }
-    if (plan->n == filling->capacity) {
-        filling->capacity = filling->capacity * 2 + 64;
-        plan->items = memory_resize(plan->items, filling->capacity * sizeof plan->items[0]);
-    }
+    plan->items = cli_grow(plan->items, plan->n, &filling->capacity, sizeof *plan->items);
     plan->items[plan->n++] =
         (struct plan_repository){.source = memory_string(name), .target = memory_string(target)};
     return true;
@@ -268,11 +266,8 @@ static bool add_tag(void *data, const char *name)
     struct tag_filling *filling = data;
     struct plan_repository *repository = filling->repository;
 
-    if (repository->n_tags == filling->capacity) {
-        filling->capacity = filling->capacity * 2 + 16;
-        repository->tags =
-            memory_resize(repository->tags, filling->capacity * sizeof repository->tags[0]);
-    }
+    repository->tags = cli_grow(repository->tags, repository->n_tags, &filling->capacity,
+                                sizeof *repository->tags);
     repository->tags[repository->n_tags++] = (struct plan_tag){.name = memory_string(name)};
     return repository->n_tags <= PLAN_TAGS_MAX;
 }

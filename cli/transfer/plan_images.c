@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/memory.h"
+#include "cli/grow.h"
 #include "promotion/record/attachment.h"
 
 #include <stdlib.h>
@@ -40,11 +41,8 @@ static struct plan_tag *add_untagged(struct filling *filling, const struct diges
 {
     struct plan_repository *repository = filling->repository;
 
-    if (repository->n_untagged == filling->capacity) {
-        filling->capacity = filling->capacity * 2 + 16;
-        repository->untagged =
-            memory_resize(repository->untagged, filling->capacity * sizeof repository->untagged[0]);
-    }
+    repository->untagged = cli_grow(repository->untagged, repository->n_untagged,
+                                    &filling->capacity, sizeof *repository->untagged);
     repository->untagged[repository->n_untagged] =
         (struct plan_tag){.there = *digest, .state = PLAN_DUE};
     return &repository->untagged[repository->n_untagged++];

@@ -9,8 +9,8 @@
 #include "cli/backup/blob_list.h"
 #include "cli/backup/choice.h"
 #include "cli/backup/contents.h"
-#include "cli/backup/parallel.h"
 #include "cli/backup/restore_point.h"
+#include "cli/parallel.h"
 #include "tests/lib/test.h"
 
 #include <fcntl.h>
@@ -20,6 +20,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <uv.h>
 
 struct place {
     char root[40];
@@ -249,18 +250,18 @@ static void test_blob_list__tells_damage(void **state)
 
 static atomic_size_t n_done;
 
-static enum error work(void *data, size_t from, size_t to, struct reason *why)
+static enum error work(void *data, size_t i, struct reason *why)
 {
     const size_t *bad = data;
 
-    if (from >= to || to - from > 3) { /* No assertion: this is another thread. */
-        return ERROR_RANGE;
+    if (i == *bad) {
+        uv_sleep(20); /* Lets a later item fail first. */
     }
-    if (*bad >= from && *bad < to) {
-        snprintf(why->text, sizeof why->text, "%zu is bad", *bad);
+    if (i >= *bad) {
+        snprintf(why->text, sizeof why->text, "%zu is bad", i);
         return ERROR_IO;
     }
-    atomic_fetch_add(&n_done, to - from);
+    atomic_fetch_add(&n_done, 1);
     return OK;
 }
 
@@ -271,11 +272,34 @@ static void test_parallel__does_all_or_says_what_failed(void **state)
 
     (void)state;
     atomic_store(&n_done, 0);
-    assert_int_equal(parallel_run(0, 3, work, &none, &why), OK);
-    assert_int_equal(parallel_run(100, 3, work, &none, &why), OK);
+    assert_int_equal(parallel_run(0, work, &none, &why), OK);
+    assert_int_equal(parallel_run(100, work, &none, &why), OK);
     assert_int_equal(atomic_load(&n_done), 100);
-    assert_int_equal(parallel_run(100, 3, work, &bad, &why), ERROR_IO);
+    assert_int_equal(parallel_run(100, work, &bad, &why), ERROR_IO);
     assert_string_equal(why.text, "10 is bad");
+}
+
+static enum error work_in_turn(void *data, size_t i, struct reason *why)
+{
+    const size_t *bad = data;
+    enum error error;
+
+    (void)why;
+    uv_sleep(i % 10 == 0 ? 2 : 0);
+    error = i == *bad ? ERROR_IO : parallel_await_turn();
+    return error == OK && atomic_fetch_add(&n_done, 1) != i ? ERROR_RANGE : error;
+}
+
+static void test_parallel__turns_are_in_order_and_end_at_a_failure(void **state)
+{
+    struct reason why = {""};
+    size_t bad = 50;
+
+    (void)state;
+    atomic_store(&n_done, 0);
+    assert_int_equal(parallel_run(100, work_in_turn, &bad, &why), ERROR_IO);
+    assert_int_equal(atomic_load(&n_done), 50);
+    assert_int_equal(parallel_await_turn(), OK);
 }
 
 int main(void)
@@ -291,6 +315,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_restore_points__are_lent_together, setup, teardown),
         cmocka_unit_test_setup_teardown(test_blob_list__tells_damage, setup, teardown),
         cmocka_unit_test(test_parallel__does_all_or_says_what_failed),
+        cmocka_unit_test(test_parallel__turns_are_in_order_and_end_at_a_failure),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
