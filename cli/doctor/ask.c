@@ -4,6 +4,7 @@
 #include "cli/client.h"
 #include "cli/doctor/cluster.h"
 #include "cli/doctor/findings.h"
+#include "cli/parallel.h"
 
 #include <uv.h>
 
@@ -35,6 +36,7 @@ bool findings_ask(const struct cli_client *client, const char *path,
     struct cli_reply reply;
     bool is_answered = cli_request(client, &call, &reply) == CLI_OK && reply.status == 200;
 
+    (void)parallel_await_turn();
     if (is_answered) {
         find(reply.body, out);
     } else {

@@ -8,7 +8,8 @@ struct cli_client;
 struct cli_reply;
 struct findings;
 
-/* GET path, and pass the answer to find(). False: there is none; see findings_unanswered(). */
+/* GET path, and pass the answer to find(). False: there is none; see findings_unanswered(). In
+ * parallel_run(), the request is sent at once, and the findings are added in turn. */
 bool findings_ask(const struct cli_client *client, const char *path,
                   void (*find)(const json_t *answer, struct findings *out), struct findings *out);
 /* Report a check whose request failed, so that its silence is not taken for health. Checks that

@@ -1,14 +1,25 @@
 #include "cli/doctor/checklist.h"
 
 #include "base/address.h"
+#include "base/assert.h"
 #include "base/json.h"
 #include "cli/client.h"
 #include "cli/doctor/ask.h"
 #include "cli/doctor/findings.h"
+#include "cli/parallel.h"
 
 #include <string.h>
 
 #define UNKNOWN (-1)
+
+enum { USERS, DIRECTORIES, ISSUERS, PIPELINES, RETENTION, DRILLS, LISTS };
+static const char *const names[LISTS] = {"users",     "directories", "issuers",
+                                         "pipelines", "retention",   "drills"};
+
+struct lists {
+    const struct cli_client *client;
+    struct cli_reply replies[LISTS];
+};
 
 static void note(struct findings *out, const char *about, const char *what, const char *fix)
 {
@@ -27,22 +38,26 @@ static bool is_trial(const json_t *members)
             address_is_wildcard(address));
 }
 
-/* The number of items in the list /api/v1/NAME, of which two are enough to know. UNKNOWN if the
- * caller may not read the list, or the request fails. */
-static int count(const struct cli_client *client, const char *name, struct findings *out)
+/* Two items of a list are enough to know. */
+static enum error read_list_cb(void *data, size_t i, struct reason *why)
 {
+    struct lists *lists = data;
     const struct cli_call call = {
-        .method = "GET", .path = CLI_PATH("/api/v1/%s", name), .is_quiet = true, .most = 2};
-    struct cli_reply reply;
-    int n = UNKNOWN;
+        .method = "GET", .path = CLI_PATH("/api/v1/%s", names[i]), .is_quiet = true, .most = 2};
 
-    if (cli_request(client, &call, &reply) == CLI_OK && reply.status == 200) {
-        n = (int)json_array_size(json_object_get(reply.body, name));
-    } else {
-        findings_unanswered(call.path, &reply, out);
+    (void)why;
+    (void)!cli_request(lists->client, &call, &lists->replies[i]);
+    return OK;
+}
+
+/* The number of items in a list. UNKNOWN if the caller may not read it, or the request failed. */
+static int count(const struct lists *lists, size_t i, struct findings *out)
+{
+    if (lists->replies[i].status == 200 && lists->replies[i].body != NULL) {
+        return (int)json_array_size(json_object_get(lists->replies[i].body, names[i]));
     }
-    cli_reply_release(&reply);
-    return n;
+    findings_unanswered(CLI_PATH("/api/v1/%s", names[i]), &lists->replies[i], out);
+    return UNKNOWN;
 }
 
 static bool serves(const struct cli_client *client, const char *architecture)
@@ -77,27 +92,26 @@ static void find_in_status(const struct cli_client *client, const json_t *cluste
 }
 
 /* Others see only some pipelines, so an empty list would tell them nothing. */
-static void ask_as_administrator(const struct cli_client *client, struct findings *out)
+static void find_in_lists(const struct lists *lists, struct findings *out)
 {
-    int users = count(client, "users", out);
+    int users = count(lists, USERS, out);
 
     if (users == UNKNOWN) {
         return;
     }
-    if (users <= 1 && count(client, "directories", out) == 0 &&
-        count(client, "issuers", out) == 0) {
+    if (users <= 1 && count(lists, DIRECTORIES, out) == 0 && count(lists, ISSUERS, out) == 0) {
         note(out, "users", "there is only one user",
              "Run caisson user create for each person, or connect LDAP or single sign-on.");
     }
-    if (count(client, "pipelines", out) == 0) {
+    if (count(lists, PIPELINES, out) == 0) {
         note(out, "pipelines", "there is no pipeline, so no gate protects any repository",
              "Create one with caisson apply. Its help has an example.");
     }
-    if (count(client, "retention", out) == 0) {
+    if (count(lists, RETENTION, out) == 0) {
         note(out, "retention", "there is no retention rule, so tags are kept forever",
              "Create one with caisson retention create.");
     }
-    if (count(client, "drills", out) == 0) {
+    if (count(lists, DRILLS, out) == 0) {
         note(out, "drill", "no failover drill has been recorded",
              "When the cluster has three nodes, run caisson drill run.");
     }
@@ -119,6 +133,7 @@ static void find_public_metrics(const json_t *cluster, bool is_step, struct find
 void checklist_ask(const struct cli_client *client, const json_t *cluster, struct findings *out)
 {
     bool applies = !is_trial(json_object_get(cluster, "members"));
+    struct lists lists = {client};
 
     find_public_metrics(cluster, applies, out);
     if (!applies) {
@@ -130,5 +145,9 @@ void checklist_ask(const struct cli_client *client, const json_t *cluster, struc
              "this node does not serve the caisson command, which the CI recipes download",
              "Install the package caisson-cli on every node.");
     }
-    ask_as_administrator(client, out);
+    CHECK(parallel_run(LISTS, read_list_cb, &lists, NULL) == OK);
+    find_in_lists(&lists, out);
+    for (size_t i = 0; i < LISTS; i++) {
+        cli_reply_release(&lists.replies[i]);
+    }
 }

@@ -1,3 +1,4 @@
+#include "base/assert.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/json.h"
@@ -28,6 +29,7 @@
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/own_node.h"
+#include "cli/parallel.h"
 #include "cli/report.h"
 #include "node/core/config.h"
 #include "node/core/local_url.h"
@@ -161,13 +163,14 @@ static json_t *ask_directories(const struct cli_client *client, struct findings 
     return directories;
 }
 
-static void ask_logins(const struct cli_client *client, struct findings *out)
+static void ask_logins(const struct cli_client *client, const json_t *cluster, struct findings *out)
 {
     const struct cli_call call = {
         .method = "GET", .path = "/api/v1/access/failures", .is_quiet = true};
     json_t *directories = ask_directories(client, out);
     struct cli_reply reply;
 
+    (void)cluster;
     issuers_ask(client, out);
     if (cli_request(client, &call, &reply) == CLI_OK && reply.status == 200) {
         failures_find(reply.body, directories, out);
@@ -204,31 +207,64 @@ static void robots_and_keys_find(const json_t *answer, struct findings *out)
     robot_keys_find(answer, out);
 }
 
+/* Either a path with the function for its answer, or a function that sends its own requests. */
+struct check {
+    const char *path;
+    void (*find)(const json_t *answer, struct findings *out);
+    void (*ask)(const struct cli_client *client, const json_t *cluster, struct findings *out);
+};
+
+struct checking {
+    const struct check *checks;
+    const struct cli_client *client;
+    const json_t *cluster;
+    struct findings *out;
+};
+
+/* Paths are read in parallel, but all checks report in turn. */
+static enum error check_cb(void *data, size_t i, struct reason *why)
+{
+    const struct checking *checking = data;
+    const struct check *check = &checking->checks[i];
+
+    (void)why;
+    if (check->path != NULL) {
+        findings_ask(checking->client, check->path, check->find, checking->out);
+    } else if (check->ask != NULL && parallel_await_turn() == OK) {
+        check->ask(checking->client, checking->cluster, checking->out);
+    }
+    return OK;
+}
+
 static void ask_with_quorum(const struct cli_client *client, const json_t *cluster,
                             struct findings *out)
 {
-    openness_ask(client, out);
-    findings_ask(client, "/api/v1/lost", lost_images_report, out);
-    gc_waiting_ask(client, cluster, out);
-    findings_ask(client, "/api/v1/read-only", frozen_find, out);
-    findings_ask(client, "/api/v1/holds", rollback_holds_find, out);
-    findings_ask(client, "/api/v1/quotas?used=95", quotas_find, out);
-    findings_ask(client, "/api/v1/overlaps", overlaps_find, out);
-    findings_ask(client, "/api/v1/access/shortfalls", shortfalls_report, out);
-    if (json_member_int(cluster, "level", 0) >= LEVEL_RESILIENCE) {
-        findings_ask(client, "/api/v1/pipelines", backward_pipelines_find, out);
-    }
-    findings_ask(client, "/api/v1/unmatched-patterns", patterns_find, out);
-    ask_logins(client, out);
-    findings_ask(client, "/api/v1/remotes?nodes=all", remotes_find, out);
-    findings_ask(client, "/api/v1/mirrors", mirrors_find, out);
-    findings_ask(client, "/api/v1/scans?n=0", scans_find, out);
-    findings_ask(client, "/api/v1/exceptions", exceptions_find, out);
-    findings_ask(client, "/api/v1/webhooks", webhooks_find, out);
-    findings_ask(client, "/api/v1/lease-holders", lease_holders_find, out);
-    findings_ask(client, "/api/v1/robots", robots_and_keys_find, out);
-    findings_ask(client, "/api/v1/access/keys", person_keys_find, out);
-    checklist_ask(client, cluster, out);
+    bool is_resilient = json_member_int(cluster, "level", 0) >= LEVEL_RESILIENCE;
+    const struct check checks[] = {
+        {.ask = openness_ask},
+        {"/api/v1/lost", lost_images_report},
+        {.ask = gc_waiting_ask},
+        {"/api/v1/read-only", frozen_find},
+        {"/api/v1/holds", rollback_holds_find},
+        {"/api/v1/quotas?used=95", quotas_find},
+        {"/api/v1/overlaps", overlaps_find},
+        {"/api/v1/access/shortfalls", shortfalls_report},
+        {is_resilient ? "/api/v1/pipelines" : NULL, backward_pipelines_find},
+        {"/api/v1/unmatched-patterns", patterns_find},
+        {.ask = ask_logins},
+        {"/api/v1/remotes?nodes=all", remotes_find},
+        {"/api/v1/mirrors", mirrors_find},
+        {"/api/v1/scans?n=0", scans_find},
+        {"/api/v1/exceptions", exceptions_find},
+        {"/api/v1/webhooks", webhooks_find},
+        {"/api/v1/lease-holders", lease_holders_find},
+        {"/api/v1/robots", robots_and_keys_find},
+        {"/api/v1/access/keys", person_keys_find},
+        {.ask = checklist_ask},
+    };
+    struct checking checking = {checks, client, cluster, out};
+
+    CHECK(parallel_run(sizeof checks / sizeof checks[0], check_cb, &checking, NULL) == OK);
 }
 
 static void ask_cluster(const struct cli_client *client, bool is_own_node, struct findings *out)

@@ -43,11 +43,12 @@ static bool is_administrator(struct blocking *http, const struct cli_client *cli
     return is_let_in;
 }
 
-void openness_ask(const struct cli_client *client, struct findings *out)
+void openness_ask(const struct cli_client *client, const json_t *cluster, struct findings *out)
 {
     struct blocking *http;
     bool is_open;
 
+    (void)cluster;
     if (url_is_local(client->server) || admin_route_applies(client->server)) {
         return;
     }

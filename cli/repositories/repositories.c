@@ -7,6 +7,7 @@
 #include "cli/image_argument.h"
 #include "cli/options.h"
 #include "cli/output.h"
+#include "cli/parallel.h"
 #include "cli/report.h"
 #include "cli/table.h"
 
@@ -80,34 +81,42 @@ void cli_cell_digest(struct cli_table *table, const json_t *value)
     }
 }
 
-/* NULL: unknown. *left becomes 0 if the server does not answer, so that the list is not held up. */
-static json_t *ask_platform(const struct cli_client *client, const char *repository,
-                            const char *digest, unsigned *left)
-{
-    const struct cli_call call = {
-        .method = "GET",
-        .path = CLI_PATH("/api/v1/repositories/%s/images/%s", repository, digest),
-        .is_quiet = true};
-    struct cli_reply reply;
-    json_t *platform;
+struct platforms {
+    const struct cli_client *client;
+    const char *repository, *digests[PLATFORMS_ASKED_MAX];
+    json_t *known; /* By digest. */
+};
 
-    *left = cli_request(client, &call, &reply) == CLI_OK && reply.status == 200 ? *left - 1 : 0;
-    platform = json_object_get(json_object_get(reply.body, "config"), "platform");
-    platform = json_is_string(platform) ? json_incref(platform) : NULL;
+/* It fails if the server does not answer, so that further requests do not hold the list up. */
+static enum error ask_platform_cb(void *data, size_t i, struct reason *why)
+{
+    struct platforms *asking = data;
+    const struct cli_call call = {.method = "GET",
+                                  .path = CLI_PATH("/api/v1/repositories/%s/images/%s",
+                                                   asking->repository, asking->digests[i]),
+                                  .is_quiet = true};
+    struct cli_reply reply;
+    bool is_answered = cli_request(asking->client, &call, &reply) == CLI_OK && reply.status == 200;
+    const char *platform = json_member_string(json_object_get(reply.body, "config"), "platform");
+
+    (void)why;
+    if (platform != NULL && parallel_await_turn() == OK) {
+        json_string_set(json_object_get(asking->known, asking->digests[i]), platform);
+    }
     cli_reply_release(&reply);
-    return platform;
+    return is_answered ? OK : ERROR_UNAVAILABLE;
 }
 
 void cli_platforms_fill(const struct cli_client *client, const char *repository, json_t *images)
 {
-    json_t *known, *image; /* By digest. */
-    unsigned left = PLATFORMS_ASKED_MAX;
-    size_t i;
+    struct platforms asking = {client, repository};
+    json_t *image;
+    size_t i, n = 0;
 
     if (cli_wants_data() || cli_is_quiet()) {
         return;
     }
-    known = json_object();
+    asking.known = json_object();
     json_array_foreach(images, i, image)
     {
         json_t *platforms = json_object_get(image, "platforms");
@@ -117,12 +126,15 @@ void cli_platforms_fill(const struct cli_client *client, const char *repository,
             !cli_is_plain(digest, ":", DIGEST_TEXT_MAX)) {
             continue;
         }
-        if (json_object_get(known, digest) == NULL) {
-            json_t *platform = left > 0 ? ask_platform(client, repository, digest, &left) : NULL;
-
-            json_object_set_new(known, digest, platform != NULL ? platform : json_string("single"));
+        if (json_object_get(asking.known, digest) == NULL) {
+            /* All images with this digest share the string, which the answer then changes. */
+            json_object_set_new(asking.known, digest, json_string("single"));
+            if (n < PLATFORMS_ASKED_MAX) {
+                asking.digests[n++] = digest;
+            }
         }
-        json_array_append(platforms, json_object_get(known, digest));
+        json_array_append(platforms, json_object_get(asking.known, digest));
     }
-    json_decref(known);
+    (void)!parallel_run(n, ask_platform_cb, &asking, NULL);
+    json_decref(asking.known);
 }
