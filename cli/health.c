@@ -8,6 +8,7 @@
 #include "cli/report.h"
 #include "node/core/config.h"
 #include "node/core/local_url.h"
+#include "node/serve/addresses.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -50,6 +51,7 @@ static enum error url_of_config(const char *path, char url[LOCAL_URL_MAX], struc
     config_init(&config);
     error = config_load(&config, path, why);
     if (error == OK) {
+        addresses_recall(&config);
         local_url(&config, url);
     }
     return error;

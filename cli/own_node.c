@@ -16,6 +16,7 @@
 #include "node/core/peers/blocking.h"
 #include "node/core/peers/node_name.h"
 #include "node/core/secret_file.h"
+#include "node/serve/addresses.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -39,6 +40,7 @@ const char *own_node_url(void)
         installed.was_read = true;
         config_init(&installed.config);
         if (config_load(&installed.config, INSTALLED_CONFIG, &why) == OK) {
+            addresses_recall(&installed.config);
             local_url(&installed.config, installed.url);
         }
     }

@@ -56,6 +56,7 @@ static void listen_at_address(const struct cli_place *place, struct config *conf
     if (place->listen == NULL) {
         address_at(host, config->listen, listen);
         snprintf(config->listen, sizeof config->listen, "%s", listen);
+        config->has_listen = true;
     } else if (address_is_wildcard(config->listen) &&
                (config->listen[0] == '[' || host[0] != '[')) {
         address_host(config->listen, host);

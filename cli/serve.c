@@ -1,3 +1,4 @@
+#include "base/address.h"
 #include "base/error.h"
 #include "base/log.h"
 #include "base/tls/tls_context.h"
@@ -5,12 +6,11 @@
 #include "cli/report.h"
 #include "cli/service_user.h"
 #include "cli/start_check.h"
-#include "node/cluster/files.h"
 #include "node/core/client_tls.h"
 #include "node/core/config.h"
 #include "node/core/config_warnings.h"
-#include "node/core/own_address.h"
 #include "node/core/traffic/access_log.h"
+#include "node/serve/addresses.h"
 #include "node/serve/node.h"
 
 #include <stdio.h>
@@ -27,8 +27,8 @@ static const char *const usage =
     "  --data-dir DIR        directory for all data (default ./caisson-data)\n"
     "  --name NAME           name of this node\n"
     "  --address HOST        host name or IP address that other machines connect to\n"
-    "  --listen ADDRESS      address for clients, host:port (default 127.0.0.1:5000,\n"
-    "                        or the --address of `cluster init` or `cluster join`)\n"
+    "  --listen ADDRESS      address for clients, host:port (default: as before,\n"
+    "                        or 127.0.0.1:5000 for a new or an open node)\n"
     "  --advertise ADDRESS   the host:port that clients use\n"
     "  --open                allow everything without a login\n"
     "  --workers N           threads that serve clients (default: cores - 1)\n"
@@ -52,33 +52,6 @@ static struct {
     bool open, init, check;
 } given;
 
-static bool is_loopback(const char *address)
-{
-    return strncmp(address, "127.", 4) == 0 || strncmp(address, "[::1]:", 6) == 0;
-}
-
-/* A node that `cluster init` or `cluster join` made with only an address listens there. --open and
- * a configuration, which may be open too, expose a node only if they name the listener. */
-static enum error listen_as_made(struct config *config, struct reason *why)
-{
-    struct node_identity identity;
-    char listen[ADDRESS_MAX];
-    struct reason unread;
-    enum error error;
-
-    if (given.config != NULL || given.listen != NULL || given.address != NULL || given.open ||
-        cluster_files_identity(config->data_dir, &identity, &unread) != OK ||
-        !identity.listens_at_address) {
-        return OK;
-    }
-    address_listener(identity.client_address, listen);
-    error = config_set(config, "listen", listen, why);
-    if (error == OK && given.advertise == NULL) {
-        error = config_set(config, "advertise", identity.client_address, why);
-    }
-    return error;
-}
-
 static enum error apply_options(struct config *config, struct reason *why)
 {
     bool is_bare;
@@ -101,13 +74,15 @@ static enum error apply_options(struct config *config, struct reason *why)
         }
         memcpy(config->data_dir, given.data_dir, strlen(given.data_dir) + 1);
     }
-    if (listen_as_made(config, why) != OK) {
-        return ERROR_INVALID;
+    if (!given.open) {
+        addresses_recall(config);
     }
     is_bare = given.config == NULL && given.data_dir == NULL;
-    if (given.open || (is_bare && is_loopback(config->listen))) {
+    if (given.open || (is_bare && address_is_loopback(config->listen))) {
         config->open = OPEN_EVERYBODY;
     }
+    /* A plain `caisson serve` stays on loopback after a first test with --listen. */
+    config->has_listen &= !is_bare;
     config->may_init = is_bare || given.init;
     return config_check(config, why);
 }

@@ -31,6 +31,7 @@
 #include "cli/report.h"
 #include "node/core/config.h"
 #include "node/core/local_url.h"
+#include "node/serve/addresses.h"
 #include "store/catalog/level.h"
 
 #include <stdio.h>
@@ -297,6 +298,7 @@ static bool check_machine(const char *path, struct config *config, bool *has_nod
         return false;
     }
     error = config_load(config, file, &why);
+    addresses_recall(config);
     error = error != OK ? error : config_check(config, &why);
     if (error != OK) {
         findings_add(out, FINDING_BAD, "configuration", "%s", why.text);

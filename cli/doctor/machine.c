@@ -1,5 +1,6 @@
 #include "cli/doctor/machine.h"
 
+#include "base/address.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/dead_address.h"
@@ -395,27 +396,6 @@ static bool split_address(const char *address, char host[256], char port[8])
     return true;
 }
 
-static void find_name(const struct config *config, struct findings *out)
-{
-    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
-    struct addrinfo *found = NULL;
-    char host[256], port[8];
-    int code;
-
-    if (config->advertise[0] == '\0' || !split_address(config->advertise, host, port)) {
-        return;
-    }
-    code = getaddrinfo(host, port, &hints, &found);
-    if (code != 0) {
-        findings_add(out, FINDING_BAD, "names", "%s cannot be resolved: %s", host,
-                     gai_strerror(code));
-        findings_fix(out, "Clients need this name (advertise): add it to DNS or /etc/hosts.");
-        return;
-    }
-    freeaddrinfo(found);
-    findings_add(out, FINDING_GOOD, "names", "clients reach this node as %s", config->advertise);
-}
-
 /* Returns 0, or an errno. */
 static int try_connect(const struct addrinfo *address)
 {
@@ -441,32 +421,57 @@ static int try_connect(const struct addrinfo *address)
     return error;
 }
 
-/* Returns true if the peer can be reached. */
-static bool find_peer(const char *peer, struct findings *out)
+/* Returns 0 if one of the addresses of "host:port" accepts a connection, or else the last errno.
+ * Returns -1, after adding a finding, if there is no address. `need` says who needs the name. */
+static int try_address(const char *address, const char *need, struct findings *out)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
     struct addrinfo *found = NULL;
     char host[256], port[8];
-    int code, error;
+    int code, error = -1;
 
-    if (!split_address(peer, host, port)) {
-        findings_add(out, FINDING_BAD, "members", "%s is not the address of a node", peer);
-        return false;
+    if (!split_address(address, host, port)) {
+        findings_add(out, FINDING_BAD, "members", "%s is not the address of a node", address);
+        return -1;
     }
     code = getaddrinfo(host, port, &hints, &found);
     if (code != 0) {
         findings_add(out, FINDING_BAD, "names", "%s cannot be resolved: %s", host,
                      gai_strerror(code));
-        findings_fix(
-            out, "This node joins through that host (join.peers): add it to DNS or /etc/hosts.");
-        return false;
+        findings_fix(out, "%s: add it to DNS or /etc/hosts.", need);
+        return -1;
     }
-    error = try_connect(found);
-    for (const struct addrinfo *next = found->ai_next; next != NULL && error != 0;
-         next = next->ai_next) {
+    for (const struct addrinfo *next = found; next != NULL && error != 0; next = next->ai_next) {
         error = try_connect(next);
     }
     freeaddrinfo(found);
+    return error;
+}
+
+/* A failed connection alone proves nothing: the node may be stopped, or behind NAT. */
+static void find_name(const struct config *config, struct findings *out)
+{
+    const char *name = config->advertise;
+    int error = try_address(name, "Clients need this name (advertise)", out);
+
+    if (error == 0) {
+        findings_add(out, FINDING_GOOD, "names", "clients reach this node as %s", name);
+    } else if (error > 0 && address_is_loopback(config->listen) && !address_is_loopback(name)) {
+        findings_add(out, FINDING_SOON, "names",
+                     "this node listens only on %s, so clients cannot connect to %s: %s",
+                     config->listen, name, strerror(error));
+        findings_fix(out, "Set listen in the configuration, or start the proxy for this node.");
+    }
+}
+
+/* Returns true if the peer can be reached. */
+static bool find_peer(const char *peer, struct findings *out)
+{
+    int error = try_address(peer, "This node joins through that host (join.peers)", out);
+
+    if (error < 0) {
+        return false;
+    }
     if (error == 0) {
         findings_add(out, FINDING_GOOD, "members", "%s can be reached", peer);
         return true;

@@ -51,6 +51,9 @@ static void write_identity(const struct node_identity *identity, struct buffer *
     if (identity->raft_before[0] != '\0') {
         CHECK(json_object_set_new(object, "raft_before", json_string(identity->raft_before)) == 0);
     }
+    if (identity->listen[0] != '\0') {
+        CHECK(json_object_set_new(object, "listen", json_string(identity->listen)) == 0);
+    }
     if (identity->listens_at_address) {
         CHECK(json_object_set_new(object, "listens_at_address", json_true()) == 0);
     }
@@ -59,11 +62,12 @@ static void write_identity(const struct node_identity *identity, struct buffer *
     json_decref(object);
 }
 
+/* Leaves field empty if it returns false. */
 static bool copy_member(const json_t *object, const char *key, char *field, size_t size)
 {
     const char *text = json_member_string(object, key);
 
-    return text != NULL && text[0] != '\0' && snprintf(field, size, "%s", text) < (int)size;
+    return snprintf(field, size, "%s", text != NULL && strlen(text) < size ? text : "") > 0;
 }
 
 static bool read_identity_object(const json_t *object, struct node_identity *identity)
@@ -91,9 +95,8 @@ static bool read_identity_object(const json_t *object, struct node_identity *ide
 static void read_optional(const json_t *object, struct node_identity *identity)
 {
     identity->listens_at_address = json_is_true(json_object_get(object, "listens_at_address"));
-    if (!copy_member(object, "raft_before", identity->raft_before, sizeof identity->raft_before)) {
-        identity->raft_before[0] = '\0';
-    }
+    (void)copy_member(object, "listen", identity->listen, sizeof identity->listen);
+    (void)copy_member(object, "raft_before", identity->raft_before, sizeof identity->raft_before);
     if (!copy_member(object, "raft_listen", identity->raft_listen, sizeof identity->raft_listen) ||
         !copy_member(object, "data_listen", identity->data_listen, sizeof identity->data_listen)) {
         identity->raft_listen[0] = identity->data_listen[0] = '\0';

@@ -49,8 +49,8 @@ struct node_identity {
      * support names. */
     char raft_before[80];
     char client_address[80]; /* The address for clients, as other members reach it. */
-    /* Without a configuration, the node listens for clients at client_address instead of on
-     * loopback. */
+    char listen[80];         /* The last listener for clients that was named for the node, or "". */
+    /* Made with only an address. Earlier versions record this instead of listen. */
     bool listens_at_address;
     char created[CLOCK_TEXT_MAX];
 };

@@ -128,7 +128,7 @@ static enum error make_identity(struct recover *recover, struct reason *why)
     if (error == OK) {
         error = move_listener(recover, new->data_address, new->data_listen, why);
     }
-    return error == OK ? move_address(recover, new->client_address, why) : error;
+    return error == OK ? move_listener(recover, new->client_address, new->listen, why) : error;
 }
 
 static enum error make_member(struct recover *recover, struct reason *why)

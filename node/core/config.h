@@ -67,6 +67,7 @@ struct config {
 #include "node/core/config_keys.def"
 #undef KEY
     char file[CONFIG_TEXT_MAX]; /* The path that config_load() has read, for messages; or "". */
+    bool has_listen;            /* listen was set, and is not just the default. */
     bool may_init; /* Allows an empty data directory to become a single-node cluster. A file can
                       never set this, because a disk that was not mounted must not turn into a new
                       registry. */

@@ -156,6 +156,7 @@ enum error config_key_set(const struct config_key *key, struct config *config, c
     case KEY_NAME:
         return config_value_name(field, key->size, value, why);
     case KEY_ADDRESS:
+        config->has_listen |= field == config->listen;
         return config_value_address(field, key->size, value, why);
     case KEY_PLACE:
         return config_value_place(field, key->size, value, why);

@@ -3,6 +3,7 @@
 #include "base/address.h"
 #include "node/cluster/files.h"
 #include "node/core/config.h"
+#include "node/core/own_address.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -44,6 +45,7 @@ void addresses_first(const struct config *config, struct node_identity *identity
     first(config->address, config->data_listen, config->listen, 200, identity->data_listen,
           identity->data_address);
     memcpy(identity->client_address, config->advertise, sizeof identity->client_address);
+    snprintf(identity->listen, TEXT_MAX, "%s", config->has_listen ? config->listen : "");
 }
 
 /* --- a member that starts --------------------------------------------------------------------- */
@@ -83,6 +85,29 @@ void addresses_keep_number(const char *before, struct node_identity *identity)
     }
 }
 
+void addresses_recall(struct config *config)
+{
+    struct node_identity identity;
+    char as_made[ADDRESS_MAX];
+
+    if (config->has_listen || config->open != OPEN_NOBODY ||
+        cluster_files_identity(config->data_dir, &identity, NULL) != OK ||
+        address_check(identity.client_address, NULL) != OK) {
+        return;
+    }
+    address_listener(identity.client_address, as_made);
+    /* An upgrade must not expose a node that an earlier version kept on loopback. */
+    if (identity.listen[0] == '\0' && identity.listens_at_address && config->file[0] == '\0' &&
+        config->address[0] == '\0') {
+        memcpy(identity.listen, as_made, sizeof identity.listen);
+    }
+    if (identity.listen[0] != '\0' && config_set(config, "listen", identity.listen, NULL) == OK &&
+        strcmp(config->listen, as_made) == 0 && config->advertise[0] == '\0' &&
+        config->address[0] == '\0') {
+        snprintf(config->advertise, sizeof config->advertise, "%s", identity.client_address);
+    }
+}
+
 bool addresses_settle(const struct config *config, struct node_identity *identity)
 {
     const struct node_identity before = *identity;
@@ -90,7 +115,9 @@ bool addresses_settle(const struct config *config, struct node_identity *identit
     settle(config->address, config->raft_listen, identity->raft_listen, identity->raft_address);
     settle(config->address, config->data_listen, identity->data_listen, identity->data_address);
     addresses_keep_number(before.raft_address, identity);
-    return strcmp(before.raft_listen, identity->raft_listen) != 0 ||
+    snprintf(identity->listen, TEXT_MAX, "%s", config->has_listen ? config->listen : before.listen);
+    return strcmp(before.listen, identity->listen) != 0 ||
+           strcmp(before.raft_listen, identity->raft_listen) != 0 ||
            strcmp(before.data_listen, identity->data_listen) != 0 ||
            strcmp(before.raft_address, identity->raft_address) != 0 ||
            strcmp(before.data_address, identity->data_address) != 0;

@@ -3,7 +3,7 @@
 
 #include <stdbool.h>
 
-/* The addresses where this node listens for other nodes, and where they reach it.
+/* The addresses where this node listens, and where other nodes reach it.
  *
  * It listens where the configuration says, otherwise where it did at its last start. Other nodes
  * reach it
@@ -17,6 +17,10 @@ struct node_identity;
 
 /* For a new member, using only the configuration. */
 void addresses_first(const struct config *config, struct node_identity *identity);
+/* Call it before config_check(). If the configuration does not say where to listen for clients,
+ * this sets the listener that the node in its data directory remembers. It does nothing for an open
+ * node, which only its configuration may expose, or if the node's identity cannot be read. */
+void addresses_recall(struct config *config);
 /* For a member that starts. True: the identity changed, and node.json must be written. */
 bool addresses_settle(const struct config *config, struct node_identity *identity);
 /* before: the previous raft_address. If a name has replaced an IP address, members of earlier

@@ -7,7 +7,9 @@
 #include "tests/lib/test.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 /* A node that was made with these; the configuration's listeners are "" unless it is started with
  * others. */
@@ -110,10 +112,74 @@ static void test_addresses__of_a_node_from_an_earlier_version(void **state)
     expect(&fixture, "10.88.0.3:5100", "10.88.0.3:5200", "10.88.0.3:5100", "10.88.0.3:5200");
 }
 
+#define REMEMBERS  ", \"listen\": \"0.0.0.0:6000\""
+#define OLD_MARKER ", \"listens_at_address\": true"
+#define LOOPBACK   "127.0.0.1:5000"
+
+static void test_addresses__the_listener_for_clients_is_recalled(void **state)
+{
+    static const struct {
+        const char *stored, *file, *key, *value, *listen, *advertise;
+    } cases[] = {
+        {REMEMBERS, "", "name", "a", "0.0.0.0:6000", "a.example:6000"},
+        {REMEMBERS, "a.yaml", "address", "b.example", "0.0.0.0:6000", "b.example:6000"},
+        {REMEMBERS, "a.yaml", "listen", LOOPBACK, LOOPBACK, LOOPBACK},
+        {REMEMBERS, "a.yaml", "open", "true", LOOPBACK, LOOPBACK},
+        {REMEMBERS, "a.yaml", "open", "loopback", LOOPBACK, LOOPBACK},
+        /* Nodes of earlier versions listen where they did. */
+        {"", "", "name", "a", LOOPBACK, LOOPBACK},
+        {OLD_MARKER, "", "name", "a", "0.0.0.0:6000", "a.example:6000"},
+        {OLD_MARKER, "a.yaml", "name", "a", LOOPBACK, LOOPBACK},
+        {OLD_MARKER, "", "address", "b.example", LOOPBACK, "b.example:5000"},
+    };
+    char directory[] = "/tmp/caisson-addresses.XXXXXX", path[64];
+    struct config config;
+
+    (void)state;
+    assert_non_null(mkdtemp(directory));
+    snprintf(path, sizeof path, "%s/" IDENTITY_FILE, directory);
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        FILE *file = fopen(path, "we");
+
+        assert_non_null(file);
+        fprintf(file,
+                "{\"version\": 1, \"cluster\": \"%032d\", \"member\": \"%016d\", \"name\": \"a\", "
+                "\"raft_address\": \"a.example:5100\", \"data_address\": \"a.example:5200\", "
+                "\"client_address\": \"a.example:6000\", \"created\": \"now\"%s}",
+                1, 1, cases[i].stored);
+        assert_int_equal(fclose(file), 0);
+        config_init(&config);
+        snprintf(config.file, sizeof config.file, "%s", cases[i].file);
+        assert_int_equal(config_set(&config, "data_dir", directory, NULL), OK);
+        assert_int_equal(config_set(&config, cases[i].key, cases[i].value, NULL), OK);
+        addresses_recall(&config);
+        assert_int_equal(config_check(&config, NULL), OK);
+        assert_string_equal(config.listen, cases[i].listen);
+        assert_string_equal(config.advertise, cases[i].advertise);
+    }
+    assert_int_equal(unlink(path) | rmdir(directory), 0);
+}
+
+static void test_addresses__only_a_named_listener_is_remembered(void **state)
+{
+    struct fixture fixture;
+
+    (void)state;
+    made(&fixture, "", "", "");
+    assert_string_equal(fixture.identity.listen, "");
+    assert_int_equal(config_set(&fixture.config, "listen", "0.0.0.0:6000", NULL), OK);
+    assert_true(starts(&fixture, "", "", ""));
+    config_init(&fixture.config);
+    assert_false(starts(&fixture, "", "", ""));
+    assert_string_equal(fixture.identity.listen, "0.0.0.0:6000");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_addresses__of_a_new_node),
+        cmocka_unit_test(test_addresses__the_listener_for_clients_is_recalled),
+        cmocka_unit_test(test_addresses__only_a_named_listener_is_remembered),
         cmocka_unit_test(test_addresses__a_listener_that_changed_is_a_move),
         cmocka_unit_test(test_addresses__the_name_wins_over_the_listener),
         cmocka_unit_test(test_addresses__of_a_node_from_an_earlier_version),
