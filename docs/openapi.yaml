@@ -6697,7 +6697,7 @@ components:
             type: object
             required: [kind, urgent, text]
             properties:
-              kind: {type: string, description: 'Such as sick, log_link, content_link, clone, standby_node, site_behind or unknown; later versions may add kinds'}
+              kind: {type: string, description: 'Such as sick, log_link, content_link, client_port, clone, standby_node, site_behind or unknown; later versions may add kinds'}
               urgent: {type: boolean, description: 'Clients may notice it, or data is in danger'}
               node: {type: string, description: The name of the node that has it; absent if it is the whole cluster's}
               other: {type: string, description: 'For a link, the name of the node at its other end'}

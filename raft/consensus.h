@@ -326,18 +326,27 @@ bool health_is_sick(enum member_health health);
 /* Returns true if the member is sick and cannot store or read content. */
 bool health_has_bad_disk(enum member_health health);
 
+/* The most important of a member's failures to connect to another one. */
+struct link_fault {
+    uint64_t member; /* 0: there is none, or its version does not report it. */
+    uint64_t port;   /* A number whose meaning is up to the caller of consensus_report(). */
+    char error[160];
+};
+
 /* What the caller of consensus_report() has found out about this member. */
 struct member_report {
     uint64_t troubles;                       /* Bits whose meaning is up to the caller. */
-    uint64_t reached[CONSENSUS_MEMBERS_MAX]; /* The ids of the members that it can reach by other
-                                                connections than Raft's. */
+    uint64_t reached[CONSENSUS_MEMBERS_MAX]; /* The members that it reaches on new connections. */
     size_t n_reached;
+    struct link_fault fault;
 };
 
 struct member_status {
     struct member member;
     enum member_role role;
     bool connected;       /* This node has a connection to it. */
+    bool is_one_way;      /* It is connected, but has no connection of its own to this node. */
+    char link_error[160]; /* Why it is not connected, or "". */
     bool has_twin;        /* This node keeps refusing a second process that runs as this member. */
     uint64_t match_index; /* Leader only: the last entry that the member has stored. */
     uint64_t round_trip_us; /* 0 if not measured yet. */
@@ -373,6 +382,7 @@ struct member_status {
     uint64_t reported_ms_ago; /* The age of that report. */
     uint64_t troubles;        /* The troubles in that report. */
     uint32_t reaches;
+    struct link_fault fault;
 };
 
 struct consensus_status {

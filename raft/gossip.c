@@ -18,6 +18,7 @@
 #include "raft/peer_message.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/statvfs.h>
 
@@ -25,9 +26,9 @@
  * bytes: [commit, applied, snapshot, log bytes, snapshot bytes, free, total, [id, mark, ...],
  * [index, state hash, ...], note, is leaving, time of a slow sync, kept free, signs, wants a
  * snapshot, [health, disk's wait, [heard id, ...], has a report, its age, troubles, [reached id,
- * ...]], age of its state]. Later versions append to the outer array; early ones end before the
- * hashes, or any later field. */
-#define STATE_FIELDS         17u
+ * ...]], age of its state, and its link_fault as member, port, error]. Later versions append to the
+ * outer array; early ones end before the hashes, or any later field. */
+#define STATE_FIELDS         20u
 #define STATE_FIELDS_MIN     8u
 #define STATE_FIELDS_HASH    9u
 #define STATE_FIELDS_NOTE    10u
@@ -37,6 +38,7 @@
 #define STATE_FIELDS_SIGNS   14u
 #define STATE_FIELDS_WISH    15u
 #define STATE_FIELDS_HEALTH  16u
+#define STATE_FIELDS_CURRENT 17u
 #define HEALTH_FIELDS        7u
 #define STATE_SIZE           4096u
 
@@ -215,6 +217,9 @@ static void send_state(struct consensus *consensus, uint64_t to, const struct go
     pack_bool(&bytes, consensus->wants_snapshot);
     pack_health(consensus, links, &bytes);
     pack_uint(&bytes, gossip_own_current(consensus));
+    pack_uint(&bytes, links->report.fault.member);
+    pack_uint(&bytes, links->report.fault.port);
+    pack_text(&bytes, links->report.fault.error);
     CHECK(buffer_status(&bytes) == OK);
     message.bytes = buffer_view(&bytes);
     (void)core_send(consensus, to, FRAME_STATE, &message);
@@ -296,6 +301,7 @@ static bool links_have_changed(struct consensus *consensus)
 
     gossip_own_links(consensus, now);
     return now->has_report != before.has_report || now->report.troubles != before.report.troubles ||
+           now->report.fault.member != before.report.fault.member ||
            !are_same(now->heard, now->n_heard, before.heard, before.n_heard) ||
            !are_same(now->report.reached, now->report.n_reached, before.report.reached,
                      before.report.n_reached);
@@ -421,6 +427,16 @@ static bool take_health(struct unpacker *in, struct gossip_state *out)
     return take_ids(in, links->report.reached, &links->report.n_reached);
 }
 
+static void take_fault(struct unpacker *in, struct link_fault *out)
+{
+    struct bytes error;
+
+    out->member = unpack_uint(in);
+    out->port = unpack_uint(in);
+    error = unpack_string(in, STATE_SIZE);
+    snprintf(out->error, sizeof out->error, BYTES_FMT, BYTES_ARG(error));
+}
+
 void gossip_heard(struct consensus *consensus, uint64_t from, const struct peer_message *message)
 {
     struct gossip_state *state =
@@ -465,6 +481,9 @@ void gossip_heard(struct consensus *consensus, uint64_t from, const struct peer_
         return;
     }
     heard.current_ms_ago = n_fields > STATE_FIELDS_HEALTH ? unpack_uint(&in) : UINT64_MAX;
+    if (n_fields > STATE_FIELDS_CURRENT) {
+        take_fault(&in, &heard.links.report.fault);
+    }
     if (unpack_status(&in) != OK) {
         return;
     }

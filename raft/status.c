@@ -127,6 +127,8 @@ static void fill_member(const struct consensus *consensus, unsigned i, struct me
     } else if (consensus->io.transport != NULL &&
                transport_peer(consensus->io.transport, server->id, &peer)) {
         out->connected = peer.up;
+        out->is_one_way = peer.is_one_way;
+        snprintf(out->link_error, sizeof out->link_error, "%s", peer.error);
         out->has_twin = duplicate_member_is_running(consensus->io.transport, server->id);
         out->round_trip_us = peer.round_trip_us;
         out->heard_ms_ago = peer.heard_ms_ago;
@@ -194,6 +196,7 @@ static void fill_health(const struct consensus *consensus, const struct gossip_l
         out->has_report = true;
         out->reported_ms_ago = links->reported_ms_ago + out->told_ms_ago;
         out->troubles = links->report.troubles;
+        out->fault = links->report.fault;
         out->reaches = set_of(status, id, links->report.reached, links->report.n_reached);
     }
 }
@@ -284,7 +287,8 @@ static void mark_stuck(struct consensus_status *status)
         struct member_status *member = &status->members[i];
 
         member->health = member->member.id == status->id ? HEALTH_STUCK : HEALTH_UNKNOWN;
-        member->disk_wait_ms = member->reported_ms_ago = member->troubles = 0;
+        member->disk_wait_ms = member->reported_ms_ago = member->troubles = member->fault.member =
+            0;
         member->hears = member->reaches = 0;
         member->has_report = false;
     }

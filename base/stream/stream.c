@@ -333,11 +333,13 @@ static void on_timer(uv_timer_t *timer)
     } else if (stream->state == STREAM_HANDSHAKE && stream->tls == NULL) {
         become_open(stream);
     } else if (stream->state == STREAM_CONNECTING || stream->state == STREAM_HANDSHAKE) {
-        stream_fail(stream,
-                    fail(&why, ERROR_TIMEOUT, "no %s within %llu ms",
-                         stream->state == STREAM_CONNECTING ? "connection" : "TLS handshake",
-                         (unsigned long long)stream->limit_ms),
-                    why.text);
+        bool is_connected = stream->state == STREAM_HANDSHAKE;
+
+        (void)fail(&why, ERROR_TIMEOUT, "no %s within %llu ms%s",
+                   is_connected ? "TLS handshake" : "connection",
+                   (unsigned long long)stream->limit_ms,
+                   is_connected && stream->connected_by_us ? ": " STREAM_STALLED : "");
+        stream_fail(stream, ERROR_TIMEOUT, why.text);
     } else {
         deliver(stream);
     }
@@ -428,9 +430,9 @@ void stream_bound_unsent(struct stream *stream, size_t most)
     }
 }
 
-enum error stream_accept(struct stream *stream, uv_loop_t *loop, uv_stream_t *listener,
-                         struct tls_context *tls, uint64_t handshake_ms,
-                         const struct stream_events *events)
+void stream_accept(struct stream *stream, uv_loop_t *loop, uv_stream_t *listener,
+                   struct tls_context *tls, uint64_t handshake_ms,
+                   const struct stream_events *events)
 {
     int rv;
 
@@ -439,12 +441,11 @@ enum error stream_accept(struct stream *stream, uv_loop_t *loop, uv_stream_t *li
     rv = uv_accept(listener, (uv_stream_t *)&stream->tcp);
     if (rv != 0) {
         stream_fail_uv(stream, rv, "cannot accept a connection");
-        return OK;
+        return;
     }
     remember_peer(stream);
     stream_bound_unsent(stream, STREAM_UNSENT_MAX);
     begin_handshake(stream);
-    return OK;
 }
 
 /* Detect a peer that vanished silently within about ten seconds. */
@@ -475,6 +476,20 @@ static void on_connected(uv_connect_t *request, int status)
     begin_handshake(stream);
 }
 
+/* Without quick acknowledgements, Linux holds back the last packet of the TCP handshake for 200 ms.
+ * A reset takes its place, so the other side has no connection to accept, and none to log. */
+static void prepare_knock(struct stream *stream, int family)
+{
+    const struct linger reset = {.l_onoff = 1, .l_linger = 0};
+    int off = 0, fd = socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+    if (fd >= 0) { /* Otherwise uv_tcp_connect() meets the same error, and reports it. */
+        (void)setsockopt(fd, IPPROTO_TCP, TCP_QUICKACK, &off, sizeof off);
+        (void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
+        CHECK(uv_tcp_open(&stream->tcp, fd) == 0);
+    }
+}
+
 enum error stream_connect(struct stream *stream, uv_loop_t *loop, const char *address,
                           struct tls_context *tls, uint64_t expect, uint64_t connect_ms,
                           const struct stream_events *events)
@@ -490,6 +505,9 @@ enum error stream_connect(struct stream *stream, uv_loop_t *loop, const char *ad
     stream_init(stream, loop, tls, true, events);
     snprintf(stream->address, sizeof stream->address, "%s", address);
     stream->expect = expect;
+    if (tls == NULL && events->received == NULL) {
+        prepare_knock(stream, parsed.ss_family);
+    }
     limit_opening(stream, connect_ms);
     rv = uv_tcp_connect(&stream->connect, &stream->tcp, (const struct sockaddr *)&parsed,
                         on_connected);

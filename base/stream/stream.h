@@ -21,6 +21,8 @@ struct tls_session;
 #define STREAM_QUEUE_MAX (16u * 1024 * 1024)
 /* For accepted connections, unless the owner changes it. */
 #define STREAM_UNSENT_MAX (64u * 1024)
+/* If a port accepts the connection, but TLS times out. Certificates are the first large packets. */
+#define STREAM_STALLED "the other side hangs, or large packets are lost (check the MTU)"
 
 struct stream_events {
     /* Connected, and the TLS handshake is done (at once for plain). */
@@ -75,16 +77,16 @@ struct stream {
     char address[64];
 };
 
-/* Accept a waiting connection of a listener. tls NULL: plain. handshake_ms bounds the handshake. A
- * connection that fails later reports closed; after an error from this call nothing was opened and
- * no event follows. */
-enum error stream_accept(struct stream *stream, uv_loop_t *loop, uv_stream_t *listener,
-                         struct tls_context *tls, uint64_t handshake_ms,
-                         const struct stream_events *events) MUST_USE;
+/* Accept a waiting connection of a listener. tls NULL: plain. handshake_ms bounds the handshake.
+ * The outcome is ready or closed. */
+void stream_accept(struct stream *stream, uv_loop_t *loop, uv_stream_t *listener,
+                   struct tls_context *tls, uint64_t handshake_ms,
+                   const struct stream_events *events);
 /* Connect to an address ("127.0.0.1:5001", "[::1]:5001": literals only); connect_ms bounds connect
  * and handshake. The outcome is ready or closed. expect: the peer's node id that its certificate
- * must name (tls_session_peer_node()), 0: anyone. As with stream_accept(), no event follows an
- * error of this call (ERROR_INVALID: not an address). */
+ * must name (tls_session_peer_node()), 0: anyone. No event follows an error of this call
+ * (ERROR_INVALID: not an address). Without tls and a received event, it is a knock: the owner
+ * closes it once it is ready, and the other program normally notices nothing. */
 enum error stream_connect(struct stream *stream, uv_loop_t *loop, const char *address,
                           struct tls_context *tls, uint64_t expect, uint64_t connect_ms,
                           const struct stream_events *events) MUST_USE;
@@ -93,7 +95,7 @@ enum error stream_connect(struct stream *stream, uv_loop_t *loop, const char *ad
 void stream_pause(struct stream *stream);
 void stream_resume(struct stream *stream);
 
-/* For an accepted connection: limit the unsent bytes in the kernel to about this many. */
+/* Limit the unsent bytes in the kernel to about this many. */
 void stream_bound_unsent(struct stream *stream, size_t most);
 
 /* Close at once and drop the queue; closed follows from the loop. Calling it again is harmless. */

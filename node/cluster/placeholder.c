@@ -221,11 +221,7 @@ static void connection_cb(uv_stream_t *listener, int status)
         return;
     }
     visit = memory_zero(sizeof *visit);
-    if (stream_accept(&visit->stream, &placeholder->loop, listener, port->tls, HANDSHAKE_MS,
-                      &events) != OK) {
-        free(visit);
-        return;
-    }
+    stream_accept(&visit->stream, &placeholder->loop, listener, port->tls, HANDSHAKE_MS, &events);
     visit->stream.data = visit;
     visit->port = port;
     buffer_init(&visit->head, HEAD_MAX);

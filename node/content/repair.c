@@ -336,7 +336,8 @@ static void report_fetch_failure(struct repair *repair, const struct repair_fetc
     } else if (!waits_for_disk(repair,
                                &fetch->digest)) { /* The file watch logs those in one line. */
         LOG_WARN("%s could not be fetched from the nodes that have it: %s", text,
-                 error_text(error));
+                 fetch->peer_failure.text[0] != '\0' ? fetch->peer_failure.text
+                                                     : error_text(error));
     }
 }
 

@@ -226,8 +226,8 @@ static void fetch_done(struct peer_request *request, enum error error, const str
 {
     struct repair_fetch *fetch = container_of(request, struct repair_fetch, request);
 
-    (void)why;
     PRE(fetch->is_asking);
+    fetch->peer_failure = error != OK ? *why : (struct reason){""};
     fetch->is_asking = false;
     if (error == OK && fetch->can_wait && peer_status(request) == FETCH_LATER) {
         fetch->is_put_off = true;

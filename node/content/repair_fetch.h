@@ -27,6 +27,7 @@ struct repair_fetch {
     bool can_wait;                /* The same: fetch_can_wait(). */
     bool is_put_off;              /* It ended, but is likely to succeed in a moment. */
     struct reason write_failure;  /* Why it ended, if this node's disk is to blame; else empty. */
+    struct reason peer_failure;   /* Why the last request was interrupted; else empty. */
     struct digest digest;
     uint64_t received; /* Bytes received so far, by earlier fetches too. */
     uint64_t as_of_ms; /* After success: the time from which this node has it. */

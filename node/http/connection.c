@@ -502,7 +502,6 @@ void connection_open(struct http_listener *listener, bool is_admin)
     struct connection *c = memory_zero(sizeof *c);
     uv_stream_t *server = is_admin ? (uv_stream_t *)&listener->admin
                                    : (uv_stream_t *)&listener->tcp;
-    enum error error;
 
     c->listener = listener;
     c->is_admin = is_admin;
@@ -510,14 +509,8 @@ void connection_open(struct http_listener *listener, bool is_admin)
     list_init(&c->link);
     list_init(&c->ready);
     buffer_init(&c->input, INPUT_MAX);
-    error = stream_accept(&c->stream, listener->loop, server,
-                          is_admin ? NULL : listener->options.tls, TLS_HANDSHAKE_MS, &events);
-    if (error != OK) {
-        LOG_WARN("http: a connection was not accepted: %s", error_text(error));
-        buffer_release(&c->input);
-        free(c);
-        return;
-    }
+    stream_accept(&c->stream, listener->loop, server, is_admin ? NULL : listener->options.tls,
+                  TLS_HANDSHAKE_MS, &events);
     certificate_ask(c);
     if (listener->n_open >= listener->options.connections_max) {
         listener_make_room(listener);

@@ -191,10 +191,8 @@ struct link *link_accept(uv_loop_t *loop, uv_stream_t *listener, struct tls_cont
                          const struct hello *self, const struct link_events *events, void *data)
 {
     struct link *link = link_new(self, events, data);
-    enum error error =
-        stream_accept(&link->stream, loop, listener, tls, HANDSHAKE_MS, &stream_events);
 
-    CHECK(error == OK);
+    stream_accept(&link->stream, loop, listener, tls, HANDSHAKE_MS, &stream_events);
     return link;
 }
 

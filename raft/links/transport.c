@@ -299,15 +299,6 @@ void transport_flush(struct transport *transport)
     }
 }
 
-bool transport_send_frame(struct transport *transport, uint64_t id, unsigned kind,
-                          struct bytes body)
-{
-    bool is_taken = transport_gather_frame(transport, id, kind, body);
-
-    transport_flush(transport);
-    return is_taken;
-}
-
 void transport_set_unread_since(struct transport *transport, uint64_t since_ms)
 {
     transport->unread_since_ms = since_ms;
@@ -335,6 +326,10 @@ bool transport_peer(const struct transport *transport, uint64_t id, struct trans
         return false;
     }
     out->up = peer->link != NULL && peer->link->up;
+    out->is_one_way = out->up;
+    LIST_FOR_EACH (item, &transport->incoming) {
+        out->is_one_way &= container_of(item, struct link, item)->id != id;
+    }
     out->round_trip_us = peer->round_trip_us;
     out->heard_ms = peer->heard_ms;
     out->heard_ms_ago = age_of(peer->heard_ms, now);

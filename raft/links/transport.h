@@ -105,11 +105,9 @@ const char *transport_address(const struct transport *transport);
  * on it). Callers may ignore that. A raft_io may pass it on as the status of its send callback,
  * which is safe, unlike an error from send itself. */
 bool transport_send(struct transport *transport, const struct raft_message *message);
-/* Send an application frame to a peer that has a link. False: dropped. */
-bool transport_send_frame(struct transport *transport, uint64_t id, unsigned kind,
-                          struct bytes body);
-/* The same, but the frame may wait for transport_flush(), which the caller must call before it
- * returns to the loop. The frames for each peer then leave in one write. */
+/* Send an application frame to a peer that has a link. False: dropped. The frame may wait for
+ * transport_flush(), which the caller must call before it returns to the loop. The frames for each
+ * peer then leave in one write. */
 bool transport_gather_frame(struct transport *transport, uint64_t id, unsigned kind,
                             struct bytes body);
 void transport_flush(struct transport *transport);
@@ -153,7 +151,8 @@ struct transport_peer {
     uint64_t heard_ms;      /* The same as a time of the monotonic clock; 0: never. */
     /* Since a slow transfer last moved: from the peer, and to it. UINT64_MAX: never. */
     uint64_t giving_ms_ago, taking_ms_ago;
-    char error[160]; /* Why the link last failed; "": never. */
+    bool is_one_way; /* Our link to it is up, but it has none to us. */
+    char error[160]; /* Why our link last failed; "" while it is up, and before the first try. */
 };
 
 /* False: no link to id is known. */

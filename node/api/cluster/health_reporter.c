@@ -24,8 +24,13 @@
 #include "node/core/worker.h"
 #include "raft/consensus.h"
 #include "store/blobs/blob_store.h"
+#include "store/catalog/catalog_read.h"
+#include "store/catalog/members.h"
+#include "store/catalog/table.h"
 
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define LOOK_MS  250u
 #define PROBE_MS 2500u
@@ -37,13 +42,18 @@
 #define FAILURES_BROKEN  2u
 #define RETRY_MOST_MS    1000u
 
-/* The probes of one member. They rest while the log has no link to it, which the verdict knows. */
+/* The probes of one member, which try its ports in turn. It is reached if both ports for members
+ * answer. The probes rest while the log has no link to it, which the verdict knows. */
 struct contact {
     uint64_t member; /* 0: unused. */
     struct health_reporter *reporter;
     uint64_t due_ms, ping_due_ms;
-    uint64_t answered_ms; /* 0: not since the log's link came up. */
-    unsigned n_failures;  /* In a row. */
+    uint64_t answered_ms;    /* 0: not since the log's link came up. */
+    unsigned n_failures;     /* In a row. */
+    enum port port;          /* The port of the pending or the next probe. */
+    struct link_fault fault; /* The last failure. */
+    bool has_tried_all;      /* Until then, the verdict is unknown. */
+    unsigned n_refusals;     /* Failures in a row at the port for clients. */
     enum { PROBE_NONE, PROBE_PING, PROBE_KNOCK } pending;
     struct peer_request ping;
     struct stream knock;
@@ -59,72 +69,104 @@ struct health_reporter {
 
 static bool is_reached(const struct contact *contact, uint64_t now)
 {
-    return contact->answered_ms > 0 && now - contact->answered_ms <= ANSWER_COUNTS_MS &&
+    return contact->has_tried_all && now - contact->answered_ms <= ANSWER_COUNTS_MS &&
            contact->n_failures < FAILURES_BROKEN;
 }
 
-static void probe_done(struct contact *contact, bool is_answered)
+/* error is NULL after an answer. */
+static void probe_done(struct contact *contact, const char *error)
 {
     struct periodic *job = &contact->reporter->job;
     uint64_t now = clock_monotonic_ms();
-    bool is_news = !is_answered || !is_reached(contact, now);
+    enum port port = contact->port;
 
     contact->pending = PROBE_NONE;
-    if (is_answered) {
-        contact->answered_ms = now;
-        contact->n_failures = 0;
-        contact->due_ms = now + PROBE_MS;
-    } else {
+    contact->port = error == NULL && port != PORT_CLIENTS ? port + 1 : PORT_DATA;
+    if (error != NULL) {
+        contact->fault = (struct link_fault){contact->member, port};
+        snprintf(contact->fault.error, sizeof contact->fault.error, "%.159s", error);
+    }
+    if (port == PORT_CLIENTS) {
+        contact->n_refusals = error != NULL ? contact->n_refusals + 1 : 0;
+        contact->has_tried_all |= contact->n_refusals != 1; /* One failure may be chance. */
+        contact->due_ms = contact->n_refusals == 1 ? now : contact->answered_ms + PROBE_MS;
+    } else if (error != NULL) {
         uint64_t pause_ms = (uint64_t)contact->n_failures++ * LOOK_MS;
 
         contact->due_ms = now + (pause_ms < RETRY_MOST_MS ? pause_ms : RETRY_MOST_MS);
-        contact->ping_due_ms = 0;
+        contact->ping_due_ms = port == PORT_DATA ? 0 : contact->ping_due_ms;
+    } else if (port == PORT_LOG) {
+        contact->answered_ms = now;
+        contact->n_failures = 0;
     }
-    if (periodic_end(job) && is_news) {
+    if (periodic_end(job)) {
         periodic_soon(job, 0);
     }
 }
 
 static void ping_done(struct peer_request *ping, enum error error, const struct reason *why)
 {
-    (void)why;
-    probe_done(container_of(ping, struct contact, ping), error == OK && peer_status(ping) == 204);
+    const char *name_end = strstr(why->text, ": "); /* The verdict names the member itself. */
+    const char *cause = name_end != NULL ? name_end + 2 : why->text;
+    const char *refusal = peer_status(ping) != 204 ? "it refuses this node's requests" : NULL;
+
+    probe_done(container_of(ping, struct contact, ping), error != OK ? cause : refusal);
 }
 
 static void knock_closed(struct stream *knock, enum error error, const char *text)
 {
-    (void)text;
-    probe_done(container_of(knock, struct contact, knock), error == OK);
+    probe_done(container_of(knock, struct contact, knock), error != OK ? text : NULL);
 }
 
-/* False: the member has no address, and nothing was started. */
-static bool start_knock(struct worker *worker, struct contact *contact)
+/* The port for clients is tried at the member's own host. The host that clients use may be a load
+ * balancer, or in a network that members cannot reach. */
+static enum error find_address(struct worker *worker, const struct contact *contact,
+                               char out[RESOLVED_MAX], struct reason *why)
 {
-    static const struct stream_events events = {.ready = stream_close, .closed = knock_closed};
-    char address[RESOLVED_MAX];
-    struct reason why;
+    char text[MEMBER_ADDRESS_MAX] = "";
+    struct member_record record;
+    struct catalog_txn txn;
+    enum error error;
 
-    return peers_address(worker->peers, contact->member, address, &why) == OK &&
-           stream_connect(&contact->knock, &worker->loop, address, NULL, 0, PEER_CONNECT_MS,
-                          &events) == OK;
+    catalog_read(worker->catalog, &txn);
+    if (catalog_member(&txn, contact->member, &record) == OK) {
+        snprintf(
+            text, sizeof text, BYTES_FMT,
+            BYTES_ARG(contact->port == PORT_LOG ? record.raft_address : record.client_address));
+    }
+    catalog_read_end(&txn);
+    error = contact->port == PORT_LOG ? resolver_get(text, out, why)
+                                      : peers_address(worker->peers, contact->member, out, why);
+    if (error == OK && contact->port == PORT_CLIENTS && strchr(text, ':') != NULL) {
+        snprintf(strrchr(out, ':'), sizeof ":65535", "%s", strrchr(text, ':'));
+    }
+    return error;
 }
 
 /* Always on a new connection, because a firewall may let the open ones live. A ping's is not kept,
  * or the pool would fill with them. */
 static void probe(struct health_reporter *reporter, struct contact *contact, uint64_t now)
 {
-    static const struct peer_events events = {.done = ping_done};
+    static const struct stream_events knock = {.ready = stream_close, .closed = knock_closed};
+    static const struct peer_events ping = {.done = ping_done};
+    struct reason why = {"its address is not valid"};
+    struct worker *worker = reporter->worker;
+    char address[RESOLVED_MAX];
 
     periodic_begin(&reporter->job);
-    if (now < contact->ping_due_ms && start_knock(reporter->worker, contact)) {
+    if (contact->port == PORT_DATA && now >= contact->ping_due_ms) {
+        contact->pending = PROBE_PING;
+        contact->ping_due_ms = now + PING_MS;
+        peer_ping_init(&contact->ping, contact->member, true, &ping);
+        peer_request_header(&contact->ping, "Connection", BYTES_LITERAL("close"));
+        peer_request_start(worker->peers, &contact->ping);
+    } else if (find_address(worker, contact, address, &why) == OK &&
+               stream_connect(&contact->knock, &worker->loop, address, NULL, 0, PEER_CONNECT_MS,
+                              &knock) == OK) {
         contact->pending = PROBE_KNOCK;
-        return;
+    } else {
+        probe_done(contact, why.text);
     }
-    contact->pending = PROBE_PING;
-    contact->ping_due_ms = now + PING_MS;
-    peer_ping_init(&contact->ping, contact->member, true, &events);
-    peer_request_header(&contact->ping, "Connection", BYTES_LITERAL("close"));
-    peer_request_start(reporter->worker->peers, &contact->ping);
 }
 
 static void add_contact(struct health_reporter *reporter, uint64_t member)
@@ -148,10 +190,17 @@ static void look_at_members(struct health_reporter *reporter, const struct conse
                             struct member_report *report)
 {
     uint64_t now = clock_monotonic_ms();
+    const struct contact *shut = NULL; /* Its port for clients is closed. */
+    bool has_open = false;
 
     for (size_t i = 0; i < log->n_members; i++) {
-        if (log->members[i].connected && log->members[i].member.id != log->id) {
-            add_contact(reporter, log->members[i].member.id);
+        const struct member_status *other = &log->members[i];
+
+        if (other->connected && other->member.id != log->id) {
+            add_contact(reporter, other->member.id);
+        } else if (other->link_error[0] != '\0') {
+            report->fault = (struct link_fault){other->member.id, PORT_LOG};
+            memcpy(report->fault.error, other->link_error, sizeof report->fault.error);
         }
     }
     for (size_t i = 0; i < CONSENSUS_MEMBERS_MAX; i++) {
@@ -166,9 +215,18 @@ static void look_at_members(struct health_reporter *reporter, const struct conse
         }
         if (is_reached(contact, now)) {
             report->reached[report->n_reached++] = contact->member;
+            if (!peers_is_far(reporter->worker->peers, contact->member)) {
+                has_open |= contact->n_refusals == 0;
+                shut = contact->n_refusals >= FAILURES_BROKEN ? contact : shut;
+            }
         } else if (contact->n_failures >= (contact->answered_ms > 0 ? 1 : FAILURES_BROKEN)) {
             report->troubles |= TROUBLE_PROBE_FAILS;
+            report->fault = contact->fault;
         }
+    }
+    /* A firewall may admit only the load balancer. So it takes an open port to prove a fault. */
+    if (report->fault.member == 0 && shut != NULL && has_open) {
+        report->fault = shut->fault;
     }
 }
 

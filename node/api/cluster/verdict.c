@@ -1,4 +1,4 @@
-/* "Yes" needs every member healthy, and linked to every other on both ports. Then it does not
+/* "Yes" needs every member healthy, and linked to every other on all ports. Then it does not
  * matter which node goes, and the rest is counting: voters for a quorum, and nodes with room for
  * the copies of a push. One broken link is a "no" also in a large cluster: which pushes it stops
  * depends on who leads next, and on where their content belongs. */
@@ -23,6 +23,9 @@
 #define UNDER_WAY_FEW_MS  300000u
 #define UNDER_WAY_MANY_MS 30000u
 
+/* The arguments for "%s%s" that append a link's last error, which may be "". */
+#define CAUSE(error) (error)[0] != '\0' ? ": " : "", (error)
+
 const struct problem_words problem_words[PROBLEM_KINDS_N] = {
     [PROBLEM_NO_QUORUM] = {"no_quorum", "Start the nodes that are down, or repair the network.",
                            true},
@@ -32,7 +35,7 @@ const struct problem_words problem_words[PROBLEM_KINDS_N] = {
                                true},
     [PROBLEM_UNREACHABLE] = {"unreachable",
                              "On that machine, run systemctl status caisson. If the node is "
-                             "running, its cluster ports are blocked or its address has changed.",
+                             "running, check its address and the network.",
                              true},
     [PROBLEM_UNFINISHED_JOIN] = {"unfinished_join",
                                  "On that machine, run systemctl start caisson. If the node is "
@@ -78,12 +81,11 @@ const struct problem_words problem_words[PROBLEM_KINDS_N] = {
          "restart "
          "the node. If the files are gone for good, run caisson scrub run on that node.",
          true},
-    [PROBLEM_LOG_LINK] = {"log_link", "Open this port between all nodes, in both directions.",
-                          true},
-    [PROBLEM_CONTENT_LINK] = {"content_link",
-                              "Open this port between all nodes, in both directions. Until then, "
-                              "pushes of layers may fail.",
-                              true},
+    [PROBLEM_LOG_LINK] = {"log_link", "All nodes must reach each other on this port.", true},
+    [PROBLEM_CONTENT_LINK] =
+        {"content_link",
+         "All nodes must reach each other on this port, or pushes of layers may fail.", true},
+    [PROBLEM_CLIENT_PORT] = {"client_port", "Check that node's listen key and firewall.", true},
     [PROBLEM_LOST_CONTENT] =
         {"lost_content",
          "Run caisson cluster status to list the affected images and receipts. Push the images "
@@ -209,12 +211,12 @@ static void judge_absence(struct judge *judge, const struct node_facts *node)
     if (node->is_joining) {
         add(judge, PROBLEM_UNFINISHED_JOIN, node, NULL,
             "%s has joined, but has not started yet or is not reachable: start it, or wait if it "
-            "is starting",
-            name);
+            "is starting%s%s",
+            name, CAUSE(node->told->link_error));
     } else {
-        add(judge, PROBLEM_UNREACHABLE, node, NULL, "%s%s is not reachable%s%s", name,
+        add(judge, PROBLEM_UNREACHABLE, node, NULL, "%s%s is not reachable%s%s%s%s", name,
             judge->is_standby ? " of the standby site" : "", address[0] != '\0' ? " at " : "",
-            address);
+            address, CAUSE(node->told->link_error));
     }
 }
 
@@ -251,6 +253,11 @@ static void judge_health(struct judge *judge, const struct node_facts *node)
     } else if (health == HEALTH_DISK_SLOW) {
         add(judge, PROBLEM_SLOW_DISK, node, NULL,
             "the disk of %s is slow: it has waited %" PRIu64 " ms", name, node->told->disk_wait_ms);
+    } else if (health == HEALTH_UNKNOWN && node->told->is_one_way) {
+        /* Its reports need that connection, so only the member itself knows the error. */
+        add(judge, PROBLEM_LOG_LINK, node, NULL,
+            "%s cannot connect to the Raft port of %s: run caisson status on %s for the cause",
+            name, judge->view->node_name, name);
     } else if (health == HEALTH_UNKNOWN && !node->is_joining) {
         if (judge->view->log.health != HEALTH_STUCK) {
             add(judge, PROBLEM_UNKNOWN, node, NULL, "%s has not reported its health recently",
@@ -454,18 +461,40 @@ static bool misses(const struct node_facts *from, const struct node_facts *to)
     return from->is_heard && from->tells_links && (from->told->hears & to->bit) == 0;
 }
 
-static void judge_content_link(struct judge *judge, const struct node_facts *from,
-                               const struct node_facts *to)
+/* Returns the error that `from` reports about its connections to `to`, or "". */
+static const char *error_of(const struct node_facts *from, const struct node_facts *to)
 {
-    const char *port = port_of(to->member->data_address);
+    return from->told->fault.member == to->member->id ? from->told->fault.error : "";
+}
 
-    if (!from->is_heard || !from->has_report || (from->told->reaches & to->bit) != 0) {
+static const char *error_between(const struct node_facts *a, const struct node_facts *b)
+{
+    return error_of(a, b)[0] != '\0' ? error_of(a, b) : error_of(b, a);
+}
+
+/* A member tells only one of its faults, so the others are assumed to be at the same port. */
+static void judge_probes(struct judge *judge, const struct node_facts *from,
+                         const struct node_facts *to)
+{
+    const struct link_fault *fault = &from->told->fault;
+    bool is_log = fault->member != 0 && fault->port == PORT_LOG;
+    const char *port = port_of(is_log ? to->told->member.address : to->member->data_address);
+
+    if (!from->is_heard || !from->has_report) {
         return;
     }
-    if ((from->troubles & TROUBLE_PROBE_FAILS) != 0) {
-        add(judge, PROBLEM_CONTENT_LINK, from, to,
-            "%s cannot reach %s on port %s, which carries content", from->member->name,
-            to->member->name, port);
+    if ((from->told->reaches & to->bit) != 0) {
+        /* Witnesses and storage nodes need not serve clients. */
+        if (fault->member == to->member->id && fault->port == PORT_CLIENTS && to->has_vote &&
+            !to->member->is_witness) {
+            add(judge, PROBLEM_CLIENT_PORT, to, NULL,
+                "%s cannot reach %s on port %s, which serves clients: %s", from->member->name,
+                to->member->name, port_of(to->member->client_address), fault->error);
+        }
+    } else if ((from->troubles & TROUBLE_PROBE_FAILS) != 0) {
+        add(judge, is_log ? PROBLEM_LOG_LINK : PROBLEM_CONTENT_LINK, from, to,
+            "%s cannot reach %s on port %s, which carries %s%s%s", from->member->name,
+            to->member->name, port, is_log ? "the Raft log" : "content", CAUSE(error_of(from, to)));
     } else {
         add(judge, PROBLEM_UNKNOWN, from, to,
             "%s has not reported yet whether it reaches %s on port %s", from->member->name,
@@ -483,11 +512,12 @@ static void judge_pair(struct judge *judge, const struct node_facts *a, const st
     /* A link counts only if it works both ways, so neither end can tell which way fails. */
     if (misses(a, b) || misses(b, a)) {
         add(judge, PROBLEM_LOG_LINK, a, b,
-            "%s and %s cannot reach each other on port %s%s%s, which carries the Raft log",
-            a->member->name, b->member->name, port_a, is_same ? "" : " or ", is_same ? "" : port_b);
+            "%s and %s cannot reach each other on port %s%s%s, which carries the Raft log%s%s",
+            a->member->name, b->member->name, port_a, is_same ? "" : " or ", is_same ? "" : port_b,
+            CAUSE(error_between(a, b)));
     } else {
-        judge_content_link(judge, a, b);
-        judge_content_link(judge, b, a);
+        judge_probes(judge, a, b);
+        judge_probes(judge, b, a);
     }
 }
 
@@ -562,9 +592,13 @@ static bool judge_standby_links(struct judge *judge, const struct node_facts *no
 
         if (other != node && should_be_linked(other) &&
             (lacks_log || fails_to_reach(node, other) || fails_to_reach(other, node))) {
+            const struct node_facts *from = fails_to_reach(node, other) ? node : other;
+
             add(judge, PROBLEM_STANDBY_NODE, node, NULL,
-                "%s and %s cannot reach each other on the port that carries %s", node->member->name,
-                other->member->name, lacks_log ? "the Raft log" : "content");
+                "%s and %s cannot reach each other on the port that carries %s%s%s",
+                node->member->name, other->member->name,
+                lacks_log || from->told->fault.port == PORT_LOG ? "the Raft log" : "content",
+                CAUSE(error_between(node, other)));
             return true;
         }
     }

@@ -36,6 +36,7 @@ enum problem_kind {
     PROBLEM_MISSING_BLOBS, /* The log lists copies that the node does not have. */
     PROBLEM_LOG_LINK,
     PROBLEM_CONTENT_LINK,
+    PROBLEM_CLIENT_PORT,
     PROBLEM_LOST_CONTENT,
     PROBLEM_FEW_COPIES,
     PROBLEM_NO_ROOM,            /* A node may go in spite of it, if enough others have room. */

@@ -23,6 +23,9 @@ enum trouble {
     TROUBLE_SHUT_OUT = 1 << 14, /* See EXCLUSION_SHUT_OUT. Only the member itself hears this. */
 };
 
+/* For link_fault.port, in the order in which a member tries them. */
+enum port { PORT_DATA, PORT_LOG, PORT_CLIENTS };
+
 /* The upper half of the bits names a member by the lower half of its id. */
 #define TROUBLE_ABOUT(member) ((uint64_t)(member) << 32)
 #define TROUBLE_ABOUT_MASK    TROUBLE_ABOUT(UINT32_MAX)

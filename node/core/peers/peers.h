@@ -81,6 +81,8 @@ void peers_near_first(struct peers *peers, uint64_t *ids, size_t n);
  * PEER_CONNECT_MS, the requests that wait for it fail with ERROR_TIMEOUT. */
 #define PEER_SILENT_MS 2000
 #define PEER_IDLE_MS   10000
+/* TCP keepalive, which also keeps firewalls from forgetting a connection. */
+#define PEER_KEEPALIVE_S 3L
 /* For idle_ms: the time that a live member may need to answer if it first has to read this many
  * bytes from a disk as slow as 10 MB/s. */
 #define PEER_READ_MS(bytes) (30000 + (uint64_t)(bytes) / 10000)
@@ -124,7 +126,7 @@ struct peer_request {
     size_t answer_size;
     unsigned status;
     int fd; /* -1: no connection yet. */
-    bool is_gathering;
+    bool is_gathering, has_begun_tls;
     bool is_fresh, has_stream, ended, paused, receive_waits, has_header, canceled, failed_idle,
         started, is_waiting, is_running;
     enum error error;

@@ -16,7 +16,23 @@
 #include "node/core/peers/private.h"
 #include "node/core/peers/request.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <stdlib.h>
+
+#define TRIES_FORGOTTEN 4 /* Retransmissions or keepalives, which take three seconds or more. */
+
+/* An answer on a new connection says nothing about one that a firewall has forgotten. Its own
+ * packets decide, since the member's kernel acknowledges them even while the disk is slow.
+ * TCP_USER_TIMEOUT would also end a connection whose receiver only has a full buffer. */
+static bool is_forgotten(const struct peer_request *request)
+{
+    struct tcp_info info;
+
+    return getsockopt(request->fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){sizeof info}) == 0 &&
+           info.tcpi_last_ack_recv >= PEER_SILENT_MS &&
+           (info.tcpi_retransmits >= TRIES_FORGOTTEN || info.tcpi_probes >= TRIES_FORGOTTEN);
+}
 
 static void answered(struct peers *peers, uint64_t member)
 {
@@ -25,7 +41,9 @@ static void answered(struct peers *peers, uint64_t member)
     LIST_FOR_EACH (item, &peers->requests) {
         struct peer_request *request = container_of(item, struct peer_request, link);
 
-        if (request->member == member) {
+        if (request->member == member && is_forgotten(request)) {
+            peer_request_give_up(request);
+        } else if (request->member == member) {
             request->answered_ms = now;
         }
     }

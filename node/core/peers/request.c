@@ -16,6 +16,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/piece.h"
+#include "base/stream/stream.h"
 #include "base/tls/tls_chain.h"
 #include "base/tls/tls_context.h"
 #include "base/tls/tls_expect.h"
@@ -34,6 +35,7 @@
 #define PEER_TICK_MS       500
 #define PEER_BUFFER        (128L * 1024)
 #define PEER_IDLE_CONN_SEC 20L
+#define PEER_LIFE_CONN_SEC 300L
 
 /* --- libcurl's callbacks --------------------------------------------------------------------- */
 
@@ -78,8 +80,10 @@ static size_t header_cb(char *line, size_t size, size_t n, void *data)
 static CURLcode context_cb(CURL *easy, void *context, void *data)
 {
     const struct peer_expected *item = data;
+    struct peer_request *request = NULL;
 
-    (void)easy;
+    curl_easy_getinfo(easy, CURLINFO_PRIVATE, (char **)&request);
+    request->has_begun_tls = true;
     tls_context_share(item->tls, context);
     tls_expect_node(context, &item->expected);
     return CURLE_OK;
@@ -193,6 +197,11 @@ static void common_setup(struct peer_request *request)
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)PEER_CONNECT_MS);
     curl_easy_setopt(easy, CURLOPT_MAXAGE_CONN, PEER_IDLE_CONN_SEC);
+    curl_easy_setopt(easy, CURLOPT_MAXLIFETIME_CONN, PEER_LIFE_CONN_SEC);
+    curl_easy_setopt(easy, CURLOPT_TCP_KEEPALIVE, 1L);
+    curl_easy_setopt(easy, CURLOPT_TCP_KEEPIDLE, PEER_KEEPALIVE_S);
+    curl_easy_setopt(easy, CURLOPT_TCP_KEEPINTVL, 1L);
+    curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, request->why.text);
     curl_easy_setopt(easy, CURLOPT_BUFFERSIZE, PEER_BUFFER);
     curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, write_cb);
     curl_easy_setopt(easy, CURLOPT_WRITEDATA, request);
@@ -237,6 +246,25 @@ struct peer_name peer_name_of(const struct peer_request *request)
     return peers_name(request->peers, request->member);
 }
 
+/* libcurl has left its text in request->why. That hides the error of the system call. */
+static struct reason cause_of(const struct peer_request *request, CURLcode code)
+{
+    struct reason cause = request->why;
+    long errnum = 0;
+
+    curl_easy_getinfo(request->easy, CURLINFO_OS_ERRNO, &errnum);
+    if (code == CURLE_OPERATION_TIMEDOUT) {
+        (void)fail(&cause, ERROR_TIMEOUT, "no %s within %d ms%s",
+                   request->has_begun_tls ? "TLS handshake" : "connection", PEER_CONNECT_MS,
+                   request->has_begun_tls ? ": " STREAM_STALLED : "");
+    } else if (code == CURLE_COULDNT_CONNECT && errnum != 0) {
+        (void)fail_errno(&cause, (int)errnum, "cannot connect");
+    } else if (cause.text[0] == '\0') {
+        (void)fail(&cause, ERROR_PEER, "%s", curl_easy_strerror(code));
+    }
+    return cause;
+}
+
 static enum error error_of(struct peer_request *request, CURLcode code)
 {
     curl_off_t connected_us = 0;
@@ -253,7 +281,7 @@ static enum error error_of(struct peer_request *request, CURLcode code)
     if (connected_us == 0 && !sender_is_connected(request)) {
         peers_mark(request->peers, request->member, true);
         return fail(&request->why, ERROR_UNAVAILABLE, "%s cannot be reached: %s",
-                    peer_name_of(request).text, curl_easy_strerror(code));
+                    peer_name_of(request).text, cause_of(request, code).text);
     }
     if (request->failed_idle) {
         peers_mark(request->peers, request->member, true);
@@ -261,7 +289,7 @@ static enum error error_of(struct peer_request *request, CURLcode code)
                     peer_name_of(request).text, clock_monotonic_ms() - request->progress_ms);
     }
     return fail(&request->why, ERROR_PEER, "the request to %s failed: %s",
-                peer_name_of(request).text, curl_easy_strerror(code));
+                peer_name_of(request).text, cause_of(request, code).text);
 }
 
 /* A slot is free: start the next waiting request. */
@@ -310,6 +338,7 @@ void peers_finish(struct peer_request *request, CURLcode code)
     struct curl_slist *headers = request->headers, *connect_to = request->connect_to;
     char *line = request->line, *answer = request->answer;
 
+    curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, NULL);
     curl_multi_remove_handle(request->peers->curl.multi, easy);
     piece_queue_clear(&request->queue);
     why = request->why;

@@ -153,6 +153,7 @@ static void request_begin(struct sender *sender)
     sender->is_sent = sender->has_head = sender->is_last = sender->is_begun = false;
     sender->left = 0;
     sender->request->fixed_taken = 0; /* It may begin again. */
+    (void)uv_fileno((const uv_handle_t *)&sender->stream.tcp, &sender->request->fd);
     send_head(sender);
     sender_push(sender->request);
 }
@@ -160,15 +161,16 @@ static void request_begin(struct sender *sender)
 static void ready(struct stream *stream)
 {
     struct sender *sender = container_of(stream, struct sender, stream);
-    unsigned none = 0, unsent = SENDER_UNSENT;
+    unsigned none = 0;
     uv_os_fd_t fd;
 
     /* A member with a slow disk may read nothing for a long time; probes tell whether it is alive.
      * With megabytes waiting in the kernel, progress on a slow link would be invisible. */
     if (uv_fileno((const uv_handle_t *)&stream->tcp, &fd) == 0) {
         (void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &none, sizeof none);
-        (void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent, sizeof unsent);
     }
+    stream_bound_unsent(stream, SENDER_UNSENT);
+    (void)uv_tcp_keepalive(&stream->tcp, 1, PEER_KEEPALIVE_S);
     sender->is_ready = true;
     if (sender->request != NULL) {
         peer_progress(sender->request);
@@ -451,6 +453,7 @@ void sender_start(struct peer_request *request)
         peers_is_down(peers, request->member) ? NULL : sender_find(peers, request->member);
 
     request->sender = NULL;
+    request->fd = -1;
     if (sender == NULL) {
         sender = sender_open(request);
     }

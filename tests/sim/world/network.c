@@ -299,9 +299,9 @@ enum error stream_connect(struct stream *stream, uv_loop_t *loop, const char *ad
     return OK;
 }
 
-enum error stream_accept(struct stream *stream, uv_loop_t *loop, uv_stream_t *listener,
-                         struct tls_context *tls, uint64_t handshake_ms,
-                         const struct stream_events *events)
+void stream_accept(struct stream *stream, uv_loop_t *loop, uv_stream_t *listener,
+                   struct tls_context *tls, uint64_t handshake_ms,
+                   const struct stream_events *events)
 {
     struct host *host = loop_host(loop);
     struct end *from, *end;
@@ -327,7 +327,6 @@ enum error stream_accept(struct stream *stream, uv_loop_t *loop, uv_stream_t *li
         }
     }
     engine_at(engine_now() + handshake_ms * 1000, gives_up, end, ERROR_TIMEOUT);
-    return OK;
 }
 
 enum error __wrap_stream_listen(uv_tcp_t *listener, uv_loop_t *loop, const char *address,

@@ -131,7 +131,7 @@ static bool has_full_report(void *data)
 
 static void test_report__reaches_the_others(void **state)
 {
-    struct member_report report = {.troubles = 6, .n_reached = 1};
+    struct member_report report = {.troubles = 6, .n_reached = 1, .fault = {7, 2, "refused"}};
     struct consensus_status status;
     struct member_status first;
     struct cluster cluster;
@@ -149,6 +149,8 @@ static void test_report__reaches_the_others(void **state)
     assert_int_equal(first.health, HEALTH_GOOD);
     assert_int_equal(first.troubles, 6);
     assert_int_equal(first.reaches, 1 | 4);
+    assert_true(first.fault.member == 7 && first.fault.port == 2);
+    assert_string_equal(first.fault.error, "refused");
     assert_false(consensus_avoids(cluster.nodes[1].consensus, cluster.nodes[0].id));
     cluster_close(&cluster);
 }

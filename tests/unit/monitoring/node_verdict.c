@@ -151,6 +151,39 @@ static void test_verdict__a_broken_link_is_the_same_at_every_node(void **state)
     }
 }
 
+static void test_verdict__a_link_has_its_port_and_its_error(void **state)
+{
+    static const char *const texts[] = {
+        [PORT_DATA] = "n3 cannot reach n2 on port 5200, which carries content: the error",
+        [PORT_LOG] = "n3 cannot reach n2 on port 5100, which carries the Raft log: the error",
+        [PORT_CLIENTS] = "n3 cannot reach n2 on port 5000, which serves clients: the error"};
+
+    (void)state;
+    for (enum port port = PORT_DATA; port <= PORT_CLIENTS; port++) {
+        begin(3);
+        snprintf(view.members[1].client_address, MEMBER_ADDRESS_MAX, "host:5000");
+        told(3)->fault = (struct link_fault){2, port, "the error"};
+        if (port != PORT_CLIENTS) {
+            told(3)->reaches &= ~bit(2);
+            told(3)->troubles = TROUBLE_PROBE_FAILS;
+        }
+        check(VERDICT_NO, 1, texts[port]);
+        assert_true((verdict_link_problem(&view.verdict, 2) == NULL) == (port == PORT_CLIENTS));
+    }
+    view.members[1].is_witness = true;
+    check(VERDICT_YES, 0, "");
+    told(3)->fault.port = PORT_LOG;
+    cut(2, 3);
+    check(VERDICT_NO, 1, "each other on port 5100, which carries the Raft log: the error");
+    cut(1, 3);
+    snprintf(told(3)->link_error, sizeof told(3)->link_error, "no such name");
+    check(VERDICT_NO, 1, "n3 is not reachable at host:5100: no such name");
+    begin(3);
+    silence(2, HEALTH_UNKNOWN);
+    told(2)->is_one_way = true;
+    check(VERDICT_NO, 1, "n2 cannot connect to the Raft port");
+}
+
 /* Otherwise a healthy node would wait for them before it is safe. */
 static void test_verdict__absent_and_sick_nodes_have_no_broken_links(void **state)
 {
@@ -596,6 +629,7 @@ int main(void)
         cmocka_unit_test(test_verdict__changes_need_a_majority_of_working_disks),
         cmocka_unit_test(test_verdict__without_fresh_reports_it_is_unknown),
         cmocka_unit_test(test_verdict__a_broken_link_is_the_same_at_every_node),
+        cmocka_unit_test(test_verdict__a_link_has_its_port_and_its_error),
         cmocka_unit_test(test_verdict__absent_and_sick_nodes_have_no_broken_links),
         cmocka_unit_test(test_verdict__earlier_versions_are_judged_from_outside),
         cmocka_unit_test(test_verdict__troubles_of_other_nodes_count),

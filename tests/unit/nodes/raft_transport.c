@@ -12,6 +12,14 @@
 #include "raft/links/transport_peers.h"
 #include "tests/lib/transports.h"
 
+static bool send_frame(struct transport *transport, uint64_t id, unsigned kind, struct bytes body)
+{
+    bool is_taken = transport_gather_frame(transport, id, kind, body);
+
+    transport_flush(transport);
+    return is_taken;
+}
+
 /* --- tests ----------------------------------------------------------------------------------- */
 
 static void test_transport__messages_and_frames_flow(void **state)
@@ -29,13 +37,13 @@ static void test_transport__messages_and_frames_flow(void **state)
     assert_true(world->two.last.request_vote.term == 5);
     /* The hello of one told two where to reach it. */
     RUN_UNTIL(&world->loop, peer_of(&world->two, &world->one).up);
-    assert_true(transport_send_frame(world->two.transport, 1, FRAME_PROPOSE, BYTES_LITERAL("x=1")));
+    assert_true(send_frame(world->two.transport, 1, FRAME_PROPOSE, BYTES_LITERAL("x=1")));
     RUN_UNTIL(&world->loop, world->one.frames == 1);
     assert_int_equal(world->one.last_kind, FRAME_PROPOSE);
     assert_string_equal(world->one.last_body, "x=1");
     RUN_UNTIL(&world->loop, peer_of(&world->one, &world->two).round_trip_us > 0);
     assert_true(peer_of(&world->one, &world->two).heard_ms_ago <= GUARD_MS);
-    assert_false(transport_send_frame(world->two.transport, 99, FRAME_PROPOSE, BYTES_NONE));
+    assert_false(send_frame(world->two.transport, 99, FRAME_PROPOSE, BYTES_NONE));
     assert_true(peer_of(&world->one, &(struct node){.id = 99}).heard_ms_ago == UINT64_MAX);
 }
 
@@ -57,8 +65,7 @@ static void test_transport__gathered_frames_arrive_whole_and_in_order(void **sta
     assert_string_equal(world->two.last_body, "last");
     /* A frame that is too large to wait must not overtake those that do. */
     assert_true(transport_gather_frame(one, 2, FRAME_PROPOSE, BYTES_LITERAL("first")));
-    assert_true(
-        transport_send_frame(one, 2, FRAME_PROPOSE_RESULT, bytes_of(filler, sizeof filler)));
+    assert_true(send_frame(one, 2, FRAME_PROPOSE_RESULT, bytes_of(filler, sizeof filler)));
     RUN_UNTIL(&world->loop, world->two.frames == 103);
     assert_int_equal(world->two.last_kind, FRAME_PROPOSE_RESULT);
 }

@@ -214,9 +214,8 @@ static void on_connection(uv_stream_t *listener, int status)
 
     assert_int_equal(status, 0);
     world->server.in_call = true;
-    assert_int_equal(stream_accept(&world->server.stream, &world->loop, listener, world->server_tls,
-                                   world->handshake_ms, &events),
-                     OK);
+    stream_accept(&world->server.stream, &world->loop, listener, world->server_tls,
+                  world->handshake_ms, &events);
     if (world->shut_early) {
         stream_shutdown(&world->server.stream);
     }
@@ -479,6 +478,53 @@ static void test_stream__silence_and_refusal_are_bounded(void **state)
     free(world);
 }
 
+struct attempt {
+    struct stream stream;
+    char text[160];
+};
+
+static void attempt_closed(struct stream *stream, enum error why, const char *text)
+{
+    (void)why;
+    snprintf(container_of(stream, struct attempt, stream)->text, 160, "%s", text);
+}
+
+/* The listener is a bare socket, for which only the kernel answers. */
+static void test_stream__a_knock_leaves_nothing_to_accept(void **state)
+{
+    static const struct stream_events knock = {.ready = stream_close, .closed = attempt_closed};
+    struct sockaddr_in bound = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
+    int listener = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
+    struct attempt attempt = {.text = "not closed"};
+    struct tls_context *tls;
+    struct test_ca ca;
+    char address[32];
+    uv_loop_t loop;
+
+    (void)state;
+    assert_int_equal(bind(listener, (struct sockaddr *)&bound, sizeof bound), 0);
+    assert_int_equal(listen(listener, 4), 0);
+    assert_int_equal(getsockname(listener, (struct sockaddr *)&bound, &(socklen_t){sizeof bound}),
+                     0);
+    snprintf(address, sizeof address, "127.0.0.1:%u", ntohs(bound.sin_port));
+    uv_loop_init(&loop);
+    assert_int_equal(stream_connect(&attempt.stream, &loop, address, NULL, 0, GUARD_MS, &knock),
+                     OK);
+    uv_run(&loop, UV_RUN_DEFAULT);
+    assert_string_equal(attempt.text, "");
+    assert_int_equal(accept(listener, NULL, NULL), -1);
+
+    test_ca_make(&ca, CLUSTER);
+    tls = test_node_context(&ca, CLUSTER, 1);
+    assert_int_equal(stream_connect(&attempt.stream, &loop, address, tls, 0, 200, &knock), OK);
+    uv_run(&loop, UV_RUN_DEFAULT);
+    assert_string_equal(attempt.text, "no TLS handshake within 200 ms: " STREAM_STALLED);
+    tls_context_release(tls);
+    test_ca_release(&ca);
+    close(listener);
+    assert_int_equal(uv_loop_close(&loop), 0);
+}
+
 static void test_stream__limits_count_from_the_call(void **state)
 {
     struct world *world = memory_zero(sizeof *world);
@@ -565,6 +611,7 @@ int main(void)
         cmocka_unit_test(test_stream__tls_against_plain_ends_with_a_reason),
         cmocka_unit_test(test_stream__a_node_that_is_not_the_expected_one_is_refused),
         cmocka_unit_test(test_stream__silence_and_refusal_are_bounded),
+        cmocka_unit_test(test_stream__a_knock_leaves_nothing_to_accept),
         cmocka_unit_test(test_stream__limits_count_from_the_call),
         cmocka_unit_test(test_stream__a_shutdown_before_ready_closes),
         cmocka_unit_test(test_address_parse__literals_only),
