@@ -31,7 +31,9 @@ static void ask_members(const struct cli_client *client, const json_t *cluster,
     notes = memory_zero(sizeof *notes);
     member_tls_ask(client, cluster, notes);
     for (size_t i = 0; i < notes->n; i++) {
-        findings_add(out, FINDING_SOON, "tls", "%s; run caisson doctor", notes->list[i].what);
+        if (strcmp(notes->list[i].about, "tls") == 0) {
+            findings_add(out, FINDING_SOON, "tls", "%s; run caisson doctor", notes->list[i].what);
+        }
     }
     free(notes);
 }

@@ -147,7 +147,7 @@ bool cluster_is_settling(const json_t *cluster)
 }
 
 /* NULL: another check tells it, with more details. */
-static const char *subject_of(const json_t *cluster, const json_t *problem)
+static const char *subject_of(const json_t *problem)
 {
     static const struct {
         const char *kind, *subject;
@@ -158,14 +158,9 @@ static const char *subject_of(const json_t *cluster, const json_t *problem)
         {"cannot_write", "content"},  {"no_room_for_copies", "content"},
         {"lost_content", "content"},  {"standby_node", "standby"},
         {"site_behind", "standby"},   {"lost_files", "disk"},
-        {"missing_blobs", "content"},
+        {"missing_blobs", "content"}, {"client_port", "network"},
     };
 
-    if (is_of_kind(problem, "unreachable") &&
-        json_is_false(json_object_get(cluster, "has_quorum")) &&
-        !has_majority(json_object_get(cluster, "members"))) {
-        return NULL;
-    }
     for (size_t i = 0; i < sizeof subjects / sizeof subjects[0]; i++) {
         if (is_of_kind(problem, subjects[i].kind)) {
             return subjects[i].subject;
@@ -181,7 +176,7 @@ static void find_problems(const json_t *cluster, struct findings *out)
 
     json_array_foreach(json_object_get(cluster, "problems"), i, problem)
     {
-        const char *subject = subject_of(cluster, problem);
+        const char *subject = subject_of(problem);
         const char *remedy = json_member_string(problem, "remedy");
 
         if (subject == NULL) {
@@ -302,7 +297,8 @@ static void find_members(const json_t *cluster, struct findings *out)
     }
     find_problems(cluster, out);
     if (n == 0 && findings_count(out) == n_before) {
-        findings_add(out, FINDING_GOOD, "members", "%zu, all reachable", n_all);
+        findings_add(out, FINDING_GOOD, "members", "%zu, %s", n_all,
+                     n_all == 1 ? "this node has not joined any other" : "all reachable");
     }
     if (!has_quorum && has_majority(members)) {
         findings_add(out, FINDING_BAD, "members",

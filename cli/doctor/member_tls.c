@@ -43,7 +43,8 @@ static size_t discard_cb(char *data, size_t size, size_t n, void *unused)
 
 static struct blocking *begin(const struct cli_client *client, const char *address)
 {
-    const char *url = CLI_PATH("https://%s/healthz", address);
+    const char *scheme = strncmp(client->server, "https:", 6) == 0 ? "https" : "http";
+    const char *url = CLI_PATH("%s://%s/healthz", scheme, address);
     struct blocking *http = blocking_new();
 
     node_name_accept(url, client->server);
@@ -60,20 +61,17 @@ static struct blocking *begin(const struct cli_client *client, const char *addre
 void member_tls_ask(const struct cli_client *client, const json_t *cluster, struct findings *out)
 {
     struct blocking *requests[MEMBERS_MAX];
-    const char *names[MEMBERS_MAX];
-    const json_t *member;
+    const json_t *asked[MEMBERS_MAX], *member;
     bool has_valid = false;
     size_t i, n = 0;
 
-    if (strncmp(client->server, "https://", 8) != 0) {
-        return;
-    }
     json_array_foreach(json_object_get(cluster, "members"), i, member)
     {
         const char *address = json_member_string(member, "address");
 
-        if (n < MEMBERS_MAX && address != NULL && address[0] != '\0') {
-            names[n] = cli_text(member, "name");
+        if (n < MEMBERS_MAX && address != NULL && address[0] != '\0' &&
+            json_is_true(json_object_get(member, "reachable"))) {
+            asked[n] = member;
             requests[n++] = begin(client, address);
         }
     }
@@ -84,8 +82,17 @@ void member_tls_ask(const struct cli_client *client, const json_t *cluster, stru
         has_valid |= requests[i]->code == CURLE_OK;
     }
     for (i = 0; i < n; i++) {
-        if (has_valid && member_tls_is_refused(requests[i])) {
-            add_unusable(client->server, names[i], blocking_error(requests[i]), out);
+        const char *cause = blocking_error(requests[i]);
+
+        if (!member_tls_is_refused(requests[i]) && requests[i]->code != CURLE_OK) {
+            /* The cluster itself reports a port that its nodes cannot reach either. */
+            findings_add(out, FINDING_GOOD, "network",
+                         "this machine cannot connect to %s at %s: %s", cli_text(asked[i], "name"),
+                         cli_text(asked[i], "address"), cause);
+            findings_fix(out, "If clients need it, check the firewall, routes and NO_PROXY.");
+            findings_mark_note(out);
+        } else if (has_valid && member_tls_is_refused(requests[i])) {
+            add_unusable(client->server, cli_text(asked[i], "name"), cause, out);
         }
         blocking_free(requests[i]);
     }

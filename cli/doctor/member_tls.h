@@ -12,9 +12,9 @@ struct findings;
 
 /* Did this request to a member fail because it has the wrong certificate, or none? */
 bool member_tls_is_refused(const struct blocking *http);
-/* Connects to every member, without a login. If some have a valid certificate for the name of the
- * registry, it adds a note about each one that has another certificate or none. Members that this
- * machine cannot reach are left out, and so is a cluster whose load balancer provides TLS. cluster
+/* Connects to every running member, without a login. It names those that this machine cannot
+ * connect to, under the subject "network". If some have a valid certificate for the name of the
+ * registry, it adds a note under "tls" about each one that has another certificate or none. cluster
  * is the answer of /api/v1/cluster, and is borrowed. */
 void member_tls_ask(const struct cli_client *client, const json_t *cluster, struct findings *out);
 /* Adds the same note about a member that cannot be asked yet, if its certificate has no host in

@@ -278,6 +278,11 @@ static int find_cluster(struct drill_command *drill, struct reason *why)
     for (size_t i = 0; code == CLI_OK && i < drill_count_nodes(&drill->setup); i++) {
         node_name_accept(drill->setup.nodes[i].url, drill->client.server);
     }
+    if (code == CLI_OK && !drill->is_dry_run &&
+        json_is_true(json_object_get(json_object_get(reply.body, "can_lose_a_node"), "yes")) &&
+        drill_check_addresses(&drill->setup, why) != OK) {
+        code = cli_fail(CLI_FAILED, "%s. Run the drill on a node, or check NO_PROXY", why->text);
+    }
     cli_reply_release(&reply);
     return code;
 }

@@ -12,6 +12,7 @@
 #include "cli/drill/nodes.h"
 #include "cli/drill/signals.h"
 #include "cli/member_labels.h"
+#include "node/core/peers/blocking.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -30,6 +31,11 @@ struct wait {
     char what[DRILL_HEALTH_SIZE];
 };
 
+static const char *last_error(const struct drill_http *http)
+{
+    return http->blocking->code != CURLE_OK ? blocking_error(http->blocking) : http->error;
+}
+
 static bool holds_at(struct wait *wait, unsigned node)
 {
     json_t *view;
@@ -39,7 +45,7 @@ static bool holds_at(struct wait *wait, unsigned node)
     view = drill_http_json(&wait->http, node, "/api/v1/cluster", REQUEST_MS);
     if (view == NULL) {
         snprintf(wait->what, sizeof wait->what, "%s does not list the members: %s%s",
-                 wait->http.setup->nodes[node].name, wait->http.error,
+                 wait->http.setup->nodes[node].name, last_error(&wait->http),
                  member_tls_is_refused(wait->http.blocking) ? ". " MEMBER_TLS_FIX : "");
         return false;
     }
@@ -107,12 +113,33 @@ static bool is_ready(struct wait *wait, unsigned node, const json_t *view)
         }
         if (role == NULL || (strcmp(role, "learner") != 0) != votes ||
             !json_is_true(json_object_get(member, "reachable"))) {
-            snprintf(wait->what, sizeof wait->what, "%s is not a reachable %s",
-                     cli_text_or(member, "name", "a node"), votes ? "voter" : "storage node");
+            snprintf(wait->what, sizeof wait->what, "%s is not a reachable %s (%s)",
+                     cli_text_or(member, "name", "a node"), votes ? "voter" : "storage node",
+                     cli_text(json_object_get(view, "can_lose_a_node"), "why"));
             return false;
         }
     }
     return true;
+}
+
+enum error drill_check_addresses(const struct drill_setup *setup, struct reason *why)
+{
+    struct drill_call call = {.method = "GET", .path = "/healthz", .timeout_ms = REQUEST_MS};
+    struct drill_http http;
+    enum error error = OK;
+
+    drill_http_open(&http, setup);
+    for (; error == OK && call.node < setup->n_nodes; call.node++) {
+        /* One lost packet must not end the drill, so there are two tries. */
+        if (drill_http_call(&http, &call) != 200 && drill_http_call(&http, &call) != 200 &&
+            !member_tls_is_refused(http.blocking)) {
+            error = fail(why, ERROR_IO, "this machine cannot connect to %s at %s: %s",
+                         setup->nodes[call.node].name, setup->nodes[call.node].url,
+                         last_error(&http));
+        }
+    }
+    drill_http_close(&http);
+    return error;
 }
 
 enum error drill_wait_ready(const struct drill_setup *setup, uint64_t timeout_ms,

@@ -1,6 +1,8 @@
 """Faults that leave all nodes running: each node names them, and says that no node may go."""
 import contextlib
+import os
 import subprocess
+import time
 
 import pytest
 
@@ -63,6 +65,60 @@ def test_a_content_port_that_is_closed_for_new_connections_of_one_node(cluster):
         [("content_link", "node-2", "node-3")]
     assert all(cluster.call(node, "/readyz?safe=true").status == 200 for node in cluster.all())
     alerts.wait_fires("CaissonLinkBroken", cluster, before)
+
+
+def block(cluster, at, rule):
+    harness.command(*cluster.network.inside(at), "iptables", "-w", "-A", *rule.split())
+
+
+@pytest.mark.parametrize("rule, kind, words", [
+    ("INPUT -p tcp --dport 5103 --syn -j DROP", "log_link", "5103, which carries the Raft log: no connection within"),
+    ("INPUT -p tcp --dport 5203 --syn -j REJECT", "content_link", "content: cannot connect: Connection refused"),
+    ("INPUT -p tcp --dport 5203 --syn -j DROP", "content_link", "content: no connection within"),
+    ("OUTPUT -p tcp --sport 5203 -m length --length 500: -j DROP", "content_link", "(check the MTU)"),
+    ("INPUT -p tcp --dport 5003 --syn -j REJECT", "client_port", "5003, which serves clients: cannot connect"),
+])
+def test_each_port_is_tried_and_its_error_is_told(cluster, rule, kind, words):
+    logged = len(cluster.log(1))
+    block(cluster, 3, rule)
+    wait_all_say(cluster, words, nodes=(1, 2), seconds=30)
+    assert kind in {one["kind"] for one in cluster.status(1)["problems"]}
+    assert cluster.log(1)[logged:].count("link from") == 0, "knocks are not logged"
+
+
+def test_a_node_that_cannot_connect_outward(cluster):
+    block(cluster, 3, "OUTPUT -p tcp --dport 5101:5102 -j REJECT --reject-with tcp-reset")
+    wait_all_say(cluster, "node-3 cannot connect to the Raft port of", nodes=(1, 2), seconds=20)
+    for name in ("status", "doctor"):
+        said = subprocess.run([cluster.binary, name], env=command.environment(cluster, None, 3), capture_output=True,
+                              text=True, timeout=60, check=False).stdout
+        assert f"node-1 is not reachable at {cluster.address(1, 100)}: cannot connect: Connection refused" in said, said
+
+
+def test_an_address_that_only_this_machine_cannot_reach(cluster):
+    block(cluster, 3, f"INPUT -p tcp --dport 5003 -s {cluster.network.net[254]} -j DROP")
+    said = command.run(cluster, "doctor", code=0)
+    assert said.startswith("Healthy") and f"cannot connect to node-3 at {cluster.address(3, 0)}" in said, said
+    began = time.monotonic()
+    said = command.run(cluster, "drill", "run", code=1)
+    assert f"cannot connect to node-3 at {cluster.url(3)}" in said and "not healthy" not in said, said
+    assert time.monotonic() - began < 15
+
+
+def test_a_new_connection_does_not_vouch_for_forgotten_ones(cluster):
+    """Node 1's open connections for content are dead, and would hold up a push for 30 seconds."""
+    for _ in range(6):
+        cluster.push_blob(1, "forgotten/app", os.urandom(2 << 20))
+    for peer in (2, 3):
+        listed = harness.command(*cluster.network.inside(1), "ss", "-Htn", "state", "established", "dst",
+                                 cluster.address(peer, 200)).stdout
+        for line in listed.splitlines():
+            block(cluster, peer, f"INPUT -p tcp --sport {line.split()[2].rpartition(':')[2]} -j DROP")
+    began = time.monotonic()
+    with contextlib.suppress(AssertionError):  # The first push may fail, but it must not hang.
+        cluster.push_blob(1, "forgotten/app", os.urandom(2 << 20))
+    cluster.push_blob(1, "forgotten/app", os.urandom(2 << 20))
+    assert time.monotonic() - began < 20
 
 
 def test_followers_that_are_apart(cluster):
