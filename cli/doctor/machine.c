@@ -3,14 +3,15 @@
 #include "base/address.h"
 #include "base/bytes.h"
 #include "base/clock.h"
-#include "base/dead_address.h"
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/plain_text.h"
+#include "base/resolver.h"
 #include "base/text/duration.h"
 #include "base/tls/tls.h"
 #include "base/tls/tls_clock.h"
 #include "base/tls/tls_context.h"
+#include "cli/client.h"
 #include "cli/doctor/findings.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
@@ -20,19 +21,19 @@
 #include "node/core/client_tls.h"
 #include "node/core/config.h"
 #include "node/core/config_warnings.h"
+#include "node/core/peers/socket.h"
+#include "node/core/peers/url_place.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
-#include <netdb.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
 #include <sys/statvfs.h>
@@ -45,7 +46,7 @@
 #define SYNC_HANGS_MS 10000
 #define SYNCS         9
 #define SYNC_SLOW_MS  50
-#define CONNECT_MS    2000
+#define CONNECT_MS    3000
 #define SPACE_SOON    ((uint64_t)10 << 30)
 
 /* --- configuration, ports and the data directory ---------------------------------------------- */
@@ -110,8 +111,11 @@ static bool find_node(const struct config *config, struct findings *out)
 
 /* --- certificates ----------------------------------------------------------------------------- */
 
-static void find_dates(const char *about, const char *file, const char *fix, struct findings *out)
+/* tls, unless it is NULL, was made from the file, and knows the dates of its whole chain. */
+static void find_dates(const char *file, struct tls_context *tls, const char *fix,
+                       struct findings *out)
 {
+    const char *about = "certificate";
     uint64_t now_ms = clock_wall_ms();
     struct tls_period period = {0, 0};
     char left[DURATION_TEXT_MAX];
@@ -124,6 +128,9 @@ static void find_dates(const char *about, const char *file, const char *fix, str
     if (error != OK) {
         findings_add(out, FINDING_SOON, about, "cannot read %s: %s", file, why.text);
         return;
+    }
+    if (tls != NULL) {
+        tls_context_period(tls, &period);
     }
     duration_format(tls_period_has_ended(&period, now_ms)
                         ? 0
@@ -153,10 +160,10 @@ static void find_client_certificate(const struct config *config, struct findings
         findings_add(out, FINDING_BAD, "certificate", "%s", why.text);
         return;
     }
-    tls_context_release(tls);
-    find_dates("certificate", config->tls_certificate,
+    find_dates(config->tls_certificate, tls,
                "Install a new certificate and key. A running node reloads them automatically.",
                out);
+    tls_context_release(tls);
 }
 
 static void find_certificates(const struct config *config, struct findings *out)
@@ -169,7 +176,7 @@ static void find_certificates(const struct config *config, struct findings *out)
     }
     snprintf(path, sizeof path, "%s/tls/node.crt", config->data_dir);
     if (access(path, R_OK) == 0) {
-        find_dates("certificate", path,
+        find_dates(path, NULL,
                    "A running node renews the certificate automatically. Start the node, or check "
                    "its log.",
                    out);
@@ -377,74 +384,30 @@ static void find_clock(struct findings *out)
 
 /* --- names and members ------------------------------------------------------------------------ */
 
-/* Split an address such as "registry.example:5000" or "[::1]:5000". False: there is no port. */
-static bool split_address(const char *address, char host[256], char port[8])
+/* Tries to connect to "host:port". ERROR_NOT_FOUND: the host has no address, and a finding was
+ * added. `need` says who needs the name. */
+static enum error try_address(const char *address, const char *need, struct findings *out,
+                              struct reason *why)
 {
-    const char *colon = strrchr(address, ':');
-    size_t size = colon != NULL ? (size_t)(colon - address) : 0;
+    struct deadline deadline = {.is_over = NULL};
+    struct url_place place;
+    enum error error;
+    int fd;
 
-    if (size == 0 || size >= 256 || strlen(colon + 1) >= 8) {
-        return false;
-    }
-    if (address[0] == '[' && address[size - 1] == ']') {
-        address++;
-        size -= 2;
-    }
-    memcpy(host, address, size);
-    host[size] = '\0';
-    snprintf(port, 8, "%s", colon + 1);
-    return true;
-}
-
-/* Returns 0, or an errno. */
-static int try_connect(const struct addrinfo *address)
-{
-    int error = 0, fd = socket(address->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    struct pollfd wait = {.fd = fd, .events = POLLOUT};
-    int limit_ms = address->ai_next != NULL ? (int)DEAD_ADDRESS_MS : CONNECT_MS;
-    socklen_t size = sizeof error;
-
-    if (fd < 0) {
-        return errno;
-    }
-    if (connect(fd, address->ai_addr, address->ai_addrlen) != 0) {
-        if (errno != EINPROGRESS) {
-            error = errno;
-        } else if (poll(&wait, 1, limit_ms) != 1) {
-            dead_address_note(address->ai_addr, true);
-            error = ETIMEDOUT;
-        } else if (getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size) != 0) {
-            error = errno;
-        }
-    }
-    close(fd);
-    return error;
-}
-
-/* Returns 0 if one of the addresses of "host:port" accepts a connection, or else the last errno.
- * Returns -1, after adding a finding, if there is no address. `need` says who needs the name. */
-static int try_address(const char *address, const char *need, struct findings *out)
-{
-    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
-    struct addrinfo *found = NULL;
-    char host[256], port[8];
-    int code, error = -1;
-
-    if (!split_address(address, host, port)) {
+    if (!url_place_read(CLI_PATH("http://%s", address), &place)) {
         findings_add(out, FINDING_BAD, "members", "%s is not the address of a node", address);
-        return -1;
+        return ERROR_NOT_FOUND;
     }
-    code = getaddrinfo(host, port, &hints, &found);
-    if (code != 0) {
-        findings_add(out, FINDING_BAD, "names", "%s cannot be resolved: %s", host,
-                     gai_strerror(code));
+    if (resolver_find_waiting(place.host, place.port, &(struct resolved){0}, why) != OK) {
+        findings_add(out, FINDING_BAD, "names", "%s", why->text);
         findings_fix(out, "%s: add it to DNS or /etc/hosts.", need);
-        return -1;
+        return ERROR_NOT_FOUND;
     }
-    for (const struct addrinfo *next = found; next != NULL && error != 0; next = next->ai_next) {
-        error = try_connect(next);
+    deadline.until_ms = clock_monotonic_ms() + CONNECT_MS;
+    error = socket_connect(place.host, place.port, NULL, false, &deadline, &fd, why);
+    if (error == OK) {
+        close(fd);
     }
-    freeaddrinfo(found);
     return error;
 }
 
@@ -452,14 +415,16 @@ static int try_address(const char *address, const char *need, struct findings *o
 static void find_name(const struct config *config, struct findings *out)
 {
     const char *name = config->advertise;
-    int error = try_address(name, "Clients need this name (advertise)", out);
+    struct reason why;
+    enum error error = try_address(name, "Clients need this name (advertise)", out, &why);
 
-    if (error == 0) {
+    if (error == OK) {
         findings_add(out, FINDING_GOOD, "names", "clients reach this node as %s", name);
-    } else if (error > 0 && address_is_loopback(config->listen) && !address_is_loopback(name)) {
+    } else if (error != ERROR_NOT_FOUND && address_is_loopback(config->listen) &&
+               !address_is_loopback(name)) {
         findings_add(out, FINDING_SOON, "names",
                      "this node listens only on %s, so clients cannot connect to %s: %s",
-                     config->listen, name, strerror(error));
+                     config->listen, name, why.text);
         findings_fix(out, "Set listen in the configuration, or start the proxy for this node.");
     }
 }
@@ -467,21 +432,18 @@ static void find_name(const struct config *config, struct findings *out)
 /* Returns true if the peer can be reached. */
 static bool find_peer(const char *peer, struct findings *out)
 {
-    int error = try_address(peer, "This node joins through that host (join.peers)", out);
+    struct reason why;
+    enum error error =
+        try_address(peer, "This node joins through that host (join.peers)", out, &why);
 
-    if (error < 0) {
-        return false;
-    }
-    if (error == 0) {
+    if (error == OK) {
         findings_add(out, FINDING_GOOD, "members", "%s can be reached", peer);
-        return true;
+    } else if (error != ERROR_NOT_FOUND) {
+        findings_add(out, FINDING_BAD, "members", "%s cannot be reached: %s", peer, why.text);
+        findings_fix(out, "Check that the node is running, that this is its data_listen address, "
+                          "and that the firewalls allow this port.");
     }
-    findings_add(out, FINDING_BAD, "members", "%s cannot be reached: %s", peer, strerror(error));
-    findings_fix(out, error == ECONNREFUSED
-                          ? "Nothing is listening there. Check that the node is running and that "
-                            "this is its data_listen address."
-                          : "Check that the firewalls between the two machines allow this port.");
-    return false;
+    return error == OK;
 }
 
 /* Otherwise a wrong secret shows only on the day when a disk is lost. */

@@ -92,7 +92,7 @@ void addresses_keep_number(const char *before, struct node_identity *identity)
 void addresses_recall(struct config *config)
 {
     struct node_identity identity;
-    char as_made[ADDRESS_MAX];
+    char as_made[ADDRESS_MAX], only_ipv4[ADDRESS_MAX];
 
     if (config->has_listen || config->open != OPEN_NOBODY ||
         cluster_files_identity(config->data_dir, &identity, NULL) != OK ||
@@ -100,14 +100,17 @@ void addresses_recall(struct config *config)
         return;
     }
     address_listener(identity.client_address, as_made);
-    /* An upgrade must not expose a node that an earlier version kept on loopback. */
+    address_at("0.0.0.0", as_made, only_ipv4);
+    /* An upgrade must not expose a node that an earlier version kept on loopback, or on IPv4. */
     if (identity.listen[0] == '\0' && identity.listens_at_address && config->file[0] == '\0' &&
         config->address[0] == '\0') {
-        memcpy(identity.listen, as_made, sizeof identity.listen);
+        bool was_ipv4 = address_is_wildcard(as_made) && identity.client_address[0] != '[';
+
+        memcpy(identity.listen, was_ipv4 ? only_ipv4 : as_made, sizeof identity.listen);
     }
     if (identity.listen[0] != '\0' && config_set(config, "listen", identity.listen, NULL) == OK &&
-        strcmp(config->listen, as_made) == 0 && config->advertise[0] == '\0' &&
-        config->address[0] == '\0') {
+        (strcmp(config->listen, as_made) == 0 || strcmp(config->listen, only_ipv4) == 0) &&
+        config->advertise[0] == '\0' && config->address[0] == '\0') {
         snprintf(config->advertise, sizeof config->advertise, "%s", identity.client_address);
     }
 }

@@ -4,7 +4,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "node/access/directory/socket.h"
+#include "node/core/peers/socket.h"
 #include "store/catalog/access/providers.h"
 
 #include <stdio.h>

@@ -2,7 +2,7 @@
 #define NODE_ACCESS_DIRECTORY_BIND_THROTTLE_H
 
 #include "base/error.h"
-#include "node/access/directory/socket.h"
+#include "node/core/peers/socket.h"
 
 #include <stdbool.h>
 #include <stdint.h>

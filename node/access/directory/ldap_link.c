@@ -5,8 +5,8 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "node/access/directory/library.h"
-#include "node/access/directory/socket.h"
 #include "node/access/directory/trust.h"
+#include "node/core/peers/socket.h"
 
 #include <errno.h>
 #include <openssl/err.h>

@@ -3,7 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
-#include "node/access/directory/socket.h"
+#include "node/core/peers/socket.h"
 
 #include <stdbool.h>
 #include <stddef.h>

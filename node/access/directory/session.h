@@ -4,7 +4,7 @@
 #include "base/error.h"
 #include "node/access/directory/directories.h"
 #include "node/access/directory/settings.h"
-#include "node/access/directory/socket.h"
+#include "node/core/peers/socket.h"
 
 #include <stdbool.h>
 #include <stddef.h>

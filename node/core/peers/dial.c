@@ -7,6 +7,7 @@
 #include "base/kept_connection.h"
 #include "base/memory.h"
 #include "base/resolver.h"
+#include "base/stream/stream.h"
 #include "node/core/peers/admin_route.h"
 #include "node/core/peers/node_name.h"
 
@@ -446,9 +447,7 @@ static void explain(struct dial *dial)
             (void)fail(why, ERROR_UNAVAILABLE, "the connection was closed without a response");
         }
     } else if (is_late && dial->is_accepted && url_place_has_tls(next)) {
-        (void)fail(why, ERROR_TIMEOUT,
-                   "%s:%u accepted the connection, but the TLS handshake timed out: the server "
-                   "hangs, or the network drops large packets (check its MTU)",
+        (void)fail(why, ERROR_TIMEOUT, "the TLS handshake with %s:%u timed out: " STREAM_STALLED,
                    next->host, next->port);
     } else if (dial->code == CURLE_COULDNT_CONNECT || (is_late && !dial->is_accepted)) {
         bool is_silent = is_late || system_error == 0 || system_error == ECONNRESET;

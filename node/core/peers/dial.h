@@ -11,8 +11,9 @@
 #include <sys/socket.h>
 #include <sys/types.h>
 
-/* How every libcurl transfer gets its connection. This looks names up with base/resolver.h, and
- * applies base/dead_address.h, base/kept_connection.h and node/core/peers/node_name.h.
+/* How a libcurl transfer gets its connection, unless it goes to a member (request.c). This looks
+ * names up with base/resolver.h, and applies base/dead_address.h, base/kept_connection.h and
+ * node/core/peers/node_name.h.
  *
  *   dial_init() --> dial_start() --> looking up --> connecting --> running --> dial_next_ended()
  *                                                     ^------'

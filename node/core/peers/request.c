@@ -22,6 +22,7 @@
 #include "base/tls/tls_expect.h"
 #include "node/core/peers/body.h"
 #include "node/core/peers/curl_cas.h"
+#include "node/core/peers/dial.h"
 #include "node/core/peers/peers.h"
 #include "node/core/peers/private.h"
 #include "node/core/peers/probe.h"
@@ -103,9 +104,8 @@ static char *line_of(const char *method, const char *target)
 void peer_request_init(struct peer_request *request, uint64_t member, const char *method,
                        const char *target, const struct peer_events *events)
 {
-    CURL *easy = curl_easy_init();
+    CURL *easy = dial_new_handle();
 
-    CHECK(easy != NULL);
     *request = (struct peer_request){0};
     request->idle_ms = PEER_IDLE_MS;
     request->events = events;

@@ -4,10 +4,10 @@
 #include "base/clock.h"
 #include "base/dead_address.h"
 #include "cli/failover.h"
-#include "node/access/directory/socket.h"
 #include "node/core/network.h"
 #include "node/core/peers/blocking.h"
 #include "node/core/peers/outbound.h"
+#include "node/core/peers/socket.h"
 #include "tests/lib/fake_resolver.h"
 
 #include <poll.h>

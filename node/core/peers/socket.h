@@ -1,5 +1,5 @@
-#ifndef NODE_ACCESS_DIRECTORY_SOCKET_H
-#define NODE_ACCESS_DIRECTORY_SOCKET_H
+#ifndef NODE_CORE_PEERS_SOCKET_H
+#define NODE_CORE_PEERS_SOCKET_H
 
 #include "base/error.h"
 
@@ -7,8 +7,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Sockets for threads that may block, but only until a deadline of the monotonic clock, or until
- * the node stops. */
+/* Connections without libcurl, by the same rules as node/core/peers/dial.h. They are for threads
+ * that may block, but only until a deadline of the monotonic clock, or until the node stops. */
 
 struct outbound_rules;
 
@@ -23,9 +23,9 @@ uint64_t deadline_left_ms(const struct deadline *deadline);
  * over. */
 bool socket_wait(int fd, short events, const struct deadline *deadline);
 
-/* Connect to a host by name or address. Each of its addresses is checked by the rules
- * (node/core/peers/outbound.h), and with only_loopback it must be one of this machine. The socket
- * is non-blocking; the caller closes it. ERROR_DENIED, ERROR_TIMEOUT, ERROR_UNAVAILABLE. */
+/* Connect to a host by name or address. Unless rules is NULL, each of its addresses is checked by
+ * them (node/core/peers/outbound.h), and with only_loopback it must be one of this machine. The
+ * socket is non-blocking; the caller closes it. ERROR_DENIED, ERROR_TIMEOUT, ERROR_UNAVAILABLE. */
 enum error socket_connect(const char *host, unsigned port, const struct outbound_rules *rules,
                           bool only_loopback, const struct deadline *deadline, int *fd,
                           struct reason *why) MUST_USE;

@@ -1,4 +1,4 @@
-#include "node/access/directory/socket.h"
+#include "node/core/peers/socket.h"
 
 #include "base/clock.h"
 #include "base/dead_address.h"
@@ -91,6 +91,9 @@ struct target {
 static enum error judge(const struct target *target, const union ip_address *address,
                         struct reason *why)
 {
+    if (target->rules == NULL) {
+        return OK;
+    }
     return target->only_loopback && !is_loopback(address)
                ? fail(why, ERROR_DENIED,
                       "a directory without TLS must run on this machine, and %s does not",
