@@ -239,6 +239,7 @@ static uint64_t stretched(uint64_t limit_ms)
 
 void dial_init(struct dial *dial, CURL *easy, const struct dial_options *options)
 {
+    const char *proxy = options->proxy != NULL ? options->proxy : "";
     bool is_admin = admin_route_applies(options->url);
 
     *dial = (struct dial){.node = is_admin ? NULL : node_name_find(options->url),
@@ -258,7 +259,7 @@ void dial_init(struct dial *dial, CURL *easy, const struct dial_options *options
         admin_route_use(easy, options->url);
     } else {
         (void)url_place_read(options->url, &dial->server); /* libcurl reports a bad URL. */
-        (void)(options->proxy != NULL && url_place_read_proxy(options->proxy, &dial->proxy));
+        (void)url_place_read_proxy(proxy, &dial->proxy);
     }
     if (dial->node != NULL && node_name_is_of_login(dial->node)) {
         dial->uses_login_name = true;
@@ -268,7 +269,7 @@ void dial_init(struct dial *dial, CURL *easy, const struct dial_options *options
     curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, dial->detail);
     curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(easy, CURLOPT_PROXY, options->proxy != NULL ? options->proxy : "");
+    curl_easy_setopt(easy, CURLOPT_PROXY, proxy);
     curl_easy_setopt(easy, CURLOPT_NOPROXY, ""); /* With that, it ignores the environment. */
     curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)dial->connect_ms);
     curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)dial->timeout_ms);
@@ -298,8 +299,8 @@ void dial_forbid(struct dial *dial)
  * for no limit. */
 static void limit_age(const struct dial *dial)
 {
-    long most_s = (long)(kept_connection_age_max_ms(dial->server.host, dial->server.port) / 1000) -
-                  1;
+    uint64_t most_ms = kept_connection_age_max_ms(dial->server.host, dial->server.port);
+    long most_s = (long)(most_ms / 1000) - 1;
 
     if (most_s > 0) {
         curl_easy_setopt(dial->easy, CURLOPT_MAXLIFETIME_CONN, most_s);
@@ -433,27 +434,27 @@ static bool try_again(struct dial *dial, CURLcode code)
 static void explain(struct dial *dial)
 {
     const struct url_place *next = dial->proxy.host[0] != '\0' ? &dial->proxy : &dial->server;
-    bool is_late = dial->code == CURLE_OPERATION_TIMEDOUT;
+    bool is_late = dial->code == CURLE_OPERATION_TIMEDOUT && !dial->has_sent;
+    bool is_unconnected = dial->code == CURLE_COULDNT_CONNECT || (is_late && !dial->is_accepted);
     struct reason *why = &dial->failure;
     long system_error = 0;
 
-    curl_easy_getinfo(dial->easy, CURLINFO_OS_ERRNO, &system_error);
     if (dial->code == CURLE_COULDNT_RESOLVE_HOST || dial->code == CURLE_COULDNT_RESOLVE_PROXY) {
         return; /* The resolver has given the reason. */
     }
+    curl_easy_getinfo(dial->easy, CURLINFO_OS_ERRNO, &system_error);
     why->text[0] = '\0';
-    if (dial->has_sent || next->host[0] == '\0') {
-        if (dial->code == CURLE_ABORTED_BY_CALLBACK && dial->sends_once) {
-            (void)fail(why, ERROR_UNAVAILABLE, "the connection was closed without a response");
-        }
-    } else if (is_late && dial->is_accepted && url_place_has_tls(next)) {
-        (void)fail(why, ERROR_TIMEOUT, "the TLS handshake with %s:%u timed out: " STREAM_STALLED,
-                   next->host, next->port);
-    } else if (dial->code == CURLE_COULDNT_CONNECT || (is_late && !dial->is_accepted)) {
+    if (is_unconnected && next->host[0] != '\0') {
+        /* An attempt that was passed over has no error, and one that was ended looks reset. */
         bool is_silent = is_late || system_error == 0 || system_error == ECONNRESET;
 
         (void)fail_errno(why, is_silent ? ETIMEDOUT : (int)system_error,
                          "could not connect to %s:%u", next->host, next->port);
+    } else if (is_late && url_place_has_tls(next)) {
+        (void)fail(why, ERROR_TIMEOUT, "the TLS handshake with %s:%u timed out: " STREAM_STALLED,
+                   next->host, next->port);
+    } else if (dial->code == CURLE_ABORTED_BY_CALLBACK && dial->sends_once) {
+        (void)fail(why, ERROR_UNAVAILABLE, "the connection was closed without a response");
     }
 }
 
