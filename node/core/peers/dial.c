@@ -430,7 +430,8 @@ static bool try_again(struct dial *dial, CURLcode code)
     return true;
 }
 
-/* libcurl names no cause for a failed connect(), and nothing helpful for a silent TLS handshake. */
+/* libcurl names no cause for a failed connect(), and nothing helpful for a silent TLS handshake.
+ * Its texts also have measured times, so that the same fault would never look the same twice. */
 static void explain(struct dial *dial)
 {
     const struct url_place *next = dial->proxy.host[0] != '\0' ? &dial->proxy : &dial->server;
@@ -453,6 +454,9 @@ static void explain(struct dial *dial)
     } else if (is_late && url_place_has_tls(next)) {
         (void)fail(why, ERROR_TIMEOUT, "the TLS handshake with %s:%u timed out: " STREAM_STALLED,
                    next->host, next->port);
+    } else if (dial->code == CURLE_OPERATION_TIMEDOUT && dial->has_sent && dial->timeout_ms > 0) {
+        (void)fail(why, ERROR_TIMEOUT, "the request timed out after %g s",
+                   (double)dial->timeout_ms / 1000);
     } else if (dial->code == CURLE_ABORTED_BY_CALLBACK && dial->sends_once) {
         (void)fail(why, ERROR_UNAVAILABLE, "the connection was closed without a response");
     }

@@ -122,7 +122,7 @@ def redirect(handler, _question):
 
 
 @pytest.mark.parametrize("behave, word", [
-    (hang, "imeout"), (drip, "imeout"), (flood, "longer"), (redirect, "redirects"),
+    (hang, "timed out after 1 s"), (drip, "imeout"), (flood, "longer"), (redirect, "redirects"),
     (lambda handler, _: answer(handler, 500), "500"),
     (lambda handler, _: answer(handler, 200, {"decision": "yes"}), "without"),
 ], ids=["hangs", "slow bytes", "huge body", "redirect", "500", "no decision"])
@@ -134,7 +134,7 @@ def test_what_misbehaves_decides_nothing(hooked, keeper, behave, word):
             pass  # The connection was cut, as it should be.
 
     keeper.behave = misbehave
-    name = webhook_pipeline(hooked, keeper.url, timeout="1s" if word == "imeout" else "10s")
+    name = webhook_pipeline(hooked, keeper.url, timeout="1s" if word == "timed out after 1 s" else "10s")
     waiting = ask(hooked, 1, name, "dev", "test", "1.0", wait=0)
     assert waiting.status == 202, waiting
     gate = wait_code(hooked, 1, waiting, "WEBHOOK_FAILED")
