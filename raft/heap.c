@@ -5,6 +5,7 @@
 
 #include <malloc.h>
 #include <raft.h>
+#include <stdint.h>
 #include <stdlib.h>
 
 /* libraft never fills the one word of a barrier, which goes to the disk and to other members. */
