@@ -29,10 +29,11 @@
 #define NAME_MAX_SIZE 256
 #define FRESH_MS      5000u
 #define OLD_MS        30000u /* A newer answer is then worth ASKING_MS. */
-#define AGAIN_MS      1000u  /* After a failure or a resolver_expire(). */
+#define REFRESH_MS    20000u
+#define UNUSED_MS     (24u * 3600 * 1000) /* A name is then no longer refreshed. */
+#define AGAIN_MS      1000u               /* After a failure or a resolver_expire(). */
 #define ASKING_MS     500u
-#define FIRST_MS      30000u /* glibc gives up on two name servers after 20 seconds. */
-#define SLOW_MS       1000u  /* The shortest timeout that resolv.conf can set. */
+#define FIRST_MS      60000u /* glibc waits for a dead name server once for each search domain. */
 #define PREFERRED_MS  60000u
 #define WAIT_STEP_US  2000u
 
@@ -41,6 +42,7 @@ struct name {
     struct resolved found;    /* Without ports. */
     size_t chosen;
     bool is_looking, is_answered;
+    bool is_silent; /* The last lookup timed out. */
     uint64_t asked_ms, answered_ms, due_ms, used_ms;
     int code; /* The result of the last getaddrinfo(). */
 };
@@ -86,21 +88,21 @@ static bool prefer_server(unsigned line)
     return true;
 }
 
-/* glibc waits for a dead name server in every lookup. After a slow one, the next server therefore
- * comes first for a while. It may not know all names, so a failure counts only in the usual order.
- */
-static int ask_system(const char *text, struct addrinfo **list)
+/* glibc waits for a dead name server in every lookup. After such a wait, lookups that somebody is
+ * waiting for ask the next server first. That one may have other answers, so its failures do not
+ * count, and the next refresh of the name uses the usual order. */
+static int ask_system(const char *text, bool is_awaited, struct addrinfo **list)
 {
     static const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
     uint64_t began_ms = clock_monotonic_ms();
-    unsigned line = began_ms < preferred_until_ms ? preferred : 0;
+    unsigned line = is_awaited && began_ms < preferred_until_ms ? preferred : 0;
     bool is_reordered = prefer_server(line);
     int code = getaddrinfo(text, NULL, &hints, list);
 
     if (code != 0) {
         return is_reordered && res_init() == 0 ? getaddrinfo(text, NULL, &hints, list) : code;
     }
-    if (clock_monotonic_ms() - began_ms >= SLOW_MS) {
+    if (_res.retrans > 0 && clock_monotonic_ms() - began_ms >= (uint64_t)_res.retrans * 1000) {
         preferred = is_reordered ? line + 1 : 1;
         preferred_until_ms = clock_monotonic_ms() + PREFERRED_MS;
     }
@@ -156,18 +158,24 @@ static void note_answer(struct name *name, int code)
     name->is_answered = true;
     name->code = code;
     name->answered_ms = clock_monotonic_ms();
+    name->is_silent = code == EAI_AGAIN && name->answered_ms - name->asked_ms >= AGAIN_MS;
     name->due_ms = name->answered_ms + (code == 0 ? FRESH_MS : AGAIN_MS);
 }
 
 static void *look_up(void *text)
 {
     struct addrinfo *list = NULL;
-    int code = ask_system(text, &list);
     struct name *name;
+    bool is_awaited;
+    int code;
 
     table_lock();
     name = find_entry(text);
     CHECK(name != NULL && name->is_looking); /* reusable_entry() keeps such an entry. */
+    is_awaited = name->found.n == 0;
+    table_unlock();
+    code = ask_system(text, is_awaited, &list);
+    table_lock();
     note_answer(name, code);
     if (code == 0) {
         take_list(name, list);
@@ -237,15 +245,30 @@ static bool is_asking(const struct name *name)
 /* Why the entry, which may be NULL, has no address to offer. */
 static enum error explain(const struct name *name, const char *host, struct reason *why)
 {
-    const char *cause = "no name server responds";
-
     if (name != NULL && !name->is_answered && clock_monotonic_ms() - name->asked_ms < FIRST_MS) {
         return fail(why, ERROR_BUSY, "the name %s is being looked up", host);
     }
-    if (name != NULL && name->is_answered) {
-        cause = name->code != 0 ? gai_strerror(name->code) : "it has no IP address";
+    if (name == NULL || !name->is_answered || name->is_silent) {
+        return fail(why, ERROR_TIMEOUT,
+                    "the name %s cannot be looked up in DNS: no name server responds", host);
     }
-    return fail(why, ERROR_UNAVAILABLE, "the name %s cannot be looked up in DNS: %s", host, cause);
+    return fail(why, ERROR_UNAVAILABLE, "the name %s cannot be looked up in DNS: %s", host,
+                name->code != 0 ? gai_strerror(name->code) : "it has no IP address");
+}
+
+void resolver_refresh(void)
+{
+    uint64_t now;
+
+    table_lock();
+    now = clock_monotonic_ms();
+    for (struct name *name = names; name < names + NAMES_MAX; name++) {
+        if (name->found.n > 0 && !name->is_looking && now - name->answered_ms >= REFRESH_MS &&
+            now - name->used_ms < UNUSED_MS) {
+            start_lookup(name);
+        }
+    }
+    table_unlock();
 }
 
 /* --- all addresses ---------------------------------------------------------------------------- */

@@ -30,19 +30,22 @@ struct resolved {
 socklen_t ip_address_size(const union ip_address *address);
 
 /* All addresses of a name, or a literal address, which may have brackets. This never waits.
- * ERROR_BUSY: ask again in some milliseconds. That lasts up to 30 seconds for the first lookup of a
- * name, and up to half a second if its last answer is old. ERROR_UNAVAILABLE, with the cause. */
+ * ERROR_BUSY: ask again in some milliseconds. That lasts up to a minute for the first lookup of a
+ * name, and up to half a second if its last answer is old. ERROR_TIMEOUT, ERROR_UNAVAILABLE. */
 enum error resolver_find(const char *host, unsigned port, struct resolved *out,
                          struct reason *why) MUST_USE;
 /* The same, but it waits instead of returning ERROR_BUSY. */
 enum error resolver_find_waiting(const char *host, unsigned port, struct resolved *out,
                                  struct reason *why) MUST_USE;
 
+/* A node calls this every second or so. It keeps the answers for rarely used names up to date. */
+void resolver_refresh(void);
+
 /* --- for the links between members, which use one address at a time --------------------------- */
 
 /* "node-2.example:5100" gives "10.0.0.2:5100"; an address without a name is copied. This never
  * waits, and returns the last address even if the name has vanished since. ERROR_BUSY: the first
- * lookup is under way. ERROR_UNAVAILABLE: the name has no address. ERROR_INVALID. */
+ * lookup is under way. ERROR_TIMEOUT, ERROR_UNAVAILABLE, ERROR_INVALID. */
 enum error resolver_get(const char *address, char out[RESOLVED_MAX], struct reason *why) MUST_USE;
 /* The same, but it waits instead of returning ERROR_BUSY. */
 enum error resolver_wait(const char *address, char out[RESOLVED_MAX], struct reason *why) MUST_USE;

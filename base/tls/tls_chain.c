@@ -8,6 +8,7 @@
 #include "base/tls/tls_openssl.h"
 
 #include <arpa/inet.h>
+#include <ctype.h>
 #include <limits.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
@@ -15,6 +16,22 @@
 #include <stdio.h>
 
 #define SECURITY_LEVEL 2 /* 112 bits: RSA from 2,048, SHA-2. */
+
+/* OpenSSL takes a certificate for other text if its first line is cut off or indented. */
+static int count_beginnings(struct bytes pem)
+{
+    bool is_line_start = true;
+    int n = 0;
+
+    for (size_t i = 0; i < pem.size; i++) {
+        struct bytes rest = bytes_slice(pem, i, pem.size);
+
+        n += is_line_start && bytes_starts_with(rest, BYTES_LITERAL("-----BEGIN C")) &&
+             !bytes_starts_with(rest, BYTES_LITERAL("-----BEGIN CERTIFICATE REQUEST"));
+        is_line_start = pem.data[i] == '\n' || (is_line_start && isblank(pem.data[i]));
+    }
+    return n;
+}
 
 STACK_OF(X509) * tls_read_all(struct bytes pem, bool *is_whole)
 {
@@ -39,7 +56,8 @@ STACK_OF(X509) * tls_read_all(struct bytes pem, bool *is_whole)
         X509_free(PEM_read_bio_X509(bio, NULL, tls_no_passphrase, NULL));
     }
     *is_whole = ERR_GET_LIB(ERR_peek_last_error()) == ERR_LIB_PEM &&
-                ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
+                ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE &&
+                count_beginnings(pem) <= sk_X509_num(all);
     BIO_free(bio);
     ERR_clear_error();
     return all;

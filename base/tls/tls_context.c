@@ -309,25 +309,25 @@ void tls_context_share(struct tls_context *context, void *native_context)
     CHECK(pthread_mutex_unlock(&context->lock) == 0);
 }
 
-/* Members ignore the dates of their CAs, but clients reject a chain with any expired issuer. */
+/* Clients need the direct issuer, or any of its certificates. They may not need those above it: a
+ * chain often ends with an expired cross-certificate of a root that they trust. */
 void tls_context_period(struct tls_context *context, struct tls_period *out)
 {
+    struct tls_period issuer = {0, 0}, period;
     STACK_OF(X509) *chain = NULL;
-    X509 *subject;
+    X509 *leaf;
 
     CHECK(pthread_mutex_lock(&context->lock) == 0);
-    subject = SSL_CTX_get0_certificate(context->ssl);
-    tls_read_period(subject, out);
+    leaf = SSL_CTX_get0_certificate(context->ssl);
+    tls_read_period(leaf, out);
     CHECK(SSL_CTX_get0_chain_certs(context->ssl, &chain) == 1);
     for (int i = 0; context->role == TLS_CLIENTS && i < sk_X509_num(chain); i++) {
-        struct tls_period period;
-
-        if (X509_check_issued(sk_X509_value(chain, i), subject) == X509_V_OK) {
-            subject = sk_X509_value(chain, i);
-            tls_read_period(subject, &period);
-            *out = period.ends_s < out->ends_s ? period : *out;
+        if (X509_check_issued(sk_X509_value(chain, i), leaf) == X509_V_OK) {
+            tls_read_period(sk_X509_value(chain, i), &period);
+            issuer = period.ends_s > issuer.ends_s ? period : issuer;
         }
     }
+    *out = issuer.ends_s != 0 && issuer.ends_s < out->ends_s ? issuer : *out;
     CHECK(pthread_mutex_unlock(&context->lock) == 0);
 }
 

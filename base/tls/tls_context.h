@@ -16,7 +16,7 @@ void tls_context_renew(struct tls_context *context, struct tls_context *fresh_ta
 /* Gives the context's parsed certificate, key and CAs to native_context, which is libcurl's SSL_CTX
  * for one connection. That keeps its own references. Any thread. */
 void tls_context_share(struct tls_context *context, void *native_context);
-/* The validity of the context's own certificate; for TLS_CLIENTS, that of an issuer in its chain
+/* The validity of the context's own certificate; for TLS_CLIENTS, that of its issuer in the chain
  * if this expires earlier. Any thread. */
 void tls_context_period(struct tls_context *context, struct tls_period *out);
 /* tls_chain_hosts() for the context's own certificate. Any thread. */

@@ -135,6 +135,8 @@ void cli_platforms_fill(const struct cli_client *client, const char *repository,
         }
         json_array_append(platforms, json_object_get(asking.known, digest));
     }
-    (void)!parallel_run(n, ask_platform_cb, &asking, NULL);
+    if (parallel_run(n, ask_platform_cb, &asking, NULL) != OK) {
+        cli_note("the platforms of some images could not be read");
+    }
     json_decref(asking.known);
 }

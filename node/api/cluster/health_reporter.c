@@ -1,5 +1,6 @@
 #include "node/api/cluster/health_reporter.h"
 
+#include "base/address.h"
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/clock.h"
@@ -9,6 +10,7 @@
 #include "base/memory.h"
 #include "base/resolver.h"
 #include "base/stream/stream.h"
+#include "node/api/cluster/client_addresses.h"
 #include "node/api/cluster/job_view.h"
 #include "node/api/cluster/readiness.h"
 #include "node/content/content.h"
@@ -53,7 +55,10 @@ struct contact {
     enum port port;          /* The port of the pending or the next probe. */
     struct link_fault fault; /* The last failure. */
     bool has_tried_all;      /* Until then, the verdict is unknown. */
-    unsigned n_refusals;     /* Failures in a row at the port for clients. */
+    /* One of its addresses for clients must answer. A failure moves on to the next. */
+    unsigned client_port; /* From its last ping; 0: its version does not tell it. */
+    size_t way, n_ways;   /* The address to try, and their number. */
+    unsigned n_refusals;  /* Failures in a row. */
     enum { PROBE_NONE, PROBE_PING, PROBE_KNOCK } pending;
     struct peer_request ping;
     struct stream knock;
@@ -88,6 +93,7 @@ static void probe_done(struct contact *contact, const char *error)
     }
     if (port == PORT_CLIENTS) {
         contact->n_refusals = error != NULL ? contact->n_refusals + 1 : 0;
+        contact->way += error != NULL;
         contact->has_tried_all |= contact->n_refusals != 1; /* One failure may be chance. */
         contact->due_ms = contact->n_refusals == 1 ? now : contact->answered_ms + PROBE_MS;
     } else if (error != NULL) {
@@ -106,41 +112,59 @@ static void probe_done(struct contact *contact, const char *error)
 
 static void ping_done(struct peer_request *ping, enum error error, const struct reason *why)
 {
+    struct contact *contact = container_of(ping, struct contact, ping);
     const char *name_end = strstr(why->text, ": "); /* The verdict names the member itself. */
     const char *cause = name_end != NULL ? name_end + 2 : why->text;
     const char *refusal = peer_status(ping) != 204 ? "it refuses this node's requests" : NULL;
 
-    probe_done(container_of(ping, struct contact, ping), error != OK ? cause : refusal);
+    if (error == OK) {
+        contact->client_port =
+            (unsigned)strtoul(peer_answer_header(ping, CLIENT_PORT_HEADER), NULL, 10);
+    }
+    probe_done(contact, error != OK ? cause : refusal);
 }
 
 static void knock_closed(struct stream *knock, enum error error, const char *text)
 {
-    probe_done(container_of(knock, struct contact, knock), error != OK ? text : NULL);
+    struct contact *contact = container_of(knock, struct contact, knock);
+    struct reason why;
+
+    if (error != OK && contact->port == PORT_CLIENTS) { /* Only this node knows the address. */
+        (void)fail(&why, error, "%s: %s", knock->address, text);
+        text = why.text;
+    }
+    probe_done(contact, error != OK ? text : NULL);
 }
 
-/* The port for clients is tried at the member's own host. The host that clients use may be a load
- * balancer, or in a network that members cannot reach. */
-static enum error find_address(struct worker *worker, const struct contact *contact,
+/* ERROR_NOT_FOUND: it has no address for clients. */
+static enum error find_address(struct worker *worker, struct contact *contact,
                                char out[RESOLVED_MAX], struct reason *why)
 {
     char text[MEMBER_ADDRESS_MAX] = "";
+    struct sockaddr_storage address;
     struct member_record record;
     struct catalog_txn txn;
-    enum error error;
+    struct resolved ways;
 
-    catalog_read(worker->catalog, &txn);
-    if (catalog_member(&txn, contact->member, &record) == OK) {
-        snprintf(
-            text, sizeof text, BYTES_FMT,
-            BYTES_ARG(contact->port == PORT_LOG ? record.raft_address : record.client_address));
+    if (contact->port == PORT_DATA) {
+        return peers_address(worker->peers, contact->member, out, why);
     }
-    catalog_read_end(&txn);
-    error = contact->port == PORT_LOG ? resolver_get(text, out, why)
-                                      : peers_address(worker->peers, contact->member, out, why);
-    if (error == OK && contact->port == PORT_CLIENTS && strchr(text, ':') != NULL) {
-        snprintf(strrchr(out, ':'), sizeof ":65535", "%s", strrchr(text, ':'));
+    if (contact->port == PORT_LOG) {
+        catalog_read(worker->catalog, &txn);
+        if (catalog_member(&txn, contact->member, &record) == OK) {
+            snprintf(text, sizeof text, BYTES_FMT, BYTES_ARG(record.raft_address));
+        }
+        catalog_read_end(&txn);
+        return resolver_get(text, out, why);
     }
-    return error;
+    (void)client_addresses_find(worker->catalog, contact->member, contact->client_port, &ways);
+    contact->n_ways = ways.n;
+    if (ways.n == 0) {
+        return ERROR_NOT_FOUND;
+    }
+    memcpy(&address, &ways.all[contact->way % ways.n], sizeof ways.all[0]);
+    address_format(&address, out);
+    return OK;
 }
 
 /* Always on a new connection, because a firewall may let the open ones live. A ping's is not kept,
@@ -165,7 +189,8 @@ static void probe(struct health_reporter *reporter, struct contact *contact, uin
                               &knock) == OK) {
         contact->pending = PROBE_KNOCK;
     } else {
-        probe_done(contact, why.text);
+        probe_done(contact,
+                   contact->port == PORT_CLIENTS && contact->n_ways == 0 ? NULL : why.text);
     }
 }
 
@@ -215,12 +240,15 @@ static void look_at_members(struct health_reporter *reporter, const struct conse
         }
         if (is_reached(contact, now)) {
             report->reached[report->n_reached++] = contact->member;
-            if (!peers_is_far(reporter->worker->peers, contact->member)) {
+            if (contact->n_ways > 0 && !peers_is_far(reporter->worker->peers, contact->member)) {
                 has_open |= contact->n_refusals == 0;
-                shut = contact->n_refusals >= FAILURES_BROKEN ? contact : shut;
+                shut = contact->n_refusals > contact->n_ways ? contact : shut;
             }
         } else if (contact->n_failures >= (contact->answered_ms > 0 ? 1 : FAILURES_BROKEN)) {
             report->troubles |= TROUBLE_PROBE_FAILS;
+            if (report->fault.member != 0 && report->fault.port != contact->fault.port) {
+                report->troubles |= TROUBLE_PORTS_DIFFER;
+            }
             report->fault = contact->fault;
         }
     }
@@ -270,6 +298,7 @@ static void tick(struct periodic *job)
     while (FAILPOINT_FAILS("api.health_reporter")) { /* Tests block the first worker this way. */
         uv_sleep(20);
     }
+    resolver_refresh();
     control_status(reporter->worker->control, &log);
     report.troubles = own_troubles(reporter->worker, &log);
     look_at_members(reporter, &log, &report);

@@ -472,7 +472,7 @@ static const char *error_between(const struct node_facts *a, const struct node_f
     return error_of(a, b)[0] != '\0' ? error_of(a, b) : error_of(b, a);
 }
 
-/* A member tells only one of its faults, so the others are assumed to be at the same port. */
+/* A member tells only one of its faults, and whether the others are at the same port. */
 static void judge_probes(struct judge *judge, const struct node_facts *from,
                          const struct node_facts *to)
 {
@@ -484,13 +484,15 @@ static void judge_probes(struct judge *judge, const struct node_facts *from,
         return;
     }
     if ((from->told->reaches & to->bit) != 0) {
-        /* Witnesses and storage nodes need not serve clients. */
-        if (fault->member == to->member->id && fault->port == PORT_CLIENTS && to->has_vote &&
-            !to->member->is_witness) {
-            add(judge, PROBLEM_CLIENT_PORT, to, NULL,
-                "%s cannot reach %s on port %s, which serves clients: %s", from->member->name,
-                to->member->name, port_of(to->member->client_address), fault->error);
+        /* Storage nodes need not serve clients. */
+        if (fault->member == to->member->id && fault->port == PORT_CLIENTS && to->has_vote) {
+            add(judge, PROBLEM_CLIENT_PORT, to, NULL, "%s cannot reach the client port of %s at %s",
+                from->member->name, to->member->name, fault->error);
         }
+    } else if ((from->troubles & TROUBLE_PORTS_DIFFER) != 0 && fault->member != to->member->id) {
+        add(judge, PROBLEM_CONTENT_LINK, from, to, "%s cannot reach %s on port %s or %s",
+            from->member->name, to->member->name, port_of(to->told->member.address),
+            port_of(to->member->data_address));
     } else if ((from->troubles & TROUBLE_PROBE_FAILS) != 0) {
         add(judge, is_log ? PROBLEM_LOG_LINK : PROBLEM_CONTENT_LINK, from, to,
             "%s cannot reach %s on port %s, which carries %s%s%s", from->member->name,

@@ -16,6 +16,7 @@
 #include "node/access/guess_tally.h"
 #include "node/access/lockout_guard.h"
 #include "node/access/logins.h"
+#include "node/api/cluster/client_addresses.h"
 #include "node/content/blob_serve.h"
 #include "node/content/content.h"
 #include "node/content/copy_check.h"
@@ -27,8 +28,10 @@
 #include "node/content/uploads.h"
 #include "node/content/uploads_left.h"
 #include "node/content/wanted_copies.h"
+#include "node/core/config.h"
 #include "node/core/control/control.h"
 #include "node/core/route.h"
+#include "node/core/self.h"
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/away.h"
@@ -309,6 +312,9 @@ static void delete_upload(struct exchange *exchange)
 /* See node/core/peers/probe.c. */
 static void get_ping(struct exchange *exchange)
 {
+    const char *listen = exchange_worker(exchange)->self->config->listen;
+
+    exchange_set_header(exchange, CLIENT_PORT_HEADER, "%s", strrchr(listen, ':') + 1);
     if (uploads_invite(exchange_worker(exchange)->content->uploads)) {
         exchange_set_header(exchange, AWAY_NOT_YET_HEADER, "true");
     }

@@ -20,7 +20,8 @@ enum trouble {
     TROUBLE_BLOBS_MISSING = 1 << 10,  /* It lacks files of blobs that the log lists for it. */
     TROUBLE_LOST_FILES = 1 << 12,     /* It lacks files of its log or its identity. */
     TROUBLE_REFUSES_CERTIFICATE = 1 << 13, /* It cannot load its new certificate for clients. */
-    TROUBLE_SHUT_OUT = 1 << 14, /* See EXCLUSION_SHUT_OUT. Only the member itself hears this. */
+    TROUBLE_SHUT_OUT = 1 << 14,     /* See EXCLUSION_SHUT_OUT. Only the member itself hears this. */
+    TROUBLE_PORTS_DIFFER = 1 << 15, /* Its failed probes are not all at the same port. */
 };
 
 /* For link_fault.port, in the order in which a member tries them. */

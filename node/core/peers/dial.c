@@ -91,6 +91,7 @@ static bool look_up(struct dial *dial)
     if (error == OK) {
         dial->failure.text[0] = '\0';
     }
+    dial->is_lookup_late = error == ERROR_TIMEOUT;
     return error != ERROR_BUSY;
 }
 
@@ -441,6 +442,7 @@ static void explain(struct dial *dial)
     long system_error = 0;
 
     if (dial->code == CURLE_COULDNT_RESOLVE_HOST || dial->code == CURLE_COULDNT_RESOLVE_PROXY) {
+        dial->code = dial->is_lookup_late ? CURLE_OPERATION_TIMEDOUT : dial->code;
         return; /* The resolver has given the reason. */
     }
     curl_easy_getinfo(dial->easy, CURLINFO_OS_ERRNO, &system_error);

@@ -64,7 +64,7 @@ struct dial {
     uint64_t began_ms, connect_ms, timeout_ms, patience_ms;
     uint64_t patient_until_ms; /* 0: no limit, or the second try has not begun. */
     unsigned n_fresh_starts;
-    bool is_looking, is_accepted, sends_once;
+    bool is_looking, is_lookup_late, is_accepted, sends_once;
     bool has_alternative, has_passed_over, has_found_dead, is_patient;
     bool uses_login_name, has_changed_name;
     char detail[CURL_ERROR_SIZE]; /* libcurl's sentence. */

@@ -279,7 +279,7 @@ def test_receivers_that_hang_delay_nobody(node, new_hook):
 def test_a_request_without_an_answer_ends_and_the_alert_fires(node, new_hook):
     hook = new_hook("hang")
     hook.push("1")
-    assert "Timeout" in hook.state(lambda state: state["error"])["error"]
+    assert "timed out" in hook.state(lambda state: state["error"])["error"]
     late = {key: (kind, value + 3600) for key, (kind, value) in alerts.metrics(node).items() if hook.name in key[1]}
     assert alerts.fires("CaissonWebhookLate", {}, late)
     assert not alerts.fires("CaissonWebhookLate", {}, alerts.metrics(node))

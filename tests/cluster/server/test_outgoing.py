@@ -279,4 +279,16 @@ def test_a_dead_name_server_delays_only_the_first_name(request, certificates, tm
         for name in ("one", "two", "three"):
             scene.must("webhook", "create", name, "--url", f"http://{name}.example:{scene.gateway.port}")
             scene.must("webhook", "test", name)
-        assert {name for number, name in scene.names.asked if number == 0} == {"one.example"}
+        first_asked = {name: number for number, name in reversed(scene.names.asked)}
+        assert first_asked == {"one.example": 0, "two.example": 1, "three.example": 1}
+
+
+@pytest.mark.long
+def test_an_idle_node_follows_a_name_without_the_first_name_server(request, certificates, tmp_path):
+    with Scene(request, certificates, tmp_path, ends_tls=True) as scene:
+        attempt = by_webhook(scene)
+        expect_success(attempt)
+        scene.names.silent, scene.names.address = {0}, "127.0.0.2"
+        caisson.let_pass(40)
+        expect_success(attempt)
+        assert scene.gateway.arrivals[-1] == "127.0.0.2"

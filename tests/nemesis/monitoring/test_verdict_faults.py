@@ -76,7 +76,7 @@ def block(cluster, at, rule):
     ("INPUT -p tcp --dport 5203 --syn -j REJECT", "content_link", "content: cannot connect: Connection refused"),
     ("INPUT -p tcp --dport 5203 --syn -j DROP", "content_link", "content: no connection within"),
     ("OUTPUT -p tcp --sport 5203 -m length --length 500: -j DROP", "content_link", "(check the MTU)"),
-    ("INPUT -p tcp --dport 5003 --syn -j REJECT", "client_port", "5003, which serves clients: cannot connect"),
+    ("INPUT -p tcp --dport 5003 --syn -j REJECT", "client_port", ":5003: cannot connect: Connection refused"),
 ])
 def test_each_port_is_tried_and_its_error_is_told(cluster, rule, kind, words):
     logged = len(cluster.log(1))
@@ -84,6 +84,16 @@ def test_each_port_is_tried_and_its_error_is_told(cluster, rule, kind, words):
     wait_all_say(cluster, words, nodes=(1, 2), seconds=30)
     assert kind in {one["kind"] for one in cluster.status(1)["problems"]}
     assert cluster.log(1)[logged:].count("link from") == 0, "knocks are not logged"
+
+
+def test_two_different_ports_are_not_confused(cluster):
+    refuse(cluster, 2, 1, 5202, "--syn")
+    refuse(cluster, 3, 1, 5103, "--syn")
+
+    def names_both():
+        texts = " ".join(one["text"] for one in cluster.status(1)["problems"])
+        return " or " in texts and "5202" in texts and "5103" in texts
+    caisson.wait_until(names_both, 30, "both closed ports are named")
 
 
 def test_a_node_that_cannot_connect_outward(cluster):

@@ -156,7 +156,7 @@ static void test_verdict__a_link_has_its_port_and_its_error(void **state)
     static const char *const texts[] = {
         [PORT_DATA] = "n3 cannot reach n2 on port 5200, which carries content: the error",
         [PORT_LOG] = "n3 cannot reach n2 on port 5100, which carries the Raft log: the error",
-        [PORT_CLIENTS] = "n3 cannot reach n2 on port 5000, which serves clients: the error"};
+        [PORT_CLIENTS] = "n3 cannot reach the client port of n2 at the error"};
 
     (void)state;
     for (enum port port = PORT_DATA; port <= PORT_CLIENTS; port++) {

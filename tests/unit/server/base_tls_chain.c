@@ -407,7 +407,8 @@ static void test_tls_chain__clients_show_what_they_are_asked_for(void **state)
 /* --- the chain of a server -------------------------------------------------------------------- */
 
 /* letters: the certificates in the file. 'l' is the leaf, which lasts 5 days, and 'm' its issuer.
- * 'r' is the root, and 'o' belongs to another chain. '-' removes the previous line end. */
+ * 'r' is the root, and 'o' belongs to another chain. '-' removes the previous line end, ' '
+ * indents, and 'b' is the cut-off beginning of a certificate. */
 static enum error serve(const char *letters, int middle_days, int root_days, int64_t *days)
 {
     struct pair root = make("root", &(struct spec){NULL, NULL, true, -9, root_days}, NULL);
@@ -429,6 +430,8 @@ static enum error serve(const char *letters, int middle_days, int root_days, int
     for (; *letters != '\0'; letters++) {
         if (*letters == '-') {
             chain.size--;
+        } else if (*letters == ' ' || *letters == 'b') {
+            buffer_append_string(&chain, *letters == ' ' ? " " : "-----BEGIN CERTIFICA");
         } else {
             append(pairs[strchr(names, *letters) - names], &chain);
         }
@@ -452,7 +455,7 @@ static enum error serve(const char *letters, int middle_days, int root_days, int
     return error;
 }
 
-static void test_tls_chain__of_a_server_is_whole_and_ends_with_its_first_expiry(void **state)
+static void test_tls_chain__of_a_server_is_whole_and_ends_with_its_issuer(void **state)
 {
     static const struct {
         const char *letters;
@@ -461,7 +464,8 @@ static void test_tls_chain__of_a_server_is_whole_and_ends_with_its_first_expiry(
     } cases[] = {
         {"l", 1, 1, 5},    {"lmr", 9, 9, 5},  {"lmr-", 9, 9, 5},
         {"lm-r", 9, 9, 0}, {"l-mr", 9, 9, 0}, {"lrrrrrrrrrrrrrrrm", 9, 9, 0},
-        {"lm", 1, 9, 1},   {"lmr", 3, 2, 2},  {"lomr", 4, 9, 4},
+        {"lm", 1, 9, 1},   {"lmr", 3, -1, 3}, {"l m", 9, 9, 0},
+        {"lb", 9, 9, 0},   {"lomr", 4, 9, 4},
     };
 
     (void)state;
@@ -483,7 +487,7 @@ int main(void)
         cmocka_unit_test(test_tls_chain__authorities_are_checked_when_they_are_set),
         cmocka_unit_test(test_tls_chain__clients_show_what_they_are_asked_for),
         cmocka_unit_test(test_tls_chain__who_shows_none_connects_as_quickly_again),
-        cmocka_unit_test(test_tls_chain__of_a_server_is_whole_and_ends_with_its_first_expiry),
+        cmocka_unit_test(test_tls_chain__of_a_server_is_whole_and_ends_with_its_issuer),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
