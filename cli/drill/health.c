@@ -130,9 +130,12 @@ enum error drill_check_addresses(const struct drill_setup *setup, struct reason 
 
     drill_http_open(&http, setup);
     for (; error == OK && call.node < setup->n_nodes; call.node++) {
-        /* One lost packet must not end the drill, so there are two tries. */
-        if (drill_http_call(&http, &call) != 200 && drill_http_call(&http, &call) != 200 &&
-            !member_tls_is_refused(http.blocking)) {
+        long status = drill_http_call(&http, &call);
+
+        if (status != 200) { /* One lost packet must not end the drill. */
+            status = drill_http_call(&http, &call);
+        }
+        if (status != 200 && !member_tls_is_refused(http.blocking)) {
             error = fail(why, ERROR_IO, "this machine cannot connect to %s at %s: %s",
                          setup->nodes[call.node].name, setup->nodes[call.node].url,
                          last_error(&http));

@@ -157,7 +157,7 @@ static enum error find_address(struct worker *worker, struct contact *contact,
         catalog_read_end(&txn);
         return resolver_get(text, out, why);
     }
-    (void)client_addresses_find(worker->catalog, contact->member, contact->client_port, &ways);
+    client_addresses_find(worker->catalog, contact->member, contact->client_port, &ways);
     contact->n_ways = ways.n;
     if (ways.n == 0) {
         return ERROR_NOT_FOUND;
