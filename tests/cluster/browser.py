@@ -165,9 +165,11 @@ class Browser:
         return self.until(css, text)
 
     def press(self, css, text=""):
-        """Tries again if the element was redrawn in between."""
+        """Scrolls first, because a fixed bar may cover the element. Tries again if it was redrawn in between."""
         def click(_):
-            self.until(css, text).click()
+            element = self.until(css, text)
+            self.driver.execute_script("arguments[0].scrollIntoView({block: 'center'})", element)
+            element.click()
             return True
         WebDriverWait(self.driver, 10 * caisson.BUSY, 0.05, [WebDriverException]).until(click)
 
