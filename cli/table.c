@@ -3,9 +3,9 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/controls.h"
+#include "base/grow.h"
 #include "base/memory.h"
 #include "cli/answers.h"
-#include "cli/grow.h"
 #include "cli/output.h"
 #include "cli/quantity.h"
 #include "cli/table_layout.h"
@@ -44,7 +44,7 @@ void cli_table_cell(struct cli_table *table, const char *format, ...)
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
     controls_hide(text);
-    table->cells = cli_grow(table->cells, table->n_cells, &table->capacity, sizeof *table->cells);
+    table->cells = array_grow(table->cells, table->n_cells, &table->capacity, sizeof *table->cells);
     table->cells[table->n_cells++] = memory_string(text);
 }
 

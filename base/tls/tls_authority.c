@@ -19,7 +19,6 @@
 #include <openssl/x509v3.h>
 #include <stdio.h>
 
-#define SECONDS_PER_DAY   (24L * 60 * 60)
 #define CA_DAYS           3653L
 #define NODE_DAYS         1827L
 #define BACKDATED_SECONDS 3600L /* Nodes' clocks differ. */

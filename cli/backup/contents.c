@@ -2,8 +2,8 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/grow.h"
 #include "base/memory.h"
-#include "cli/grow.h"
 #include "cli/parallel.h"
 #include "cli/progress.h"
 #include "store/catalog/catalog_read.h"
@@ -51,7 +51,7 @@ static void gather_item(void *data, const struct inventory_item *item)
         out->bytes_in_bucket += item->size;
         return;
     }
-    out->items = cli_grow(out->items, out->n, &gathering->capacity, sizeof *out->items);
+    out->items = array_grow(out->items, out->n, &gathering->capacity, sizeof *out->items);
     out->items[out->n++] = (struct content_item){item->digest, item->size, item->is_replaceable};
     out->bytes += item->size;
 }

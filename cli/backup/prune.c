@@ -1,12 +1,12 @@
 #include "cli/backup/prune.h"
 
 #include "base/digest_set.h"
+#include "base/grow.h"
 #include "cli/backup/backup_store.h"
 #include "cli/backup/blob_list.h"
 #include "cli/backup/contents.h"
 #include "cli/backup/notes.h"
 #include "cli/backup/restore_point.h"
-#include "cli/grow.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -26,7 +26,7 @@ struct pruning {
 static void add_path(struct pruning *pruning, const char *path)
 {
     pruning->paths =
-        cli_grow(pruning->paths, pruning->n, &pruning->capacity, sizeof *pruning->paths);
+        array_grow(pruning->paths, pruning->n, &pruning->capacity, sizeof *pruning->paths);
     snprintf(pruning->paths[pruning->n++], BACKUP_STORE_PATH_MAX, "%s", path);
 }
 

@@ -2,8 +2,8 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/grow.h"
 #include "base/json.h"
-#include "base/memory.h"
 
 #include <stdlib.h>
 
@@ -31,11 +31,8 @@ void drill_history_add(struct drill_history *history, const struct drill_operati
     if (history->n == DRILL_OPERATIONS_MAX) {
         history->dropped++;
     } else {
-        if (history->n == history->capacity) {
-            history->capacity = history->capacity == 0 ? 1024 : 2 * history->capacity;
-            history->operations =
-                memory_resize(history->operations, history->capacity * sizeof *history->operations);
-        }
+        history->operations = array_grow(history->operations, history->n, &history->capacity,
+                                         sizeof *history->operations);
         history->operations[history->n++] = *operation;
     }
     uv_mutex_unlock(&history->lock);

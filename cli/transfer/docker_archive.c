@@ -4,9 +4,9 @@
 #include "base/digest.h"
 #include "base/durable.h"
 #include "base/error.h"
+#include "base/grow.h"
 #include "base/json.h"
 #include "base/memory.h"
-#include "cli/grow.h"
 #include "cli/transfer/spool.h"
 #include "cli/transfer/tar.h"
 
@@ -53,8 +53,8 @@ static enum error take_entry(void *data, const struct tar_entry *entry, struct r
     if (conversion->n == ENTRIES_MAX) {
         return fail(why, ERROR_TOO_LARGE, "it has more than %u files", ENTRIES_MAX);
     }
-    conversion->entries = cli_grow(conversion->entries, conversion->n, &conversion->capacity,
-                                   sizeof *conversion->entries);
+    conversion->entries = array_grow(conversion->entries, conversion->n, &conversion->capacity,
+                                     sizeof *conversion->entries);
     conversion->entries[conversion->n++] =
         (struct entry){.path = memory_string(entry->path),
                        .link = entry->kind == TAR_LINK ? memory_string(entry->link) : NULL,
@@ -132,7 +132,7 @@ static void add_blob(struct conversion *conversion, const struct docker_blob *bl
 {
     struct docker_archive *out = conversion->out;
 
-    out->blobs = cli_grow(out->blobs, out->n, &conversion->blobs_capacity, sizeof *out->blobs);
+    out->blobs = array_grow(out->blobs, out->n, &conversion->blobs_capacity, sizeof *out->blobs);
     out->blobs[out->n++] = *blob;
 }
 

@@ -3,8 +3,8 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/grow.h"
 #include "base/memory.h"
-#include "cli/grow.h"
 #include "cli/transfer/source.h"
 #include "store/catalog/name.h"
 
@@ -30,7 +30,7 @@ static bool add_choice(void *data, const char *name)
         return true;
     }
     choices->items =
-        cli_grow(choices->items, choices->n, &choices->capacity, sizeof *choices->items);
+        array_grow(choices->items, choices->n, &choices->capacity, sizeof *choices->items);
     choices->items[choices->n++] = (struct export_choice){
         .repository = memory_string(name),
         .reference = reading->reference != NULL ? memory_string(reading->reference) : NULL,

@@ -3,8 +3,8 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/grow.h"
 #include "base/memory.h"
-#include "cli/grow.h"
 #include "cli/parallel.h"
 #include "cli/transfer/export_platforms.h"
 #include "cli/transfer/plan.h"
@@ -66,14 +66,14 @@ struct planning {
 static void add_find(struct walk *walk, struct find find)
 {
     find.item.repository = walk->repository;
-    walk->finds = cli_grow(walk->finds, walk->n_finds, &walk->finds_capacity, sizeof find);
+    walk->finds = array_grow(walk->finds, walk->n_finds, &walk->finds_capacity, sizeof find);
     walk->finds[walk->n_finds++] = find;
 }
 
 static void visit_later(struct walk *walk, const struct digest *digest)
 {
     if (digest_set_add(&walk->seen, digest)) {
-        walk->waiting = cli_grow(walk->waiting, walk->n, &walk->capacity, sizeof *digest);
+        walk->waiting = array_grow(walk->waiting, walk->n, &walk->capacity, sizeof *digest);
         walk->waiting[walk->n++] = *digest;
     }
 }
@@ -253,7 +253,7 @@ static void add_item(struct export_plan *plan, struct export_item item)
         plan->n_left_out++;
         return;
     }
-    plan->items = cli_grow(plan->items, plan->n, &plan->capacity, sizeof item);
+    plan->items = array_grow(plan->items, plan->n, &plan->capacity, sizeof item);
     digest_set_add(&plan->wanted, &item.digest);
     plan->items[plan->n++] = item;
     plan->bytes += item.size;
@@ -351,7 +351,7 @@ static enum error read_tags_cb(void *data, size_t i, struct reason *why)
 
 static void start_at(struct planning *planning, struct start start)
 {
-    planning->starts = cli_grow(planning->starts, planning->n, &planning->capacity, sizeof start);
+    planning->starts = array_grow(planning->starts, planning->n, &planning->capacity, sizeof start);
     planning->starts[planning->n++] = start;
 }
 

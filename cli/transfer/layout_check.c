@@ -10,9 +10,9 @@
 #include "base/digest_set.h"
 #include "base/durable.h"
 #include "base/error.h"
+#include "base/grow.h"
 #include "base/json.h"
 #include "base/memory.h"
-#include "cli/grow.h"
 #include "cli/progress.h"
 #include "cli/report.h"
 #include "cli/transfer/layout.h"
@@ -133,7 +133,7 @@ static void wait_for(struct walk *walk, const struct digest *digest)
     if (!digest_set_add(&walk->seen, digest)) {
         return;
     }
-    walk->waiting = cli_grow(walk->waiting, walk->n, &walk->capacity, sizeof *walk->waiting);
+    walk->waiting = array_grow(walk->waiting, walk->n, &walk->capacity, sizeof *walk->waiting);
     walk->waiting[walk->n++] = *digest;
 }
 

@@ -5,9 +5,9 @@
 #include "base/digest.h"
 #include "base/durable.h"
 #include "base/error.h"
+#include "base/grow.h"
 #include "base/json.h"
 #include "base/memory.h"
-#include "cli/grow.h"
 #include "cli/transfer/docker_archive.h"
 #include "cli/transfer/spool.h"
 #include "cli/transfer/tar.h"
@@ -102,7 +102,7 @@ static enum error take_entry(void *data, const struct tar_entry *entry, struct r
             return fail(why, ERROR_TOO_LARGE, "it has more than %zu blobs: export fewer at a time",
                         BLOBS_MAX);
         }
-        files->blobs = cli_grow(files->blobs, files->n, &files->capacity, sizeof *files->blobs);
+        files->blobs = array_grow(files->blobs, files->n, &files->capacity, sizeof *files->blobs);
         files->blobs[files->n++] = blob;
     }
     return OK;

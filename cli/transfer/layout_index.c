@@ -7,9 +7,9 @@
 #include "base/digest.h"
 #include "base/digest_set.h"
 #include "base/error.h"
+#include "base/grow.h"
 #include "base/json.h"
 #include "base/memory.h"
-#include "cli/grow.h"
 #include "cli/transfer/layout.h"
 #include "cli/transfer/layout_files.h"
 #include "cli/transfer/layout_private.h"
@@ -104,7 +104,8 @@ static void take_notes(const json_t *notes, struct layout_image *image)
 
 static void add_image(struct layout *layout, const struct layout_image *image)
 {
-    layout->images = cli_grow(layout->images, layout->n, &layout->capacity, sizeof *layout->images);
+    layout->images =
+        array_grow(layout->images, layout->n, &layout->capacity, sizeof *layout->images);
     layout->images[layout->n++] = *image;
 }
 

@@ -1,7 +1,7 @@
 #include "cli/transfer/pinned.h"
 
+#include "base/grow.h"
 #include "base/text/odd_character.h"
-#include "cli/grow.h"
 #include "cli/transfer/names.h"
 #include "store/catalog/name.h"
 
@@ -78,7 +78,7 @@ enum error pinned_parse(struct bytes text, struct pinned *out, struct reason *wh
             pinned_release(out);
             return refuse(text, word, why);
         }
-        out->items = cli_grow(out->items, out->n, &capacity, sizeof *out->items);
+        out->items = array_grow(out->items, out->n, &capacity, sizeof *out->items);
         out->items[out->n++] = (struct pinned_image){bytes_to_string(repository), digest};
     }
     if (out->n == 0) {

@@ -2,8 +2,8 @@
 
 #include "base/assert.h"
 #include "base/error.h"
+#include "base/grow.h"
 #include "base/memory.h"
-#include "cli/grow.h"
 #include "store/catalog/name.h"
 
 #include <stdio.h>
@@ -65,7 +65,7 @@ static bool add_repository(void *data, const char *name)
         plan_remark(plan, name, why.text, true);
         return true;
     }
-    plan->items = cli_grow(plan->items, plan->n, &filling->capacity, sizeof *plan->items);
+    plan->items = array_grow(plan->items, plan->n, &filling->capacity, sizeof *plan->items);
     plan->items[plan->n++] =
         (struct plan_repository){.source = memory_string(name), .target = memory_string(target)};
     return true;
@@ -266,8 +266,8 @@ static bool add_tag(void *data, const char *name)
     struct tag_filling *filling = data;
     struct plan_repository *repository = filling->repository;
 
-    repository->tags = cli_grow(repository->tags, repository->n_tags, &filling->capacity,
-                                sizeof *repository->tags);
+    repository->tags = array_grow(repository->tags, repository->n_tags, &filling->capacity,
+                                  sizeof *repository->tags);
     repository->tags[repository->n_tags++] = (struct plan_tag){.name = memory_string(name)};
     return repository->n_tags <= PLAN_TAGS_MAX;
 }

@@ -2,8 +2,8 @@
 
 #include "base/bytes.h"
 #include "base/digest.h"
+#include "base/grow.h"
 #include "base/memory.h"
-#include "cli/grow.h"
 #include "promotion/record/attachment.h"
 
 #include <stdlib.h>
@@ -41,8 +41,8 @@ static struct plan_tag *add_untagged(struct filling *filling, const struct diges
 {
     struct plan_repository *repository = filling->repository;
 
-    repository->untagged = cli_grow(repository->untagged, repository->n_untagged,
-                                    &filling->capacity, sizeof *repository->untagged);
+    repository->untagged = array_grow(repository->untagged, repository->n_untagged,
+                                      &filling->capacity, sizeof *repository->untagged);
     repository->untagged[repository->n_untagged] =
         (struct plan_tag){.there = *digest, .state = PLAN_DUE};
     return &repository->untagged[repository->n_untagged++];

@@ -382,12 +382,6 @@ void loss_note_unreadable_at(struct reads *reads, const struct object_name *name
     }
 }
 
-void loss_note_unreadable(struct reads *reads, const struct object_name *name,
-                          const struct s3_request *request, const struct reason *why)
-{
-    loss_note_unreadable_at(reads, name, 0, request, why);
-}
-
 void loss_note_hanging(struct reads *reads, const struct object_name *name)
 {
     loss_begin(reads, name, &(struct note){.kind = LOSS_UNREADABLE, .is_silent = true});

@@ -21,10 +21,8 @@ void loss_note_hanging(struct reads *reads, const struct object_name *name);
 /* Did the last request for the object get no answer, while the bucket seems to work? */
 bool loss_is_hanging(struct reads *reads, const struct object_name *name);
 /* A request for the object has failed; call this in its done(). The object becomes unreadable if
- * that lasts (node/bucket/fault.h). Results that say nothing about the object are ignored. */
-void loss_note_unreadable(struct reads *reads, const struct object_name *name,
-                          const struct s3_request *request, const struct reason *why);
-/* The same for a read that failed at this offset: a server may return the bytes before it. */
+ * that lasts (node/bucket/fault.h). Results that say nothing about the object are ignored. offset
+ * is where the read failed: a server may return the bytes before it. */
 void loss_note_unreadable_at(struct reads *reads, const struct object_name *name, uint64_t offset,
                              const struct s3_request *request, const struct reason *why);
 /* Go on asking for an object whose reads have failed so far. The streak is copied. */

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/grow.h"
 #include "base/memory.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
@@ -132,10 +133,7 @@ static void add(struct listing *listing, struct bytes tag, const struct digest *
         lane->has_more = true;
         return;
     }
-    if (lane->n_tags == lane->capacity) {
-        lane->capacity = lane->capacity * 2 + 16;
-        lane->tags = memory_resize(lane->tags, lane->capacity * sizeof *lane->tags);
-    }
+    lane->tags = array_grow(lane->tags, lane->n_tags, &lane->capacity, sizeof *lane->tags);
     out = &lane->tags[lane->n_tags++];
     snprintf(out->pipeline, sizeof out->pipeline, "%s", listing->pipeline->name);
     snprintf(out->stage, sizeof out->stage, "%s", listing->stage->name);

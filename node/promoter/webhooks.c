@@ -54,7 +54,6 @@
 #define TURN_MS        100
 #define BACKOFF_MAX    60000u
 #define BODY_MAX       ((size_t)1024 * 1024)
-#define DECISION_MAX   32
 
 enum delivery_state { DELIVERY_WAITS, DELIVERY_POSTS, DELIVERY_PROPOSES, DELIVERY_ENDS };
 

@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/grow.h"
 #include "base/json.h"
 #include "base/memory.h"
 #include "node/remotes/answer.h"
@@ -44,10 +45,7 @@ struct names {
 
 static void names_add(struct names *names, char *name_taken)
 {
-    if (names->n == names->capacity) {
-        names->capacity = names->capacity > 0 ? 2 * names->capacity : 64;
-        names->items = memory_resize(names->items, names->capacity * sizeof names->items[0]);
-    }
+    names->items = array_grow(names->items, names->n, &names->capacity, sizeof names->items[0]);
     names->items[names->n++] = name_taken;
 }
 

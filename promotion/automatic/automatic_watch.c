@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/grow.h"
 #include "base/memory.h"
 #include "promotion/automatic/automatic.h"
 #include "promotion/lifecycle/commands.h"
@@ -287,10 +288,8 @@ static struct found *add_found(const struct search *search, uint64_t time_ms, st
     if (time_ms <= search->mark || time_ms > watch->until_ms) {
         return NULL;
     }
-    if (watch->n_found == watch->found_capacity) {
-        watch->found_capacity = watch->found_capacity * 2 + 16;
-        watch->found = memory_resize(watch->found, watch->found_capacity * sizeof *watch->found);
-    }
+    watch->found =
+        array_grow(watch->found, watch->n_found, &watch->found_capacity, sizeof *watch->found);
     found = &watch->found[watch->n_found++];
     *found = (struct found){.stage = search->stage, .time_ms = time_ms};
     found->memory = memory_alloc(repository.size + tag.size + 1);

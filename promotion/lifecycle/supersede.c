@@ -3,7 +3,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
-#include "base/memory.h"
+#include "base/grow.h"
 #include "promotion/evaluation/history_check.h"
 #include "promotion/gates/gate_kinds.h"
 #include "promotion/policy/pipeline.h"
@@ -125,10 +125,7 @@ bool supersede_is_automatic_neighbour(const struct promotion *promotion,
 
 static void add_rival(struct rivals *rivals, struct bytes id)
 {
-    if (rivals->n == rivals->capacity) {
-        rivals->capacity = rivals->capacity * 2 + 4;
-        rivals->ids = memory_resize(rivals->ids, rivals->capacity * sizeof *rivals->ids);
-    }
+    rivals->ids = array_grow(rivals->ids, rivals->n, &rivals->capacity, sizeof *rivals->ids);
     snprintf(rivals->ids[rivals->n++], PROMOTION_ID_SIZE + 1, "%.*s", BYTES_ARG(id));
 }
 

@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/grow.h"
 #include "base/memory.h"
 #include "base/text/name.h"
 #include "promotion/evaluation/evaluate.h"
@@ -253,10 +254,7 @@ static void relist(struct promotion_watch *watch, struct catalog_txn *txn,
     struct bytes id;
 
     OPEN_PROMOTION_FOR_EACH (id, txn) {
-        if (n == capacity) {
-            capacity = capacity * 2 + 64;
-            list = memory_resize(list, capacity * sizeof *list);
-        }
+        list = array_grow(list, n, &capacity, sizeof *list);
         while (old < watch->n && compare_ids(&watch->list[old], id) < 0) {
             watched_end(&watch->list[old++], turn);
         }

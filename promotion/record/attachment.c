@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/grow.h"
 #include "base/memory.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
@@ -64,10 +65,7 @@ static void list_references(const struct manifest_record *record, struct referen
         if (ref.kind == REFERENCE_CONFIG) {
             continue;
         }
-        if (out->n == out->capacity) {
-            out->capacity = out->capacity == 0 ? 16 : out->capacity * 2;
-            out->items = memory_resize(out->items, out->capacity * sizeof *out->items);
-        }
+        out->items = array_grow(out->items, out->n, &out->capacity, sizeof *out->items);
         CHECK(out->n < REFERENCES_MAX);
         out->items[out->n++] = (struct entry){ref.digest, ref.note};
     }

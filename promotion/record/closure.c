@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/grow.h"
 #include "base/memory.h"
 #include "base/pack.h"
 #include "promotion/record/attachment.h"
@@ -185,11 +186,8 @@ static void add_tag(struct closure *closure, const char *name, const struct dige
 {
     struct closure_tag *tag;
 
-    if (closure->n_tags == closure->tags_capacity) {
-        closure->tags_capacity = closure->tags_capacity == 0 ? 8 : closure->tags_capacity * 2;
-        closure->tags =
-            memory_resize(closure->tags, closure->tags_capacity * sizeof *closure->tags);
-    }
+    closure->tags =
+        array_grow(closure->tags, closure->n_tags, &closure->tags_capacity, sizeof *closure->tags);
     tag = &closure->tags[closure->n_tags++];
     *tag = (struct closure_tag){.digest = *digest};
     snprintf(tag->name, sizeof tag->name, "%.*s", TAG_MAX_SIZE, name);

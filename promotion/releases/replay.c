@@ -1,6 +1,6 @@
 #include "promotion/releases/replay.h"
 
-#include "base/memory.h"
+#include "base/grow.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/attachment.h"
 #include "promotion/releases/releases.h"
@@ -33,10 +33,7 @@ struct replay {
 
 static void add_move(struct replay *replay, const struct move *move)
 {
-    if (replay->n == replay->capacity) {
-        replay->capacity = 2 * replay->capacity + 16;
-        replay->moves = memory_resize(replay->moves, replay->capacity * sizeof *move);
-    }
+    replay->moves = array_grow(replay->moves, replay->n, &replay->capacity, sizeof *move);
     replay->moves[replay->n++] = *move;
 }
 
@@ -182,10 +179,7 @@ static void enter_moves(struct replay *replay)
         size_t n = 0;
 
         while (next < replay->n && replay->moves[next].time_ms == time_ms) {
-            if (n == capacity) {
-                capacity = 2 * capacity + 1;
-                entries = memory_resize(entries, capacity * sizeof *entries);
-            }
+            entries = array_grow(entries, n, &capacity, sizeof *entries);
             n += read_entry(replay, &next, &entries[n]);
         }
         (void)release_list_enter(&replay->releases->list, entries, n);

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/durable.h"
 #include "base/error.h"
+#include "base/grow.h"
 #include "base/memory.h"
 #include "raft/disk/segment.h"
 #include "raft/disk/segment_image.h"
@@ -39,10 +40,7 @@ struct replay {
 
 void segment_list_add(struct segment_list *list, struct segment_entry entry)
 {
-    if (list->n == list->capacity) {
-        list->capacity = list->capacity == 0 ? 16 : 2 * list->capacity;
-        list->items = memory_resize(list->items, list->capacity * sizeof *list->items);
-    }
+    list->items = array_grow(list->items, list->n, &list->capacity, sizeof *list->items);
     list->items[list->n++] = entry;
 }
 

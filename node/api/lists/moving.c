@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/grow.h"
 #include "base/json.h"
 #include "base/memory.h"
 #include "node/access/decision.h"
@@ -66,10 +67,7 @@ static void add_promotion(struct moving *moving, struct bytes id)
         promotion_release(&promotion);
         return;
     }
-    if (moving->n == moving->capacity) {
-        moving->capacity = moving->capacity > 0 ? 2 * moving->capacity : 32;
-        moving->list = memory_resize(moving->list, moving->capacity * sizeof *moving->list);
-    }
+    moving->list = array_grow(moving->list, moving->n, &moving->capacity, sizeof *moving->list);
     /* What leaves a repository is listed with the first of its items. */
     for (size_t i = 0; i < promotion_size(&promotion); i++) {
         if (i < promotion.n_items || promotion_begins_target(&promotion, i)) {

@@ -1,17 +1,14 @@
 #include "node/api/lists/repository_rows.h"
 
 #include "base/bytes.h"
-#include "base/memory.h"
+#include "base/grow.h"
 #include "store/catalog/content/newest.h"
 
 #include <stdlib.h>
 
 void repository_rows_add(struct repository_rows *rows, const struct repository_row *row)
 {
-    if (rows->n == rows->capacity) {
-        rows->capacity = rows->capacity > 0 ? 2 * rows->capacity : 64;
-        rows->all = memory_resize(rows->all, rows->capacity * sizeof *rows->all);
-    }
+    rows->all = array_grow(rows->all, rows->n, &rows->capacity, sizeof *rows->all);
     rows->all[rows->n++] = *row;
 }
 

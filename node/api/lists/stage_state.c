@@ -5,7 +5,7 @@
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
-#include "base/memory.h"
+#include "base/grow.h"
 #include "node/access/decision.h"
 #include "node/api/lists/scan_reader.h"
 #include "node/api/lists/stage_state_image.h"
@@ -43,10 +43,7 @@ struct walking {
 
 static void add_current(struct current_images *current, const struct digest *digest)
 {
-    if (current->n == current->room) {
-        current->room = 2 * current->room + 8;
-        current->digests = memory_resize(current->digests, current->room * sizeof *digest);
-    }
+    current->digests = array_grow(current->digests, current->n, &current->room, sizeof *digest);
     current->digests[current->n++] = *digest;
 }
 

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/cache.h"
 #include "base/error.h"
+#include "base/grow.h"
 #include "base/memory.h"
 #include "base/text/version.h"
 #include "node/api/lists/page.h"
@@ -120,10 +121,7 @@ static struct versions *read_all(struct catalog_txn *txn, struct bytes repositor
             n = 0;
             break;
         }
-        if (n == capacity) {
-            capacity = capacity > 0 ? 2 * capacity : 64;
-            list = memory_resize(list, capacity * sizeof *list);
-        }
+        list = array_grow(list, n, &capacity, sizeof *list);
         list[n++] = versioned_of(tag);
     }
     sort(list, n);

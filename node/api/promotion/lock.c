@@ -3,8 +3,8 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/grow.h"
 #include "base/json.h"
-#include "base/memory.h"
 #include "node/access/decision.h"
 #include "node/api/operation.h"
 #include "node/api/read.h"
@@ -74,10 +74,7 @@ static void find_images(struct api_call *call, struct lock *lock)
             !lockfile_choose(call->txn, &part, &lock->rules, &image.choice)) {
             continue;
         }
-        if (lock->n == lock->capacity) {
-            lock->capacity = 2 * lock->capacity + 64;
-            lock->images = memory_resize(lock->images, lock->capacity * sizeof *lock->images);
-        }
+        lock->images = array_grow(lock->images, lock->n, &lock->capacity, sizeof *lock->images);
         lock->images[lock->n++] = image;
     }
 }

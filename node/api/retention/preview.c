@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/grow.h"
 #include "base/json.h"
 #include "base/memory.h"
 #include "promotion/retention/retention_plan.h"
@@ -55,10 +56,7 @@ static void loss_add(struct search *search, struct losses *losses, const struct 
         search->preview->is_counted = false;
         return;
     }
-    if (losses->n == losses->capacity) {
-        losses->capacity = losses->capacity == 0 ? 1024 : 2 * losses->capacity;
-        losses->items = memory_resize(losses->items, losses->capacity * sizeof *losses->items);
-    }
+    losses->items = array_grow(losses->items, losses->n, &losses->capacity, sizeof *losses->items);
     losses->items[losses->n++] = (struct loss){*digest, size};
 }
 

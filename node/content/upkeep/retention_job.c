@@ -15,6 +15,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/grow.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "node/core/control/periodic.h"
@@ -152,11 +153,8 @@ static bool choose(void *data, struct bytes tag, const struct digest *digest)
         retention->is_cut = true;
         return false;
     }
-    if (retention->n_chosen == retention->capacity) {
-        retention->capacity = retention->capacity == 0 ? 256 : 2 * retention->capacity;
-        retention->chosen =
-            memory_resize(retention->chosen, retention->capacity * sizeof *retention->chosen);
-    }
+    retention->chosen = array_grow(retention->chosen, retention->n_chosen, &retention->capacity,
+                                   sizeof *retention->chosen);
     chosen = &retention->chosen[retention->n_chosen++];
     CHECK(tag.size <= sizeof chosen->name);
     memcpy(chosen->name, tag.data, tag.size);

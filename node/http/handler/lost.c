@@ -5,8 +5,8 @@
 
 #include "base/bytes.h"
 #include "base/digest.h"
+#include "base/grow.h"
 #include "base/json.h"
-#include "base/memory.h"
 #include "node/http/handler/image_tags.h"
 #include "promotion/record/kept_scans.h"
 #include "store/catalog/catalog_read.h"
@@ -141,10 +141,7 @@ static void list_lost(struct search *search)
     size_t capacity = 0;
 
     BLOB_LOST_FOR_EACH (digest, search->txn) {
-        if (search->n == capacity) {
-            capacity = capacity == 0 ? 64 : 2 * capacity;
-            search->lost = memory_resize(search->lost, capacity * sizeof *search->lost);
-        }
+        search->lost = array_grow(search->lost, search->n, &capacity, sizeof *search->lost);
         search->lost[search->n++] = digest;
     }
     if (search->n > 0) {

@@ -15,6 +15,7 @@
 #include "base/digest.h"
 #include "base/digest_set.h"
 #include "base/error.h"
+#include "base/grow.h"
 #include "base/json.h"
 #include "base/memory.h"
 #include "node/core/worker.h"
@@ -103,11 +104,8 @@ static void add_manifest(struct image_fetch *fetch, const struct digest *digest,
                    &why, 0);
         return;
     }
-    if (fetch->n_manifests == fetch->manifests_capacity) {
-        fetch->manifests_capacity = fetch->manifests_capacity * 2 + 16;
-        fetch->manifests =
-            memory_resize(fetch->manifests, fetch->manifests_capacity * sizeof *fetch->manifests);
-    }
+    fetch->manifests = array_grow(fetch->manifests, fetch->n_manifests, &fetch->manifests_capacity,
+                                  sizeof *fetch->manifests);
     fetch->manifests[fetch->n_manifests++] = (struct image_part){*digest, depth, is_image};
 }
 
@@ -116,10 +114,8 @@ static void add_blob(struct image_fetch *fetch, const struct digest *digest, uin
     if (fetch->n_blobs == CLOSURE_DIGESTS_MAX || !digest_set_add(&fetch->listed_blobs, digest)) {
         return;
     }
-    if (fetch->n_blobs == fetch->blobs_capacity) {
-        fetch->blobs_capacity = fetch->blobs_capacity * 2 + 16;
-        fetch->blobs = memory_resize(fetch->blobs, fetch->blobs_capacity * sizeof *fetch->blobs);
-    }
+    fetch->blobs =
+        array_grow(fetch->blobs, fetch->n_blobs, &fetch->blobs_capacity, sizeof *fetch->blobs);
     fetch->blobs[fetch->n_blobs++] = (struct image_blob){*digest, size};
     fetch->bytes += size;
 }

@@ -3,7 +3,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
-#include "base/memory.h"
+#include "base/grow.h"
 #include "base/pack.h"
 #include "store/catalog/apply.h"
 #include "store/catalog/catalog_read.h"
@@ -115,10 +115,7 @@ static void old_tags_sort(struct newest_tags *walk)
             (walk->after.since_ms > 0 && compare_places(&walk->after, &place) >= 0)) {
             continue;
         }
-        if (walk->n_old == capacity) {
-            capacity = capacity > 0 ? 2 * capacity : 64;
-            walk->old = memory_resize(walk->old, capacity * sizeof *walk->old);
-        }
+        walk->old = array_grow(walk->old, walk->n_old, &capacity, sizeof *walk->old);
         walk->old[walk->n_old++] = place;
     }
     if (walk->n_old > 0) {

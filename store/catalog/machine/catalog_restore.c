@@ -15,6 +15,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/failpoint.h"
+#include "base/grow.h"
 #include "base/memory.h"
 #include "base/pack.h"
 #include "store/catalog/catalog_state.h"
@@ -127,10 +128,7 @@ static enum error take_record(struct stream *stream, struct unpacker *in, struct
         state_hash_add_unknown(stream->hash, stream->unknown, record.key, record.value);
         return OK;
     }
-    if (block->n == block->n_max) {
-        block->n_max = block->n_max == 0 ? 1024 : 2 * block->n_max;
-        block->records = memory_resize(block->records, block->n_max * sizeof *block->records);
-    }
+    block->records = array_grow(block->records, block->n, &block->n_max, sizeof *block->records);
     block->records[block->n++] = record;
     state_hash_add(stream->hash, record.table, record.key, record.value);
     return OK;
