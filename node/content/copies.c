@@ -176,8 +176,7 @@ static void slot_commit_done(struct peer_request *request, enum error error,
     slot_over(container_of(request, struct slot, commit), error, why, SLOT_IDLE);
 }
 
-/* size: bytes that the member must read if it already has the content, or if the digest uses
- * another algorithm than the one it computed. */
+/* size: bytes that the member must read if the digest is not SHA-256. */
 static void slot_commit(struct slot *slot, const char *uuid, uint64_t size)
 {
     static const struct peer_events events = {.done = slot_commit_done};
@@ -189,6 +188,7 @@ static void slot_commit(struct slot *slot, const char *uuid, uint64_t size)
     slot->job->in_flight++;
     peer_request_init(&slot->commit, slot->member, "POST", target, &events);
     slot->commit.idle_ms = PEER_READ_MS(size);
+    slot->commit.patience_ms = PEER_PATIENCE_MS(size);
     copy_time_send(slot->job->worker, &slot->commit);
     peer_request_start(slot->job->worker->peers, &slot->commit);
 }

@@ -18,6 +18,7 @@
 #include "base/piece.h"
 #include "node/content/copies.h"
 #include "node/content/relay.h"
+#include "node/content/relay_targets.h"
 #include "node/content/uploads.h"
 #include "node/core/log_time.h"
 #include "node/core/route.h"
@@ -58,7 +59,6 @@ struct upload_request *upload_request_create(struct exchange *exchange, struct s
     request->worker = exchange_worker(exchange);
     request->session = session;
     request->size = session->upload != NULL ? session_size(session) : 0;
-    request->offset = session->upload != NULL ? upload_size(session->upload) : 0;
     piece_queue_init(&request->pending);
     piece_queue_init(&request->held);
     buffer_init(&request->content, UPLOAD_KEPT_MAX);
@@ -98,8 +98,7 @@ void upload_request_answer(struct upload_request *request, unsigned status)
 
 /* --- undoing a body --------------------------------------------------------------------------- */
 
-static void truncate_cb(struct upload *upload, void *data, enum error error,
-                        const struct reason *why)
+static void rewind_cb(struct upload *upload, void *data, enum error error, const struct reason *why)
 {
     struct upload_request *request = data;
 
@@ -140,6 +139,8 @@ static void append_cb(struct upload *upload, void *data, enum error error, const
     if (error != OK) {
         request->error = error;
         request->why = *why;
+    } else if (request->relay != NULL) {
+        relay_note_stored(request->relay);
     }
     upload_request_next(request);
 }
@@ -203,6 +204,26 @@ static void relay_done(void *data)
     request->stored(request);
 }
 
+static void start_relay(struct upload_request *request)
+{
+    static const struct relay_events events = {.changed = relay_changed, .hungry = relay_hungry};
+
+    if (request->is_relayed) {
+        request->relay = relay_start(request->worker, request->session,
+                                     exchange_has_body(request->exchange),
+                                     request->digest.algorithm != 0, &events, request);
+    }
+}
+
+static void finish_relay(struct upload_request *request)
+{
+    if (request->relay != NULL) {
+        relay_finish(request->relay, relay_done, request);
+    } else {
+        request->stored(request);
+    }
+}
+
 /* Without Content-Length, only the end shows whether the body has the size announced by
  * Content-Range. */
 static bool has_wrong_size(const struct upload_request *request)
@@ -214,13 +235,8 @@ static bool has_wrong_size(const struct upload_request *request)
  * until the end, so that the upload still has them if the body is cut short. */
 static void upload_request_spill(struct upload_request *request)
 {
-    static const struct relay_events events = {.changed = relay_changed, .hungry = relay_hungry};
-
     request->is_holding = false;
-    if (request->is_relayed) {
-        request->relay =
-            relay_start(request->worker, request->session, request->offset, &events, request);
-    }
+    start_relay(request);
     piece_queue_visit(&request->session->kept, pass_on, request);
     piece_queue_visit(&request->held, pass_on, request);
     piece_queue_clear(&request->held);
@@ -258,7 +274,7 @@ static void upload_request_undo(struct upload_request *request)
     }
     /* Return the rest of the reserved memory. */
     CHECK(session_reserve(session, session->kept.size));
-    upload_truncate(session->upload, &request->worker->loop, request->offset, truncate_cb, request);
+    upload_rewind(session->upload, &request->worker->loop, rewind_cb, request);
 }
 
 /* The body has ended, and all of it is on the disk or in memory. */
@@ -283,11 +299,7 @@ static void upload_request_stored(struct upload_request *request)
     } else {
         session_drop_kept(session);
     }
-    if (request->relay != NULL) {
-        relay_finish(request->relay, relay_done, request);
-    } else {
-        request->stored(request);
-    }
+    finish_relay(request);
 }
 
 static void upload_request_throttle(struct upload_request *request)
@@ -455,12 +467,14 @@ void upload_request_body(struct upload_request *request, bool is_relayed, upload
 
     PRE(request->session->state == SESSION_OPEN);
     request->stored = stored;
+    request->is_relayed = is_relayed;
     if (!exchange_has_body(request->exchange)) {
         request->is_ended = request->is_stored = true;
-        stored(request);
+        start_relay(request); /* A target may still be behind. */
+        finish_relay(request);
         return;
     }
-    request->is_relayed = is_relayed;
+    upload_checkpoint(request->session->upload);
     request->is_holding = may_hold(request);
     if (!request->is_holding) {
         upload_request_spill(request);

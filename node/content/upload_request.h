@@ -35,7 +35,6 @@ struct upload_request {
     /* Private. */
     struct relay *relay;
     uint64_t size;              /* Size of the session before this request. */
-    uint64_t offset;            /* Part of size that is on the disk. */
     uint64_t received;          /* Bytes of the body. */
     uint64_t quota_size;        /* Size of the session at the last check of the quotas. */
     struct piece *filling;      /* The piece being received; NULL: none. */

@@ -76,7 +76,8 @@ enum session_state {
 /* A node that receives a copy as the bytes arrive (node/content/relay.h). */
 struct session_target {
     uint64_t member;
-    bool is_alive; /* It has every byte of the session so far. */
+    bool is_alive; /* It was not dropped. */
+    uint64_t size; /* The bytes that it has confirmed, which may be fewer than the session has. */
 };
 
 struct session {
@@ -92,6 +93,7 @@ struct session {
     uint64_t size;
     struct session_target targets[UPLOAD_TARGETS_MAX];
     size_t n_targets;
+    size_t n_vacant;               /* Targets that are missing, or were dropped and not replaced. */
     bool is_own;                   /* This node should have the content. */
     uint64_t holders[HOLDERS_MAX]; /* In SESSION_STORED, the members that have a durable copy. */
     size_t n_holders;

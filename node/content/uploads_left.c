@@ -50,18 +50,20 @@ static enum error leave_file(struct session *session, char name[UPLOAD_LEFT_MAX]
     return upload_leave(upload, name, why);
 }
 
-static void pack_targets(struct buffer *out, const struct session *session, bool has_sent)
+/* Packs the targets that have all size bytes of an open session. */
+static void pack_targets(struct buffer *out, const struct session *session, uint64_t size)
 {
+    uint64_t members[UPLOAD_TARGETS_MAX];
     size_t n = 0;
 
-    for (size_t i = 0; i < session->n_targets; i++) {
-        n += has_sent && session->targets[i].is_alive;
+    for (size_t i = 0; session->state == SESSION_OPEN && i < session->n_targets; i++) {
+        if (session->targets[i].is_alive && session->targets[i].size == size) {
+            members[n++] = session->targets[i].member;
+        }
     }
     pack_array(out, n);
-    for (size_t i = 0; n > 0 && i < session->n_targets; i++) {
-        if (session->targets[i].is_alive) {
-            pack_uint(out, session->targets[i].member);
-        }
+    for (size_t i = 0; i < n; i++) {
+        pack_uint(out, members[i]);
     }
 }
 
@@ -70,8 +72,6 @@ static enum error leave_session(struct session *session, struct buffer *out, str
     static const struct digest none = {0};
     bool is_open = session->state == SESSION_OPEN;
     uint64_t size = is_open ? session_size(session) : session->size;
-    /* Its targets have the same bytes as the disk. */
-    bool has_sent = is_open && session->kept.size == 0;
     char name[UPLOAD_LEFT_MAX] = "";
     enum error error = is_open ? leave_file(session, name, why) : OK;
 
@@ -88,7 +88,7 @@ static enum error leave_session(struct session *session, struct buffer *out, str
     pack_digest(out, is_open ? &none : &session->digest);
     pack_bool(out, session->is_own);
     pack_text(out, name);
-    pack_targets(out, session, has_sent);
+    pack_targets(out, session, size);
     pack_array(out, is_open ? 0 : session->n_holders);
     for (size_t i = 0; !is_open && i < session->n_holders; i++) {
         pack_uint(out, session->holders[i]);
@@ -222,8 +222,9 @@ static void return_open(struct session *session, const struct left_session *left
     }
     for (size_t i = 0; i < left->n_targets; i++) {
         session->targets[session->n_targets++] =
-            (struct session_target){.member = left->targets[i], .is_alive = true};
+            (struct session_target){left->targets[i], true, left->size};
     }
+    session->n_vacant = left->n_targets == 0;
     session_link(session);
     session->is_busy = false;
     session_open_account(session, left->actor);

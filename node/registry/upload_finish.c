@@ -19,7 +19,7 @@
 #include "node/content/copy_time.h"
 #include "node/content/fetch_call.h"
 #include "node/content/grace_keep.h"
-#include "node/content/relay.h"
+#include "node/content/relay_targets.h"
 #include "node/content/small_content.h"
 #include "node/content/upload_request.h"
 #include "node/content/uploads.h"
@@ -280,7 +280,7 @@ void upload_finish_start(struct exchange *exchange, struct session *session,
     request->announced = announced;
     if (session->state == SESSION_OPEN) {
         if (session_size(session) == 0 && finish_is_known(request->worker, session, digest)) {
-            session->n_targets = 0;
+            session->n_targets = session->n_vacant = 0;
         } else if (upload_request_is_small(request) && !session->is_own) {
             relay_choose(request->worker, session, true); /* This node need not store it. */
         }

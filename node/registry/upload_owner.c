@@ -24,7 +24,7 @@
 #include "base/memory.h"
 #include "node/content/content.h"
 #include "node/content/free_space.h"
-#include "node/content/relay.h"
+#include "node/content/relay_targets.h"
 #include "node/content/upload_id.h"
 #include "node/content/uploads.h"
 #include "node/core/config.h"

@@ -11,7 +11,7 @@
 #include "base/error.h"
 #include "node/content/content.h"
 #include "node/content/free_space.h"
-#include "node/content/relay.h"
+#include "node/content/relay_targets.h"
 #include "node/content/upload_id.h"
 #include "node/content/upload_request.h"
 #include "node/content/uploads.h"

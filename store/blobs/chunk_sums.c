@@ -5,7 +5,7 @@
 #include "base/crc32c.h"
 #include "base/digest.h"
 #include "base/error.h"
-#include "base/memory.h"
+#include "base/grow.h"
 
 #include <stdlib.h>
 
@@ -30,10 +30,7 @@ void chunk_sums_clear(struct chunk_sums *sums)
 
 static void sums_append(struct chunk_sums *sums, uint32_t crc)
 {
-    if (sums->n == sums->capacity) {
-        sums->capacity = sums->capacity < 8 ? 8 : 2 * sums->capacity;
-        sums->sums = memory_resize(sums->sums, sums->capacity * sizeof sums->sums[0]);
-    }
+    sums->sums = array_grow(sums->sums, sums->n, &sums->capacity, sizeof sums->sums[0]);
     sums->sums[sums->n++] = crc;
 }
 
@@ -49,6 +46,26 @@ void chunk_sums_update(struct chunk_sums *sums, struct bytes bytes)
         sums->sums[sums->n - 1] = crc32c_extend(sums->sums[sums->n - 1], part);
         sums->size += part.size;
         bytes = bytes_slice(bytes, part.size, bytes.size);
+    }
+}
+
+static size_t chunks_of(uint64_t size)
+{
+    return (size_t)(size / CHUNK_SIZE) + (size % CHUNK_SIZE > 0 ? 1 : 0);
+}
+
+uint32_t chunk_sums_last(const struct chunk_sums *sums)
+{
+    return sums->n > 0 ? sums->sums[sums->n - 1] : 0;
+}
+
+void chunk_sums_rewind(struct chunk_sums *sums, uint64_t size, uint32_t last)
+{
+    PRE(size <= sums->size);
+    sums->size = size;
+    sums->n = chunks_of(size);
+    if (sums->n > 0) {
+        sums->sums[sums->n - 1] = last;
     }
 }
 
@@ -90,11 +107,6 @@ static void put_head(struct buffer *out, const struct digest *digest, uint64_t s
     put_number(out, CHUNK_SIZE, 4);
     put_number(out, size, 8);
     buffer_append(out, bytes_of(packed, digest_pack(digest, packed)));
-}
-
-static size_t chunks_of(uint64_t size)
-{
-    return (size_t)(size / CHUNK_SIZE) + (size % CHUNK_SIZE > 0 ? 1 : 0);
 }
 
 size_t chunk_sums_file_size(uint64_t size)

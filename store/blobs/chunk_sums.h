@@ -30,6 +30,10 @@ void chunk_sums_release(struct chunk_sums *sums);
 void chunk_sums_clear(struct chunk_sums *sums);
 /* Add the next bytes of the blob. */
 void chunk_sums_update(struct chunk_sums *sums, struct bytes bytes);
+/* The sum of the last chunk so far, for chunk_sums_rewind(). */
+uint32_t chunk_sums_last(const struct chunk_sums *sums);
+/* Return to an earlier size, at which chunk_sums_last() gave this value. */
+void chunk_sums_rewind(struct chunk_sums *sums, uint64_t size, uint32_t last);
 /* Is this the sum of the chunk that starts at number * CHUNK_SIZE? False when there is none. */
 bool chunk_sums_has(const struct chunk_sums *sums, size_t number, uint32_t crc);
 bool chunk_sums_equal(const struct chunk_sums *a, const struct chunk_sums *b);

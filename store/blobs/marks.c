@@ -90,6 +90,15 @@ enum error staging_mark(const struct blob_store *store, int fd, struct reason *w
     return futimens(fd, times) == 0 ? OK : fail_errno(why, errno, "mark the upload's file");
 }
 
+bool staging_inherit_mark(const struct blob_store *store, const char *name, const struct stat *old)
+{
+    const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, old->st_mtim};
+    struct stat own;
+
+    return fstatat(store->uploads, name, &own, 0) == 0 &&
+           (mark_of(&own) >= mark_of(old) || utimensat(store->uploads, name, times, 0) == 0);
+}
+
 /* Only a file's owner may choose its time. Where the node's user has changed, as on OpenShift, its
  * group may still set the present time, which does as well unless the clock is behind the log's. */
 static bool mark_as_other_user(const struct blob_store *store, int directory, const char *path)

@@ -9,6 +9,7 @@
 
 struct blob_store;
 struct digest;
+struct stat;
 
 /* Give the store the latest log time that this node knows; an earlier time changes nothing. From
  * any thread. A node may claim to hold content at some time only after its store has got that
@@ -42,5 +43,7 @@ unsigned blob_store_forget_quarantined(struct blob_store *store, uint64_t before
 enum error marks_probe(struct blob_store *store, struct reason *why) MUST_USE;
 /* Mark a staging file with the log's current time, before it is synced. */
 enum error staging_mark(const struct blob_store *store, int fd, struct reason *why) MUST_USE;
+/* Give a staging file the mark of the file that it replaces, if that is later. False: it failed. */
+bool staging_inherit_mark(const struct blob_store *store, const char *name, const struct stat *old);
 
 #endif

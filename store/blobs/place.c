@@ -4,7 +4,7 @@
  *     |         '- fails: remove the name again, ERROR_IO
  *     '- name taken: verify that file; good: held; damaged: to quarantine/, and rename again
  *
- * The rename never replaces a file. After a failed sync the name is removed, because a later copy
+ * That rename never replaces a file. After a failed sync the name is removed, because a later copy
  * must not rely on an entry that a power cut may lose. The staging file is gone in any case. */
 
 #include "store/blobs/place.h"
@@ -123,6 +123,24 @@ enum error blob_place(struct blob_store *store, const char *staging, const struc
                ? fail(why, ERROR_IO,
                       "the file of blob %s keeps changing while it is being committed", path + 3)
                : staging_fault(error);
+}
+
+/* After a failed sync the name stays, because the log may already count on this copy. */
+enum error blob_exchange(struct blob_store *store, const char *staging, const struct digest *digest,
+                         struct reason *why)
+{
+    int directory = blob_directory(store, digest);
+    char path[BLOB_PATH_MAX];
+    struct stat old;
+    bool is_done;
+
+    blob_path(digest, path);
+    uv_mutex_lock(&store->lock);
+    is_done = fstatat(directory, path, &old, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(old.st_mode) &&
+              staging_inherit_mark(store, staging, &old) &&
+              renameat2(store->uploads, staging, directory, path, RENAME_EXCHANGE) == 0;
+    uv_mutex_unlock(&store->lock);
+    return is_done ? staging_fault(blob_shard_sync(directory, path, why)) : ERROR_NOT_FOUND;
 }
 
 enum error blob_is_other(uint64_t size, const struct digest *actual, const struct digest *expected,

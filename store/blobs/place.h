@@ -26,6 +26,11 @@ struct small_blob {
 enum error blob_save_many(struct blob_store *store, struct small_blob *blobs, size_t n,
                           struct reason *why) MUST_USE;
 
+/* Exchange a synced staging file with verified content for the blob's file, and sync the directory.
+ * The caller removes the staging name, whatever the outcome. ERROR_NOT_FOUND: nothing was done,
+ * because there is no such file or the file system cannot exchange names; use blob_place(). */
+enum error blob_exchange(struct blob_store *store, const char *staging, const struct digest *digest,
+                         struct reason *why) MUST_USE;
 /* Move a synced staging file with verified content to the blob's name, and sync the directory. An
  * existing blob is verified: a good one stays, a damaged one is moved to quarantine/ and replaced.
  * The staging file is gone afterwards, whatever the outcome. */

@@ -68,12 +68,24 @@ void blob_sums_save(struct blob_store *store, const struct digest *digest,
     buffer_release(&content);
 }
 
-enum error blob_sums_load(struct blob_store *store, const struct digest *digest, uint64_t size,
+enum error blob_sums_read(int fd, uint64_t offset, const struct digest *digest, uint64_t size,
                           struct chunk_sums *out)
 {
     size_t limit = chunk_sums_file_size(size), n;
+    uint8_t *content = memory_alloc(limit + 1);
+    enum error error = durable_read_at(fd, content, limit + 1, offset, &n, NULL);
+
+    if (error == OK) {
+        error = chunk_sums_unpack(bytes_of(content, n), digest, size, out);
+    }
+    free(content);
+    return error == OK ? OK : ERROR_CORRUPT;
+}
+
+enum error blob_sums_load(struct blob_store *store, const struct digest *digest, uint64_t size,
+                          struct chunk_sums *out)
+{
     char path[BLOB_SUMS_PATH_MAX];
-    uint8_t *content;
     enum error error;
     int fd;
 
@@ -82,12 +94,7 @@ enum error blob_sums_load(struct blob_store *store, const struct digest *digest,
     if (fd < 0) {
         return ERROR_NOT_FOUND;
     }
-    content = memory_alloc(limit + 1);
-    error = durable_read_at(fd, content, limit + 1, 0, &n, NULL);
+    error = blob_sums_read(fd, 0, digest, size, out);
     close(fd);
-    if (error == OK) {
-        error = chunk_sums_unpack(bytes_of(content, n), digest, size, out);
-    }
-    free(content);
-    return error == OK ? OK : ERROR_CORRUPT;
+    return error;
 }

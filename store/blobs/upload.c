@@ -1,8 +1,8 @@
 /* An upload: a staging file that grows, is hashed with SHA-256 on the way, and ends as a blob or is
  * dropped.
  *
- *   create -> (append | truncate)* -> commit -> discard
- *                any error -----------------------^
+ *   create -> (append | rewind)* -> commit -> discard
+ *                any error ---------------------^
  *
  * Commit compares the digest, marks and syncs the file, and moves it to the blob's name. After an
  * error of any operation (disk full, failed sync, wrong digest) the upload can only be discarded,
@@ -21,6 +21,7 @@
 #include "base/failpoint.h"
 #include "base/memory.h"
 #include "base/pool.h"
+#include "base/sha256.h"
 #include "store/blobs/blob_store.h"
 #include "store/blobs/chunk_sums.h"
 #include "store/blobs/left.h"
@@ -42,24 +43,31 @@
 #include <unistd.h>
 
 #define WRITE_BEHIND (1024u * 1024) /* Bytes that the disk is given at a time. */
+/* A client would wait too long while a larger file is read again. */
+#define REREAD_MAX ((uint64_t)16 * 1024 * 1024)
 
-enum upload_operation { UPLOAD_APPEND, UPLOAD_TRUNCATE, UPLOAD_COMMIT, UPLOAD_DISCARD };
+enum upload_operation { UPLOAD_APPEND, UPLOAD_REWIND, UPLOAD_COMMIT, UPLOAD_DISCARD };
 
 struct upload {
     struct blob_store *store; /* NULL: the file is in memory. */
     char name[STAGING_NAME_MAX];
     int fd; /* -1: none yet, or closed. */
     bool is_spent;
+    bool has_replaced; /* The staging name now has the blob's earlier file. */
     uint64_t size, written_behind;
-    struct hasher hasher;
+    struct sha256 hash;
     struct chunk_sums sums;
-    bool hash_is_stale; /* The file was truncated or is from an earlier run: commit rehashes it. */
+    bool hash_is_stale; /* The commit hashes the file again. */
+    struct {
+        uint64_t size;
+        struct sha256 hash;
+        uint32_t sum;
+    } checkpoint;
     /* The operation under way. */
     struct pool_work work;
     bool is_busy;
     enum upload_operation operation;
     struct bytes piece; /* Borrowed. */
-    uint64_t offset;
     struct digest expected;
     enum error status;
     struct reason why;
@@ -73,8 +81,9 @@ struct upload *upload_create(struct blob_store *store)
 
     upload->store = store;
     upload->fd = -1;
-    hasher_init(&upload->hasher, DIGEST_SHA256);
+    sha256_init(&upload->hash);
     chunk_sums_init(&upload->sums);
+    upload_checkpoint(upload);
     return upload;
 }
 
@@ -90,7 +99,7 @@ uint64_t upload_size(const struct upload *upload)
 
 int upload_share(const struct upload *upload)
 {
-    PRE(!upload->is_busy);
+    PRE(!upload->is_busy || upload->operation == UPLOAD_APPEND);
     return upload->fd < 0 ? -1 : fcntl(upload->fd, F_DUPFD_CLOEXEC, 0);
 }
 
@@ -102,7 +111,7 @@ bool upload_is(const struct upload *upload, const struct digest *digest)
     if (digest->algorithm != DIGEST_SHA256 || upload->hash_is_stale) {
         return false;
     }
-    hasher_peek(&upload->hasher, &actual);
+    sha256_peek(&upload->hash, &actual);
     return digest_equal(&actual, digest);
 }
 
@@ -151,7 +160,7 @@ static enum error append_work(struct upload *upload, struct reason *why)
     }
     write_behind(upload, upload->size + piece.size);
     if (!upload->hash_is_stale) {
-        hasher_update(&upload->hasher, piece);
+        sha256_update(&upload->hash, piece);
         chunk_sums_update(&upload->sums, piece);
     }
     upload->size += piece.size;
@@ -159,24 +168,18 @@ static enum error append_work(struct upload *upload, struct reason *why)
 }
 
 /* Truncating is safe here: no blob uses a staging file yet. */
-static enum error truncate_work(struct upload *upload, struct reason *why)
+static enum error rewind_work(struct upload *upload, struct reason *why)
 {
-    if (upload->offset == upload->size) {
-        return OK;
-    }
-    if (ftruncate(upload->fd, (off_t)upload->offset) != 0) {
+    uint64_t size = upload->checkpoint.size;
+
+    if (size < upload->size && ftruncate(upload->fd, (off_t)size) != 0) {
         return fail_errno(why, errno, "truncate the upload");
     }
-    upload->size = upload->offset;
-    if (upload->written_behind > upload->size) {
-        upload->written_behind = upload->size;
-    }
-    upload->hash_is_stale = upload->offset > 0;
-    if (upload->offset == 0) {
-        hasher_release(&upload->hasher);
-        hasher_init(&upload->hasher, DIGEST_SHA256);
-        chunk_sums_release(&upload->sums);
-        chunk_sums_init(&upload->sums);
+    upload->size = size;
+    upload->written_behind = upload->written_behind < size ? upload->written_behind : size;
+    if (!upload->hash_is_stale) {
+        upload->hash = upload->checkpoint.hash;
+        chunk_sums_rewind(&upload->sums, size, upload->checkpoint.sum);
     }
     return OK;
 }
@@ -184,7 +187,7 @@ static enum error truncate_work(struct upload *upload, struct reason *why)
 static enum error upload_digest(struct upload *upload, struct digest *out, struct reason *why)
 {
     if (upload->expected.algorithm == DIGEST_SHA256 && !upload->hash_is_stale) {
-        hasher_peek(&upload->hasher, out);
+        sha256_peek(&upload->hash, out);
         return OK;
     }
     return blob_hash_file(upload->fd, upload->expected.algorithm, out, &upload->sums, why);
@@ -217,7 +220,13 @@ static enum error commit_work(struct upload *upload, struct reason *why)
         return error;
     }
     blob_sums_save(upload->store, &upload->expected, &upload->sums);
-    return blob_place(upload->store, upload->name, &upload->expected, why);
+    if (upload->size > REREAD_MAX) {
+        /* Freeing the earlier file takes time too, so that is left to the discard. */
+        error = blob_exchange(upload->store, upload->name, &upload->expected, why);
+        upload->has_replaced = error != ERROR_NOT_FOUND;
+    }
+    return upload->has_replaced ? error
+                                : blob_place(upload->store, upload->name, &upload->expected, why);
 }
 
 static void upload_work(struct pool_work *work)
@@ -229,8 +238,8 @@ static void upload_work(struct pool_work *work)
     case UPLOAD_APPEND:
         upload->status = append_work(upload, &upload->why);
         return;
-    case UPLOAD_TRUNCATE:
-        upload->status = truncate_work(upload, &upload->why);
+    case UPLOAD_REWIND:
+        upload->status = rewind_work(upload, &upload->why);
         return;
     case UPLOAD_COMMIT:
         upload->status = commit_work(upload, &upload->why);
@@ -271,12 +280,17 @@ void upload_append(struct upload *upload, uv_loop_t *loop, struct bytes bytes, u
     upload_start(upload, loop, UPLOAD_APPEND, cb, data);
 }
 
-void upload_truncate(struct upload *upload, uv_loop_t *loop, uint64_t offset, upload_cb cb,
-                     void *data)
+void upload_checkpoint(struct upload *upload)
 {
-    PRE(offset <= upload->size);
-    upload->offset = offset;
-    upload_start(upload, loop, UPLOAD_TRUNCATE, cb, data);
+    PRE(!upload->is_busy);
+    upload->checkpoint.size = upload->size;
+    upload->checkpoint.hash = upload->hash;
+    upload->checkpoint.sum = chunk_sums_last(&upload->sums);
+}
+
+void upload_rewind(struct upload *upload, uv_loop_t *loop, upload_cb cb, void *data)
+{
+    upload_start(upload, loop, UPLOAD_REWIND, cb, data);
 }
 
 void upload_distrust(struct upload *upload)
@@ -308,9 +322,9 @@ static void discard_work(struct pool_work *work)
     if (upload->fd >= 0) {
         FAILPOINT("upload.before_remove");
         close(upload->fd);
-        if (upload->store != NULL) {
-            staging_remove(upload->store, upload->name);
-        }
+    }
+    if (upload->store != NULL && (upload->fd >= 0 || upload->has_replaced)) {
+        staging_remove(upload->store, upload->name);
     }
 }
 
@@ -318,7 +332,6 @@ static void discard_work_cb(struct pool_work *work)
 {
     struct upload *upload = container_of(work, struct upload, work);
 
-    hasher_release(&upload->hasher);
     chunk_sums_release(&upload->sums);
     free(upload);
 }
@@ -351,6 +364,36 @@ enum error upload_append_now(struct upload *upload, struct bytes bytes, struct r
     return error;
 }
 
+/* The hash follows the content in the file, and then the sums. Those name the digest so far, and so
+ * prove that the hash was read correctly. Without them, the commit only takes longer. */
+static void leave_hash(const struct upload *upload)
+{
+    struct digest so_far;
+    struct buffer sums;
+
+    sha256_peek(&upload->hash, &so_far);
+    chunk_sums_pack(&upload->sums, &so_far, &sums);
+    (void)!durable_write_at(upload->fd, bytes_of(&upload->hash, sizeof upload->hash), upload->size,
+                            NULL);
+    (void)!durable_write_at(upload->fd, buffer_view(&sums), upload->size + sizeof upload->hash,
+                            NULL);
+    buffer_release(&sums);
+}
+
+static bool return_hash(struct upload *upload)
+{
+    struct digest so_far;
+    size_t n;
+
+    if (durable_read_at(upload->fd, &upload->hash, sizeof upload->hash, upload->size, &n, NULL) !=
+            OK ||
+        n < sizeof upload->hash || !sha256_is_usable(&upload->hash, upload->size)) {
+        return false;
+    }
+    sha256_peek(&upload->hash, &so_far);
+    return blob_sums_read(upload->fd, upload->size + n, &so_far, upload->size, &upload->sums) == OK;
+}
+
 enum error upload_leave(struct upload *upload, char name[UPLOAD_LEFT_MAX], struct reason *why)
 {
     struct blob_store *store = upload->store;
@@ -358,6 +401,9 @@ enum error upload_leave(struct upload *upload, char name[UPLOAD_LEFT_MAX], struc
 
     PRE(!upload->is_busy && !upload->is_spent && upload->fd >= 0 && store != NULL);
     snprintf(name, UPLOAD_LEFT_MAX, LEFT_PREFIX "%s", upload->name);
+    if (upload->size > REREAD_MAX && !upload->hash_is_stale) {
+        leave_hash(upload);
+    }
     /* This is quick, because every megabyte was written early. */
     if (fdatasync(upload->fd) != 0) {
         error = fail_errno(why, errno, "sync uploads/%s", upload->name);
@@ -371,20 +417,25 @@ enum error upload_leave(struct upload *upload, char name[UPLOAD_LEFT_MAX], struc
     return error;
 }
 
-/* Open the file with that name, cut to size bytes. */
-static enum error return_file(struct blob_store *store, const char *name, uint64_t size, int *fd,
-                              struct reason *why)
+/* Open the file with that name, and make it the upload's staging file. */
+static enum error return_file(struct upload *upload, const char *name, struct reason *why)
 {
+    int uploads = upload->store->uploads;
     struct stat status;
 
-    *fd = openat(store->uploads, name, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
-    if (*fd < 0 || fstat(*fd, &status) != 0) {
+    upload->fd = openat(uploads, name, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
+    if (upload->fd < 0 || fstat(upload->fd, &status) != 0) {
         return fail_errno(why, errno, "open uploads/%s", name);
     }
-    if (!S_ISREG(status.st_mode) || (uint64_t)status.st_size < size) {
+    if (!S_ISREG(status.st_mode) || (uint64_t)status.st_size < upload->size) {
         return fail(why, ERROR_CORRUPT, "uploads/%s is truncated", name);
     }
-    return ftruncate(*fd, (off_t)size) == 0 ? OK : fail_errno(why, errno, "cut uploads/%s", name);
+    upload->hash_is_stale = !return_hash(upload);
+    if (ftruncate(upload->fd, (off_t)upload->size) != 0 ||
+        renameat(uploads, name, uploads, upload->name) != 0) {
+        return fail_errno(why, errno, "cut and rename uploads/%s", name);
+    }
+    return OK;
 }
 
 /* "left-" and 32 hex digits. */
@@ -400,31 +451,22 @@ enum error upload_return(struct blob_store *store, const char *name, uint64_t si
                          struct upload **out, struct reason *why)
 {
     struct upload *upload;
-    const char *hex;
     enum error error;
-    int fd;
 
     *out = NULL;
     if (!is_left_file(name)) {
         return fail(why, ERROR_CORRUPT, "this is not an unfinished upload of the last run");
     }
-    hex = name + strlen(LEFT_PREFIX);
-    error = return_file(store, name, size, &fd, why);
-    if (error == OK && renameat(store->uploads, name, store->uploads, hex) != 0) {
-        error = fail_errno(why, errno, "rename uploads/%s", name);
-    }
+    upload = upload_create(store);
+    snprintf(upload->name, sizeof upload->name, "%s", name + strlen(LEFT_PREFIX));
+    upload->size = upload->written_behind = size;
+    error = return_file(upload, name, why);
     if (error != OK) {
-        if (fd >= 0) {
-            close(fd);
-        }
+        upload_discard(upload, NULL);
         staging_remove(store, name);
         return error;
     }
-    upload = upload_create(store);
-    snprintf(upload->name, sizeof upload->name, "%s", hex);
-    upload->fd = fd;
-    upload->size = upload->written_behind = size;
-    upload->hash_is_stale = size > 0;
+    upload_checkpoint(upload);
     *out = upload;
     return OK;
 }

@@ -19,15 +19,16 @@ struct upload *upload_create_in_memory(void);
  * discarded. */
 void upload_append(struct upload *upload, uv_loop_t *loop, struct bytes bytes, upload_cb cb,
                    void *data);
-/* Remove everything past offset, after a request body that was cut short. */
-void upload_truncate(struct upload *upload, uv_loop_t *loop, uint64_t offset, upload_cb cb,
-                     void *data);
+/* Remember the present size and hash. No operation may be in progress. */
+void upload_checkpoint(struct upload *upload);
+/* Remove everything since the last checkpoint, after a request body that was cut short. */
+void upload_rewind(struct upload *upload, uv_loop_t *loop, upload_cb cb, void *data);
 /* Lets the commit hash the file as it is on the disk, and not trust the bytes as they were
  * appended. No operation may be in progress. */
 void upload_distrust(struct upload *upload);
 /* Make it a blob, in the commit order up to the synced directory: after OK this node holds the
  * blob. ERROR_DIGEST: the content has another digest. Whatever the outcome, the upload can then
- * only be discarded. An existing blob is verified, not trusted. */
+ * only be discarded. An existing blob is verified or replaced, never trusted. */
 void upload_commit(struct upload *upload, uv_loop_t *loop, const struct digest *expected,
                    upload_cb cb, void *data);
 /* The last append and the commit in one operation. */
@@ -58,7 +59,7 @@ enum error upload_return(struct blob_store *store, const char *name, uint64_t si
 
 /* A new descriptor, owned by the caller, for all bytes appended so far and later. It stays valid
  * after a commit or discard. -1: nothing was appended yet, or the process has no descriptor
- * left. */
+ * left. This may also be called during any append but the first. */
 int upload_share(const struct upload *upload);
 /* Do the bytes so far have this digest? Quick; also false if that would need reading the file, as
  * upload_commit() does. */

@@ -290,6 +290,10 @@ class Cluster:
     def pid(self, node):
         return int((self.dir / f"node-{node}.pid").read_text())
 
+    def bytes_read(self, node):
+        """What the node's process has read so far, from files and from most sockets."""
+        return int(pathlib.Path(f"/proc/{self.pid(node)}/io").read_text().split()[1])
+
     def url(self, node):
         return self.urls[node - 1]
 

@@ -5,7 +5,7 @@
 #include "base/json.h"
 #include "base/memory.h"
 #include "node/content/content.h"
-#include "node/content/relay.h"
+#include "node/content/relay_targets.h"
 #include "node/content/uploads.h"
 #include "node/core/peers/peers.h"
 #include "node/core/worker.h"

@@ -86,6 +86,9 @@ void peers_near_first(struct peers *peers, uint64_t *ids, size_t n);
 /* For idle_ms: the time that a live member may need to answer if it first has to read this many
  * bytes from a disk as slow as 10 MB/s. */
 #define PEER_READ_MS(bytes) (30000 + (uint64_t)(bytes) / 10000)
+/* For patience_ms: how long to wait for a stalled member that has this many bytes, which another
+ * one would have to get first. Docker waits 30 seconds for a response. */
+#define PEER_PATIENCE_MS(bytes) ((bytes) / 8000 < 20000 ? (uint64_t)(bytes) / 8000 : 20000)
 /* The most bytes of a streamed body that may be queued; beyond that, the request fails. */
 #define PEER_QUEUE_MAX (16u * 1024 * 1024)
 
@@ -104,9 +107,10 @@ struct peer_events {
 
 struct peer_request {
     void *data; /* The owner's. */
-    /* The longest time without progress, except while this side pauses the request. Set it between
-     * init and start; PEER_IDLE_MS by default. */
+    /* The longest time without progress, except while this side pauses the request. Set it after
+     * init; PEER_IDLE_MS by default. */
     uint64_t idle_ms;
+    uint64_t patience_ms; /* It waits this long even for a member that seems dead or sick. */
     /* Private. */
     struct list link, kick;
     struct peers *peers;

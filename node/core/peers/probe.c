@@ -82,7 +82,8 @@ bool peer_request_is_silent(const struct peer_request *request, uint64_t now)
     uint64_t heard_ms = request->progress_ms > request->answered_ms ? request->progress_ms
                                                                     : request->answered_ms;
 
-    return request->started && !request->failed_idle && now - heard_ms >= PEER_SILENT_MS;
+    return request->started && !request->failed_idle && now - heard_ms >= PEER_SILENT_MS &&
+           now - request->progress_ms >= request->patience_ms;
 }
 
 void peer_ping_init(struct peer_request *ping, uint64_t member, bool is_fresh,

@@ -383,8 +383,9 @@ static bool has_waited_enough(const struct peer_request *request, uint64_t now)
     const struct consensus *consensus = request->peers->consensus;
     uint64_t waited_ms = now - request->progress_ms;
 
-    return waited_ms > request->idle_ms || (waited_ms > PEER_SILENT_MS && consensus != NULL &&
-                                            consensus_avoids(consensus, request->member));
+    return waited_ms > request->idle_ms ||
+           (waited_ms > PEER_SILENT_MS && waited_ms > request->patience_ms && consensus != NULL &&
+            consensus_avoids(consensus, request->member));
 }
 
 static void tick_cb(uv_timer_t *timer)

@@ -121,12 +121,6 @@ def test_three_nodes_grow_to_five_and_shrink_back_under_load(fresh_cluster):
             assert on_disks(cluster, (1, 2, 3), blob) == [1, 2, 3], (n, blob)
 
 
-def bytes_read(cluster, node):
-    """Returns the bytes that the process has read with read(2), from sockets and files."""
-    with open(f"/proc/{cluster.pid(node)}/io", encoding="ascii") as file:
-        return int(file.readline().split()[1])
-
-
 def bytes_read_once_quiet(cluster):
     """Returns the bytes that each node has read, once that no longer changes: a node that fetched its copy may
     read it again."""
@@ -134,7 +128,7 @@ def bytes_read_once_quiet(cluster):
 
     def check():
         nonlocal last
-        before, last = last, [bytes_read(cluster, i) for i in (1, 2, 3)]
+        before, last = last, [cluster.bytes_read(i) for i in (1, 2, 3)]
         is_quiet = all(now - then < 100_000 for now, then in zip(last, before))
         caisson.let_pass(0 if is_quiet else 1)
         return is_quiet and last
@@ -145,10 +139,10 @@ def test_known_content_goes_over_no_link(cluster):
     """A mount, and a push of existing content: nothing is sent to the other nodes."""
     size = 8 * 1024 * 1024
     data = caisson.random.Random("links").randbytes(size)
-    before = [bytes_read(cluster, i) for i in (1, 2, 3)]
+    before = [cluster.bytes_read(i) for i in (1, 2, 3)]
     digest = cluster.push_blob(1, "links/one", data)
     caisson.wait_until(lambda: len(on_disks(cluster, (1, 2, 3), digest)) == 3, 30, "three copies")
-    first = [bytes_read(cluster, i) - old for i, old in zip((1, 2, 3), before)]
+    first = [cluster.bytes_read(i) - old for i, old in zip((1, 2, 3), before)]
     # This counter notices a push. (A node that fetches its copy afterwards uses recv(2).)
     assert sum(read >= size for read in first) >= 2, first
     cluster.wait_copies()
@@ -157,12 +151,12 @@ def test_known_content_goes_over_no_link(cluster):
                            b"")
     assert mounted.status == 201, mounted
     assert cluster.call(3, f"/v2/links/two/blobs/{digest}", "HEAD").status == 200
-    again = [bytes_read(cluster, i) - old for i, old in zip((1, 2, 3), before)]
+    again = [cluster.bytes_read(i) - old for i, old in zip((1, 2, 3), before)]
     assert max(again) < size / 4, again
     # A client that does not ask first sends its bytes to one node, which does not forward them.
-    before = [bytes_read(cluster, i) for i in (2, 3)]
+    before = [cluster.bytes_read(i) for i in (2, 3)]
     assert cluster.push_blob(1, "links/three", data) == digest
-    again = [bytes_read(cluster, i) - old for i, old in zip((2, 3), before)]
+    again = [cluster.bytes_read(i) - old for i, old in zip((2, 3), before)]
     assert max(again) < size / 4, again
 
 

@@ -3,7 +3,6 @@ import base64
 import concurrent.futures
 import hashlib
 import os
-import pathlib
 import urllib.request
 
 import pytest
@@ -72,10 +71,6 @@ def test_a_node_that_is_behind_acknowledges_pushes_but_not_what_it_would_still_s
     assert cluster.call(other, "/v2/dev/app/manifests/pushed").status == 200
 
 
-def bytes_read(cluster, node):
-    return int(pathlib.Path(f"/proc/{cluster.pid(node)}/io").read_text().split()[1])
-
-
 def test_a_relayed_pull_continues_from_another_holder(cluster):
     setting = {"repositories": "dev/**", "copies": 2, "write_quorum": 2}
     assert cluster.call(1, "/api/v1/settings", "PUT", setting).status == 200
@@ -95,11 +90,11 @@ def test_a_relayed_pull_continues_from_another_holder(cluster):
         headers = {"Authorization": "Basic " + base64.b64encode(":".join(cluster.admin).encode()).decode()}
         if first > 0:
             headers["Range"] = f"bytes={first}-"
-        before = {node: bytes_read(cluster, node) for node in holders}
+        before = {node: cluster.bytes_read(node) for node in holders}
         request = urllib.request.Request(f"{cluster.url(relay)}/v2/dev/app/blobs/{digest}", headers=headers)
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=30) as answer:
             body = answer.read(MIB)
-            sender = max(holders, key=lambda node: bytes_read(cluster, node) - before[node])
+            sender = max(holders, key=lambda node: cluster.bytes_read(node) - before[node])
             hurt(sender)
             body += answer.read()
         assert hashlib.sha256(body).digest() == hashlib.sha256(layer[first:]).digest()

@@ -179,15 +179,16 @@ static void test_upload__wrong_digest_leaves_nothing(void **state)
     assert_int_equal(count_files(fixture, "uploads"), 0);
 }
 
-static void test_upload__truncate_takes_bytes_back(void **state)
+static void test_upload__rewind_takes_bytes_back(void **state)
 {
     struct fixture *fixture = *state;
     struct upload *upload = upload_create(fixture->store);
     struct digest digest = digest_of_text(DIGEST_SHA256, "abcdef");
 
     assert_int_equal(append(fixture, upload, "abc"), OK);
+    upload_checkpoint(upload);
     assert_int_equal(append(fixture, upload, "XXXXXXXX"), OK);
-    upload_truncate(upload, &fixture->loop, 3, done_cb, fixture);
+    upload_rewind(upload, &fixture->loop, done_cb, fixture);
     assert_int_equal(finish(fixture), OK);
     assert_int_equal(upload_size(upload), 3);
     assert_int_equal(append(fixture, upload, "def"), OK);
@@ -397,7 +398,7 @@ int main(void)
         TEST(test_upload__finish_appends_and_commits),
         TEST(test_upload__empty_and_sha512),
         TEST(test_upload__wrong_digest_leaves_nothing),
-        TEST(test_upload__truncate_takes_bytes_back),
+        TEST(test_upload__rewind_takes_bytes_back),
         TEST(test_upload__damaged_copy_is_replaced),
         TEST(test_upload__commit_order),
         TEST(test_upload__each_failing_step_fails_the_commit),
